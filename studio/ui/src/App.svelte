@@ -43,7 +43,7 @@
     server,
   } from "./lib/state.svelte";
   import { findView, type View } from "./views";
-  import { watchAttention } from "./views/tasks/attention.svelte";
+  import { watchTaskAlerts } from "./views/tasks/attention.svelte";
 
   // searchMode is the scope of the command palette's search, or "" while the palette is closed.
   let searchMode = $state<"" | "everything" | "databases">("");
@@ -81,7 +81,7 @@
   // While the current database is serving requests, count its tasks that need attention, for the
   // badge in the menu.
   const watchedDatabase = $derived(isOpen(database) ? currentRoute.database : "");
-  $effect(() => (watchedDatabase ? untrack(() => watchAttention(watchedDatabase)) : undefined));
+  $effect(() => (watchedDatabase ? untrack(() => watchTaskAlerts(watchedDatabase)) : undefined));
 
   $effect(() => {
     const requested = view;
@@ -131,16 +131,16 @@
   };
 </script>
 
-<a class="skip" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
+<a class="skip-link" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
 
-<div class="frame">
+<div class="app-shell">
   {#if !narrowScreen.current}
-    <div class="side"><Menu {view} switchDatabase={() => (searchMode = "databases")} /></div>
+    <div class="sidebar"><Menu {view} switchDatabase={() => (searchMode = "databases")} /></div>
   {/if}
 
   <header>
     {#if narrowScreen.current}
-      <button class="button bare icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (menuOpen = true)}>
+      <button class="button ghost icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (menuOpen = true)}>
         <MenuIcon size={18} />
       </button>
     {/if}
@@ -151,22 +151,22 @@
     <button class="search" aria-label="Search" onclick={() => (searchMode = "everything")}>
       <Search size={14} /> <span>Search</span> <kbd>{formatShortcut("mod+k")}</kbd>
     </button>
-    <a class="button bare icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={setHelpTarget}>
+    <a class="button ghost icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={setHelpTarget}>
       <Help size={16} />
     </a>
     <button
-      class="button bare icon bell"
+      class="button ghost icon bell"
       aria-label="Notifications{notices.unread ? `, ${notices.unread} new` : ''}"
       popovertarget="notifications"
     >
       <Bell size={16} />
       {#if runningCount || notices.unread}<b class:busy={runningCount}>{runningCount || notices.unread}</b>{/if}
     </button>
-    <button class="button bare icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
+    <button class="button ghost icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
       {#if theme.current === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
     </button>
     {#if isAuthenticated()}
-      <button class="button bare me" aria-label="Signed in as {me.Name}" onclick={() => (showAccount = true)}>
+      <button class="button ghost account-button" aria-label="Signed in as {me.Name}" onclick={() => (showAccount = true)}>
         <User size={16} /><span>{me.Name}</span>
       </button>
     {/if}
@@ -176,7 +176,7 @@
 
   <main id="view" tabindex="-1" bind:this={main}>
     {#if securityWarning}
-      <p class="exposed" role="alert">
+      <p class="security-banner" role="alert">
         <LockOpen size={15} />
         <span>
           {securityWarning}
@@ -184,13 +184,13 @@
         </span>
       </p>
     {/if}
-    {#if !server.reachable}<p class="away" role="alert">Can't reach the server. Reconnecting…</p>{/if}
+    {#if !server.reachable}<p class="offline-banner" role="alert">Can't reach the server. Reconnecting…</p>{/if}
     {#if failure}
       <ErrorMessage error={failure} retry={() => location.reload()} />
     {:else if !view}
-      <p class="nothing">This view doesn't exist. <a href={link("databases", {}, "")}>Go to databases</a></p>
+      <p class="empty-state">This view doesn't exist. <a href={link("databases", {}, "")}>Go to databases</a></p>
     {:else if !may(view.needs)}
-      <section class="nothing">
+      <section class="empty-state">
         <h2>You don't have access to this view</h2>
         <p>
           It requires {describePermission(view.needs, currentRoute.database)}, and you are signed in as {me.Name}. Ask an operator for
@@ -199,7 +199,7 @@
         </p>
       </section>
     {:else if isRestoring(database) && view.path !== "manual"}
-      <section class="nothing" role="status">
+      <section class="empty-state" role="status">
         <h2>{currentRoute.database} is being restored</h2>
         <p>
           This page opens when the restore is complete.
@@ -211,7 +211,7 @@
         Render nothing until the new view is loaded. The previous view would treat the new URL as
         its own.
       -->
-      {#key `${currentRoute.database}/${currentRoute.view}`}<div class="shown"><loadedView.Component /></div>{/key}
+      {#key `${currentRoute.database}/${currentRoute.view}`}<div class="view-container"><loadedView.Component /></div>{/key}
     {/if}
   </main>
 
@@ -219,21 +219,23 @@
     {#if currentDatabase.stats}
       <span>{pluralize(currentDatabase.stats.CountOfDocuments, "document")}</span>
       <span>
-        {pluralize(currentDatabase.stats.CountOfIndexes, "index", "indexes")}{#if staleCount}, <b class="warn">{staleCount} stale</b>{/if}
+        {pluralize(currentDatabase.stats.CountOfIndexes, "index", "indexes")}{#if staleCount}, <b class="warning">
+            {staleCount} stale
+          </b>{/if}
       </span>
       <span>{formatBytes(currentDatabase.stats.SizeOnDisk.SizeInBytes)} on disk</span>
-      {#if currentDatabase.stats.CountOfDocumentsConflicts}<b class="bad">
+      {#if currentDatabase.stats.CountOfDocumentsConflicts}<b class="error">
           {pluralize(currentDatabase.stats.CountOfDocumentsConflicts, "conflict")}
         </b>{/if}
     {/if}
     {#if backupWarningLabel(database)}
-      {#if may("admin")}<a class="open warn" href={link("backups")} title={database!.Backup.Warning}>{backupWarningLabel(database)}</a>
-      {:else}<span class="warn" title={database!.Backup.Warning}>{backupWarningLabel(database)}</span>{/if}
+      {#if may("admin")}<a class="open warning" href={link("backups")} title={database!.Backup.Warning}>{backupWarningLabel(database)}</a>
+      {:else}<span class="warning" title={database!.Backup.Warning}>{backupWarningLabel(database)}</span>{/if}
     {/if}
-    {#if database?.RestoredFrom?.TasksOff}<a class="open warn" href={link("tasks")}>Restored, tasks off</a>{/if}
-    <button class="link push" onclick={() => (showShortcuts = true)}>Shortcuts</button>
+    {#if database?.RestoredFrom?.TasksOff}<a class="open warning" href={link("tasks")}>Restored, tasks off</a>{/if}
+    <button class="link ml-auto" onclick={() => (showShortcuts = true)}>Shortcuts</button>
     {#if !isAuthenticated()}
-      <a class="open warn" href={link("access", {}, "")} title="This node accepts requests without authentication">
+      <a class="open warning" href={link("access", {}, "")} title="This node accepts requests without authentication">
         <LockOpen size={12} /> Not secured
       </a>
     {/if}
@@ -258,25 +260,25 @@
 {/if}
 
 <style>
-  .frame {
+  .app-shell {
     display: grid;
     grid-template: 48px auto minmax(0, 1fr) 26px / 216px minmax(0, 1fr);
     grid-template-areas: "nav header" "nav tabs" "nav main" "footer footer";
     height: 100%;
   }
-  .skip {
+  .skip-link {
     position: absolute;
     top: -60px;
     left: 8px;
     z-index: 9;
     padding: 8px 12px;
-    background: var(--raised);
+    background: var(--surface-raised);
   }
-  .skip:focus {
+  .skip-link:focus {
     top: 8px;
   }
 
-  .side {
+  .sidebar {
     grid-area: nav;
     min-height: 0;
   }
@@ -287,7 +289,7 @@
     align-items: center;
     gap: 4px;
     padding: 0 10px 0 16px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   .title {
@@ -309,17 +311,17 @@
     height: 30px;
     margin: 0 6px 0 auto;
     padding: 0 8px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
     color: var(--muted);
     cursor: pointer;
   }
   kbd {
     margin-left: 28px;
-    font: var(--small) var(--font);
+    font: var(--font-size-sm) var(--font-sans);
   }
-  .me span {
+  .account-button span {
     max-width: min(200px, 20vw);
     overflow: hidden;
     text-overflow: ellipsis;
@@ -335,7 +337,7 @@
     padding: 0 4px;
     border-radius: 8px;
     background: var(--accent);
-    color: var(--accent-text);
+    color: var(--on-accent);
     font-size: 10px;
     line-height: 15px;
   }
@@ -347,16 +349,16 @@
     min-height: 0;
     outline: none;
   }
-  .shown {
+  .view-container {
     flex: 1;
     min-height: 0;
   }
-  .away {
+  .offline-banner {
     padding: 6px 16px;
-    background: var(--bad-back);
-    color: var(--bad);
+    background: var(--error-bg);
+    color: var(--error);
   }
-  .exposed {
+  .security-banner {
     display: flex;
     align-items: center;
     gap: 8px;
@@ -364,11 +366,11 @@
     background: #b3261e; /* the same in both themes */
     color: #fff;
   }
-  .exposed a {
+  .security-banner a {
     color: inherit;
     outline-color: #fff;
   }
-  .nothing {
+  .empty-state {
     padding: 24px 16px;
   }
 
@@ -380,10 +382,10 @@
     padding: 0 12px;
     overflow: auto hidden; /* in a narrow window this element scrolls instead of the page */
     scrollbar-width: none;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
     background: var(--surface);
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     white-space: nowrap;
   }
   .open {
@@ -392,12 +394,12 @@
     gap: 4px;
     height: 24px;
   }
-  .push {
+  .ml-auto {
     margin-left: auto;
   }
 
   @media (max-width: 760px) {
-    .frame {
+    .app-shell {
       grid-template: 48px auto minmax(0, 1fr) auto / minmax(0, 1fr);
       grid-template-areas: "header" "tabs" "main" "footer";
     }
@@ -411,13 +413,13 @@
       background: none;
       color: inherit;
     }
-    .me {
+    .account-button {
       padding: 0 6px;
     }
     .search span,
-    .me span,
+    .account-button span,
     kbd,
-    .push,
+    .ml-auto,
     .version {
       display: none;
     }

@@ -6,7 +6,7 @@
   import App from "./App.svelte";
   import ErrorMessage from "./components/ErrorMessage.svelte";
   import { currentRoute } from "./lib/router.svelte";
-  import { identify, session } from "./lib/session.svelte";
+  import { refreshIdentity, session } from "./lib/session.svelte";
   import { theme } from "./lib/preferences.svelte";
   import SignIn from "./SignIn.svelte";
   import { findView } from "./views";
@@ -22,7 +22,7 @@
   // fails, as when the server is unreachable. A rejection is not a failure: it shows the sign-in
   // page.
   async function authenticate() {
-    await identify();
+    await refreshIdentity();
     if (session.failure) setTimeout(authenticate, RETRY_MS);
   }
   void authenticate();

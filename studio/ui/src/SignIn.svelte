@@ -7,7 +7,7 @@
   import { errorMessage, sendOnce } from "./lib/api";
   import { modal } from "./lib/modal";
   import { hasUnsaved } from "./lib/router.svelte";
-  import { identify, session } from "./lib/session.svelte";
+  import { refreshIdentity, session } from "./lib/session.svelte";
 
   let key = $state("");
   let busy = $state(false);
@@ -24,7 +24,7 @@
     failure = "";
     try {
       await sendOnce("POST", "studio-session", { body: { Key: key.trim() } });
-      await identify();
+      await refreshIdentity();
       if (session.authError !== null)
         failure = session.failure || "The key is valid, but the session didn't start. Allow cookies for this site, and try again.";
     } catch (e) {
@@ -35,7 +35,7 @@
 </script>
 
 <!-- The user may have signed in from another tab. -->
-<svelte:document onvisibilitychange={() => document.hidden || busy || identify()} />
+<svelte:document onvisibilitychange={() => document.hidden || busy || refreshIdentity()} />
 
 <dialog
   use:modal
@@ -48,7 +48,7 @@
     {#if session.me}<p role="status">
         Your session has ended. Sign in again to continue{hasUnsaved() ? "; your unsaved changes are still here" : ""}.
       </p>{/if}
-    {#if rejection}<p class="refusal">{rejection}</p>{/if}
+    {#if rejection}<p class="form-error">{rejection}</p>{/if}
 
     <form class="card" onsubmit={(event) => (event.preventDefault(), submit())}>
       <h2>With an API key</h2>
@@ -56,8 +56,8 @@
         <span>API key</span>
         <input class="input mono" type="password" bind:value={key} autocomplete="current-password" spellcheck="false" />
       </label>
-      {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
-      <p><button class="button main" disabled={busy || !key.trim()}>{busy ? "Signing in…" : "Sign in"}</button></p>
+      {#if failure}<p class="error" role="alert">{failure}</p>{/if}
+      <p><button class="button primary" disabled={busy || !key.trim()}>{busy ? "Signing in…" : "Sign in"}</button></p>
       <p class="muted small">An operator creates keys on the Access page, or with <code>rookery api-key create</code>.</p>
     </form>
 
@@ -83,7 +83,7 @@
     max-height: none;
     padding: 0;
     border: 0;
-    background: var(--page);
+    background: var(--page-bg);
     color: var(--text);
   }
   .page {
@@ -104,11 +104,11 @@
     display: grid;
     gap: 10px;
   }
-  .refusal {
+  .form-error {
     padding: 10px 14px;
     border-radius: var(--radius);
-    background: var(--warn-back);
-    color: var(--warn);
+    background: var(--warning-bg);
+    color: var(--warning);
   }
   ol {
     display: grid;

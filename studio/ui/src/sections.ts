@@ -14,7 +14,7 @@ import Search from "@lucide/svelte/icons/text-search";
 import Workflow from "@lucide/svelte/icons/workflow";
 
 import { link } from "./lib/router.svelte";
-import { isOffered, views, type View } from "./views";
+import { isViewAvailable, views, type View } from "./views";
 
 export interface Section {
   title: string;
@@ -44,10 +44,10 @@ export const SERVER_SECTIONS: Section[] = [
 export const findSection = (view: View | undefined) =>
   view && [...DATABASE_SECTIONS, ...SERVER_SECTIONS].find((section) => section.paths.includes(view.parentPath ?? view.path));
 
-// offeredTabs returns the tabs of a section that the user may open, with server-level views last.
-export const offeredTabs = (section: Section, database: string) =>
+// availableTabs returns the tabs of a section that the user may open, with server-level views last.
+export const availableTabs = (section: Section, database: string) =>
   section.paths
-    .flatMap((path) => views.filter((view) => view.path === path && isOffered(view, database)))
+    .flatMap((path) => views.filter((view) => view.path === path && isViewAvailable(view, database)))
     .sort((a, b) => Number(a.of === "server") - Number(b.of === "server"));
 
 // viewLink returns the URL of a view, in the given database unless it is a server-level view.

@@ -550,9 +550,9 @@ export const views: View[] = [
 // isInScope reports whether a view exists for a database, or for the server if database is empty.
 const isInScope = (view: View, database: string) => view.of === "both" || view.of === (database ? "database" : "server");
 
-// isOffered reports whether the menu and the search list a view while the given database is open.
-// An empty name means that none is open.
-export const isOffered = (view: View, database: string) => (view.of !== "database" || database !== "") && may(view.needs, database);
+// isViewAvailable reports whether the menu and the search list a view while the given database is
+// open. An empty name means that none is open.
+export const isViewAvailable = (view: View, database: string) => (view.of !== "database" || database !== "") && may(view.needs, database);
 
 // findView returns the view for a route. A database view and a server-level view can have the same
 // path, as "backups" and "settings" do.

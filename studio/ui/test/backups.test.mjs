@@ -37,10 +37,10 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await page.getByRole("link", { name: "Edit", exact: true }).click();
   // The hour 25 and an unknown time zone are reported as errors.
   await page.getByLabel("Cron expression of full backups").fill("0 25 * * *");
-  await page.locator("p.bad").getByText("25").waitFor();
+  await page.locator("p.error").getByText("25").waitFor();
   await page.getByLabel("Cron expression of full backups").fill("30 3 29 2 *");
   await page.getByLabel("Time zone").fill("Mars/Olympus");
-  await page.locator("p.bad").getByText("Mars/Olympus").waitFor();
+  await page.locator("p.error").getByText("Mars/Olympus").waitFor();
   await button(page, "Save").click();
   await page.getByRole("alert").getByText("Mars/Olympus").waitFor();
   await page.getByLabel("Time zone").fill("Asia/Tokyo");
@@ -115,7 +115,7 @@ test("a server-wide schedule with a new key is restored on an empty server", ski
   await findBackups(tempDir(t), "");
   await page.getByText("No backups here.").waitFor();
   await findBackups(path.join(folder, "Scratch"), "");
-  await page.locator("p.bad").getByText("key").first().waitFor();
+  await page.locator("p.error").getByText("key").first().waitFor();
   await findBackups(path.join(folder, "Scratch"), key);
   await page.getByRole("slider", { name: "Scratch" }).waitFor();
   await findBackups(path.join(folder, "Northwind"), key);

@@ -47,7 +47,7 @@ const readDiagram = (page) =>
 // It skips the rows with the class "details".
 const cells = (page, ...columns) =>
   page
-    .locator("table.plain tbody tr:not(.details), tr:has(> .task)")
+    .locator("table.data-table tbody tr:not(.details), tr:has(> .task)")
     .evaluateAll((rows, columns) => rows.map((row) => columns.map((i) => row.cells[i].innerText.trim().replace(/\s+/g, " "))), columns);
 
 test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {
@@ -60,7 +60,8 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   // readApi returns what readDiagram should return, according to the API.
   const readApi = async () => {
     const { Leader, Term, Nodes } = await status();
-    const nodeState = (n) => (n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "sick" : n.Draining ? "draining" : "up");
+    const nodeState = (n) =>
+      n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "unhealthy" : n.Draining ? "draining" : "up";
     return {
       leader: Leader ?? "",
       term: Leader ? `Term ${Term}` : "No leader",
@@ -282,7 +283,7 @@ test("the page shows a one-way partition, an unhealthy node, differing settings 
     "All nodes support cluster version 3.",
   ])
     await page.getByText(text).first().waitFor();
-  assert.deepEqual((await readDiagram(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
+  assert.deepEqual((await readDiagram(page)).nodes, { A: "up", B: "settings-mismatch", C: "unhealthy", D: "up" });
   await assertAccessibleInBothThemes(page);
   await page.getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Finish upgrade" }).click();

@@ -30,7 +30,7 @@ test("an import is previewed, and can be resumed", async (t) => {
     await saveScreenshot(page, "import");
     await assertAccessibleInBothThemes(page);
     await page.setViewportSize({ width: 390, height: 800 });
-    assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "the view scrolls scroll-x");
+    assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "the view scrolls horizontally");
     assert.deepEqual(await collections(), {});
 
     await start(page);

@@ -14,7 +14,7 @@ export async function assertLayout(page) {
   // Wait two frames, so that the page has been laid out for the new size.
   await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
   const overflowing = await page.evaluate(() =>
-    [...document.querySelectorAll("html, main, main :is(.view, .bar, .body), dialog[open]")]
+    [...document.querySelectorAll("html, main, main :is(.view, .toolbar, .body), dialog[open]")]
       .filter((e) => e.scrollWidth > e.clientWidth + 1)
       .map((e) => `${e.tagName}.${e.className}`),
   );

@@ -40,7 +40,7 @@ suite("map-reduce", () => {
     await page.getByLabel("Document").fill("orders/7-A");
     await page.getByLabel("Document").press("Enter");
     await page.getByText("orders/7-A contributes to:").waitFor();
-    await page.getByRole("table").last().locator("tr.chosen").getByRole("link", { name: "orders/7-A", exact: true }).waitFor();
+    await page.getByRole("table").last().locator("tr.selected").getByRole("link", { name: "orders/7-A", exact: true }).waitFor();
     await assertAccessible(page);
   });
 });

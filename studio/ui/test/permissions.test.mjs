@@ -156,16 +156,16 @@ test("each user gets only the permitted views and buttons, and no request is rej
       assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
 
       // Open each view of the menu, wait until all of its requests have been answered, and check
-      // that it shows no error message (.problem).
+      // that it shows no error message (.error-message).
       const pending = new Set();
       page.on("request", (request) => pending.add(request));
       for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => pending.delete(request));
       for (const [title, hash] of offered) {
         await page.evaluate((to) => (location.hash = to), hash);
         await page.getByRole("heading", { level: 1, name: title, exact: true }).waitFor();
-        await main.locator(".shown > *").first().waitFor({ state: "attached" });
+        await main.locator(".view-container > *").first().waitFor({ state: "attached" });
         await Promise.all([...pending].map((request) => request.response()));
-        assert.deepEqual(await page.locator(".problem").allInnerTexts(), [], title);
+        assert.deepEqual(await page.locator(".error-message").allInnerTexts(), [], title);
       }
 
       for (const [hash, loaded, controls] of CONTROLS) {

@@ -32,7 +32,7 @@ const SHIPPERS = {
 // table may overflow, because the table scrolls in it.
 const findOverflow = (page) =>
   page.evaluate(() =>
-    [...document.querySelectorAll("html, .frame > header, .frame > footer, main, .shown, .view, .bar, .body")]
+    [...document.querySelectorAll("html, .app-shell > header, .app-shell > footer, main, .view-container, .view, .toolbar, .body")]
       .filter((box) => box.scrollWidth > box.clientWidth)
       .filter((box) => !(box.matches(".body") && box.children.length === 1 && box.firstElementChild.matches("table")))
       .map((box) => `${box.localName}.${box.classList[0] ?? ""} by ${box.scrollWidth - box.clientWidth} px`),
@@ -85,7 +85,7 @@ test("on a phone", async (t) => {
     }
   });
 
-  await t.test("no view scrolls scroll-x", async () => {
+  await t.test("no view scrolls horizontally", async () => {
     const found = [];
     for (const view of VIEWS) {
       for (const query of view.path === "terms" ? QUERIES.terms : ["", ...(QUERIES[view.path] ?? [])]) {

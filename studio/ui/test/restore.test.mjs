@@ -176,7 +176,7 @@ test("the timeline selects restore points by mouse, keyboard and text, but never
   await lane.press("End");
   assert.equal(await field.inputValue(), "");
 
-  await page.locator(".track .increment").first().click();
+  await page.locator(".track .incremental").first().click();
   assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file4" });
   await page.locator(".track .gap").click(); // selects the last point before the gap
   await page.getByText("No restore point at this time.").waitFor();

@@ -45,7 +45,7 @@ async function connect(studio, name, workerId) {
 
 async function assertNoSidewaysScroll(page) {
   const overflowCount = await page.locator("html, .body").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
-  assert.equal(overflowCount, 0, "the page scrolls scroll-x");
+  assert.equal(overflowCount, 0, "the page scrolls horizontally");
 }
 
 suite("subscriptions", () => {

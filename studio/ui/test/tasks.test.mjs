@@ -72,13 +72,13 @@ const kafka = (port) => ({
 
 // save clicks the Save button of a task editor, and waits until the task is saved. Only a saved
 // task has a History tab. The request has succeeded when the form is no longer busy and the Save
-// button (".main") is disabled, because no unsaved change is left.
+// button (".primary") is disabled, because no unsaved change is left.
 async function save(page) {
-  await button(page.locator(".bar"), "Save").click();
+  await button(page.locator(".toolbar"), "Save").click();
   await page.getByRole("tab", { name: "History" }).waitFor();
   await until(
     "the task is saved",
-    async () => (await page.locator(".bar .main:disabled").count()) && !(await page.locator("form[aria-busy=true]").count()),
+    async () => (await page.locator(".toolbar .primary:disabled").count()) && !(await page.locator("form[aria-busy=true]").count()),
   );
 }
 

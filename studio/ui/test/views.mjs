@@ -27,8 +27,8 @@ export async function visit(page, view, query) {
   page.on("request", onStart).on("requestfinished", onEnd).on("requestfailed", onEnd);
   await page.evaluate((to) => (location.hash = to), viewHash(view, query));
   await page.locator("header").getByRole("heading", { level: 1, name: view.title, exact: true }).waitFor();
-  // The element ".shown" gets a child once the component of the view is loaded.
-  await page.locator(".shown > *").first().waitFor({ state: "attached" });
+  // The element ".view-container" gets a child once the component of the view is loaded.
+  await page.locator(".view-container > *").first().waitFor({ state: "attached" });
   // A response can make the view send more requests. Waiting for two animation frames lets the view
   // render first.
   do {

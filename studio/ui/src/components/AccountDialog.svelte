@@ -35,12 +35,12 @@
   {#if me.Via === "certificate"}
     <p class="muted">Your browser sends this certificate with every request. To sign out or choose another one, restart the browser.</p>
   {:else if hasUnsaved()}
-    <p class="warn">If you sign out, your unsaved changes will be lost.</p>
+    <p class="warning">If you sign out, your unsaved changes will be lost.</p>
   {/if}
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Close</button>
-    {#if me.Via === "session"}<button type="button" class="button main" onclick={signOut}>Sign out</button>{/if}
+    {#if me.Via === "session"}<button type="button" class="button primary" onclick={signOut}>Sign out</button>{/if}
   {/snippet}
 </Dialog>
 

@@ -3,9 +3,9 @@
   parent can pass new data as often as it likes.
 -->
 <script lang="ts" module>
-  export interface Line {
+  export interface ChartSeries {
     name: string;
-    color: string; // a CSS variable from app.css, such as "--good"
+    color: string; // a CSS variable from app.css, such as "--success"
     value?: (v: number) => string; // formats a value for the legend
   }
 
@@ -75,7 +75,7 @@
     onZoom,
   }: {
     label: string;
-    lines: Line[];
+    lines: ChartSeries[];
     data: (number | null)[][]; // the times in Unix seconds, then the values of each line
     height?: number; // in pixels
     axis?: (v: number) => string; // formats the labels of the y-axis
@@ -108,8 +108,8 @@
   function plotOptions(): uPlot.Options {
     const axisStyle = {
       stroke: cssColor("--muted"),
-      grid: { stroke: cssColor("--line"), width: 1 },
-      ticks: { stroke: cssColor("--line"), width: 1 },
+      grid: { stroke: cssColor("--border"), width: 1 },
+      ticks: { stroke: cssColor("--border"), width: 1 },
     };
     return {
       width,
@@ -171,7 +171,7 @@
     overflow: hidden;
   }
   .chart :global(.u-legend) {
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     text-align: left;
   }
 </style>

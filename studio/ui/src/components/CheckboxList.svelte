@@ -25,13 +25,16 @@
 
 <fieldset>
   <legend>{title}</legend>
-  <label class="check">
+  <label class="checkbox-label">
     <input type="checkbox" checked={selected.length === 0} disabled={selected.length === 0} onchange={() => onChange([])} />
     {allLabel}
   </label>
   <div class="names">
     {#each names as { name, title } (name)}
-      <label class="check"><input type="checkbox" checked={selected.includes(name)} onchange={() => toggle(name)} /> {title}</label>
+      <label class="checkbox-label">
+        <input type="checkbox" checked={selected.includes(name)} onchange={() => toggle(name)} />
+        {title}
+      </label>
     {/each}
   </div>
 </fieldset>

@@ -9,7 +9,7 @@
   import { may } from "../lib/session.svelte";
   import { currentDatabase, server } from "../lib/state.svelte";
   import { viewLink } from "../sections";
-  import { isOffered, views } from "../views";
+  import { isViewAvailable, views } from "../views";
 
   // If databasesOnly is set, the palette searches only databases.
   let { databasesOnly, close }: { databasesOnly: boolean; close: () => void } = $props();
@@ -32,7 +32,7 @@
   // server. It includes the tabs of all sections, the other server-level views, and the manual.
   const allCandidates = $derived<SearchResult[]>([
     ...views
-      .filter((v) => (!v.parentPath || v.of === "server") && isOffered(v, currentRoute.database))
+      .filter((v) => (!v.parentPath || v.of === "server") && isViewAvailable(v, currentRoute.database))
       .map((v) => ({
         kind: "View",
         text: v.title,
@@ -164,7 +164,7 @@
         <span>{item.text}</span><span class="muted small">{item.kind}</span>
       </li>
     {:else}
-      <li class="muted none" role="option" aria-selected="false" aria-disabled="true">No matches.</li>
+      <li class="muted empty-state" role="option" aria-selected="false" aria-disabled="true">No matches.</li>
     {/each}
   </ul>
 </dialog>
@@ -175,9 +175,9 @@
     max-width: calc(100vw - 32px);
     margin-top: 12vh;
     padding: 0;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 10px;
-    background: var(--raised);
+    background: var(--surface-raised);
     color: var(--text);
     box-shadow: var(--shadow);
   }
@@ -189,7 +189,7 @@
     height: 46px;
     padding: 0 16px;
     border: 0;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     outline: none;
     background: none;
     font-size: 15px;
@@ -219,9 +219,9 @@
     white-space: nowrap;
   }
   li[aria-selected="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
-  .none {
+  .empty-state {
     cursor: default;
   }
 </style>

@@ -24,15 +24,15 @@
 </script>
 
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
-  <div class="bar">
+  <div class="toolbar">
     {#if may("admin")}
-      <button class="button main" disabled={!configuration.changed || configuration.busy}>Save</button>
+      <button class="button primary" disabled={!configuration.changed || configuration.busy}>Save</button>
     {:else}
       <span class="muted">Changing these settings requires admin access to {currentRoute.database}.</span>
     {/if}
     {#if configuration.changed}
       <button type="button" class="button" disabled={configuration.busy} onclick={configuration.load}>Discard changes</button>
-      <span class="tag warn">Unsaved</span>
+      <span class="tag warning">Unsaved</span>
     {/if}
   </div>
   {#if configuration.outdated}

@@ -52,7 +52,7 @@
       <input class="input" bind:value={inputText} autocomplete="off" />
     </label>
   {/if}
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>{cancelLabel}</button>
     <button type="submit" class="button danger" disabled={busy || inputText !== confirmText}>{confirmLabel}</button>

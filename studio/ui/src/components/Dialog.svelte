@@ -42,7 +42,7 @@
   >
     <header>
       <h2>{title}</h2>
-      <button type="button" class="button bare icon" aria-label="Close" onclick={close}><X size={16} /></button>
+      <button type="button" class="button ghost icon" aria-label="Close" onclick={close}><X size={16} /></button>
     </header>
     <div class="content">{@render children()}</div>
     {#if actions}<footer>{@render actions()}</footer>{/if}
@@ -53,9 +53,9 @@
   dialog {
     max-width: calc(100vw - 32px);
     padding: 0;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 10px;
-    background: var(--raised);
+    background: var(--surface-raised);
     color: var(--text);
     box-shadow: var(--shadow);
   }
@@ -78,6 +78,6 @@
     justify-content: flex-end;
     gap: 8px;
     padding: 12px 18px;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
 </style>

@@ -19,7 +19,7 @@
   let { value = $bindable(), ...rest }: DiffViewProps = $props();
 </script>
 
-<div class="difference">
+<div class="diff">
   <div class="labels muted small"><span>{rest.labels[0]}</span><span>{rest.labels[1]}</span></div>
   {#await load() then { default: Merge }}
     {#key rest.before}<Merge bind:value {...rest} />{/key}
@@ -29,7 +29,7 @@
 </div>
 
 <style>
-  .difference {
+  .diff {
     display: flex;
     flex-direction: column;
     height: 100%;
@@ -38,7 +38,7 @@
   .labels {
     display: grid;
     grid-template-columns: 1fr 1fr;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   .labels span {

@@ -16,7 +16,7 @@
   oncancel={(event) => (event.preventDefault(), close())}
   onclick={(event) => event.target === event.currentTarget && close()}
 >
-  <button class="button bare icon" aria-label="Close" onclick={close}><X size={18} /></button>
+  <button class="button ghost icon" aria-label="Close" onclick={close}><X size={18} /></button>
   {@render children()}
 </dialog>
 
@@ -37,7 +37,7 @@
     position: absolute;
     top: 9px;
     right: 10px;
-    background: var(--side);
+    background: var(--sidebar-bg);
     color: #fff;
   }
   button.button:hover:not(:disabled) {

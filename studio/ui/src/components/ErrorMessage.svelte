@@ -9,20 +9,20 @@
   let { error, retry }: { error: unknown; retry?: () => void } = $props();
 </script>
 
-<div class="problem" role="alert">
+<div class="error-message" role="alert">
   <pre>{errorMessage(error)}</pre>
   {#if retry}<button class="button" onclick={retry}>Try again</button>{/if}
 </div>
 
 <style>
-  .problem {
+  .error-message {
     display: grid;
     gap: 10px;
     justify-items: start;
     margin: 12px 16px;
     padding: 10px 14px;
     border-radius: var(--radius);
-    background: var(--bad-back);
-    color: var(--bad);
+    background: var(--error-bg);
+    color: var(--error);
   }
 </style>

@@ -5,30 +5,30 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import { SECRET_MASK, type Field } from "../lib/fields";
+  import { SECRET_MASK, type FormField } from "../lib/fields";
   import ListInput from "./ListInput.svelte";
 
   // settings holds the value of each field, by field name. The form edits it in place.
-  let { fields: allFields, settings = $bindable() }: { fields: Field[]; settings: Record<string, any> } = $props();
+  let { fields: allFields, settings = $bindable() }: { fields: FormField[]; settings: Record<string, any> } = $props();
 
   const advancedFields = $derived(allFields.filter((field) => field.advanced));
   // "More settings" starts out open if any of its fields has a value.
   let showAdvanced = $state(untrack(() => advancedFields.some((field) => settings[field.name])));
 </script>
 
-{#snippet fields(list: Field[])}
+{#snippet fields(list: FormField[])}
   <div class="fields">
     {#each list as field (field.name)}
       {@const isStoredSecret = field.type && settings[field.name] === SECRET_MASK}
       {#if field.type === "check"}
-        <label class="check" class:wide={field.wide}>
+        <label class="checkbox-label" class:wide={field.wide}>
           <input type="checkbox" checked={settings[field.name]} onchange={(e) => (settings[field.name] = e.currentTarget.checked)} />
           {field.label}
         </label>
       {:else if isStoredSecret}
         <div class="field">
           <span>{field.label}</span>
-          <p class="stored muted">
+          <p class="stored-secret muted">
             Stored
             <button type="button" class="link" aria-label="Replace {field.label.toLowerCase()}" onclick={() => (settings[field.name] = "")}>
               Replace
@@ -86,7 +86,7 @@
   .wide {
     grid-column: 1 / -1;
   }
-  .stored {
+  .stored-secret {
     display: flex;
     align-items: center;
     gap: 10px;

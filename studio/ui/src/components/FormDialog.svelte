@@ -46,9 +46,9 @@
 
 <Dialog {title} width={520} close={closeIfIdle} {submit}>
   {@render children()}
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" disabled={busy} onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !ready}>{submitLabel}</button>
+    <button type="submit" class="button primary" disabled={busy || !ready}>{submitLabel}</button>
   {/snippet}
 </Dialog>

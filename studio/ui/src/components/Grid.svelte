@@ -151,7 +151,7 @@
   onkeydown={onKeydown}
 >
   <div class="head" role="row" aria-rowindex={1} style:width="{width}px">
-    {#if hasCheckboxes}<span class="box" role="columnheader" aria-label="Selected"></span>{/if}
+    {#if hasCheckboxes}<span class="checkbox-cell" role="columnheader" aria-label="Selected"></span>{/if}
     {#each columns as column (column.key)}
       {@const direction = order?.key !== column.key ? undefined : order.descending ? "descending" : "ascending"}
       <span role="columnheader" class:number={column.number} title={column.title} aria-sort={direction}>
@@ -168,7 +168,7 @@
     {/each}
   </div>
   <div class="rows" role="rowgroup">
-    <div class="space" role="presentation" style:height="{scrollHeight}px" style:width="{width}px">
+    <div class="scroll-spacer" role="presentation" style:height="{scrollHeight}px" style:width="{width}px">
       {#each indices as i (i)}
         {@const value = row(i)}
         <!-- svelte-ignore a11y_click_events_have_key_events (the grid handles the keyboard) -->
@@ -178,7 +178,7 @@
           tabindex="-1"
           class="row"
           class:active={i === activeRow}
-          class:click={openOnClick}
+          class:clickable={openOnClick}
           aria-rowindex={i + 2}
           aria-selected={hasCheckboxes ? selected!(i) : undefined}
           style:transform="translateY({scrollTop + i * ROW_HEIGHT - top}px)"
@@ -187,7 +187,7 @@
           ondblclick={() => openOnClick || open?.(i)}
         >
           {#if hasCheckboxes}
-            <span class="box" role="gridcell">
+            <span class="checkbox-cell" role="gridcell">
               <input
                 type="checkbox"
                 tabindex="-1"
@@ -228,16 +228,16 @@
     grid-template-columns: var(--columns);
     height: 32px;
     min-width: 100%;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     font-weight: 550;
   }
   .rows {
     min-height: calc(100% - 32px);
   }
-  .space {
+  .scroll-spacer {
     position: relative;
     min-width: 100%;
   }
@@ -249,13 +249,13 @@
     grid-template-columns: var(--columns);
     height: 32px;
     min-width: 100%;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   .row:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   .row[aria-selected="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   .grid:focus .row.active {
     box-shadow: inset 3px 0 var(--accent);
@@ -268,10 +268,10 @@
     text-overflow: ellipsis;
     white-space: nowrap;
   }
-  .click {
+  .clickable {
     cursor: pointer;
   }
-  .box {
+  .checkbox-cell {
     padding-left: 14px;
   }
   .head button {
@@ -300,7 +300,7 @@
     right: 0;
     width: 7px;
     height: 20px;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
     cursor: col-resize;
   }
   .pending {
@@ -308,6 +308,6 @@
     width: 60%;
     height: 9px;
     border-radius: 4px;
-    background: var(--hover);
+    background: var(--hover-bg);
   }
 </style>

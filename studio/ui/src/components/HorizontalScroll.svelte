@@ -30,7 +30,7 @@
   class="scroll-x"
   class:card
   class:flush={card}
-  class:more={overflowsRight}
+  class:overflow-right={overflowsRight}
   onscroll={(event) => measure(event.currentTarget)}
   tabindex={isScrollable ? 0 : undefined}
   {@attach observeSize}
@@ -39,7 +39,7 @@
 </div>
 
 <style>
-  .more {
+  .overflow-right {
     box-shadow: inset -14px 0 10px -12px var(--muted);
   }
 </style>

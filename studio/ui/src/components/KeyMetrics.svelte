@@ -18,7 +18,7 @@
       <dt>{name}</dt>
       <dd>
         {value}
-        {#if note}<span class="small" class:muted={!warn} class:warn>{note}</span>{/if}
+        {#if note}<span class="small" class:muted={!warn} class:warning={warn}>{note}</span>{/if}
       </dd>
     </div>
   {/each}
@@ -33,7 +33,7 @@
   }
   dt {
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
   }
   dd {
     margin: 0;

@@ -3,9 +3,9 @@
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
 
   import { link, currentRoute } from "../lib/router.svelte";
-  import { DATABASE_SECTIONS, findSection, offeredTabs, SERVER_SECTIONS, viewLink, type Section } from "../sections";
+  import { DATABASE_SECTIONS, findSection, availableTabs, SERVER_SECTIONS, viewLink, type Section } from "../sections";
   import type { View } from "../views";
-  import { attention } from "../views/tasks/attention.svelte";
+  import { taskAlerts } from "../views/tasks/attention.svelte";
 
   // view is the open view, whose section is highlighted. onNavigate is called when the user follows
   // a link.
@@ -48,7 +48,7 @@
 {#snippet entries(sections: Section[])}
   <ul>
     {#each sections as section (section.title)}
-      {@const [firstTab] = offeredTabs(section, currentRoute.database)}
+      {@const [firstTab] = availableTabs(section, currentRoute.database)}
       {#if firstTab}
         <li>
           <a
@@ -58,8 +58,10 @@
           >
             <section.icon size={16} />{section.title}
           </a>
-          {#if firstTab.path === "tasks" && attention.count}
-            <b class="count">{attention.count}<span class="hidden-text">{attention.count === 1 ? " needs" : " need"} attention</span></b>
+          {#if firstTab.path === "tasks" && taskAlerts.count}
+            <b class="count">
+              {taskAlerts.count}<span class="visually-hidden">{taskAlerts.count === 1 ? " needs" : " need"} attention</span>
+            </b>
           {/if}
         </li>
       {/if}
@@ -72,7 +74,7 @@
     height: 100%;
     overflow: auto;
     padding: 0 10px 16px;
-    background: var(--side);
+    background: var(--sidebar-bg);
     color: #c6cbdd;
     scrollbar-color: #3d4460 transparent;
     scrollbar-width: thin;
@@ -114,7 +116,7 @@
   nav h2 {
     margin: 12px 8px 3px;
     color: #9aa1ba;
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     font-weight: 500;
   }
   ul {

@@ -27,12 +27,12 @@
   }
 </script>
 
-<button type="button" class="button bare icon" aria-label={label} title="More actions" popovertarget={id} bind:this={button}>
+<button type="button" class="button ghost icon" aria-label={label} title="More actions" popovertarget={id} bind:this={button}>
   <Ellipsis size={16} />
 </button>
 <div {id} popover="auto" style:width="{WIDTH}px" onbeforetoggle={positionMenu} bind:this={popover}>
   {#each items as { title, danger, run } (title)}
-    <button type="button" class="button bare" class:danger onclick={() => runAction(run)}>{title}</button>
+    <button type="button" class="button ghost" class:danger onclick={() => runAction(run)}>{title}</button>
   {/each}
 </div>
 
@@ -41,9 +41,9 @@
     inset: auto;
     margin: 0;
     padding: 5px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 8px;
-    background: var(--raised);
+    background: var(--surface-raised);
     color: var(--text);
     box-shadow: var(--shadow);
   }

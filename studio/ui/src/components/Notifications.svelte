@@ -22,14 +22,14 @@
 </script>
 
 {#if !open}
-  <div class="fresh" role="status">
+  <div class="toasts" role="status">
     {#each notices.toasts as notice (notice.key)}
       <div class="notice {notice.kind}">
         <p>
           {notice.text}
           {#if notice.link}<a href={notice.link.to}>{notice.link.text}</a>{/if}
         </p>
-        <button class="button bare icon" aria-label="Dismiss" onclick={() => hideToast(notice)}><X size={14} /></button>
+        <button class="button ghost icon" aria-label="Dismiss" onclick={() => hideToast(notice)}><X size={14} /></button>
       </div>
     {/each}
   </div>
@@ -46,7 +46,7 @@
   {#if open}
     <header>
       <h2>Notifications</h2>
-      <button class="button bare icon" aria-label="Close" popovertarget="notifications" popovertargetaction="hide"><X size={16} /></button>
+      <button class="button ghost icon" aria-label="Close" popovertarget="notifications" popovertargetaction="hide"><X size={16} /></button>
     </header>
     <div class="list">
       {#each operations.list.slice(0, VISIBLE_MAX) as operation (`${operation.database}/${operation.Id}`)}
@@ -63,7 +63,7 @@
             {#if notice.link}<a href={notice.link.to}>{notice.link.text}</a>{/if}
             <br /><small>{formatTime(notice.at)}</small>
           </p>
-          <button class="button bare icon" aria-label="Dismiss" onclick={() => dismiss(notice)}><X size={14} /></button>
+          <button class="button ghost icon" aria-label="Dismiss" onclick={() => dismiss(notice)}><X size={14} /></button>
         </article>
       {/each}
       {#if operations.list.length + notices.history.length === 0}<p class="muted">No notifications yet.</p>{/if}
@@ -72,7 +72,7 @@
 </aside>
 
 <style>
-  .fresh {
+  .toasts {
     position: fixed;
     right: 16px;
     bottom: 40px;
@@ -88,19 +88,19 @@
     gap: 8px;
     padding: 9px 6px 9px 14px;
     border-radius: var(--radius);
-    background: var(--raised);
+    background: var(--surface-raised);
   }
   .notice p {
     white-space: pre-wrap;
     overflow-wrap: anywhere;
   }
-  .fresh .notice {
-    border: 1px solid var(--line);
+  .toasts .notice {
+    border: 1px solid var(--border);
     box-shadow: var(--shadow);
   }
-  .notice.problem {
-    background: var(--bad-back);
-    color: var(--bad);
+  .notice.error {
+    background: var(--error-bg);
+    color: var(--error);
   }
   .notice .button {
     flex: none;
@@ -116,8 +116,8 @@
     margin: 0;
     padding: 0;
     border: 0;
-    border-left: 1px solid var(--line);
-    background: var(--raised);
+    border-left: 1px solid var(--border);
+    background: var(--surface-raised);
     color: inherit;
     box-shadow: var(--shadow);
   }

@@ -36,7 +36,7 @@
       the list.
     -->
     {#each buttons as { name, to } (name)}
-      <button class="button bare" aria-disabled={to === start} onclick={() => onMove(to)}>{name}</button>
+      <button class="button ghost" aria-disabled={to === start} onclick={() => onMove(to)}>{name}</button>
     {/each}
   </nav>
 {/if}

@@ -73,7 +73,7 @@
       {#if q.name}
         <button
           type="button"
-          class="button bare icon"
+          class="button ghost icon"
           aria-label="Delete {q.name}"
           onclick={() => updateSaved(saved.filter((other) => other !== q))}
         >
@@ -130,7 +130,7 @@
     cursor: pointer;
   }
   .query:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   .query code {
     overflow: hidden;

@@ -34,7 +34,7 @@
   });
 </script>
 
-<div class="ask" class:both={showParameters}>
+<div class="query-input" class:with-parameters={showParameters}>
   <Editor {label} language="rql" bind:value={text} {markers} complete={completeQuery} {submit} {hint} />
   {#if showParameters}
     <Editor label="Parameters as JSON" language="json" bind:value={parameters} {submit} hint={'{ "name": "value" } for $name'} />
@@ -42,19 +42,19 @@
 </div>
 
 <style>
-  .ask {
+  .query-input {
     display: grid;
     flex: none;
     height: 190px;
     min-height: 80px;
     max-height: 70vh;
     overflow: hidden;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     resize: vertical;
   }
-  .ask.both {
+  .query-input.with-parameters {
     grid-template-columns: minmax(0, 2fr) minmax(0, 1fr);
     gap: 1px;
-    background: var(--line);
+    background: var(--border);
   }
 </style>

@@ -50,9 +50,9 @@
   }
   kbd {
     padding: 1px 6px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 4px;
-    background: var(--page);
-    font: var(--small) var(--font);
+    background: var(--page-bg);
+    font: var(--font-size-sm) var(--font-sans);
   }
 </style>

@@ -8,7 +8,7 @@
 </script>
 
 <section role="status">
-  <span class={good ? "good" : bad ? "bad" : "warn"}>
+  <span class={good ? "success" : bad ? "error" : "warning"}>
     {#if good}<Check size={20} />{:else}<Warning size={20} />{/if}
   </span>
   <div>

@@ -1,7 +1,7 @@
 <!-- Links to the views of the current section. It is empty if the view is not one of several tabs. -->
 <script lang="ts">
   import { currentRoute } from "../lib/router.svelte";
-  import { findSection, offeredTabs, viewLink } from "../sections";
+  import { findSection, availableTabs, viewLink } from "../sections";
   import type { View } from "../views";
 
   let { view }: { view: View } = $props();
@@ -9,7 +9,7 @@
   let nav = $state<HTMLElement>();
 
   const section = $derived(findSection(view));
-  const tabs = $derived(section ? offeredTabs(section, currentRoute.database) : []);
+  const tabs = $derived(section ? availableTabs(section, currentRoute.database) : []);
   const currentIndex = $derived(tabs.indexOf(view));
 
   // On a phone, the tabs scroll horizontally.
@@ -34,7 +34,7 @@
     grid-area: tabs;
     padding: 0 6px;
     overflow-x: auto;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   nav a {

@@ -31,14 +31,14 @@
   .axis {
     position: relative;
     height: 24px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   span {
     position: absolute;
     left: 0;
     height: 10000px; /* the grid line runs through all rows */
     padding: 3px 0 0 4px;
-    border-left: 1px solid var(--line);
+    border-left: 1px solid var(--border);
     pointer-events: none;
     line-height: 21px;
     font-variant-numeric: tabular-nums;

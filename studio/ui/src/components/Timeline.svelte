@@ -98,7 +98,7 @@
   timeline has keyboard controls)
 -->
 <div
-  class="pictures"
+  class="tracks"
   role="group"
   tabindex="0"
   aria-label="Timeline. Use the arrow keys to move, plus and minus to zoom, Home to show all, Space to pause"
@@ -116,14 +116,14 @@
 </div>
 
 {#if hover}
-  <div class="over" role="tooltip" style:left="{Math.min(hover.x + 14, innerWidth - 290)}px" style:top="{hover.y + 16}px">
+  <div class="tooltip" role="tooltip" style:left="{Math.min(hover.x + 14, innerWidth - 290)}px" style:top="{hover.y + 16}px">
     <p class="muted small">{formatClock(hover.at)}</p>
     {@render tooltip()}
   </div>
 {/if}
 
 <style>
-  .pictures {
+  .tracks {
     position: relative;
     display: grid;
     overflow: hidden;
@@ -133,7 +133,7 @@
     touch-action: pan-y;
     user-select: none;
   }
-  .pictures:focus-visible {
+  .tracks:focus-visible {
     outline-offset: -2px;
   }
   .legend {
@@ -142,7 +142,7 @@
     align-items: center;
     gap: 0 10px;
     padding: 0 12px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   .legend i {
     display: inline-block;
@@ -150,22 +150,22 @@
     height: 9px;
     border-radius: 2px;
   }
-  .over {
+  .tooltip {
     position: fixed;
     z-index: 6;
     display: grid;
     gap: 4px;
     width: 276px;
     padding: 8px 12px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
-    background: var(--raised);
+    background: var(--surface-raised);
     box-shadow: var(--shadow);
     overflow-wrap: anywhere;
     pointer-events: none;
   }
   @media (max-width: 760px) {
-    .pictures {
+    .tracks {
       grid-template-columns: 130px minmax(0, 1fr);
     }
   }

@@ -52,14 +52,14 @@
   <b>{title}</b>
   {#if note}<span class="muted small">{note}</span>{/if}
 </div>
-<div class="picture" role="img" aria-label={label} bind:clientWidth={width} style:height="{height}px">
+<div class="track" role="img" aria-label={label} bind:clientWidth={width} style:height="{height}px">
   <canvas bind:this={canvas} data-name={name} onpointermove={onHover}></canvas>
 </div>
 
 <style>
   .name,
-  .picture {
-    border-bottom: 1px solid var(--line);
+  .track {
+    border-bottom: 1px solid var(--border);
   }
   .name {
     display: grid;
@@ -73,7 +73,7 @@
     text-overflow: ellipsis;
     white-space: nowrap;
   }
-  .picture {
+  .track {
     box-sizing: content-box;
     min-width: 0;
     overflow: hidden;

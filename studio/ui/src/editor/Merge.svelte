@@ -19,13 +19,13 @@
   // colors.
   const diffTheme = EditorView.theme({
     "&": { height: "auto" },
-    "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "var(--bad-back)" },
-    "&.cm-merge-b .cm-changedLine, .cm-inlineChangedLine": { backgroundColor: "var(--good-back)" },
-    "&.cm-merge-a .cm-changedText": { background: "none", textDecoration: "underline var(--bad)" },
-    "&.cm-merge-b .cm-changedText": { background: "none", textDecoration: "underline var(--good)" },
-    "&.cm-merge-a .cm-changedLineGutter": { background: "var(--bad)" },
-    "&.cm-merge-b .cm-changedLineGutter": { background: "var(--good)" },
-    ".cm-collapsedLines": { background: "var(--hover)", color: "var(--muted)", padding: "3px 10px" },
+    "&.cm-merge-a .cm-changedLine, .cm-deletedChunk": { backgroundColor: "var(--error-bg)" },
+    "&.cm-merge-b .cm-changedLine, .cm-inlineChangedLine": { backgroundColor: "var(--success-bg)" },
+    "&.cm-merge-a .cm-changedText": { background: "none", textDecoration: "underline var(--error)" },
+    "&.cm-merge-b .cm-changedText": { background: "none", textDecoration: "underline var(--success)" },
+    "&.cm-merge-a .cm-changedLineGutter": { background: "var(--error)" },
+    "&.cm-merge-b .cm-changedLineGutter": { background: "var(--success)" },
+    ".cm-collapsedLines": { background: "var(--hover-bg)", color: "var(--muted)", padding: "3px 10px" },
     // Remove the symbols around the label of collapsed lines, because few fonts have them.
     ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" },
   });

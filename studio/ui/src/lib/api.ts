@@ -3,17 +3,17 @@
 
 import { untrack } from "svelte";
 
-import { identify, session, waitForSignIn } from "./session.svelte";
+import { refreshIdentity, session, waitForSignIn } from "./session.svelte";
 
 // The root URL of the server. The Studio is served one path segment below it, whatever prefix a
 // proxy adds.
 export const serverRoot = new URL("..", document.baseURI);
 
-// Query holds the query parameters of a URL. It is unrelated to RQL queries.
-export type Query = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
+// QueryParams holds the query parameters of a URL. It is unrelated to RQL queries.
+export type QueryParams = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
 
 export interface RequestOptions {
-  query?: Query;
+  query?: QueryParams;
   body?: unknown; // a string, Blob or FormData is sent unchanged, anything else as JSON
   headers?: Record<string, string>;
   signal?: AbortSignal;
@@ -42,7 +42,7 @@ export class ApiError extends Error {
 
 // apiUrl returns the URL of path, which has no leading "/". Query parameters that are null,
 // undefined or "" are omitted, and an array repeats its parameter.
-export function apiUrl(path: string, query: Query = {}): URL {
+export function apiUrl(path: string, query: QueryParams = {}): URL {
   const url = new URL(path, serverRoot);
   for (const [name, value] of Object.entries(query)) {
     for (const item of Array.isArray(value) ? value : [value]) {
@@ -66,7 +66,7 @@ export async function send(method: string, path: string, options?: RequestOption
       return await sendOnce(method, path, options);
     } catch (e) {
       if (!(e instanceof ApiError) || e.status !== 403) throw e;
-      await identify(); // the session has ended, or the user's permissions have changed
+      await refreshIdentity(); // the session has ended, or the user's permissions have changed
       if (session.authError === null) throw e;
       if (method !== "GET") throw new Error("You were signed out, so nothing was changed. Try again.");
     }

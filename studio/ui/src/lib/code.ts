@@ -35,8 +35,8 @@ export function curlPost(target: ConnectionTarget, route: string, flags = "-sSL"
   return `curl ${flags} -X POST ${isSecured(target) ? "--cert client.pem --cacert ca.pem " : ""}\\\n  ${shellQuote(url)}`;
 }
 
-// nodeStore returns Node.js code that opens a document store.
-export function nodeStore(target: ConnectionTarget): string {
+// nodeStoreSnippet returns Node.js code that opens a document store.
+export function nodeStoreSnippet(target: ConnectionTarget): string {
   const [imports, options] = isSecured(target)
     ? [
         'import { readFileSync } from "node:fs";\n',
@@ -49,9 +49,9 @@ const store = new DocumentStore(${stringLiteral(target.url)}, ${stringLiteral(ta
 store.initialize();`;
 }
 
-// goStore returns Go code that opens a document store, for use in a function that has a ctx and
-// returns an error.
-export function goStore(target: ConnectionTarget): string {
+// goStoreSnippet returns Go code that opens a document store, for use in a function that has a ctx
+// and returns an error.
+export function goStoreSnippet(target: ConnectionTarget): string {
   const tls = isSecured(target) ? "\n\tTLS:      tlsConfig, // with your client certificate and the cluster's CA certificate" : "";
   return `// import "github.com/rookerydb/rookery/client"
 store, err := client.Open(ctx, client.Config{

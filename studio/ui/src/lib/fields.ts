@@ -1,6 +1,6 @@
-// Field describes one input of the form that components/FieldsForm.svelte renders.
+// FormField describes one input of the form that components/FieldsForm.svelte renders.
 
-export interface Field {
+export interface FormField {
   name: string; // the property of the settings object that the input edits
   label: string;
   hint?: string; // placeholder text

@@ -1,6 +1,6 @@
 // Display names of clearances, access levels and permissions, which session.svelte.ts defines.
 
-import type { Clearance, Level, Permission } from "./session.svelte";
+import type { Clearance, AccessLevel, Permission } from "./session.svelte";
 
 export const CLEARANCE_LABELS: Record<Clearance, string> = {
   ValidUser: "User",
@@ -9,7 +9,7 @@ export const CLEARANCE_LABELS: Record<Clearance, string> = {
   ClusterNode: "Cluster node",
 };
 
-export const LEVEL_LABELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
+export const LEVEL_LABELS: Record<AccessLevel, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
 
 // describePermission returns the access that a permission requires, such as "read-write access to
 // Shop". If database is empty, a database permission applies to the whole server, and so requires

@@ -1,8 +1,8 @@
 // Live feeds from the server: WebSockets that deliver JSON messages and reconnect until they are
 // closed.
 
-import { apiUrl, type Query } from "./api";
-import { identify, isAuthenticated, waitForSignIn } from "./session.svelte";
+import { apiUrl, type QueryParams } from "./api";
+import { refreshIdentity, isAuthenticated, waitForSignIn } from "./session.svelte";
 
 const RECONNECT_DELAYS_MS = [250, 500, 1000, 2000, 5000]; // the last delay repeats
 
@@ -21,7 +21,7 @@ export interface Listener<T> {
 
 // openFeed connects to the feed at path, with optional query parameters, and keeps it connected
 // until close is called.
-export function openFeed<T = any>(path: string, listener: Listener<T>, query?: Query): Feed {
+export function openFeed<T = any>(path: string, listener: Listener<T>, query?: QueryParams): Feed {
   const url = apiUrl(path, query);
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   let socket: WebSocket | undefined;
@@ -61,7 +61,7 @@ export function openFeed<T = any>(path: string, listener: Listener<T>, query?: Q
   // A WebSocket does not report why it was rejected, and retrying is pointless once the session has
   // ended. So check the session first, and wait for a sign-in if necessary.
   async function reconnect() {
-    if (isAuthenticated()) await identify().then(waitForSignIn);
+    if (isAuthenticated()) await refreshIdentity().then(waitForSignIn);
     if (!isClosed) connect();
   }
 

@@ -12,7 +12,7 @@ const IDLE_POLL_MS = 10_000;
 export interface Notice {
   key: number; // unique among notices
   at: string; // when the notice was created, in ISO 8601
-  kind: "done" | "problem";
+  kind: "done" | "error";
   text: string;
   link?: { text: string; to: string };
 }
@@ -46,7 +46,7 @@ export const showToast = (text: string) => void show({ kind: "done", text });
 export const notifySuccess = (text: string, link?: Notice["link"]) => notify({ kind: "done", text, link });
 // notifyError reports e, prefixed with `context` and a colon unless `context` is empty.
 export const notifyError = (e: unknown, context = "") =>
-  notify({ kind: e instanceof CanceledError ? "done" : "problem", text: (context && context + ": ") + errorMessage(e) });
+  notify({ kind: e instanceof CanceledError ? "done" : "error", text: (context && context + ": ") + errorMessage(e) });
 
 // CanceledError means that an operation ended because a user canceled it. It is not shown as a
 // failure.

@@ -1,18 +1,18 @@
-import { get, isAborted, type Query } from "./api";
+import { get, isAborted, type QueryParams } from "./api";
 
 const POLL_MS = 3000;
 export const LIVE_POLL_MS = 500; // polling interval for views that users watch in real time
 
-// Polled keeps a server response up to date by polling, as long as the component that created it is
-// mounted. After a failure, value keeps the last response.
-export class Polled<T> {
+// PolledResource keeps a server response up to date by polling, as long as the component that
+// created it is mounted. After a failure, value keeps the last response.
+export class PolledResource<T> {
   value = $state.raw<T | null>(null);
   failure = $state.raw<unknown>(null);
   receivedAt = $state(0); // when value arrived, in Unix milliseconds
 
   #path: string;
   #interval: number | ((last: T | null) => number);
-  #query: () => Query;
+  #query: () => QueryParams;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #controller: AbortController | undefined;
   #destroyed = false;
@@ -20,7 +20,7 @@ export class Polled<T> {
   // `query` returns the URL query parameters. If reactive state that it reads changes, a new
   // request is sent at once. interval is the pause between requests in milliseconds, or a function
   // that computes the pause from the last response.
-  constructor(path: string, query: () => Query = () => ({}), interval: number | ((last: T | null) => number) = POLL_MS) {
+  constructor(path: string, query: () => QueryParams = () => ({}), interval: number | ((last: T | null) => number) = POLL_MS) {
     [this.#path, this.#query, this.#interval] = [path, query, interval];
     $effect(() => {
       this.#destroyed = false;

@@ -3,16 +3,16 @@
 
 import { currentRoute } from "./router.svelte";
 
-// Clearance is the role of a credential in the whole cluster. Level is a credential's access to one
-// database, which only matters for the lowest clearance, ValidUser. Together they determine whether
-// the user has a Permission that a route requires.
+// Clearance is the role of a credential in the whole cluster. AccessLevel is a credential's access
+// to one database, which only matters for the lowest clearance, ValidUser. Together they determine
+// whether the user has a Permission that a route requires.
 export type Clearance = "ValidUser" | "Operator" | "ClusterAdmin" | "ClusterNode";
-export type Level = "Read" | "ReadWrite" | "Admin";
+export type AccessLevel = "Read" | "ReadWrite" | "Admin";
 
 // Grant is the access that a certificate or an API key allows.
 export interface Grant {
   SecurityClearance: Clearance;
-  Permissions: Record<string, Level>; // by database name; applies to the clearance ValidUser
+  Permissions: Record<string, AccessLevel>; // by database name; applies to the clearance ValidUser
 }
 
 // Caller is the current user, as the route certificates/whoami describes them.
@@ -31,7 +31,7 @@ const PERMISSIONS = ["user", "read", "write", "admin", "operator", "cluster admi
 export type Permission = (typeof PERMISSIONS)[number];
 
 // GRANTED_PERMISSION holds the highest permission that each clearance or level grants.
-const GRANTED_PERMISSION: Record<Clearance | Level, Permission> = {
+const GRANTED_PERMISSION: Record<Clearance | AccessLevel, Permission> = {
   ValidUser: "user",
   Read: "read",
   ReadWrite: "write",
@@ -73,15 +73,15 @@ export const isAuthenticated = () => session.me !== null && session.me.Via !== "
 let pendingIdentify: Promise<void> | undefined;
 let signInWaiters: (() => void)[] = [];
 
-// identify asks the server for the identity of the current user, and stores the outcome in session.
-// It never throws. Concurrent calls share one request, because the server throttles a client whose
-// requests it has rejected many times.
-export const identify = () => (pendingIdentify ??= fetchIdentity().finally(() => (pendingIdentify = undefined)));
+// refreshIdentity asks the server for the identity of the current user, and stores the outcome in
+// session. It never throws. Concurrent calls share one request, because the server throttles a
+// client whose requests it has rejected many times.
+export const refreshIdentity = () => (pendingIdentify ??= fetchIdentity().finally(() => (pendingIdentify = undefined)));
 
 async function fetchIdentity() {
   try {
     // This request cannot use send() from api.ts: send() waits for a sign-in, which only this
-    // request can detect. It also calls identify() after a rejection.
+    // request can detect. It also calls refreshIdentity() after a rejection.
     const response = await fetch(new URL("../certificates/whoami", document.baseURI), { cache: "no-store" });
     const body = await response.json().catch(() => null);
     if (response.status === 403 && /Auth(entication|orization)Exception$/.test(body?.Type)) session.authError = body.Message;

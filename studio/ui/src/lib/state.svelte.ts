@@ -4,7 +4,7 @@
 import { untrack } from "svelte";
 
 import { get, isAborted, databasePath } from "./api";
-import { identify, isAuthenticated, session } from "./session.svelte";
+import { refreshIdentity, isAuthenticated, session } from "./session.svelte";
 
 const POLL_MS = 3000;
 
@@ -36,7 +36,7 @@ export function backupWarningLabel(d: Database | undefined): string {
   return !d.Backup.HasSchedule ? "No backup schedule" : d.Backup.LastProven ? "Backups need attention" : "No proven backup";
 }
 
-export interface Stats {
+export interface DatabaseStats {
   CountOfDocuments: number;
   CountOfIndexes: number;
   Indexes: { Name: string; IsStale: boolean; State: string; Type: string }[];
@@ -56,7 +56,7 @@ export const findDatabase = (name: string) => server.databases?.find((d) => d.Na
 
 // currentDatabase is the database that selectDatabase has selected. collections maps the name of
 // each collection to its number of documents.
-export const currentDatabase = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
+export const currentDatabase = $state({ name: "", stats: null as DatabaseStats | null, collections: {} as Record<string, number> });
 
 let timer: ReturnType<typeof setTimeout> | undefined;
 let controller: AbortController | undefined;
@@ -79,12 +79,12 @@ export async function refreshState() {
   try {
     // Permissions can change while the page is open. The state is read untracked, because an effect
     // that calls this function must not depend on the state that it changes.
-    if (untrack(() => server.databases && isAuthenticated() && session.authError === null)) await identify();
+    if (untrack(() => server.databases && isAuthenticated() && session.authError === null)) await refreshIdentity();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
     const { name } = currentDatabase;
     if (isOpen(findDatabase(name))) {
       const [stats, collections] = await Promise.all([
-        get<Stats>(databasePath(name, "stats"), { signal }),
+        get<DatabaseStats>(databasePath(name, "stats"), { signal }),
         get(databasePath(name, "collections/stats"), { signal }),
       ]);
       if (currentDatabase.name === name) [currentDatabase.stats, currentDatabase.collections] = [stats, collections.Collections];

@@ -1,8 +1,8 @@
-// Tail keeps the most recent rows of a live feed, newest first. Pass setVisibleRange and row to a
-// Grid. While the user is scrolled down, new rows are held back so that the visible rows don't
+// TailBuffer keeps the most recent rows of a live feed, newest first. Pass setVisibleRange and row
+// to a Grid. While the user is scrolled down, new rows are held back so that the visible rows don't
 // move.
 
-export class Tail<Row> {
+export class TailBuffer<Row> {
   rows = $state.raw<Row[]>([]); // the displayed rows, which match the filter
   pendingCount = $state(0); // number of new matching rows that are not displayed yet
   total = $state(0); // number of retained rows, matching or not

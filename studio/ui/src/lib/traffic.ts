@@ -1,7 +1,7 @@
 // The server's aggregated request statistics for the last few minutes. Only operators can read
 // them.
 
-import { get, type Query } from "./api";
+import { get, type QueryParams } from "./api";
 
 // RequestGroup sums the requests that ended in the same second, with the same database, route and
 // status. The sizes and the elapsed time are totals over those requests.
@@ -23,4 +23,5 @@ export interface TrafficHistory {
   Results: RequestGroup[];
 }
 
-export const loadTrafficHistory = (query: Query, signal: AbortSignal) => get<TrafficHistory>("admin/traffic-history", { query, signal });
+export const loadTrafficHistory = (query: QueryParams, signal: AbortSignal) =>
+  get<TrafficHistory>("admin/traffic-history", { query, signal });

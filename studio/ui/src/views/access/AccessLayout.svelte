@@ -20,7 +20,7 @@
 <div class="view">
   {#if me.Secured || !missingFeature}
     {#if me.Secured && me.UnsecuredUrls?.length}
-      <p class="plain-listener">
+      <p class="http-warning">
         To close {me.UnsecuredUrls.join(" and ")}, move its clients to https, remove it from <code>ServerUrl</code>, and restart the node.
       </p>
     {/if}
@@ -57,9 +57,9 @@
 </div>
 
 <style>
-  .plain-listener {
+  .http-warning {
     padding: 8px 16px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   .unsecured {
     display: grid;

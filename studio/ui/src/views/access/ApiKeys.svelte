@@ -53,11 +53,11 @@
   </header>
   {#if accounts.length > 0}
     <div class="scroll">
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
             <th>Account</th><th>Key</th><th>Clearance</th><th>Databases</th><th>Last used</th><th>Expires</th>
-            <th><span class="hidden-text">Actions</span></th>
+            <th><span class="visually-hidden">Actions</span></th>
           </tr>
         </thead>
         {#each accounts.slice(0, VISIBLE_MAX) as [account, keys] (account)}
@@ -77,11 +77,13 @@
                 <td><Expires item={apiKey} /></td>
                 <td class="actions">
                   {#if mayManage(apiKey.SecurityClearance)}
-                    <button class="button bare" aria-label="Edit {name}" onclick={() => (dialog = { action: "edit", apiKey })}>Edit</button>
-                    <button class="button bare" aria-label="Replace {name}" onclick={() => (dialog = { action: "replace", apiKey })}>
+                    <button class="button ghost" aria-label="Edit {name}" onclick={() => (dialog = { action: "edit", apiKey })}>
+                      Edit
+                    </button>
+                    <button class="button ghost" aria-label="Replace {name}" onclick={() => (dialog = { action: "replace", apiKey })}>
                       Replace
                     </button>
-                    <button class="button bare danger" aria-label="Revoke {name}" onclick={() => (dialog = { action: "revoke", apiKey })}>
+                    <button class="button ghost danger" aria-label="Revoke {name}" onclick={() => (dialog = { action: "revoke", apiKey })}>
                       Revoke
                     </button>
                   {/if}
@@ -111,7 +113,7 @@
       Programs and Studio sessions with this key lose access to all nodes.
       {apiKey.LastUsed ? `It was last used ${formatAgo(apiKey.LastUsed)}.` : "No use has been recorded."}
     </p>
-    {#if isOwn(apiKey)}<p class="warn">You are signed in with this key.</p>{/if}
+    {#if isOwn(apiKey)}<p class="warning">You are signed in with this key.</p>{/if}
   </Confirm>
 {/if}
 

@@ -9,7 +9,7 @@
   import { formatCount, pluralize, formatTime } from "../../lib/format";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Entry {
@@ -37,7 +37,7 @@
   const pageCursors = $derived(currentRoute.query.before?.match(/\d+/g) ?? []);
   const before = $derived(pageCursors.at(-1));
   // One extra entry is requested, to find out whether older entries exist.
-  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE_SIZE + 1, before }));
+  const log = new PolledResource<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE_SIZE + 1, before }));
   const entries = $derived(log.value?.Results.slice(0, PAGE_SIZE));
 
   let verifying = $state(false);
@@ -57,10 +57,10 @@
   }
 </script>
 
-<div class="bar">
-  <button class="button main" disabled={verifying} onclick={verify}>{verifying ? "Verifying…" : "Verify log"}</button>
+<div class="toolbar">
+  <button class="button primary" disabled={verifying} onclick={verify}>{verifying ? "Verifying…" : "Verify log"}</button>
   <span class="muted">Administration and refused sign-ins on node {server.node}. Each node has its own log.</span>
-  <span class="push"></span>
+  <span class="ml-auto"></span>
   <button class="button" disabled={!before} onclick={() => goToPage([])}>Newest</button>
   <button class="button" disabled={!before} onclick={() => goToPage(pageCursors.slice(0, -1))}>Newer</button>
   <button
@@ -87,14 +87,14 @@
         title="The audit log was changed or damaged"
         text="Keep a copy of its files, and check who has access to this machine."
       />
-      <ul class="bad">
+      <ul class="error">
         {#each verification.Problems ?? [] as problem, i (i)}<li>{problem}</li>{/each}
       </ul>
     {/if}
     {#if entries?.length}
       <div class="card">
         <HorizontalScroll>
-          <table class="plain">
+          <table class="data-table">
             <thead>
               <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
             </thead>
@@ -102,17 +102,17 @@
               {#each entries as entry, i (i)}
                 <tr>
                   <td class="number muted">{formatCount(entry.Number)}</td>
-                  <td class="whole">{formatTime(entry.Time)}</td>
+                  <td class="nowrap">{formatTime(entry.Time)}</td>
                   <td class="name" title={entry.Credential}>
                     {entry.Caller || "–"}
-                    <div class="muted small whole">{[entry.Via, entry.From].filter(Boolean).join(", ")}</div>
+                    <div class="muted small nowrap">{[entry.Via, entry.From].filter(Boolean).join(", ")}</div>
                   </td>
                   <td class="name">
                     <code>{entry.Action}</code>
                     <div class="muted small">{entry.Target}</div>
                   </td>
                   <td class="name">
-                    <span class={{ Started: "muted", Succeeded: "" }[entry.Outcome] ?? "bad"}>{entry.Outcome}</span>
+                    <span class={{ Started: "muted", Succeeded: "" }[entry.Outcome] ?? "error"}>{entry.Outcome}</span>
                     {#if entry.Count! > 1}{formatCount(entry.Count!)} times{/if}
                     {#if entry.Status >= 400}<span class="muted">({entry.Status})</span>{/if}
                     {#if entry.Reason}<div class="muted small">{entry.Reason}</div>{/if}
@@ -130,7 +130,7 @@
 {/key}
 
 <style>
-  .whole {
+  .nowrap {
     white-space: nowrap;
   }
   ul {

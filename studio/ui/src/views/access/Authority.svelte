@@ -12,7 +12,7 @@
   import { joinWithAnd } from "../cluster/cluster";
   import { DAY_MS, msUntil } from "./access";
   import Expires from "./Expires.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Status {
@@ -29,7 +29,7 @@
   const OVERDUE_MS = 14 * DAY_MS;
   const STATE_LABELS = { Signing: "Signs new certificates", Trusted: "Trusted", Retired: "Retired" };
 
-  const status = new Polled<Status>("admin/certificates/authority");
+  const status = new PolledResource<Status>("admin/certificates/authority");
 
   let rotating = $state(false); // the dialog that confirms a rotation is open
   let immediately = $state(false); // the rotation stops trusting the old CA at once
@@ -77,7 +77,7 @@
   }
 </script>
 
-<div class="bar">
+<div class="toolbar">
   <button class="button" disabled={!status.value} onclick={download}>Download ca.pem</button>
   {#if may("cluster admin")}<button class="button" onclick={() => ([rotating, immediately] = [true, false])}>Rotate authority</button>{/if}
 </div>
@@ -90,7 +90,7 @@
         <h2>Authorities</h2>
         <span class="muted small">Clients have to trust one of these</span>
       </header>
-      <table class="plain">
+      <table class="data-table">
         <thead><tr><th>ID</th><th>State</th><th>Expires</th></tr></thead>
         <tbody>
           {#each status.value.Authorities as a (a.Id)}
@@ -105,15 +105,15 @@
     </section>
     <section class="card list" aria-label="Node certificates">
       <header><h2>Node certificates</h2></header>
-      <table class="plain">
+      <table class="data-table">
         <thead><tr><th>Node</th><th>Signed by</th><th>State</th><th>Expires</th></tr></thead>
         <tbody>
           {#each status.value.Nodes as n (n.NodeTag)}
             <tr>
-              <td><b class="letter">{n.NodeTag}</b></td>
+              <td><b class="node-badge">{n.NodeTag}</b></td>
               <td class="mono">{n.Authority || "–"}</td>
               <td>
-                {#if n.Current}Current{:else}<span class="tag warn">Waiting for renewal</span>{/if}
+                {#if n.Current}Current{:else}<span class="tag warning">Waiting for renewal</span>{/if}
               </td>
               <td>
                 {#if n.NotAfter}<Expires item={n} noWarning={msUntil(n.NotAfter) >= OVERDUE_MS} />{:else}–{/if}
@@ -138,9 +138,9 @@
       The cluster creates a new authority, and each node gets a new certificate while it runs. Client certificates and API keys keep
       working.
     </p>
-    <label class="check"><input type="checkbox" bind:checked={immediately} /> Stop trusting the old authority at once</label>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={immediately} /> Stop trusting the old authority at once</label>
     {#if immediately}
-      <p class="bad">
+      <p class="error">
         Do this only if its key was stolen. All join tokens are revoked. Nodes that are down have to join again. Give clients the new <code>
           ca.pem
         </code>.
@@ -150,14 +150,14 @@
 {/if}
 
 <style>
-  .letter {
+  .node-badge {
     display: inline-grid;
     place-items: center;
     min-width: 22px;
     height: 22px;
     padding: 0 5px;
     border-radius: 5px;
-    background: var(--chosen);
-    font-size: var(--small);
+    background: var(--selected-bg);
+    font-size: var(--font-size-sm);
   }
 </style>

@@ -41,9 +41,9 @@
   <header><h2>Certificates</h2></header>
   {#if matching.length > 0}
     <div class="scroll">
-      <table class="plain">
+      <table class="data-table">
         <thead>
-          <tr><th>Name</th><th>Clearance</th><th>Databases</th><th>Expires</th><th><span class="hidden-text">Actions</span></th></tr>
+          <tr><th>Name</th><th>Clearance</th><th>Databases</th><th>Expires</th><th><span class="visually-hidden">Actions</span></th></tr>
         </thead>
         <tbody>
           {#each matching.slice(0, VISIBLE_MAX) as certificate (certificate.Thumbprint)}
@@ -52,7 +52,7 @@
               <td class="name">
                 <b>{certificate.Name}</b>
                 {#if isOwn}<span class="tag">You</span>{/if}
-                {#if replaced.has(certificate)}<span class="tag warn" title="A newer certificate has the same name">Replaced</span>{/if}
+                {#if replaced.has(certificate)}<span class="tag warning" title="A newer certificate has the same name">Replaced</span>{/if}
                 <div class="muted small mono" title={certificate.Thumbprint}>{certificate.Thumbprint.slice(0, 12)}…</div>
               </td>
               <td>{CLEARANCE_LABELS[certificate.SecurityClearance]}</td>
@@ -61,21 +61,21 @@
               <td class="actions">
                 {#if mayManage(certificate.SecurityClearance)}
                   <button
-                    class="button bare"
+                    class="button ghost"
                     aria-label="Edit {certificate.Name}"
                     onclick={() => (dialog = { action: "edit", certificate })}
                   >
                     Edit
                   </button>
                   <button
-                    class="button bare"
+                    class="button ghost"
                     aria-label="Replace {certificate.Name}"
                     onclick={() => (dialog = { action: "replace", certificate })}
                   >
                     Replace
                   </button>
                   <button
-                    class="button bare danger"
+                    class="button ghost danger"
                     aria-label="Revoke {certificate.Name}"
                     disabled={isOwn}
                     title={isOwn ? "You are signed in with this certificate" : undefined}

@@ -19,7 +19,7 @@
     align-items: center;
     gap: 10px;
     padding: 6px 6px 6px 12px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     background: var(--surface);
   }

@@ -15,12 +15,12 @@
   import NewCertificate from "./NewCertificate.svelte";
   import NewKey from "./NewKey.svelte";
   import NewToken from "./NewToken.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import UploadCertificate from "./UploadCertificate.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
 
-  const certificates = new Polled<{ Results: Certificate[] }>("admin/certificates", () => ({ metadataOnly: true }));
-  const keys = new Polled<{ Results: ApiKey[] }>("admin/api-keys");
+  const certificates = new PolledResource<{ Results: Certificate[] }>("admin/certificates", () => ({ metadataOnly: true }));
+  const keys = new PolledResource<{ Results: ApiKey[] }>("admin/api-keys");
 
   let tokens = $state<JoinTokens>(); // the component, which loads the join tokens itself
   let dialog = $state<"" | "certificate" | "upload" | "key" | "token">("");
@@ -35,13 +35,13 @@
   }
 </script>
 
-<div class="bar">
-  <button class="button main" onclick={() => (dialog = "certificate")}><Plus size={15} /> New certificate</button>
+<div class="toolbar">
+  <button class="button primary" onclick={() => (dialog = "certificate")}><Plus size={15} /> New certificate</button>
   <button class="button" onclick={() => (dialog = "key")}>New API key</button>
   {#if may("cluster admin")}<button class="button" onclick={() => (dialog = "token")}>New join token</button>{/if}
-  <button class="button bare" onclick={() => (dialog = "upload")}>Upload certificate</button>
+  <button class="button ghost" onclick={() => (dialog = "upload")}>Upload certificate</button>
   <input
-    class="input push"
+    class="input ml-auto"
     type="search"
     placeholder="Filter by name"
     aria-label="Filter by name"

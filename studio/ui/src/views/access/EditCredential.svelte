@@ -2,7 +2,7 @@
 <script lang="ts">
   import { post } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { identify, session } from "../../lib/session.svelte";
+  import { refreshIdentity, session } from "../../lib/session.svelte";
   import { toGrant, type ApiKey, type Certificate } from "./access";
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
@@ -21,7 +21,7 @@
     if ("Id" in credential) await post("admin/api-keys/edit", { body: { Id: credential.Id, ...body } });
     else await post("admin/certificates/edit", { body: { Thumbprint: credential.Thumbprint, ...body } });
     notifySuccess(`${"Id" in credential ? "API key" : "Certificate"} ${body.Name} saved.`);
-    if (isOwn) await identify();
+    if (isOwn) await refreshIdentity();
     close();
   }
 </script>
@@ -36,6 +36,6 @@
   <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
   <GrantFields bind:grant />
   {#if isOwn && grant.SecurityClearance !== credential.SecurityClearance}
-    <p class="warn">You are signed in with this credential. If you lower its clearance, you can't raise it again yourself.</p>
+    <p class="warning">You are signed in with this credential. If you lower its clearance, you can't raise it again yourself.</p>
   {/if}
 </FormDialog>

@@ -16,10 +16,10 @@
   {@const at = formatTime(item.NotAfter)}
   {@const ms = msUntil(item.NotAfter)}
   <span title={at}>
-    {#if ms <= 0}<b class="bad">Expired {at.slice(0, 10)}</b>
+    {#if ms <= 0}<b class="error">Expired {at.slice(0, 10)}</b>
     {:else if !expiresSoon(item.NotAfter)}{at.slice(0, 10)}
     {:else if noWarning}{formatTimeLeft(ms)}
-    {:else}<b class="warn">{formatTimeLeft(ms)}</b>{/if}
+    {:else}<b class="warning">{formatTimeLeft(ms)}</b>{/if}
   </span>
 {/if}
 

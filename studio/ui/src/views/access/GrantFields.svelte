@@ -4,7 +4,7 @@
 -->
 <script lang="ts">
   import { CLEARANCE_LABELS, LEVEL_LABELS } from "../../lib/grants";
-  import { mayManage, type Clearance, type Grant, type Level } from "../../lib/session.svelte";
+  import { mayManage, type Clearance, type Grant, type AccessLevel } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
 
   let { grant = $bindable() }: { grant: Grant } = $props();
@@ -32,7 +32,7 @@
   });
   const levels = $derived(new Map(Object.entries(grant.Permissions)));
 
-  function setLevel(name: string, level: Level | "") {
+  function setLevel(name: string, level: AccessLevel | "") {
     const others = [...levels].filter(([other]) => other !== name);
     grant.Permissions = Object.fromEntries(level ? [...others, [name, level]] : others);
   }
@@ -41,7 +41,7 @@
 <fieldset>
   <legend>Clearance</legend>
   {#each clearances as c (c)}
-    <label class="check">
+    <label class="checkbox-label">
       <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
       <span><b>{CLEARANCE_LABELS[c]}</b> <span class="muted">{DESCRIPTIONS[c]}</span></span>
     </label>
@@ -58,7 +58,7 @@
             class="input"
             aria-label="Access to {name}"
             value={levels.get(name) ?? ""}
-            onchange={(event) => setLevel(name, event.currentTarget.value as Level | "")}
+            onchange={(event) => setLevel(name, event.currentTarget.value as AccessLevel | "")}
           >
             <option value="">No access</option>
             {#each Object.entries(LEVEL_LABELS) as [level, title] (level)}<option value={level}>{title}</option>{/each}

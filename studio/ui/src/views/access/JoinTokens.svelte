@@ -6,12 +6,12 @@
   import { notifySuccess } from "../../lib/notifications.svelte";
   import type { JoinToken } from "./access";
   import Expires from "./Expires.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
 
   // filter is the search text, in lower case.
   let { filter }: { filter: string } = $props();
 
-  const tokens = new Polled<{ Results: JoinToken[] }>("admin/join-tokens");
+  const tokens = new PolledResource<{ Results: JoinToken[] }>("admin/join-tokens");
   export const refresh = tokens.refresh;
 
   let revoking = $state.raw<JoinToken | null>(null); // the token in the open confirmation dialog
@@ -34,10 +34,10 @@
   {#if tokens.failure}<ErrorMessage error={tokens.failure} />{/if}
   {#if matching?.length}
     <div class="scroll">
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
-            <th>Token</th><th>Role</th><th>Created by</th><th>Uses</th><th>Expires</th><th><span class="hidden-text">Actions</span></th>
+            <th>Token</th><th>Role</th><th>Created by</th><th>Uses</th><th>Expires</th><th><span class="visually-hidden">Actions</span></th>
           </tr>
         </thead>
         <tbody>
@@ -49,7 +49,7 @@
               <td>{token.MaxUses ? `${token.Uses} of ${token.MaxUses}` : `${token.Uses}, no limit`}</td>
               <td><Expires item={token} noWarning /></td>
               <td class="actions">
-                <button class="button bare danger" aria-label="Revoke {displayName(token)}" onclick={() => (revoking = token)}>
+                <button class="button ghost danger" aria-label="Revoke {displayName(token)}" onclick={() => (revoking = token)}>
                   Revoke
                 </button>
               </td>

@@ -66,7 +66,7 @@
     {#if replacing && !revokeOld}The old certificate works until you revoke it or it expires.{/if}
   </p>
   {#if replacing && replacing.Thumbprint !== session.me?.Thumbprint}
-    <label class="check"><input type="checkbox" bind:checked={revokeOld} /> Revoke the old certificate now</label>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={revokeOld} /> Revoke the old certificate now</label>
   {/if}
 </FormDialog>
 

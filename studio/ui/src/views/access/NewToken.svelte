@@ -49,6 +49,6 @@
       <span>Number of nodes</span>
       <input class="input" type="number" min="1" step="1" placeholder="No limit" bind:value={maxUses} />
     </label>
-    <label class="check"><input type="checkbox" bind:checked={isWatcher} /> Watcher: holds databases, but does not vote</label>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={isWatcher} /> Watcher: holds databases, but does not vote</label>
   </FormDialog>
 {/if}

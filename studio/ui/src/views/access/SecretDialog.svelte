@@ -13,5 +13,5 @@
 <Dialog {title} width={640} {close}>
   {@render children()}
   <Copyable {text} {noun} />
-  {#snippet actions()}<button type="button" class="button main" onclick={close}>Done</button>{/snippet}
+  {#snippet actions()}<button type="button" class="button primary" onclick={close}>Done</button>{/snippet}
 </Dialog>

@@ -92,16 +92,16 @@
 </script>
 
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
-  <div class="bar">
-    <span class="path">
+  <div class="toolbar">
+    <span class="breadcrumb">
       <a href={link("analyzers")}>Analyzers</a> <span class="muted">/</span> <b>{analyzer?.Name ?? "New analyzer"}</b>
     </span>
     {#if analyzer?.ServerWide}<span class="tag">All databases</span>{/if}
     {#if editable}
-      {#if changed}<span class="tag warn">Unsaved</span>{/if}
-      <span class="push"></span>
+      {#if changed}<span class="tag warning">Unsaved</span>{/if}
+      <span class="ml-auto"></span>
       {#if analyzer}<button type="button" class="button danger" onclick={() => (deleting = true)}>Delete</button>{/if}
-      <button class="button main" disabled={!changed || busy || !!duplicate}>Save</button>
+      <button class="button primary" disabled={!changed || busy || !!duplicate}>Save</button>
     {:else}
       <span class="muted">
         You can test changes. Saving them requires {serverWide ? "operator access" : `admin access to ${database}`}.
@@ -109,7 +109,7 @@
     {/if}
   </div>
   <div class="body">
-    {#if saveError}<p class="bad refusal" role="alert">Not saved. {saveError}</p>{/if}
+    {#if saveError}<p class="error form-error" role="alert">Not saved. {saveError}</p>{/if}
     <div class="cards">
       <section class="card">
         {#if !analyzer && editable}
@@ -118,11 +118,11 @@
             <input class="input" required pattern=".*\S.*" aria-invalid={!!duplicate} bind:value={name} />
           </label>
           {#if duplicate}
-            <p class="bad" role="alert">
+            <p class="error" role="alert">
               {duplicate.Name} already exists. Choose another name, or <a href={link("analyzer", { name: duplicate.Name })}>open it</a>.
             </p>
           {/if}
-          {#if may("operator")}<label class="check">
+          {#if may("operator")}<label class="checkbox-label">
               <input type="checkbox" bind:checked={serverWide} /> Define it for all databases
             </label>{/if}
         {/if}
@@ -130,7 +130,7 @@
         <div class="code">
           <Editor label="Code" language={isJsonDefinition(code) ? "json" : "csharp"} {markers} submit={save} bind:value={code} />
         </div>
-        {#if validationError}<pre class="bad" role="alert">{errorText(validationError)}</pre>{/if}
+        {#if validationError}<pre class="error" role="alert">{errorText(validationError)}</pre>{/if}
         <p class="muted small">
           Tokenizers: <code>Standard</code>, <code>Letter</code>, <code>Whitespace</code>, <code>Keyword</code>. Filters, applied in order:
           <code>LowerCase</code>, <code>AsciiFolding</code>, <code>PorterStem</code>, <code>Reverse</code>, <code>Stop</code>,
@@ -166,11 +166,11 @@
   />{/if}
 
 <style>
-  .path,
+  .breadcrumb,
   p {
     overflow-wrap: anywhere;
   }
-  .refusal {
+  .form-error {
     margin-bottom: 12px;
   }
   .card {
@@ -185,7 +185,7 @@
     height: 200px;
     min-height: 60px;
     overflow: hidden;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     resize: vertical;
   }
@@ -203,7 +203,7 @@
   li {
     padding: 2px 8px;
     border-radius: 4px;
-    background: var(--chosen);
+    background: var(--selected-bg);
     overflow-wrap: anywhere;
     white-space: pre-wrap;
   }

@@ -21,19 +21,19 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if may("admin")}
-      <a class="button main" href={link("analyzer")}><Plus size={14} /> New analyzer</a>
+      <a class="button primary" href={link("analyzer")}><Plus size={14} /> New analyzer</a>
     {:else}
       <a class="button" href={link("analyzer")}>Test an analyzer</a>
     {/if}
   </div>
   {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
   {#if analyzers?.length}
-    <div class="body tight">
-      <table class="plain">
+    <div class="body no-padding">
+      <table class="data-table">
         <thead>
-          <tr><th>Name</th><th>Defined for</th><th>Steps</th><th>Used by</th><th><span class="hidden-text">Delete</span></th></tr>
+          <tr><th>Name</th><th>Defined for</th><th>Steps</th><th>Used by</th><th><span class="visually-hidden">Delete</span></th></tr>
         </thead>
         <tbody>
           {#each analyzers as analyzer (analyzer.Name)}
@@ -48,9 +48,9 @@
                     No index
                   </span>{/each}
               </td>
-              <td class="buttons">
+              <td class="row-actions">
                 {#if mayChange(analyzer)}<button
-                    class="button bare danger"
+                    class="button ghost danger"
                     aria-label="Delete {analyzer.Name}"
                     onclick={() => (deleting = analyzer)}
                   >

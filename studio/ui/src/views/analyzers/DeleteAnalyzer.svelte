@@ -15,7 +15,7 @@
 </script>
 
 <Confirm title="Delete {analyzer.Name}?" confirmLabel="Delete analyzer" onConfirm={confirmDelete} {close}>
-  {#if analyzer.ServerWide}<p class="warn">This deletes it for all databases.</p>{/if}
+  {#if analyzer.ServerWide}<p class="warning">This deletes it for all databases.</p>{/if}
   {#if analyzer.indexes.length}
     <p>It is used by {analyzer.indexes.join(", ")}. An index keeps working without it until you reset or change the index.</p>
   {:else}

@@ -22,8 +22,10 @@
 </script>
 
 {#if may("admin", database.Name) && !database.Disabled}
-  <a class={database.Backup.Warning ? "warn" : "muted"} href={link("backups", {}, database.Name)} title={database.Backup.Warning}>{text}</a>
-{:else}<span class={database.Backup.Warning ? "warn" : "muted"} title={database.Backup.Warning}>{text}</span>{/if}
+  <a class={database.Backup.Warning ? "warning" : "muted"} href={link("backups", {}, database.Name)} title={database.Backup.Warning}>
+    {text}
+  </a>
+{:else}<span class={database.Backup.Warning ? "warning" : "muted"} title={database.Backup.Warning}>{text}</span>{/if}
 
 <style>
   a,

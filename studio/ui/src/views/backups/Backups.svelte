@@ -13,7 +13,7 @@
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { databasePath } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { refreshState } from "../../lib/state.svelte";
@@ -27,7 +27,7 @@
     unprotectedDuration,
     ACTION_TITLES,
     type Schedule,
-    type Status,
+    type BackupStatus,
     type BackupAction,
   } from "./backups";
   import Drills from "./Drills.svelte";
@@ -40,7 +40,7 @@
   import { formatLongDuration, parseTime, formatSince } from "./times";
 
   const database = currentRoute.database;
-  const polled = new Polled<Status>(databasePath(database, "admin/backups"), undefined, 1000);
+  const polled = new PolledResource<BackupStatus>(databasePath(database, "admin/backups"), undefined, 1000);
 
   // The choices in the "Back up now" dialog, or null while it is closed. id is the TaskId of the
   // chosen schedule.
@@ -113,10 +113,10 @@
 
 {#if status && summary}
   <div class="view">
-    <div class="bar">
+    <div class="toolbar">
       {#if schedules.length}
         <button
-          class="button main"
+          class="button primary"
           disabled={enabledSchedules.length === 0}
           title={enabledSchedules.length ? undefined : "Enable a schedule first"}
           onclick={() => (dialog = { id: enabledSchedules[0]!.TaskId, action: "Full" })}
@@ -124,20 +124,20 @@
           <Archive size={15} /> Back up now
         </button>
       {/if}
-      <a class="button" class:main={schedules.length === 0} href={link("backup-schedule")}><Plus size={15} /> New schedule</a>
+      <a class="button" class:primary={schedules.length === 0} href={link("backup-schedule")}><Plus size={15} /> New schedule</a>
       {#if may("operator")}<a class="button" href={link("restore", {}, "")}>Restore from another target</a>{/if}
-      <span class="push"><LiveIndicator {polled} /></span>
+      <span class="ml-auto"><LiveIndicator {polled} /></span>
     </div>
     <div class="body">
       <TasksOffNotice {database} />
       {#if schedules.length === 0}
-        <section class="first">
+        <section class="empty-state">
           <h2>{database} has no backup schedule</h2>
           <p class="muted">
             Replicas protect against lost machines, but not against a wrong delete. Choose a target, and the first backup starts when you
             save. After it, a restore drill proves that it can be restored.
           </p>
-          <p class="kinds">
+          <p class="target-types">
             {#each TARGET_KINDS as target (target)}<a class="button" href={link("backup-schedule", { target })}>
                 {TARGETS[target].title}
               </a>{/each}
@@ -145,7 +145,7 @@
         </section>
       {:else}
         <StatusSummary {...summary} />
-        {#each status.Warnings.slice(1).filter((w) => w.Text !== summary.text) as w}<p class="more warn">{w.Text}</p>{/each}
+        {#each status.Warnings.slice(1).filter((w) => w.Text !== summary.text) as w}<p class="extra-warning warning">{w.Text}</p>{/each}
         <KeyMetrics {metrics} />
         {#each schedules as schedule (schedule.TaskId)}
           {#if schedule.Running}<RunningBackup {database} name={schedule.Name} running={schedule.Running} {now} />{/if}
@@ -180,10 +180,10 @@
         </select>
       </label>
     {/if}
-    <label class="check">
+    <label class="checkbox-label">
       <input type="radio" name="work" value="Full" bind:group={dialog.action} /> Full <span class="muted">All data</span>
     </label>
-    <label class="check">
+    <label class="checkbox-label">
       <input type="radio" name="work" value="Incremental" bind:group={dialog.action} /> Incremental
       <span class="muted">What has changed since the last backup</span>
     </label>
@@ -191,24 +191,24 @@
 {/if}
 
 <style>
-  .first {
+  .empty-state {
     display: grid;
     gap: 10px;
     max-width: 640px;
   }
-  .kinds {
+  .target-types {
     display: flex;
     flex-wrap: wrap;
     gap: 8px;
   }
-  .kinds a {
+  .target-types a {
     text-decoration: none;
   }
-  .more {
+  .extra-warning {
     margin: -8px 0 14px 32px;
   }
   h2,
-  .more {
+  .extra-warning {
     overflow-wrap: anywhere;
   }
   .schedule {

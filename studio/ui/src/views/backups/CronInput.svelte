@@ -22,7 +22,7 @@
 
 <div class="field">
   <span aria-hidden="true">{label}</span>
-  <div class="both">
+  <div class="input-group">
     <select class="input" aria-label={label} bind:value={() => preset, (cron) => (value = cron)}>
       <option value="">Not scheduled</option>
       {#each PRESETS as cron (cron)}<option value={cron}>{describeCron(cron)}</option>{/each}
@@ -39,7 +39,7 @@
       bind:value
     />
   </div>
-  <p {id} class="small {nextRuns?.Error ? 'bad' : 'muted'}">
+  <p {id} class="small {nextRuns?.Error ? 'error' : 'muted'}">
     {#if nextRuns?.Error}{nextRuns.Error}
     {:else if nextRuns?.Next?.length}Next, in your local time: {nextRuns.Next.slice(0, 3)
         .map((t) => formatLocal(parseTime(t)).slice(0, 16))
@@ -48,7 +48,7 @@
 </div>
 
 <style>
-  .both {
+  .input-group {
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(min(200px, 100%), 1fr));
     gap: 6px 12px;

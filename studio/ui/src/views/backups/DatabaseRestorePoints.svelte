@@ -8,7 +8,7 @@
 
   import { errorMessage } from "../../lib/api";
   import { lastBackupTime, type Schedule, type Target } from "./backups";
-  import { listRestorePoints, newestPointTime, formatLaneSize, type Backup, type Lane, type Listing } from "./points";
+  import { listRestorePoints, newestPointTime, formatLaneSize, type Backup, type Lane, type RestorePointList } from "./points";
   import RestorePointPicker from "./RestorePointPicker.svelte";
   import TargetProblems from "./TargetProblems.svelte";
   import { parseTime } from "./times";
@@ -25,7 +25,7 @@
   // listings holds the listing of each target, by its key in `targets`. The property `until` is the
   // target's RestorableUntil, the end of its log, as reported just before the listing was made. As
   // long as the target still reports that value, the listing is up to date.
-  let listings = $state.raw<Record<string, Listing & { until?: string | null }>>({});
+  let listings = $state.raw<Record<string, RestorePointList & { until?: string | null }>>({});
   // idleUntil holds, for each target, a time up to which nothing was written after its newest
   // restore point.
   let idleUntil = $state<Record<string, number>>({});

@@ -7,5 +7,5 @@
 
 <p>It makes no more backups. Those that exist stay in their targets, and you can still restore them from the list of databases.</p>
 {#if definition.BackupEncryptionSettings?.EncryptionMode === "UseProvidedKey"}
-  <p class="warn">The server forgets their encryption key. Make sure that you have it.</p>
+  <p class="warning">The server forgets their encryption key. Make sure that you have it.</p>
 {/if}

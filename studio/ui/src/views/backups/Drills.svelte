@@ -18,15 +18,15 @@
   {/snippet}
   {#if schedule.Drills.length}
     <HorizontalScroll>
-      <table class="plain">
+      <table class="data-table">
         <thead><tr><th>When</th><th class="optional">Target</th><th>Result</th><th class="number optional">Took</th></tr></thead>
         <tbody>
           {#each schedule.Drills as drill}
             <tr>
-              <td class="when" title={formatLocal(parseTime(drill.At))}>{formatSince(parseTime(drill.At), now)}</td>
+              <td class="timestamp" title={formatLocal(parseTime(drill.At))}>{formatSince(parseTime(drill.At), now)}</td>
               <td class="optional">{TARGETS[drill.Target]?.title}</td>
               <td class="result">
-                <span class={drill.Ok ? "good" : "bad"}>{drill.Ok ? "Passed:" : "Failed:"}</span>
+                <span class={drill.Ok ? "success" : "error"}>{drill.Ok ? "Passed:" : "Failed:"}</span>
                 {withLocalTimes(drill.Error ?? drill.Summary)}
               </td>
               <td class="number optional">{drill.DurationInMs ? formatDuration(drill.DurationInMs) : "–"}</td>
@@ -41,7 +41,7 @@
 </Card>
 
 <style>
-  .when {
+  .timestamp {
     white-space: nowrap;
   }
   .result {

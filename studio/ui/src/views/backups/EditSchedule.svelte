@@ -8,7 +8,7 @@
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { get, databasePath } from "../../lib/api";
   import { link, currentRoute } from "../../lib/router.svelte";
-  import type { Status } from "./backups";
+  import type { BackupStatus } from "./backups";
   import { recommendedDefinition, SERVER_WIDE_PATH, type Definition } from "./definition";
   import ScheduleEditor from "./ScheduleEditor.svelte";
   import { TARGET_KINDS } from "./targets";
@@ -20,7 +20,7 @@
   // server-wide ones if no database is open.
   async function loadSchedules(): Promise<Definition[]> {
     if (!database) return (await get(`${SERVER_WIDE_PATH}/tasks`, { query: { type: "Backup" } })).Results;
-    const { Tasks } = await get<Status>(databasePath(database, "admin/backups"));
+    const { Tasks } = await get<BackupStatus>(databasePath(database, "admin/backups"));
     return Tasks.filter((s) => !s.ServerWide).map((s) => ({ ...s.Definition, TaskId: s.TaskId, Name: s.Name, Disabled: s.Disabled }));
   }
 

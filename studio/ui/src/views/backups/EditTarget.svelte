@@ -2,7 +2,7 @@
 <script lang="ts">
   import { errorMessage, post } from "../../lib/api";
   import TargetFields from "./TargetFields.svelte";
-  import { normalizeSettings, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
+  import { normalizeSettings, settingsKey, TARGETS, type TargetKind, type TargetSettings } from "./targets";
 
   let {
     kind,
@@ -11,7 +11,7 @@
     taskId,
   }: {
     kind: TargetKind;
-    settings: Settings;
+    settings: TargetSettings;
     testPath: string; // the API path of the connection test
     taskId: number; // the task whose stored secrets the test uses
   } = $props();
@@ -49,7 +49,7 @@
       An error stays visible while the user corrects the settings, because it may contain the host
       key fingerprint of an SFTP server, which the user has to copy into the form.
     -->
-    <p role="status" class={lastTest.error ? "bad" : "good"}>
+    <p role="status" class={lastTest.error ? "error" : "success"}>
       {#if !busy}{lastTest.error || (lastTest.request === body ? `${lastTest.location} works.` : "")}{/if}
     </p>
   </div>
@@ -62,7 +62,7 @@
     min-width: 0;
     margin: 0;
     padding: 6px 12px 12px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
   }
   legend {

@@ -19,4 +19,4 @@
 
 <Copyable text={key} noun="key" />
 <p class="muted">This key is shown only once. Without it, {consequence}.</p>
-<label class="check"><input type="checkbox" bind:checked={saved} /> I have saved the key in a safe place</label>
+<label class="checkbox-label"><input type="checkbox" bind:checked={saved} /> I have saved the key in a safe place</label>

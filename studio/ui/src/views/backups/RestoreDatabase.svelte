@@ -83,7 +83,7 @@
   </label>
   <ReplicasField bind:value={replicas} />
 </div>
-{#if isTaken}<p class="warn">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
+{#if isTaken}<p class="warning">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
 {#if encryption === "new"}<GeneratedKey {key} consequence="you can't read the data on another machine" bind:saved={keySaved} />{/if}
 <p class="note">
   {#if findDatabase(originalName)}<b>{originalName} itself doesn't change.</b>{/if}
@@ -103,6 +103,6 @@
   .note {
     padding: 9px 12px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

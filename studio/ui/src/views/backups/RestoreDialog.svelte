@@ -50,7 +50,7 @@
 <Dialog title="Restore {lane.database} to {choice.title}" width={scope === "document" && !started ? 920 : 600} {close} {submit}>
   <!-- The form is hidden, not removed, so that the user's input survives a failure. -->
   <div class="form" hidden={!!started}>
-    <p class={choice.warn ? "warn" : "muted"}>{choice.text}</p>
+    <p class={choice.warn ? "warning" : "muted"}>{choice.text}</p>
     {#if hasDatabases}
       <div class="options" role="radiogroup" aria-label="What to restore">
         <RadioOption name="what" value="database" bind:group={scope} title="Whole database">
@@ -67,18 +67,18 @@
   </div>
   {#if outcome}
     <div role="status">
-      <p class="good"><b>{outcome.text}</b></p>
+      <p class="success"><b>{outcome.text}</b></p>
       {#each outcome.notes as note}<p>{note}</p>{/each}
     </div>
   {:else if started}
     {#if operation}<OperationStatus {operation} />{:else}<p class="muted">Restoring…</p>{/if}
     <p class="muted">The restore continues if you close this dialog.</p>
   {/if}
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>{started ? "Close" : "Cancel"}</button>
-    {#if outcome && started}<a class="button main" href={started.resultLink.to} onclick={close}>{started.resultLink.text}</a>
-    {:else if !started}<button type="submit" class="button main" disabled={busy || !plan?.ready}>
+    {#if outcome && started}<a class="button primary" href={started.resultLink.to} onclick={close}>{started.resultLink.text}</a>
+    {:else if !started}<button type="submit" class="button primary" disabled={busy || !plan?.ready}>
         {busy ? "Checking…" : plan?.submitLabel}
       </button>{/if}
   {/snippet}

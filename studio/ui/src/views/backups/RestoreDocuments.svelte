@@ -130,12 +130,12 @@
   </label>
 </div>
 {#if scope === "collection"}
-  <label class="check"><input type="checkbox" bind:checked={onlyMissing} /> Only documents that don't exist now</label>
+  <label class="checkbox-label"><input type="checkbox" bind:checked={onlyMissing} /> Only documents that don't exist now</label>
 {/if}
 {#if wasConflict}
-  <p class="warn" role="status">{name} was in conflict at this point, so it can't be restored. Choose another point.</p>
+  <p class="warning" role="status">{name} was in conflict at this point, so it can't be restored. Choose another point.</p>
 {:else if preview?.total === 0}
-  <p class="warn" role="status">The backup has no {scope} “{name}” at this point. If it was deleted, choose an earlier point.</p>
+  <p class="warning" role="status">The backup has no {scope} “{name}” at this point. If it was deleted, choose an earlier point.</p>
 {:else if preview}
   {@const [first] = preview.documents}
   {#if scope === "document" && first?.backup}
@@ -174,7 +174,7 @@
   .versions {
     height: clamp(160px, 100vh - 560px, 420px);
     overflow: hidden;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
   }
   p {
@@ -183,6 +183,6 @@
   .note {
     padding: 9px 12px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

@@ -6,17 +6,17 @@
   import Card from "../subscriptions/Card.svelte";
   import { errorMessage } from "../../lib/api";
   import { KEY_PATTERN } from "./GeneratedKey.svelte";
-  import { listRestorePoints, newestPointTime, type Listing, type BackupSource } from "./points";
+  import { listRestorePoints, newestPointTime, type RestorePointList, type BackupSource } from "./points";
   import RestorePointPicker from "./RestorePointPicker.svelte";
   import TargetProblems from "./TargetProblems.svelte";
   import TargetFields from "./TargetFields.svelte";
-  import { normalizeSettings, TARGET_KINDS, TARGETS, type TargetKind, type Settings } from "./targets";
+  import { normalizeSettings, TARGET_KINDS, TARGETS, type TargetKind, type TargetSettings } from "./targets";
   import { formatLocal } from "./times";
 
   let kind = $state<TargetKind>("Local");
-  let settings = $state<Record<TargetKind, Settings>>({ Local: {}, S3: {}, Azure: {}, Sftp: {} });
+  let settings = $state<Record<TargetKind, TargetSettings>>({ Local: {}, S3: {}, Azure: {}, Sftp: {} });
   let key = $state(""); // the encryption key of the backups, if they have one
-  let lastSearch = $state.raw<{ source: BackupSource; listing?: Listing; failure?: string }>();
+  let lastSearch = $state.raw<{ source: BackupSource; listing?: RestorePointList; failure?: string }>();
   let busy = $state(false);
 
   const source = $derived.by((): BackupSource => {
@@ -54,7 +54,7 @@
       <Card title="Where are the backups?">
         <form class="stack" onsubmit={(e) => (e.preventDefault(), findBackups())}>
           <div class="row" role="radiogroup" aria-label="Kind of target">
-            {#each TARGET_KINDS as k (k)}<label class="check">
+            {#each TARGET_KINDS as k (k)}<label class="checkbox-label">
                 <input type="radio" name="kind" value={k} bind:group={kind} />
                 {TARGETS[k].title}
               </label>{/each}
@@ -72,8 +72,8 @@
               bind:value={key}
             />
           </label>
-          <p><button class="button" class:main={lanes.length === 0}>{busy ? "Searching…" : "Find backups"}</button></p>
-          {#if lastSearch?.failure}<p class="bad" role="alert">{lastSearch.failure}</p>{/if}
+          <p><button class="button" class:primary={lanes.length === 0}>{busy ? "Searching…" : "Find backups"}</button></p>
+          {#if lastSearch?.failure}<p class="error" role="alert">{lastSearch.failure}</p>{/if}
         </form>
       </Card>
       {#if listing}
@@ -84,7 +84,7 @@
             ? ""
             : "No backups here. Check the folder: a server-wide schedule has one below it for each database."}
         >
-          {#if listing.needsKey}<p class="bad">
+          {#if listing.needsKey}<p class="error">
               {key.trim() ? "Some backups here are encrypted with another key." : "Some backups here are encrypted: enter their key."}
             </p>
           {:else}<TargetProblems problems={listing.problems} />{/if}
@@ -108,7 +108,7 @@
     flex-wrap: wrap;
     gap: 8px 20px;
   }
-  .bad {
+  .error {
     overflow-wrap: anywhere;
   }
 </style>

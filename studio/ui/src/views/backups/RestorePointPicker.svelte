@@ -20,7 +20,7 @@
     parsePoint,
     type ResolvedPoint,
     type Lane,
-    type Point,
+    type RestorePoint,
   } from "./points";
   import RestoreDialog from "./RestoreDialog.svelte";
   import { DAY, HOUR, formatLocal, MINUTE } from "./times";
@@ -42,7 +42,7 @@
   const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
 
   let laneKey = $state("");
-  let point = $state.raw<Point>({}); // what the user asked for; {} means the latest point
+  let point = $state.raw<RestorePoint>({}); // what the user asked for; {} means the latest point
   let inputText = $state("");
   let zoom = $state(Infinity); // the length of the visible range; one of ZOOMS
   let visibleEnd = $state(Infinity); // the end of the visible range; Infinity follows latestTime
@@ -66,7 +66,7 @@
   // earliestTime, to leave a margin before the first backup.
   const from = $derived(Math.max(earliestTime - (latestTime - earliestTime) / 50, to - zoom));
 
-  function selectPoint(selected: Lane, newPoint: Point, text = formatPoint(newPoint)) {
+  function selectPoint(selected: Lane, newPoint: RestorePoint, text = formatPoint(newPoint)) {
     [laneKey, point, inputText] = [selected.key, newPoint, text];
     if (cursor !== undefined && (cursor < from || cursor > to)) centerOnCursor();
   }
@@ -79,9 +79,9 @@
 <Card title="Restore points">
   {#snippet tools()}
     {#if lane}
-      <div class="zooms" role="group" aria-label="Time shown">
+      <div class="zoom-controls" role="group" aria-label="Time shown">
         {#each Object.entries(ZOOMS) as [name, ms] (name)}
-          <button class="button bare" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), centerOnCursor())}>{name}</button>
+          <button class="button ghost" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), centerOnCursor())}>{name}</button>
         {/each}
       </div>
     {/if}
@@ -115,10 +115,10 @@
           {#each timelines as t (t.timeline)}<option value={t.timeline}>Timeline {t.timeline}, from {formatLocal(t.from)}</option>{/each}
         </select>
       {/if}
-      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warn" : "muted"}>
+      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warning" : "muted"}>
         {typeof choice === "string" ? choice : choice.text}
       </p>
-      <button class="button" class:main={primary} disabled={typeof choice === "string"}>
+      <button class="button" class:primary disabled={typeof choice === "string"}>
         <ArchiveRestore size={15} /> Restore to this point…
       </button>
     </form>
@@ -128,11 +128,11 @@
 {#if restoring}<RestoreDialog {...restoring} close={() => (restoring = null)} />{/if}
 
 <style>
-  .zooms {
+  .zoom-controls {
     display: flex;
   }
   [aria-pressed="true"].button {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   form {
     display: flex;
@@ -141,7 +141,7 @@
     gap: 8px 14px;
     margin: 10px -14px 0;
     padding: 12px 14px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
   input {
     width: 205px;

@@ -4,7 +4,7 @@
   restore any moment, and the gaps in that log. Times are in Unix milliseconds.
 -->
 <script lang="ts">
-  import { pointAtBackup, pointAtTime, adjacentBackup, newestPointTime, type Lane, type Point } from "./points";
+  import { pointAtBackup, pointAtTime, adjacentBackup, newestPointTime, type Lane, type RestorePoint } from "./points";
   import { formatLocal, SECOND, roundStep, axisTicks } from "./times";
 
   let {
@@ -20,7 +20,7 @@
     from: number; // `from` and `to` bound the visible range
     to: number;
     cursor: number | undefined; // the time to mark in the selected lane
-    onSelect: (lane: Lane, point: Point) => void; // the point {} means the latest restore point
+    onSelect: (lane: Lane, point: RestorePoint) => void; // the point {} means the latest restore point
   } = $props();
 
   const SNAP_DISTANCE = 8; // the pointer snaps to a backup within this many pixels
@@ -73,7 +73,7 @@
       lane.idleUntil || lane.spans.some((s) => s.last > s.first)
         ? pointAtTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
         : jump(direction);
-    const keys: Record<string, () => Point | undefined> = {
+    const keys: Record<string, () => RestorePoint | undefined> = {
       ArrowLeft: () => move(-1),
       ArrowDown: () => move(-1),
       ArrowRight: () => move(1),
@@ -115,7 +115,7 @@
       onkeydown={(event) => onKeydown(lane, event)}
     >
       {#each visibleRanges( [...lane.spans, ...((lane.idleUntil ?? 0) > newestPointTime(lane) ? [{ from: newestPointTime(lane), to: lane.idleUntil! }] : [])] ) as span}<i
-          class="mark span"
+          class="mark log-range"
           style:left={leftPercent(span.from)}
           style:width={widthPercent(span)}
         ></i>{/each}
@@ -129,7 +129,7 @@
       {/each}
       {#each visibleBackups(lane) as backup}
         <i
-          class="mark {backup.problem ? 'full damaged' : backup.full ? 'full' : 'increment'}"
+          class="mark {backup.problem ? 'full damaged' : backup.full ? 'full' : 'incremental'}"
           class:proven={backup.proven && !backup.problem}
           style:left={leftPercent(backup.at)}
           title="{backup.full ? 'Full' : 'Incremental'} backup, {formatLocal(backup.at)}{backup.problem ? `: ${backup.problem}` : ''}"
@@ -147,8 +147,8 @@
 <div class="legend muted small">
   <span><i class="mark full proven"></i> Full, proven</span>
   <span><i class="mark full"></i> Full</span>
-  <span><i class="mark increment"></i> Incremental</span>
-  <span><i class="mark span"></i> Any moment</span>
+  <span><i class="mark incremental"></i> Incremental</span>
+  <span><i class="mark log-range"></i> Any moment</span>
   <span><i class="mark gap"></i> Gap</span>
   <span><i class="mark full damaged"></i> Damaged</span>
   <span id="lane-keys">Arrow keys move, with Shift by one second. Page Up and Page Down go to a backup.</span>
@@ -175,7 +175,7 @@
     height: 24px;
     border-radius: 4px;
     outline-offset: 3px;
-    background: var(--hover);
+    background: var(--hover-bg);
     cursor: ew-resize;
     touch-action: pan-y;
     user-select: none;
@@ -183,7 +183,7 @@
   .track i {
     position: absolute;
   }
-  .span {
+  .log-range {
     inset-block: 0;
     min-width: 2px;
     background: color-mix(in srgb, var(--accent) 32%, var(--surface));
@@ -191,9 +191,9 @@
   .gap {
     inset-block: 0;
     min-width: 4px;
-    background: repeating-linear-gradient(-45deg, var(--bad) 0 2px, transparent 2px 5px);
+    background: repeating-linear-gradient(-45deg, var(--error) 0 2px, transparent 2px 5px);
   }
-  .increment {
+  .incremental {
     inset-block: 6px;
     width: 2px;
     margin-left: -1px;
@@ -209,13 +209,13 @@
     background: var(--surface);
   }
   .full.proven {
-    border-color: var(--good);
-    background: var(--good);
+    border-color: var(--success);
+    background: var(--success);
   }
   .full.damaged {
-    border-color: var(--bad);
+    border-color: var(--error);
     border-radius: 2px; /* color must not be the only cue */
-    background: var(--bad-back);
+    background: var(--error-bg);
   }
   .cursor {
     inset-block: -5px;
@@ -232,7 +232,7 @@
   .axis span {
     position: absolute;
     padding-left: 4px;
-    border-left: 1px solid var(--line);
+    border-left: 1px solid var(--border);
     white-space: nowrap;
   }
   .legend {
@@ -250,7 +250,7 @@
     height: 10px;
     margin: 0;
   }
-  .legend .mark:not(.increment) {
+  .legend .mark:not(.incremental) {
     width: 10px;
   }
   #lane-keys {

@@ -7,16 +7,20 @@
   import { formatBytes } from "../../lib/format";
   import { notifyError } from "../../lib/notifications.svelte";
   import NoticeCard from "../cluster/NoticeCard.svelte";
-  import { ACTION_TITLES, type Running } from "./backups";
+  import { ACTION_TITLES, type RunningBackup } from "./backups";
   import { formatLongDuration, parseTime } from "./times";
 
   // name is the name of the schedule, and `now` is the server's time in Unix milliseconds.
-  let { database, name, running, now }: { database: string; name: string; running: Running; now: number } = $props();
+  let { database, name, running, now }: { database: string; name: string; running: RunningBackup; now: number } = $props();
 
   let cancelingId = $state(0); // the ID of the operation that is being canceled
 
   const title = $derived(`${ACTION_TITLES[running.Kind]} of “${name}”`);
-  const { Phase = "", DoneBytes = 0, TotalBytes = 0 } = $derived(running.Progress ?? ({} as Partial<NonNullable<Running["Progress"]>>));
+  const {
+    Phase = "",
+    DoneBytes = 0,
+    TotalBytes = 0,
+  } = $derived(running.Progress ?? ({} as Partial<NonNullable<RunningBackup["Progress"]>>));
 
   async function cancel() {
     try {

@@ -102,13 +102,13 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <span class="path">
+  <div class="toolbar">
+    <span class="breadcrumb">
       <a href={link("backups")}>{database ? "Backups" : "Server backups"}</a> <span class="muted">/</span>
       <b>{original.TaskId ? original.Name : database ? "New schedule" : "New server-wide schedule"}</b>
     </span>
-    <span class="push warn small" role="status">{validationError}</span>
-    <button class="button main" form="schedule" disabled={busy || !!validationError || (!!original.TaskId && !isChanged)}>Save</button>
+    <span class="ml-auto warning small" role="status">{validationError}</span>
+    <button class="button primary" form="schedule" disabled={busy || !!validationError || (!!original.TaskId && !isChanged)}>Save</button>
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body">
@@ -136,7 +136,10 @@
           <div class="stack">
             <div class="row">
               {#each TARGET_KINDS as kind (kind)}
-                <label class="check"><input type="checkbox" value={kind} bind:group={draft.targets} /> {TARGETS[kind].title}</label>
+                <label class="checkbox-label">
+                  <input type="checkbox" value={kind} bind:group={draft.targets} />
+                  {TARGETS[kind].title}
+                </label>
               {/each}
             </div>
             {#each TARGET_KINDS.filter((kind) => draft.targets.includes(kind)) as kind (kind)}
@@ -148,7 +151,7 @@
           <Card title="Excluded databases">
             <p class="muted">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
             <div class="row databases">
-              {#each databaseNames as name (name)}<label class="check">
+              {#each databaseNames as name (name)}<label class="checkbox-label">
                   <input type="checkbox" value={name} bind:group={draft.excluded} />
                   {name}
                 </label>{/each}
@@ -158,7 +161,7 @@
         <Card title="Encryption">
           <div class="stack">
             <label class="field">
-              <span class="hidden-text">Encrypt backups</span>
+              <span class="visually-hidden">Encrypt backups</span>
               <select class="input" bind:value={() => draft.encryption, setEncryption}>
                 {#if initial.encryption === "stored"}<option value="stored">With the current key</option>{/if}
                 {#if !database || isEncrypted}
@@ -191,10 +194,10 @@
                 />
               </label>
             {:else if draft.encryption === "none" && (isEncrypted || !database)}
-              <p class="warn">Anyone who can read the target can read the data, although it is encrypted on this server.</p>
+              <p class="warning">Anyone who can read the target can read the data, although it is encrypted on this server.</p>
             {/if}
             {#if initial.encryption === "stored" && draft.encryption !== "stored"}
-              <p class="warn">Existing backups still need the current key, and the server forgets it.</p>
+              <p class="warning">Existing backups still need the current key, and the server forgets it.</p>
             {/if}
           </div>
         </Card>
@@ -210,12 +213,12 @@
             <datalist id="zones">
               {#each ["UTC", ...Intl.supportedValuesOf("timeZone")] as zone}<option value={zone}></option>{/each}
             </datalist>
-            {#if nextRuns?.TimeZoneError}<p class="bad small">{nextRuns.TimeZoneError}</p>{/if}
+            {#if nextRuns?.TimeZoneError}<p class="error small">{nextRuns.TimeZoneError}</p>{/if}
           </div>
         </Card>
         <Card title="Retention">
           <div class="stack">
-            <label class="check"><input type="checkbox" bind:checked={draft.retentionEnabled} /> Delete old backups</label>
+            <label class="checkbox-label"><input type="checkbox" bind:checked={draft.retentionEnabled} /> Delete old backups</label>
             {#if draft.retentionEnabled}
               <div class="numbers">
                 <label class="field">
@@ -257,9 +260,11 @@
         </Card>
         <Card title="Options">
           <div class="stack">
-            <label class="check"><input type="checkbox" bind:checked={draft.runDrills} /> Run a restore drill after each full backup</label>
+            <label class="checkbox-label">
+              <input type="checkbox" bind:checked={draft.runDrills} /> Run a restore drill after each full backup
+            </label>
             {#if draft.kind !== "logical"}
-              <label class="check">
+              <label class="checkbox-label">
                 <input type="checkbox" bind:checked={draft.includeIndexes} /> Include index data, so that a restore needn't rebuild it
               </label>
             {/if}
@@ -297,7 +302,7 @@
 </div>
 
 <style>
-  .path {
+  .breadcrumb {
     min-width: 0;
     overflow-wrap: anywhere;
   }

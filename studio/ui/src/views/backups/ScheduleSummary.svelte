@@ -81,7 +81,7 @@
     <dt>Owner</dt>
     <dd>
       {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="muted">{formatOwnerReason(schedule.Why)}</span>
-      {#if !schedule.Live && schedule.Owner && !schedule.Disabled}<div class="warn">
+      {#if !schedule.Live && schedule.Owner && !schedule.Disabled}<div class="warning">
           It doesn't respond. This is the last state that it saved.
         </div>{/if}
     </dd>
@@ -89,7 +89,7 @@
       <dd>Until {formatLocal(parseTime(schedule.DelayUntil))}</dd>{/if}
     {#if schedule.LastError}
       <dt>Last error</dt>
-      <dd class="bad">
+      <dd class="error">
         {schedule.Targets.some((t) => t.Error && schedule.LastError!.Message.includes(t.Error))
           ? "A target failed."
           : schedule.LastError.Message}

@@ -12,7 +12,7 @@
   import { del, post } from "../../lib/api";
   import { pluralize } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { isRestoring, server } from "../../lib/state.svelte";
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
@@ -23,7 +23,7 @@
   import BackupStatusLink from "./BackupStatusLink.svelte";
 
   // The server-wide schedules, reloaded every two seconds.
-  const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE_PATH}/tasks`, () => ({ type: "Backup" }), 2000);
+  const polled = new PolledResource<{ Results: Definition[] }>(`${SERVER_WIDE_PATH}/tasks`, () => ({ type: "Backup" }), 2000);
 
   // The schedule to delete, once the user confirms.
   let deleting = $state.raw<Definition | null>(null);
@@ -52,10 +52,10 @@
 
 {#if polled.value}
   <div class="view">
-    <div class="bar">
-      <a class="button main" href={link("backup-schedule")}><Plus size={15} /> New server-wide schedule</a>
+    <div class="toolbar">
+      <a class="button primary" href={link("backup-schedule")}><Plus size={15} /> New server-wide schedule</a>
       <a class="button" href={link("restore")}>Restore from a backup</a>
-      <span class="push"><LiveIndicator {polled} /></span>
+      <span class="ml-auto"><LiveIndicator {polled} /></span>
     </div>
     <div class="body">
       {#if needingAttention.length}
@@ -75,11 +75,11 @@
         <Card title="Server-wide schedules">
           {#if polled.value.Results.length}
             <div class="scroll-x">
-              <table class="plain">
+              <table class="data-table">
                 <thead>
                   <tr>
                     <th>Name</th><th class="optional">Backup</th><th class="optional">Targets</th><th>Excluded</th>
-                    <th><span class="hidden-text">Actions</span></th>
+                    <th><span class="visually-hidden">Actions</span></th>
                   </tr>
                 </thead>
                 <tbody>
@@ -95,11 +95,11 @@
                       </td>
                       <td class="optional">{targetsText(d)}</td>
                       <td class="text">{d.ExcludedDatabases?.join(", ") || "None"}</td>
-                      <td class="buttons">
-                        <button class="button bare" aria-label="{d.Disabled ? 'Enable' : 'Disable'} {d.Name}" onclick={() => toggle(d)}>
+                      <td class="row-actions">
+                        <button class="button ghost" aria-label="{d.Disabled ? 'Enable' : 'Disable'} {d.Name}" onclick={() => toggle(d)}>
                           {d.Disabled ? "Enable" : "Disable"}
                         </button>
-                        <button class="button bare danger" aria-label="Delete {d.Name}" onclick={() => (deleting = d)}>Delete</button>
+                        <button class="button ghost danger" aria-label="Delete {d.Name}" onclick={() => (deleting = d)}>Delete</button>
                       </td>
                     </tr>
                   {/each}
@@ -110,7 +110,7 @@
         </Card>
         {#if databases.length}
           <Card title="Databases">
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Name</th><th>Backup</th><th class="optional">Warning</th></tr></thead>
               <tbody>
                 {#each [...needingAttention, ...databases.filter((d) => !needsAttention(d))] as d (d.Name)}

@@ -7,11 +7,11 @@
   const VISIBLE_MAX = 3;
 </script>
 
-{#each problems.slice(0, VISIBLE_MAX) as text}<p class="bad">{text}</p>{/each}
+{#each problems.slice(0, VISIBLE_MAX) as text}<p class="error">{text}</p>{/each}
 {#if problems.length > VISIBLE_MAX}
   <details>
-    <summary class="bad">{pluralize(problems.length - VISIBLE_MAX, "more problem")}</summary>
-    {#each problems.slice(VISIBLE_MAX) as text}<p class="bad">{text}</p>{/each}
+    <summary class="error">{pluralize(problems.length - VISIBLE_MAX, "more problem")}</summary>
+    {#each problems.slice(VISIBLE_MAX) as text}<p class="error">{text}</p>{/each}
   </details>
 {/if}
 

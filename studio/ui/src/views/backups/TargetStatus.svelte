@@ -22,11 +22,13 @@
   // only if it is the only target.
   function targetState(target: Target): [label: string, tone: string] {
     if (schedule.Disabled) return ["Disabled", ""];
-    if (target.Error) return ["Failing", "bad"];
-    if (!schedule.Live) return ["Unknown", "warn"];
-    if (schedule.Targets.length === 1 && schedule.Verification?.Damaged.length) return ["Damaged files", "bad"];
+    if (target.Error) return ["Failing", "error"];
+    if (!schedule.Live) return ["Unknown", "warning"];
+    if (schedule.Targets.length === 1 && schedule.Verification?.Damaged.length) return ["Damaged files", "error"];
     if (!target.LastFull) return ["No backup yet", ""];
-    return schedule.Definition.Continuous && (target.UnprotectedSec ?? 0) > LAG_SECONDS_MAX ? ["Behind", "warn"] : ["Working", "good"];
+    return schedule.Definition.Continuous && (target.UnprotectedSec ?? 0) > LAG_SECONDS_MAX
+      ? ["Behind", "warning"]
+      : ["Working", "success"];
   }
 </script>
 
@@ -37,7 +39,7 @@
     </button>
   {/snippet}
   <div class="scroll-x">
-    <table class="plain">
+    <table class="data-table">
       <thead>
         <tr>
           <th>Target</th><th>State</th><th class="optional">Last backup</th><th>Unprotected for</th>
@@ -51,15 +53,15 @@
           <tr>
             <td class="location">{target.Location}</td>
             <td><span class="tag {tone}">{label}</span></td>
-            <td class="whole optional" title={last ? formatLocal(last) : undefined}>{last ? formatSince(last, now) : "–"}</td>
-            <td class="whole">{unprotectedMs === undefined ? "–" : formatLongDuration(unprotectedMs)}</td>
+            <td class="nowrap optional" title={last ? formatLocal(last) : undefined}>{last ? formatSince(last, now) : "–"}</td>
+            <td class="nowrap">{unprotectedMs === undefined ? "–" : formatLongDuration(unprotectedMs)}</td>
           </tr>
           {#if target.Error || target.Gaps.length}
             <tr class="details">
               <td colspan="4">
-                {#if target.Error}<p class="bad">{target.Error}</p>{/if}
+                {#if target.Error}<p class="error">{target.Error}</p>{/if}
                 {#each target.Gaps.slice(-3) as gap}
-                  <p class={gap.To ? "muted" : "warn"}>
+                  <p class={gap.To ? "muted" : "warning"}>
                     No restore points {gap.To
                       ? `from ${formatLocal(parseTime(gap.From))} to ${formatLocal(parseTime(gap.To))}`
                       : `since ${formatLocal(parseTime(gap.From))}`}: {gap.Reason}
@@ -74,7 +76,7 @@
   </div>
   {#if schedule.Verification}
     {@const verification = schedule.Verification}
-    <div class="verified {verification.Ok ? 'muted' : 'bad'}">
+    <div class="verified {verification.Ok ? 'muted' : 'error'}">
       {#if verification.Ok}<p>
           Verified {formatSince(parseTime(verification.At), now)}: {pluralize(verification.Files, "file")}, {formatBytes(
             verification.Bytes,
@@ -103,18 +105,18 @@
   .verified {
     overflow-wrap: anywhere;
   }
-  .whole {
+  .nowrap {
     white-space: nowrap;
   }
   tr:has(+ .details) > td {
     border-bottom: 0;
   }
-  table.plain .details > td {
+  table.data-table .details > td {
     padding-top: 0;
   }
   .verified {
     padding: 8px 2px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
   ul {
     margin: 4px 0 0;

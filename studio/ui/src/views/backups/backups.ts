@@ -1,14 +1,14 @@
 // The backup status of a database as the API reports it, and its summary for users. A backup is
 // "proven" once a restore drill (a test restore) has restored and checked it.
 
-import { get, databasePath, post, type Query } from "../../lib/api";
+import { get, databasePath, post, type QueryParams } from "../../lib/api";
 import type { HealthSummary } from "../cluster/cluster";
 import type { Task } from "../tasks/tasks";
 import type { Definition } from "./definition";
 import type { TargetKind } from "./targets";
 import { formatLocal, parseTime, formatSince } from "./times";
 
-export interface Status {
+export interface BackupStatus {
   Now: string; // the server's current time
   LastProven: string | null; // when a restore drill last passed
   Warnings: { Kind: string; TaskId?: number; Text: string }[]; // most severe first
@@ -33,7 +33,7 @@ export interface Schedule {
   LastFull: string | null;
   LastIncremental: string | null;
   LastError: { At: string; Node: string; Message: string } | null;
-  Running: Running | null;
+  Running: RunningBackup | null;
   Targets: Target[];
   Drills: Drill[]; // newest first
   Verification: { At: string; Ok: boolean; Files: number; Bytes: number; Damaged: string[]; Error: string | null } | null;
@@ -41,8 +41,8 @@ export interface Schedule {
 
 export type BackupAction = "Full" | "Incremental" | "Drill" | "Verify";
 
-// Running describes the backup, drill or verification that is in progress.
-export interface Running {
+// RunningBackup describes the backup, drill or verification that is in progress.
+export interface RunningBackup {
   Kind: BackupAction;
   OperationId: number;
   Node: string;
@@ -102,8 +102,8 @@ export function unprotectedDuration(s: Schedule, t: Target, now: number): number
   return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latestTime([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
 }
 
-// WARNINGS maps each Kind in Status.Warnings to its title. `bad` is true for a kind that is shown
-// as an error rather than as a warning.
+// WARNINGS maps each Kind in BackupStatus.Warnings to its title. `bad` is true for a kind that is
+// shown as an error rather than as a warning.
 const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   NoSchedule: { title: "No backups are scheduled", bad: false },
   NotProven: { title: "No recent backup is proven by a restore drill", bad: false },
@@ -117,7 +117,7 @@ const WARNINGS: Record<string, { title: string; bad: boolean }> = {
 
 // summarizeBackups returns the most severe problem with the backups of a database or, if there is
 // none, the state to which the database can be restored.
-export function summarizeBackups(database: string, { Now, LastProven, Warnings, Tasks }: Status): HealthSummary {
+export function summarizeBackups(database: string, { Now, LastProven, Warnings, Tasks }: BackupStatus): HealthSummary {
   const last = lastBackupTime(Tasks);
   const [worst] = Warnings;
   const isBad = worst && WARNINGS[worst.Kind]?.bad;
@@ -138,7 +138,7 @@ export function summarizeBackups(database: string, { Now, LastProven, Warnings, 
   };
 }
 
-const ROUTES: Record<BackupAction, [path: string, query: Query]> = {
+const ROUTES: Record<BackupAction, [path: string, query: QueryParams]> = {
   Full: ["admin/backup/database", { isFullBackup: true }],
   Incremental: ["admin/backup/database", { isFullBackup: false }],
   Drill: ["admin/backups/drill", {}],

@@ -3,11 +3,11 @@
 import { joinWithAnd } from "../cluster/cluster";
 import { pluralize } from "../../lib/format";
 import { SECRET_MASK } from "../../lib/fields";
-import { normalizeSettings, TARGET_KINDS, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
+import { normalizeSettings, TARGET_KINDS, settingsKey, TARGETS, type TargetKind, type TargetSettings } from "./targets";
 import { DAY, formatLongDuration, parseTimeSpan, formatTimeSpan } from "./times";
 
 // A Definition may have more properties than are listed here. The editor preserves them.
-export interface Definition extends Partial<Record<`${TargetKind}Settings`, Settings | null>> {
+export interface Definition extends Partial<Record<`${TargetKind}Settings`, TargetSettings | null>> {
   TaskId: number;
   Name: string;
   Disabled?: boolean;
@@ -77,7 +77,7 @@ export function toDraft(d: Definition) {
     incremental: d.IncrementalBackupFrequency ?? "",
     timeZone: d.TimeZone || "UTC",
     targets: enabledTargets(d),
-    settings: Object.fromEntries(TARGET_KINDS.map((kind) => [kind, { ...d[settingsKey(kind)] }])) as Record<TargetKind, Settings>,
+    settings: Object.fromEntries(TARGET_KINDS.map((kind) => [kind, { ...d[settingsKey(kind)] }])) as Record<TargetKind, TargetSettings>,
     retentionEnabled: !!d.RetentionPolicy && !d.RetentionPolicy.Disabled,
     backupDays: spanToDays(d.RetentionPolicy?.MinimumBackupAgeToKeep),
     logDays: spanToDays(d.RetentionPolicy?.PointInTimeFor),

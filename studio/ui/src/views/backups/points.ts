@@ -50,14 +50,14 @@ export interface Lane {
   idleUntil?: number; // nothing was written between the newest restore point and this time
 }
 
-// Listing holds the restore points of all databases in one backup location.
-export interface Listing {
+// RestorePointList holds the restore points of all databases in one backup location.
+export interface RestorePointList {
   lanes: Lane[];
   problems: string[];
   needsKey?: boolean; // some files are encrypted with a key that was not given
 }
 
-export async function listRestorePoints(source: BackupSource): Promise<Listing> {
+export async function listRestorePoints(source: BackupSource): Promise<RestorePointList> {
   const { Location, Databases, Problems, NeedsKey } = await post("admin/restore/points", { body: source });
   const parseRanges = (all: any[]): LogRange[] =>
     all
@@ -104,8 +104,8 @@ export const newestPointTime = (lane: Lane) => Math.max(lane.backups.at(-1)!.at,
 
 export const formatLaneSize = (lane: Lane) => formatBytes(lane.backups.reduce((sum, b) => sum + b.bytes, 0));
 
-// Point is the user's choice. With no property set, it means the latest restore point.
-export interface Point {
+// RestorePoint is the user's choice. With no property set, it means the latest restore point.
+export interface RestorePoint {
   at?: number;
   backup?: Backup;
   transaction?: number;
@@ -113,11 +113,11 @@ export interface Point {
   invalid?: boolean; // the typed text could not be parsed
 }
 
-export const pointAtBackup = (backup: Backup): Point => ({ at: backup.at, backup });
+export const pointAtBackup = (backup: Backup): RestorePoint => ({ at: backup.at, backup });
 
 // pointAtTime returns the point for a time, clamped to the range that the lane covers: an earlier
 // time gives the first backup, and a later time gives the latest restore point.
-export const pointAtTime = (lane: Lane, at: number): Point =>
+export const pointAtTime = (lane: Lane, at: number): RestorePoint =>
   at >= Math.max(newestPointTime(lane), lane.idleUntil ?? 0) ? {} : at <= lane.backups[0]!.at ? pointAtBackup(lane.backups[0]!) : { at };
 
 // adjacentBackup returns the first backup after the given time if direction is 1, and the last
@@ -127,7 +127,7 @@ export const adjacentBackup = (lane: Lane, at: number, direction: 1 | -1) =>
 
 // parsePoint parses what the user typed: nothing or "latest", a transaction number such as
 // "#1,234", or a time.
-export function parsePoint(input: string): Point {
+export function parsePoint(input: string): RestorePoint {
   const text = input.trim();
   if (text === "" || text.toLowerCase() === "latest") return {};
   if (/^#?\d[\d,]*$/.test(text)) return { transaction: Number(text.replace(/\D/g, "")) };
@@ -135,7 +135,7 @@ export function parsePoint(input: string): Point {
   return isNaN(at) ? { invalid: true } : { at };
 }
 
-export const formatPoint = ({ at }: Point) => (at === undefined ? "" : formatPrecise(at));
+export const formatPoint = ({ at }: RestorePoint) => (at === undefined ? "" : formatPrecise(at));
 
 // findTimelines returns the ranges of a lane that contain a transaction, one per timeline, newest
 // first. A snapshot counts as a range of one transaction.
@@ -184,7 +184,7 @@ function resolveTransaction(lane: Lane, { timeline }: LogRange, transaction: num
 
 // resolvePoint returns what a restore to the point would produce, or a message that explains why it
 // is impossible. A time between restore points resolves to the earlier one.
-export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, invalid }: Point): ResolvedPoint | string {
+export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, invalid }: RestorePoint): ResolvedPoint | string {
   if (invalid) return `Enter a time such as ${formatLocal(newestPointTime(lane))}, or a transaction number.`;
   if (backup) return resolveBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
   if (transaction !== undefined) {

@@ -1,17 +1,17 @@
 // The kinds of backup target, that is, of places where backups are stored, and the form fields of
 // their settings.
 
-import type { Field } from "../../lib/fields";
+import type { FormField } from "../../lib/fields";
 
 export type TargetKind = "Local" | "S3" | "Azure" | "Sftp";
-export type Settings = Record<string, any>;
+export type TargetSettings = Record<string, any>;
 
-const FOLDER_FIELD: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
+const FOLDER_FIELD: FormField = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
 // SECRET_FIELD names credentials that are kept on the server, so that the definition need not
 // contain them.
-const SECRET_FIELD: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
+const SECRET_FIELD: FormField = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
 
-export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
+export const TARGETS: Record<TargetKind, { title: string; fields: FormField[] }> = {
   Local: {
     title: "Folder",
     fields: [{ name: "FolderPath", label: "Path on the server", hint: "/mnt/backups", required: true }],
@@ -66,7 +66,7 @@ export const settingsKey = (kind: TargetKind) => `${kind}Settings` as const;
 // normalizeSettings prepares settings for the server. It drops unset values. It also trims the
 // plain text fields, which are the fields without a type, because pasted values may have
 // surrounding spaces.
-export function normalizeSettings(kind: TargetKind, settings: Settings): Settings {
+export function normalizeSettings(kind: TargetKind, settings: TargetSettings): TargetSettings {
   const result = { ...settings };
   for (const { name, type } of TARGETS[kind].fields) {
     if (result[name] === null || result[name] === undefined) delete result[name];

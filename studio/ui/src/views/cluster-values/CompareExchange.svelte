@@ -62,10 +62,10 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if may("write")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New value</button>{/if}
+  <div class="toolbar">
+    {#if may("write")}<button class="button primary" onclick={() => (creating = true)}><Plus size={15} /> New value</button>{/if}
     <input
-      class="input push"
+      class="input ml-auto"
       type="search"
       placeholder="Filter by key prefix"
       aria-label="Filter by key prefix"

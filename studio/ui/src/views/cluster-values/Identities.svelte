@@ -49,19 +49,19 @@
 </script>
 
 <div class="view">
-  {#if may("write")}<form class="bar" onsubmit={(event) => (event.preventDefault(), submit())}>
+  {#if may("write")}<form class="toolbar" onsubmit={(event) => (event.preventDefault(), submit())}>
       <input class="input" aria-label="Prefix" placeholder="Prefix, e.g. users|" bind:value={name} autocomplete="off" spellcheck="false" />
       <input class="input" aria-label="Latest value" placeholder="Latest value" inputmode="numeric" bind:value autocomplete="off" />
       <button class="button" disabled={!isValid}>Set</button>
       <span class="muted">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
     </form>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <div class="body tight">
+  <div class="body no-padding">
     {#if identities?.length === 0}
       <p class="muted">No identities yet. Saving a document whose ID ends with | creates one.</p>
     {:else if identities}
-      <table class="plain">
-        <thead><tr><th>Prefix</th><th class="number">Latest value</th><th><span class="hidden-text">Actions</span></th></tr></thead>
+      <table class="data-table">
+        <thead><tr><th>Prefix</th><th class="number">Latest value</th><th><span class="visually-hidden">Actions</span></th></tr></thead>
         <tbody>
           {#each identities as [prefix, latestValue] (prefix)}
             <tr>
@@ -69,7 +69,7 @@
               <td class="number">{latestValue}</td>
               <td>
                 {#if may("write")}<button
-                    class="button bare"
+                    class="button ghost"
                     aria-label="Edit {prefix}"
                     onclick={() => ([name, value] = [prefix, latestValue])}
                   >

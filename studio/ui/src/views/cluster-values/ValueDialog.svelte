@@ -72,7 +72,7 @@
   {#if !key}
     <label class="field"><span>Key</span><input class="input" bind:value={name} autocomplete="off" spellcheck="false" /></label>
   {:else if isAtomicGuard(key) && may("write")}
-    <p class="warn">
+    <p class="warning">
       This is a document's atomic guard. If you change or delete it, cluster-wide transactions on that document may fail or lose their
       protection.
     </p>
@@ -80,20 +80,20 @@
   <div class="text">
     {#if loaded}<Editor bind:value={text} label="Value" language="json" readonly={!may("write")} submit={() => write("PUT")} />{/if}
   </div>
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     {#if key && may("write")}<button type="button" class="button danger" disabled={busy} onclick={() => write("DELETE")}>
         Delete
       </button>{/if}
     <button type="button" class="button" onclick={close}>{may("write") ? "Cancel" : "Close"}</button>
-    {#if may("write")}<button type="submit" class="button main" disabled={busy || !loaded || !name.trim()}>Save</button>{/if}
+    {#if may("write")}<button type="submit" class="button primary" disabled={busy || !loaded || !name.trim()}>Save</button>{/if}
   {/snippet}
 </Dialog>
 
 <style>
   .text {
     height: 300px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     overflow: hidden;
   }

@@ -12,7 +12,7 @@
   import { post } from "../../lib/api";
   import { formatCount, formatTime } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may, session } from "../../lib/session.svelte";
   import NewToken from "../access/NewToken.svelte";
@@ -33,7 +33,7 @@
   const EVENTS_MAX = 30;
 
   const cluster = watchCluster();
-  const taskList = new Polled<TaskList>("admin/cluster/tasks", undefined, 1000);
+  const taskList = new PolledResource<TaskList>("admin/cluster/tasks", undefined, 1000);
 
   let adding = $state(false); // the dialog that adds a node is open
   let upgrading = $state(false); // the dialog that confirms finishing the upgrade is open
@@ -68,18 +68,18 @@
 
 <div class="view">
   {#if status}
-    <div class="bar">
-      {#if may("cluster admin")}<button class="button main" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>{/if}
+    <div class="toolbar">
+      {#if may("cluster admin")}<button class="button primary" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>{/if}
       {#if may("cluster admin") && status.Leader && nodes.length > 1}
         <button class="button" onclick={transferLeadership}>Hand over leadership</button>
       {/if}
       {#if nodes.length > 1 && !status.ObserverSuspended}<ObserverToggle suspended={false} />{/if}
-      <span class="push muted">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
+      <span class="ml-auto muted">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
       <LiveIndicator polled={cluster} />
     </div>
     <div class="body">
       {#if nodes.length === 1}
-        <section class="alone">
+        <section class="single-node">
           <h2>This server runs alone</h2>
           {#if session.me?.Secured}
             <p class="muted">
@@ -111,8 +111,8 @@
       {/if}
       {#each nodes.filter((n) => n.Draining) as n (n.Tag)}<DrainStatus tag={n.Tag} />{/each}
       {#if nodes.length > 1}
-        <div class="columns" class:both={nodes.length <= DIAGRAM_NODES_MAX}>
-          {#if nodes.length <= DIAGRAM_NODES_MAX}<section class="card drawn"><ClusterDiagram {status} {tasks} /></section>{/if}
+        <div class="columns" class:two-columns={nodes.length <= DIAGRAM_NODES_MAX}>
+          {#if nodes.length <= DIAGRAM_NODES_MAX}<section class="card diagram-card"><ClusterDiagram {status} {tasks} /></section>{/if}
           <section class="card events">
             <header>
               <h2>Events</h2>
@@ -135,7 +135,7 @@
         <section class="card">
           <h2>Databases</h2>
           <div class="scroll-x">
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Database</th><th class="number">Documents</th><th>Replicas</th></tr></thead>
               <tbody>
                 {#each status.Databases as database (database.Name)}
@@ -155,11 +155,11 @@
                         {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
                         {@const incoming = database.Links.filter((l) => l.To === tag && (!catchingUp || l.From === catchingUp.Mentor))}
                         {@const lagging = laggingLinks(incoming, nodes)}
-                        <div class="replica" class:late={lagging.length > 0}>
+                        <div class="replica" class:lagging={lagging.length > 0}>
                           <NodeBadge {tag} {nodes} />
                           <div>
                             {#if catchingUp}
-                              <span class="tag warn">{catchingUp.Role}</span>
+                              <span class="tag warning">{catchingUp.Role}</span>
                               {#if catchingUp.Replaces}<span class="muted">replaces {catchingUp.Replaces}</span>{/if}
                             {/if}
                             {#each lagging as l (l.From)}
@@ -204,7 +204,7 @@
     align-items: center;
     gap: 2px 6px;
   }
-  .alone {
+  .single-node {
     padding-bottom: 14px;
   }
   pre {
@@ -218,7 +218,7 @@
     grid-template-columns: minmax(0, 1fr);
     gap: 0 14px;
   }
-  .drawn {
+  .diagram-card {
     align-content: center;
     padding: 8px;
   }
@@ -229,7 +229,7 @@
     padding: 12px 4px 4px 14px;
   }
   @media (min-width: 1200px) {
-    .columns.both {
+    .columns.two-columns {
       grid-template-columns: minmax(0, 3fr) minmax(0, 2fr);
     }
   }
@@ -268,7 +268,7 @@
     margin-right: 18px;
     align-items: baseline;
   }
-  .replica.late {
+  .replica.lagging {
     display: flex;
   }
 </style>

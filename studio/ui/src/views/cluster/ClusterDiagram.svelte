@@ -7,11 +7,11 @@
   import Crown from "@lucide/svelte/icons/crown";
 
   import { formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
-  import { isUnreachable, laggingLinks, getNodeState, type Node, type Status } from "./cluster";
+  import { isUnreachable, laggingLinks, getNodeState, type ClusterNode, type ClusterStatus } from "./cluster";
   import { taskKind } from "../tasks/kinds";
   import { taskKey, STATE_TONES, type Task } from "../tasks/tasks";
 
-  let { status, tasks }: { status: Status; tasks: Task[] } = $props();
+  let { status, tasks }: { status: ClusterStatus; tasks: Task[] } = $props();
 
   interface Point {
     x: number;
@@ -64,17 +64,17 @@
   }
 
   // describeLink returns how to draw the line between two nodes, and its label. kind is "up",
-  // "down" (a node does not respond or is away), "cut" (neither node can connect to the other),
-  // "one-way" (one node cannot connect to the other), or "feeding" (one node is the mentor that
-  // brings a replica on the other up to date). For the last two kinds, the result's `from` is the
-  // node that cannot connect or the mentor, and `to` is the other node.
-  function describeLink(a: Node, b: Node): { kind: string; from: string; to: string; text: string } {
+  // "down" (a node does not respond or is away), "disconnected" (neither node can connect to the
+  // other), "one-way" (one node cannot connect to the other), or "catching-up" (one node is the
+  // mentor that brings a replica on the other up to date). For the last two kinds, the result's
+  // `from` is the node that cannot connect or the mentor, and `to` is the other node.
+  function describeLink(a: ClusterNode, b: ClusterNode): { kind: string; from: string; to: string; text: string } {
     const line = (kind: string, text = "", from = a.Tag, to = b.Tag) => ({ kind, text, from, to });
     if (!a.Responds || !b.Responds) return line("down");
-    if (isUnreachable(a, b) && isUnreachable(b, a)) return line("cut", "No link");
+    if (isUnreachable(a, b) && isUnreachable(b, a)) return line("disconnected", "No link");
     const [from, to] = isUnreachable(b, a) ? [b, a] : [a, b];
     if (isUnreachable(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
-    const isAway = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
+    const isAway = (n: ClusterNode) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
     // The leader marks a node as away some seconds before the node shows as unresponsive. The lines
     // of such a node are drawn as down at once, unless replication to it is still connected.
     if (isAway(a) || isAway(b)) return line("down");
@@ -87,7 +87,7 @@
     );
     if (catchingUp[0]) {
       const pending = catchingUp.reduce((sum, c) => sum + (c.link?.Pending ?? 0), 0);
-      return line("feeding", pending ? `${formatCount(pending)} to go` : "Catching up", catchingUp[0].Mentor!, catchingUp[0].Node);
+      return line("catching-up", pending ? `${formatCount(pending)} to go` : "Catching up", catchingUp[0].Mentor!, catchingUp[0].Node);
     }
     const lagging = laggingLinks(
       status.Databases.flatMap((d) => d.Links.filter((l) => connectsBoth(l.From, l.To) && d.Members.includes(l.To))),
@@ -134,7 +134,7 @@
   );
 
   // nodeDetail returns the second line of text on a node's card.
-  function nodeDetail(n: Node) {
+  function nodeDetail(n: ClusterNode) {
     if (!n.Responds) return n.LastHeard ? `since ${formatTime(n.LastHeard).slice(11)}` : "";
     const taskCount = tasksByOwner.get(n.Tag)?.length;
     const mentored = status.Databases.flatMap((d) => d.CatchingUp).filter(
@@ -147,10 +147,10 @@
   const toTranslate = (p: Point) => `${p.x}px ${p.y}px`;
 </script>
 
-<div class="drawing" class:narrow style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
+<div class="diagram" class:narrow style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
   {#if width}
     <svg>
-      {#each ["up", "cut", "feeding"] as kind (kind)}
+      {#each ["up", "disconnected", "catching-up"] as kind (kind)}
         <marker id="arrow-{kind}" class={kind} viewBox="0 0 8 8" refX="7" refY="4" markerWidth="4.5" markerHeight="4.5" orient="auto">
           <path d="M0 0L8 4L0 8z" />
         </marker>
@@ -159,22 +159,22 @@
         {@const [a, b] = [positions.get(l.from)!, positions.get(l.to)!]}
         <g data-link={l.key} data-state={l.kind}>
           {#if l.kind === "one-way"}
-            <path class="line cut" d={linkPath(a, b, 5)} marker-end="url(#arrow-cut)" />
+            <path class="line disconnected" d={linkPath(a, b, 5)} marker-end="url(#arrow-disconnected)" />
             <path class="line up" d={linkPath(b, a, 5)} marker-end="url(#arrow-up)" />
           {:else}
-            <path class="line {l.kind}" d={linkPath(a, b)} marker-end={l.kind === "feeding" ? "url(#arrow-feeding)" : undefined} />
+            <path class="line {l.kind}" d={linkPath(a, b)} marker-end={l.kind === "catching-up" ? "url(#arrow-catching-up)" : undefined} />
           {/if}
         </g>
       {/each}
     </svg>
     {#each lines as l (l.key)}
-      {#if l.text}<span class="placed label {l.kind}" style:translate={toTranslate(l.label)}>{l.text}</span>{/if}
+      {#if l.text}<span class="positioned label {l.kind}" style:translate={toTranslate(l.label)}>{l.text}</span>{/if}
     {/each}
     {#each nodes as n (n.Tag)}
       {@const nodeState = getNodeState(n)}
       <div
-        class="placed node {nodeState.name}"
-        class:lead={n.Tag === status.Leader}
+        class="positioned node {nodeState.name}"
+        class:leader={n.Tag === status.Leader}
         data-node={n.Tag}
         data-state={nodeState.name}
         style:width="{cardWidth}px"
@@ -189,7 +189,7 @@
     {#each chips as c (taskKey(c.task))}
       {@const kind = taskKind(c.task)}
       <span
-        class="placed chip {(status.Leader && STATE_TONES[c.task.State]) || 'muted'}"
+        class="positioned chip {(status.Leader && STATE_TONES[c.task.State]) || 'muted'}"
         data-task={taskKey(c.task)}
         data-owner={c.task.Owner}
         title="{kind.title} “{c.task.Name}” of {c.task.Database}: {c.task.State}"
@@ -198,23 +198,28 @@
         <kind.icon size={12} />
       </span>
     {/each}
-    <span class="placed crown" class:vacant={!leader} data-leader={status.Leader ?? ""} style:translate={toTranslate(leaderBadge)}>
+    <span
+      class="positioned leader-badge"
+      class:no-leader={!leader}
+      data-leader={status.Leader ?? ""}
+      style:translate={toTranslate(leaderBadge)}
+    >
       <Crown size={12} />{leader ? `Term ${formatCount(status.Term)}` : "No leader"}
     </span>
   {/if}
 </div>
-{#if chips.length || lines.some((l) => l.kind === "feeding")}
+{#if chips.length || lines.some((l) => l.kind === "catching-up")}
   <p class="muted small" aria-hidden="true">
     {#if chips.length}
       Each circle is a task, shown at its owner:
       {#each chipIcons as [group, Icon] (group)}<span class="legend"><Icon size={12} /> {group}</span>{/each}
     {/if}
-    {#if lines.some((l) => l.kind === "feeding")}Moving dashes are data on its way from a mentor.{/if}
+    {#if lines.some((l) => l.kind === "catching-up")}Moving dashes are data on its way from a mentor.{/if}
   </p>
 {:else}<p class="small" aria-hidden="true">&nbsp;</p>{/if}
 
 <style>
-  .drawing {
+  .diagram {
     position: relative;
     overflow: hidden;
   }
@@ -239,15 +244,15 @@
     stroke-width: 2;
     transition: d 0.8s ease-in-out;
   }
-  .line.cut,
+  .line.disconnected,
   .line.down {
-    stroke: var(--bad);
+    stroke: var(--error);
     stroke-dasharray: 2 6;
   }
   .line.down {
     opacity: 0.5;
   }
-  .line.feeding {
+  .line.catching-up {
     stroke: var(--accent);
     stroke-dasharray: 7 5;
     animation: flow 0.6s linear infinite;
@@ -255,13 +260,13 @@
   marker.up {
     fill: var(--muted);
   }
-  marker.cut {
-    fill: var(--bad);
+  marker.disconnected {
+    fill: var(--error);
   }
-  marker.feeding {
+  marker.catching-up {
     fill: var(--accent);
   }
-  .placed {
+  .positioned {
     position: absolute;
     top: 0;
     left: 0;
@@ -274,27 +279,27 @@
     border-radius: 10px;
     background: var(--surface);
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     font-variant-numeric: tabular-nums;
   }
-  .label.cut,
+  .label.disconnected,
   .label.one-way {
-    background: var(--bad-back);
-    color: var(--bad);
+    background: var(--error-bg);
+    color: var(--error);
   }
-  .label.feeding {
-    background: var(--chosen);
+  .label.catching-up {
+    background: var(--selected-bg);
     color: var(--text);
   }
   .node {
-    --tone: var(--accent);
+    --status-color: var(--accent);
     display: flex;
     align-items: center;
     gap: 9px;
     padding: 0 9px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 8px;
-    background: var(--raised);
+    background: var(--surface-raised);
   }
   .node > div {
     display: grid;
@@ -314,30 +319,30 @@
     height: 32px;
     padding: 0 5px;
     border-radius: 6px;
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
-  .node.lead b {
+  .node.leader b {
     background: var(--accent);
-    color: var(--accent-text);
+    color: var(--on-accent);
   }
-  .node:is(.suspect, .sick, .differs) {
-    --tone: var(--warn);
-    --back: var(--warn-back);
+  .node:is(.suspect, .unhealthy, .settings-mismatch) {
+    --status-color: var(--warning);
+    --status-bg: var(--warning-bg);
   }
   .node.away {
-    --tone: var(--bad);
-    --back: var(--bad-back);
+    --status-color: var(--error);
+    --status-bg: var(--error-bg);
   }
   .node.draining {
-    --tone: var(--muted);
-    --back: var(--hover);
+    --status-color: var(--muted);
+    --status-bg: var(--hover-bg);
   }
-  .node:is(.lead, :not(.up)) {
-    border-color: var(--tone);
+  .node:is(.leader, :not(.up)) {
+    border-color: var(--status-color);
   }
   .node:not(.up) b {
-    background: var(--back);
-    color: var(--tone);
+    background: var(--status-bg);
+    color: var(--status-color);
   }
   .node:is(.suspect, .away, .draining) {
     border-style: dashed;
@@ -348,7 +353,7 @@
     border-radius: 8px;
     animation: ripple 1.2s ease-out;
   }
-  :is(.suspect, .sick) > .ripple {
+  :is(.suspect, .unhealthy) > .ripple {
     animation-iteration-count: infinite;
   }
   .chip {
@@ -358,22 +363,22 @@
     height: 20px;
     border: 1px solid;
     border-radius: 50%;
-    background: var(--raised);
+    background: var(--surface-raised);
   }
-  .crown {
+  .leader-badge {
     display: flex;
     align-items: center;
     gap: 4px;
     padding: 0 8px;
     border-radius: 10px;
     background: var(--accent);
-    color: var(--accent-text);
-    font-size: var(--small);
+    color: var(--on-accent);
+    font-size: var(--font-size-sm);
   }
-  .crown.vacant {
-    --tone: var(--bad);
-    background: var(--bad-back);
-    color: var(--bad);
+  .leader-badge.no-leader {
+    --status-color: var(--error);
+    background: var(--error-bg);
+    color: var(--error);
     animation: ripple 1.2s ease-out infinite;
   }
   @keyframes flow {
@@ -383,7 +388,7 @@
   }
   @keyframes ripple {
     from {
-      box-shadow: 0 0 0 0 color-mix(in srgb, var(--tone) 55%, transparent);
+      box-shadow: 0 0 0 0 color-mix(in srgb, var(--status-color) 55%, transparent);
     }
     to {
       box-shadow: 0 0 0 14px transparent;

@@ -5,7 +5,7 @@
 <script lang="ts">
   import { del, errorMessage } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { may } from "../../lib/session.svelte";
   import { toSentence } from "./cluster";
   import NoticeCard from "./NoticeCard.svelte";
@@ -14,7 +14,7 @@
 
   // Waiting lists the reasons why the node is not yet safe to stop. Warnings lists the consequences
   // of stopping it even when that is safe.
-  const drain = new Polled<{ SafeToStop: boolean; Waiting: string[]; Warnings: string[] }>(
+  const drain = new PolledResource<{ SafeToStop: boolean; Waiting: string[]; Warnings: string[] }>(
     "admin/cluster/drain",
     () => ({ nodeTag: tag }),
     1000,
@@ -32,11 +32,11 @@
 </script>
 
 <NoticeCard title={drain.value?.SafeToStop && !drain.failure ? `Node ${tag} is safe to stop` : `Don't stop node ${tag} yet`}>
-  {#if drain.failure}<p class="bad">{errorMessage(drain.failure)}</p>
+  {#if drain.failure}<p class="error">{errorMessage(drain.failure)}</p>
   {:else if drain.value}
     {#each drain.value.Waiting as text, i (i)}<p class="muted">{toSentence(text)}</p>
     {:else}<p class="muted">It stays out of service until you resume it, also after a restart.</p>{/each}
-    {#each drain.value.Warnings as text, i (i)}<p class="warn">{toSentence(text)}</p>{/each}
+    {#each drain.value.Warnings as text, i (i)}<p class="warning">{toSentence(text)}</p>{/each}
   {/if}
   {#snippet action()}
     {#if may("cluster admin")}<button class="button" onclick={resumeNode}>Resume node {tag}</button>{/if}

@@ -1,9 +1,9 @@
 <!-- The text of a cluster event, after a dot in the color of its severity. -->
 <script lang="ts">
   import { formatCount } from "../../lib/format";
-  import type { Event } from "./cluster";
+  import type { ClusterEvent } from "./cluster";
 
-  let { event }: { event: Event } = $props();
+  let { event }: { event: ClusterEvent } = $props();
 </script>
 
 <div>
@@ -29,10 +29,10 @@
     background: color-mix(in srgb, var(--muted) 45%, transparent);
   }
   .Good {
-    background: var(--good);
+    background: var(--success);
   }
   .Warning {
     border-radius: 1px;
-    background: var(--bad);
+    background: var(--error);
   }
 </style>

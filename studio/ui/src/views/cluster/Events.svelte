@@ -3,9 +3,9 @@
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { formatTime } from "../../lib/format";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
-  import { type Event } from "./cluster";
+  import { type ClusterEvent } from "./cluster";
   import EventText from "./EventText.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
 
@@ -23,7 +23,7 @@
   });
   // Error is set if the node cannot write its event log to disk. More is true if there are older
   // events than those in Results.
-  const log = new Polled<{ NodeTag: string; Error: string | null; More: boolean; Results: Event[] }>(
+  const log = new PolledResource<{ NodeTag: string; Error: string | null; More: boolean; Results: ClusterEvent[] }>(
     "admin/cluster/events",
     () => ({ ...filter, pageSize }),
     1000,
@@ -31,7 +31,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <select class="input" aria-label="Kind" value={filter.kind} onchange={(e) => setQuery({ kind: e.currentTarget.value })}>
       <option value="">All kinds</option>
       {#each KINDS as kind (kind)}<option>{kind}</option>{/each}
@@ -44,27 +44,29 @@
       value={filter.text}
       oninput={(e) => setQuery({ text: e.currentTarget.value })}
     />
-    <label class="check">
+    <label class="checkbox-label">
       <input
         type="checkbox"
         checked={filter.severity === "Warning"}
         onchange={(e) => setQuery({ severity: e.currentTarget.checked ? "Warning" : "" })}
       /> Warnings only
     </label>
-    {#if log.value}<span class="push muted">Seen from node {log.value.NodeTag}</span><LiveIndicator polled={log} />{/if}
+    {#if log.value}<span class="ml-auto muted">Seen from node {log.value.NodeTag}</span><LiveIndicator polled={log} />{/if}
   </div>
   {#if log.value}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0">
-      {#if log.value.Error}<p class="warn" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
+      {#if log.value.Error}<p class="warning" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
       {#if log.value.Results.length}
         <section class="card">
           <HorizontalScroll>
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
               <tbody>
                 {#each log.value.Results as e (e.Number)}
-                  <tr><td class="muted when">{formatTime(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
+                  <tr>
+                    <td class="muted timestamp">{formatTime(e.At)}</td><td class="timestamp">{e.Kind}</td><td><EventText event={e} /></td>
+                  </tr>
                 {/each}
               </tbody>
             </table>
@@ -77,7 +79,7 @@
 </div>
 
 <style>
-  .when {
+  .timestamp {
     width: 1%;
     vertical-align: top;
     font-variant-numeric: tabular-nums;
@@ -97,7 +99,7 @@
       display: grid;
       grid-template-columns: auto minmax(0, 1fr);
     }
-    table.plain td:not(:last-child) {
+    table.data-table td:not(:last-child) {
       width: auto;
       padding-bottom: 0;
       border: 0;

@@ -5,10 +5,10 @@
 -->
 <script lang="ts">
   import { formatBytes, formatCount, formatDuration } from "../../lib/format";
-  import { replicaNodes, laggingLinks, type Database, type Node } from "./cluster";
+  import { replicaNodes, laggingLinks, type Database, type ClusterNode } from "./cluster";
   import NodeBadge from "./NodeBadge.svelte";
 
-  let { database, nodes }: { database: Database; nodes: Node[] } = $props();
+  let { database, nodes }: { database: Database; nodes: ClusterNode[] } = $props();
 
   const SLOW_MS = 5000; // a lag of at least this much is highlighted
 
@@ -37,11 +37,11 @@
         <th scope="row"><NodeBadge tag={from} {nodes} /></th>
         {#each tags as to (to)}
           {@const link = database.Links.find((link) => link.From === from && link.To === to)}
-          {#if from === to}<td class="self"></td>
+          {#if from === to}<td class="diagonal"></td>
           {:else if !link || !responds(from)}<td class="muted">Unknown</td>
           {:else if link.Connected && (findMentor(to) ?? from) !== from}<td class="muted">{findMentor(to)} feeds {to}</td>
           {:else}
-            <td class:late={!link.Connected || link.LagInMs >= SLOW_MS}>
+            <td class:lagging={!link.Connected || link.LagInMs >= SLOW_MS}>
               <b>{!link.Connected ? "No connection" : link.LagInMs ? formatDuration(link.LagInMs) : "0 s"}</b>
               <div class="muted small">
                 {link.Pending ? `${formatCount(link.Pending)} pending, ${formatBytes(link.PendingBytes)}` : "Nothing pending"}
@@ -71,15 +71,15 @@
   td {
     height: 52px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
     text-align: center;
     font-variant-numeric: tabular-nums;
   }
-  td.self {
+  td.diagonal {
     background: none;
   }
-  td.late {
-    background: var(--warn-back);
+  td.lagging {
+    background: var(--warning-bg);
   }
   p {
     overflow-wrap: anywhere;

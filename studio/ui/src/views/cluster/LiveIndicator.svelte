@@ -6,9 +6,9 @@
 <script lang="ts">
   import { errorMessage } from "../../lib/api";
   import { formatClock } from "../../lib/format";
-  import type { Polled } from "../../lib/polled.svelte";
+  import type { PolledResource } from "../../lib/polled.svelte";
 
-  let { polled }: { polled: Pick<Polled<unknown>, "receivedAt" | "failure"> } = $props();
+  let { polled }: { polled: Pick<PolledResource<unknown>, "receivedAt" | "failure"> } = $props();
 
   const STALE_MS = 4000;
 
@@ -23,7 +23,7 @@
 </script>
 
 {#if polled.failure || stale}
-  <span class="tag warn" title={polled.failure ? errorMessage(polled.failure) : undefined}>
+  <span class="tag warning" title={polled.failure ? errorMessage(polled.failure) : undefined}>
     Last seen {formatClock(polled.receivedAt).slice(0, 8)}
   </span>
 {:else}<span class="live muted small"><i></i>Live</span>{/if}
@@ -38,6 +38,6 @@
     width: 7px;
     height: 7px;
     border-radius: 50%;
-    background: var(--good);
+    background: var(--success);
   }
 </style>

@@ -32,12 +32,12 @@
     <span>URL</span>
     <input class="input" bind:value={url} placeholder="http://10.0.0.2:8080" autocomplete="off" />
   </label>
-  <label class="check">
+  <label class="checkbox-label">
     <input type="checkbox" bind:checked={isWatcher} /> Watcher: holds databases, but does not vote
   </label>
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !url.trim()}>{busy ? "Joining…" : "Add node"}</button>
+    <button type="submit" class="button primary" disabled={busy || !url.trim()}>{busy ? "Joining…" : "Add node"}</button>
   {/snippet}
 </Dialog>

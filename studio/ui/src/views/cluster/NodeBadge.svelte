@@ -3,16 +3,16 @@
   colored by the node's state.
 -->
 <script lang="ts">
-  import { getNodeState, type Node } from "./cluster";
+  import { getNodeState, type ClusterNode } from "./cluster";
 
-  let { tag, nodes = [] }: { tag: string; nodes?: Node[] } = $props();
+  let { tag, nodes = [] }: { tag: string; nodes?: ClusterNode[] } = $props();
 
   const node = $derived(nodes.find((n) => n.Tag === tag));
   const nodeState = $derived(node && getNodeState(node));
 </script>
 
 <b
-  class={nodeState?.tone === "good" ? "" : nodeState?.tone}
+  class={nodeState?.tone === "success" ? "" : nodeState?.tone}
   title={nodeState && nodeState.name !== "up" ? `Node ${tag}: ${nodeState.label}` : `Node ${tag}`}
 >
   {tag}
@@ -28,13 +28,13 @@
     margin: 2px 5px 2px 0;
     padding: 0 5px;
     border-radius: 5px;
-    background: var(--chosen);
-    font-size: var(--small);
+    background: var(--selected-bg);
+    font-size: var(--font-size-sm);
   }
-  .warn {
-    background: var(--warn-back);
+  .warning {
+    background: var(--warning-bg);
   }
-  .bad {
-    background: var(--bad-back);
+  .error {
+    background: var(--error-bg);
   }
 </style>

@@ -7,7 +7,16 @@
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
-  import { replicaNodes, isUnreachable, joinWithAnd, problemText, toSentence, getNodeState, type Node, type Status } from "./cluster";
+  import {
+    replicaNodes,
+    isUnreachable,
+    joinWithAnd,
+    problemText,
+    toSentence,
+    getNodeState,
+    type ClusterNode,
+    type ClusterStatus,
+  } from "./cluster";
   import NodeBadge from "./NodeBadge.svelte";
   import type { Task } from "../tasks/tasks";
 
@@ -17,9 +26,9 @@
 
   const VERBS = { promote: "Promote", demote: "Demote", remove: "Remove" };
 
-  let { status, tasks }: { status: Status; tasks: Task[] } = $props();
+  let { status, tasks }: { status: ClusterStatus; tasks: Task[] } = $props();
 
-  let removing = $state.raw<Node | null>(null); // the node to remove, once the user confirms
+  let removing = $state.raw<ClusterNode | null>(null); // the node to remove, once the user confirms
   // A membership change that the server rejected because the cluster would lose its majority.
   let unsafeChange = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
   let draining = $state(""); // the tag of the node whose drain dialog is open
@@ -32,7 +41,7 @@
     removing ? status.Databases.filter((d) => replicaNodes(d).join() === removing!.Tag).map((d) => d.Name) : [],
   );
 
-  const nodeHost = (n: Node) => n.Url.replace(/^https?:\/\//, "");
+  const nodeHost = (n: ClusterNode) => n.Url.replace(/^https?:\/\//, "");
 
   // sendChange sends a membership change. With force, the server makes the change even if the
   // cluster would lose its majority.
@@ -58,7 +67,7 @@
     }
   }
 
-  const changeMembership = (action: Action, node: Node) =>
+  const changeMembership = (action: Action, node: ClusterNode) =>
     tryChange(action, node.Tag).catch((e) => notifyError(e, `Couldn't ${action} node ${node.Tag}`));
 
   async function drain() {
@@ -68,12 +77,12 @@
 </script>
 
 <div class="scroll-x">
-  <table class="plain">
+  <table class="data-table">
     <thead>
       <tr>
         <th>Node</th><th>Role</th><th>State</th><th class="number">Databases</th><th class="number">Tasks</th><th class="number">CPU</th>
         <th class="number">Memory</th><th class="number">Requests/s</th><th class="number">Pending writes</th>
-        <th><span class="hidden-text">Actions</span></th>
+        <th><span class="visually-hidden">Actions</span></th>
       </tr>
     </thead>
     <tbody>
@@ -96,21 +105,21 @@
             <td class="number">{formatCount(Math.round(n.Load.RequestsPerSecond))}</td>
             <td class="number">{formatCount(n.Load.PendingWrites)}</td>
           {:else}<td class="number">–</td><td class="number">–</td><td class="number">–</td><td class="number">–</td>{/if}
-          <td class="buttons">
+          <td class="row-actions">
             {#if may("cluster admin") && nodes.length > 1}
               {#if n.Responds && !n.Draining}
-                <button class="button bare" aria-label="Drain node {n.Tag}" onclick={() => ([draining, moveReplicas] = [n.Tag, false])}>
+                <button class="button ghost" aria-label="Drain node {n.Tag}" onclick={() => ([draining, moveReplicas] = [n.Tag, false])}>
                   Drain
                 </button>
               {/if}
               {#if n.Role === "Watcher"}
-                <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => changeMembership("promote", n)}>
+                <button class="button ghost" aria-label="Promote node {n.Tag}" onclick={() => changeMembership("promote", n)}>
                   Promote
                 </button>
               {:else if n.Role === "Member"}
-                <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => changeMembership("demote", n)}>Demote</button>
+                <button class="button ghost" aria-label="Demote node {n.Tag}" onclick={() => changeMembership("demote", n)}>Demote</button>
               {/if}
-              <button class="button bare danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
+              <button class="button ghost danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
             {/if}
           </td>
         </tr>
@@ -123,8 +132,8 @@
                   {n.Error ?? ""}
                 </div>
               {:else}
-                {#each n.Problems as p, i (i)}<div class="warn">{problemText(p)}</div>{/each}
-                {#if unreachable.length}<div class="warn">Can't connect to {joinWithAnd(unreachable)}.</div>{/if}
+                {#each n.Problems as p, i (i)}<div class="warning">{problemText(p)}</div>{/each}
+                {#if unreachable.length}<div class="warning">Can't connect to {joinWithAnd(unreachable)}.</div>{/if}
               {/if}
             </td>
           </tr>
@@ -139,7 +148,7 @@
     <p>
       The node gives up the leadership, its tasks and its clients, and sends its last writes. This page tells you when it is safe to stop.
     </p>
-    <label class="check"><input type="checkbox" bind:checked={moveReplicas} /> Also move its replicas to other nodes</label>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={moveReplicas} /> Also move its replicas to other nodes</label>
   </FormDialog>
 {/if}
 {#if removing}
@@ -154,7 +163,7 @@
       {removing.Role} at {removing.Url}. It leaves the cluster and the groups of all databases. Its files stay on its disk.
     </p>
     {#if unreplicatedDatabases.length}
-      <p class="bad">
+      <p class="error">
         {joinWithAnd(unreplicatedDatabases)}
         {unreplicatedDatabases.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
       </p>
@@ -168,13 +177,13 @@
     onConfirm={() => sendChange(unsafeChange!.action, unsafeChange!.tag, true)}
     close={() => (unsafeChange = null)}
   >
-    <p class="bad">{toSentence(unsafeChange.reason)}</p>
+    <p class="error">{toSentence(unsafeChange.reason)}</p>
     <p>Without a majority, the cluster can't change databases, indexes or nodes, and you can't undo this until enough nodes are back.</p>
   </Confirm>
 {/if}
 
 <style>
-  table.plain :is(th, td) {
+  table.data-table :is(th, td) {
     padding-inline: 7px;
   }
   .button {
@@ -186,7 +195,7 @@
   tr:has(+ .details) > td {
     border-bottom: 0;
   }
-  table.plain .details > td {
+  table.data-table .details > td {
     padding-top: 0;
     overflow-wrap: anywhere;
   }

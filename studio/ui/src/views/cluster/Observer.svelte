@@ -7,7 +7,7 @@
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { formatTime } from "../../lib/format";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { toSentence, type Tone } from "./cluster";
   import NodeBadge from "./NodeBadge.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
@@ -24,18 +24,18 @@
   // prefer to the end of the list. Rehab takes a failed or lagging replica out of the members until
   // it has caught up.
   const ACTIONS: Record<string, [string, Tone]> = {
-    Away: ["Away", "bad"],
-    Back: ["Back", "good"],
+    Away: ["Away", "error"],
+    Back: ["Back", "success"],
     Rotate: ["No longer preferred", ""],
-    Rehab: ["Moved to rehab", "warn"],
-    Replace: ["Added as replacement", "warn"],
-    Promote: ["Promoted", "good"],
+    Rehab: ["Moved to rehab", "warning"],
+    Replace: ["Added as replacement", "warning"],
+    Promote: ["Promoted", "success"],
     Remove: ["Removed", ""],
     Suspend: ["Observer suspended", ""],
     Resume: ["Observer resumed", ""],
   };
 
-  const decisions = new Polled<Decisions>("admin/cluster/observer/decisions", undefined, 1000);
+  const decisions = new PolledResource<Decisions>("admin/cluster/observer/decisions", undefined, 1000);
 
   function summarizeStatus({ LeaderNode, Suspended }: Decisions) {
     if (Suspended)
@@ -56,9 +56,9 @@
 
 <div class="view">
   {#if decisions.value}
-    <div class="bar">
+    <div class="toolbar">
       <ObserverToggle suspended={decisions.value.Suspended} />
-      <span class="push"><LiveIndicator polled={decisions} /></span>
+      <span class="ml-auto"><LiveIndicator polled={decisions} /></span>
     </div>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="body" tabindex="0">
@@ -66,13 +66,13 @@
       {#if decisions.value.ObserverLog.length}
         <section class="card">
           <HorizontalScroll>
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
               <tbody>
                 {#each decisions.value.ObserverLog as d, i (i)}
                   {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
                   <tr>
-                    <td class="muted when">{formatTime(d.Date)}</td>
+                    <td class="muted timestamp">{formatTime(d.Date)}</td>
                     <td>{d.Database}</td>
                     <td>
                       {#if d.Node}<NodeBadge tag={d.Node} />{/if}
@@ -91,7 +91,7 @@
 </div>
 
 <style>
-  .when {
+  .timestamp {
     width: 1%;
     font-variant-numeric: tabular-nums;
     white-space: nowrap;

@@ -78,9 +78,9 @@
 
 {#if status && database}
   <div class="view">
-    <div class="bar">
+    <div class="toolbar">
       <button
-        class="button main"
+        class="button primary"
         disabled={availableNodes.length === 0}
         title={availableNodes.length ? undefined : "Every node has a replica. Add a node to the cluster first."}
         onclick={() => (adding = { node: availableNodes[0]!.Tag, mentor: "" })}
@@ -88,18 +88,18 @@
         <Plus size={15} /> Add replica
       </button>
       <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{database.ReplicationFactor}</b></span>
-      <label class="check">
+      <label class="checkbox-label">
         <input type="checkbox" bind:checked={() => pendingDistribution ?? database.DynamicNodesDistribution, setDynamicDistribution} />
         Dynamic distribution <span class="muted">(replace lost replicas automatically)</span>
       </label>
-      <span class="push"><LiveIndicator polled={cluster} /></span>
+      <span class="ml-auto"><LiveIndicator polled={cluster} /></span>
     </div>
     <div class="body">
       <StatusSummary {...summarizeReplicas(database, status)} />
       <section class="card scroll-x">
-        <table class="plain" aria-label="Replicas">
+        <table class="data-table" aria-label="Replicas">
           <thead>
-            <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="hidden-text">Actions</span></th></tr>
+            <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="visually-hidden">Actions</span></th></tr>
           </thead>
           <tbody>
             {#each replicaNodes(database) as tag, i (tag)}
@@ -108,12 +108,12 @@
               {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
               {@const [documentCount, mentorDocumentCount] = [countDocuments(tag), countDocuments(catchingUp?.Mentor ?? null)]}
               <tr>
-                <td class="whole"><NodeBadge {tag} {nodes} />{node?.Url}</td>
-                <td class="whole">
-                  <span class="tag {catchingUp ? 'warn' : 'good'}">{catchingUp?.Role ?? "Member"}</span>
+                <td class="nowrap"><NodeBadge {tag} {nodes} />{node?.Url}</td>
+                <td class="nowrap">
+                  <span class="tag {catchingUp ? 'warning' : 'success'}">{catchingUp?.Role ?? "Member"}</span>
                   {#if nodeState && nodeState.name !== "up"}<span class="tag {nodeState.tone}">{nodeState.label}</span>{/if}
                 </td>
-                <td class="whole">
+                <td class="nowrap">
                   {#if documentCount === undefined || !node?.Responds}<span class="muted">Unknown</span>
                   {:else if mentorDocumentCount && documentCount < mentorDocumentCount}
                     <progress value={documentCount} max={mentorDocumentCount} aria-label="Documents on node {tag}"></progress>
@@ -121,19 +121,19 @@
                   {:else}{pluralize(documentCount, "document")}{/if}
                 </td>
                 <td>
-                  {#if catchingUp?.Mentor}<NodeBadge tag={catchingUp.Mentor} {nodes} />{:else if catchingUp}<span class="warn">
+                  {#if catchingUp?.Mentor}<NodeBadge tag={catchingUp.Mentor} {nodes} />{:else if catchingUp}<span class="warning">
                       None
                     </span>{/if}
                 </td>
-                <td class="why">{catchingUp ? catchUpReason(catchingUp) : i === 0 ? "First choice of clients" : ""}</td>
-                <td class="buttons">
+                <td class="reason">{catchingUp ? catchUpReason(catchingUp) : i === 0 ? "First choice of clients" : ""}</td>
+                <td class="row-actions">
                   {#if !catchingUp && i > 0}
-                    <button class="button bare icon" aria-label="Move node {tag} up" title="Move up" onclick={() => moveUp(i)}>
+                    <button class="button ghost icon" aria-label="Move node {tag} up" title="Move up" onclick={() => moveUp(i)}>
                       <ChevronUp size={15} />
                     </button>
                   {/if}
                   {#if catchingUp || database.Members.length > 1}
-                    <button class="button bare danger" aria-label="Remove the replica on node {tag}" onclick={() => (removing = tag)}>
+                    <button class="button ghost danger" aria-label="Remove the replica on node {tag}" onclick={() => (removing = tag)}>
                       Remove
                     </button>
                   {/if}
@@ -142,7 +142,7 @@
             {/each}
             {#each database.Leaving as tag (tag)}
               <tr>
-                <td class="whole"><NodeBadge {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
+                <td class="nowrap"><NodeBadge {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
                 <td><span class="tag">Leaving</span></td>
                 <td></td><td></td>
                 <td colspan="2">It is deleted after it has handed over its last writes.</td>
@@ -199,14 +199,14 @@
   section {
     margin-bottom: 14px;
   }
-  .whole {
+  .nowrap {
     white-space: nowrap;
   }
-  .why {
+  .reason {
     min-width: 160px;
     overflow-wrap: anywhere;
   }
-  .buttons .button {
+  .row-actions .button {
     vertical-align: middle;
   }
   progress {

@@ -1,20 +1,20 @@
 // The cluster status that any node reports, and its summary for operators.
 
 import { formatBytes, formatCount, formatDuration } from "../../lib/format";
-import { LIVE_POLL_MS, Polled } from "../../lib/polled.svelte";
+import { LIVE_POLL_MS, PolledResource } from "../../lib/polled.svelte";
 
-export interface Status {
+export interface ClusterStatus {
   NodeTag: string; // the node that responded
   Leader: string | null;
   Term: number; // the Raft term
   ObserverSuspended: boolean; // replicas are not promoted or replaced automatically
   Upgrade?: { State: "Done" | "Ready" | "Waiting"; Text: string };
-  Nodes: Node[];
+  Nodes: ClusterNode[];
   Databases: Database[];
-  Events: Event[];
+  Events: ClusterEvent[];
 }
 
-export interface Event {
+export interface ClusterEvent {
   Number: number;
   At: string;
   Kind: string;
@@ -23,7 +23,7 @@ export interface Event {
   Text: string;
 }
 
-export interface Node {
+export interface ClusterNode {
   Tag: string;
   Url: string;
   // The leader and the members vote. A promotable node becomes a member once it has caught up. A
@@ -41,8 +41,8 @@ export interface Node {
   Load: { Cpu: number | null; Memory: number; RequestsPerSecond: number; PendingWrites: number };
 }
 
-// Link is the replication of one database from the node From to the node To.
-export interface Link {
+// ReplicationLink is the replication of one database from the node From to the node To.
+export interface ReplicationLink {
   From: string;
   To: string;
   Connected: boolean;
@@ -52,9 +52,9 @@ export interface Link {
   Reason: string | null;
 }
 
-// CatchingUp describes a replica that is not a member of its database group, because it lacks data.
-// Its Role is Promotable if it is new, and Rehab if it has failed or fallen behind.
-export interface CatchingUp {
+// CatchUpStatus describes a replica that is not a member of its database group, because it lacks
+// data. Its Role is Promotable if it is new, and Rehab if it has failed or fallen behind.
+export interface CatchUpStatus {
   Node: string;
   Role: "Promotable" | "Rehab";
   Mentor: string | null; // the member that brings the replica up to date
@@ -74,12 +74,12 @@ export interface Database {
   ReplicationFactor: number;
   DynamicNodesDistribution: boolean; // lost replicas are replaced automatically
   SurvivesNodeLoss: boolean; // there is more than one member
-  CatchingUp: CatchingUp[]; // the details of Promotables and Rehabs
+  CatchingUp: CatchUpStatus[]; // the details of Promotables and Rehabs
   Replicas: { Node: string; Documents: number }[];
-  Links: Link[];
+  Links: ReplicationLink[];
 }
 
-export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_POLL_MS);
+export const watchCluster = () => new PolledResource<ClusterStatus>("admin/cluster/status", undefined, LIVE_POLL_MS);
 
 export const replicaNodes = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];
 
@@ -90,11 +90,11 @@ export const joinWithAnd = (names: string[]) =>
 // toSentence capitalizes a reason from the server, and ends it with a period.
 export const toSentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
 
-const formatNodes = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + joinWithAnd(nodes.map((n) => n.Tag));
+const formatNodes = (nodes: ClusterNode[]) => (nodes.length === 1 ? "Node " : "Nodes ") + joinWithAnd(nodes.map((n) => n.Tag));
 
-export const problemText = (p: Node["Problems"][number]) => (p.Database ? `${p.Database}: ${p.Text}` : p.Text);
+export const problemText = (p: ClusterNode["Problems"][number]) => (p.Database ? `${p.Database}: ${p.Text}` : p.Text);
 
-export type Tone = "good" | "warn" | "bad" | "";
+export type Tone = "success" | "warning" | "error" | "";
 
 const PROBLEM_LABELS: Record<string, string> = {
   DiskFull: "Disk full",
@@ -106,32 +106,36 @@ const PROBLEM_LABELS: Record<string, string> = {
 };
 
 // getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"
-// until the leader declares it "away", that is, out of contact. A "sick" node reports a problem
-// such as a full disk. "differs" means that its only problem is a setting that differs between
-// nodes.
-export function getNodeState(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
-  if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
-  if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
+// until the leader declares it "away", that is, out of contact. An "unhealthy" node reports a
+// problem such as a full disk. "settings-mismatch" means that its only problem is a setting that
+// differs between nodes.
+export function getNodeState(n: ClusterNode): {
+  name: "away" | "suspect" | "unhealthy" | "draining" | "settings-mismatch" | "up";
+  label: string;
+  tone: Tone;
+} {
+  if (n.AwaySince) return { name: "away", label: "Away", tone: "error" };
+  if (!n.Responds) return { name: "suspect", label: "No response", tone: "warning" };
   const unhealthy = n.Problems.find((p) => p.Kind !== "SettingDiffers");
-  if (unhealthy) return { name: "sick", label: PROBLEM_LABELS[unhealthy.Kind] ?? "Needs attention", tone: "warn" };
+  if (unhealthy) return { name: "unhealthy", label: PROBLEM_LABELS[unhealthy.Kind] ?? "Needs attention", tone: "warning" };
   if (n.Draining) return { name: "draining", label: "Draining", tone: "" };
-  if (n.Problems.length) return { name: "differs", label: "Settings differ", tone: "warn" };
-  return { name: "up", label: "Up", tone: "good" };
+  if (n.Problems.length) return { name: "settings-mismatch", label: "Settings differ", tone: "warning" };
+  return { name: "up", label: "Up", tone: "success" };
 }
 
 // isUnreachable reports whether one node cannot connect to another although both are up.
-export const isUnreachable = (from: Node, to: Node) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
+export const isUnreachable = (from: ClusterNode, to: ClusterNode) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
 
 // laggingLinks returns the replication links that have pending changes, or that are disconnected
 // although both nodes respond.
-export function laggingLinks(links: Link[], nodes: Node[]): Link[] {
+export function laggingLinks(links: ReplicationLink[], nodes: ClusterNode[]): ReplicationLink[] {
   const isUp = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds ?? false;
   return links.filter((l) => l.Pending > 0 || (!l.Connected && isUp(l.From) && isUp(l.To)));
 }
 
 // lagText describes how far the destination of a link is behind its source. l must be a result of
 // laggingLinks, so a link without pending changes is one that is disconnected.
-export function lagText(l: Link): string {
+export function lagText(l: ReplicationLink): string {
   if (l.Pending === 0) return "no connection";
   return `${formatCount(l.Pending)} pending, ${formatBytes(l.PendingBytes)}${l.LagInMs ? `, ${formatDuration(l.LagInMs)} behind` : ""}`;
 }
@@ -147,10 +151,11 @@ export interface HealthSummary {
 
 // summarizeCluster returns a title with the health of the cluster, and a text with the
 // consequences.
-export function summarizeCluster(status: Status): HealthSummary {
+export function summarizeCluster(status: ClusterStatus): HealthSummary {
   const { Nodes: nodes, Leader } = status;
   const warn = (title: string, text: string) => ({ good: false, title, text });
-  const withVerb = (list: Node[], singular: string, plural: string) => `${formatNodes(list)} ${list.length === 1 ? singular : plural}`;
+  const withVerb = (list: ClusterNode[], singular: string, plural: string) =>
+    `${formatNodes(list)} ${list.length === 1 ? singular : plural}`;
   if (!Leader)
     return {
       good: false,
@@ -160,14 +165,14 @@ export function summarizeCluster(status: Status): HealthSummary {
     };
   const down = nodes.filter((n) => !n.Responds);
   if (down.length) return { good: false, title: `${withVerb(down, "does", "do")} not respond`, ...describeOutage(status, down) };
-  const unhealthy = nodes.filter((n) => getNodeState(n).name === "sick");
+  const unhealthy = nodes.filter((n) => getNodeState(n).name === "unhealthy");
   if (unhealthy.length) return warn(`${withVerb(unhealthy, "needs", "need")} attention`, problemText(unhealthy[0]!.Problems[0]!));
   const brokenLinks = nodes.flatMap((a) => nodes.filter((b) => isUnreachable(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
   if (brokenLinks.length)
     return warn("Some nodes can't reach each other", `${joinWithAnd(brokenLinks.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
   if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
-  // No node is sick at this point, so the remaining problems are all settings that differ.
+  // No node is unhealthy at this point, so the remaining problems are all settings that differ.
   const settingProblems = nodes.flatMap((n) => n.Problems);
   if (settingProblems.length)
     return warn(
@@ -189,7 +194,7 @@ export function summarizeCluster(status: Status): HealthSummary {
 }
 
 // describeOutage explains the consequences of some nodes being down.
-function describeOutage({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
+function describeOutage({ Databases }: ClusterStatus, down: ClusterNode[]): { bad: boolean; text: string } {
   const isDown = (tag: string | null) => down.some((n) => n.Tag === tag);
   const unavailable = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);
   if (unavailable.length)

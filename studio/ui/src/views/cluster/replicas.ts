@@ -1,9 +1,9 @@
 // Summarizes the state of a database's replicas for operators.
 
 import { pluralize } from "../../lib/format";
-import { joinWithAnd, toSentence, type CatchingUp, type Database, type Status, type HealthSummary } from "./cluster";
+import { joinWithAnd, toSentence, type CatchUpStatus, type Database, type ClusterStatus, type HealthSummary } from "./cluster";
 
-// STATUS_TEXTS maps each value of CatchingUp.Status to a sentence.
+// STATUS_TEXTS maps each value of CatchUpStatus.Status to a sentence.
 const STATUS_TEXTS: Record<string, string> = {
   NotResponding: "The node does not respond.",
   Faulted: "The database has failed there.",
@@ -14,14 +14,14 @@ const STATUS_TEXTS: Record<string, string> = {
 
 // catchUpReason explains why a replica is not a member of its database group, and what it is
 // waiting for. The text for NotResponding is omitted if the server has given a reason of its own.
-export function catchUpReason(c: CatchingUp): string {
+export function catchUpReason(c: CatchUpStatus): string {
   const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? toSentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
   return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (STATUS_TEXTS[c.Status] ?? "")}`.trim();
 }
 
 // summarizeReplicas returns how many replicas of a database can serve clients, and what will happen
 // to the others. Only the members of its group serve clients.
-export function summarizeReplicas(database: Database, { Nodes, Leader, ObserverSuspended }: Status): HealthSummary {
+export function summarizeReplicas(database: Database, { Nodes, Leader, ObserverSuspended }: ClusterStatus): HealthSummary {
   const responding = database.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
   if (database.Disabled)
     return { good: false, title: `${database.Name} is disabled`, text: "Its replicas keep their data, and answer no requests." };

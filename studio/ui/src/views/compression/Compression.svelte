@@ -8,7 +8,7 @@
   import { Configuration } from "../../lib/configuration.svelte";
   import { formatBytes, formatCount } from "../../lib/format";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
@@ -37,7 +37,9 @@
     }),
     toStored: (draft) => draft,
   });
-  const sizes = new Polled<{ Collections: Record<string, Sizes> }>(databasePath(currentRoute.database, "collections/stats/detailed"));
+  const sizes = new PolledResource<{ Collections: Record<string, Sizes> }>(
+    databasePath(currentRoute.database, "collections/stats/detailed"),
+  );
   // The collections that the user has added by name, and that may have no documents yet.
   let addedCollections = $state<string[]>([]);
 
@@ -80,8 +82,8 @@
       The server trains a dictionary on similar documents and compresses each of them with it. This saves disk space and costs some CPU
       time. Existing documents stay as they are until they are written again.
     </p>
-    <label class="check"><input type="checkbox" bind:checked={draft.CompressRevisions} /> Compress revisions</label>
-    <label class="check">
+    <label class="checkbox-label"><input type="checkbox" bind:checked={draft.CompressRevisions} /> Compress revisions</label>
+    <label class="checkbox-label">
       <input type="checkbox" bind:checked={draft.CompressAllCollections} /> Compress all collections, including new ones
     </label>
   </section>
@@ -90,7 +92,7 @@
     {#if sizes.failure}<ErrorMessage error={sizes.failure} />{/if}
     {#if rows.length}
       <HorizontalScroll card>
-        <table class="plain" aria-label="Collections">
+        <table class="data-table" aria-label="Collections">
           <thead>
             <tr>
               <th>Compress</th><th class="number">Documents</th><th class="number">Uncompressed</th><th class="number">Stored</th>
@@ -101,7 +103,7 @@
             {#each rows as { name, sizes } (name)}
               <tr>
                 <td>
-                  <label class="check">
+                  <label class="checkbox-label">
                     <input
                       type="checkbox"
                       disabled={draft.CompressAllCollections}

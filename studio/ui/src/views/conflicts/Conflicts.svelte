@@ -66,14 +66,14 @@
 </script>
 
 <div class="view">
-  {#if scriptFailure || may("operator")}<div class="bar">
+  {#if scriptFailure || may("operator")}<div class="toolbar">
       {#if scriptFailure}<span class="small">
-          <b class="tag warn">Last failure</b>
+          <b class="tag warning">Last failure</b>
           {formatTime(scriptFailure.Start)}: {scriptFailure.Error}
         </span>{/if}
-      {#if may("operator")}<button class="button push" onclick={() => (configuring = true)}>Conflict resolution</button>{/if}
+      {#if may("operator")}<button class="button ml-auto" onclick={() => (configuring = true)}>Conflict resolution</button>{/if}
     </div>{/if}
-  <div class="both">
+  <div class="split-view">
     {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
     {#if ids?.length === 0 && !currentRoute.query.id}
       <p class="muted">No conflicts.</p>
@@ -86,7 +86,7 @@
             Show more ({pluralize(total, "version")} total)
           </button>{/if}
       </nav>
-      <div class="one">
+      <div class="detail-pane">
         {#key selectedId}{#if selectedId}<ResolveConflict bind:this={resolver} id={selectedId} {onResolved} />{/if}{/key}
       </div>
     {/if}
@@ -96,7 +96,7 @@
 {#if configuring}<ResolutionPolicy close={() => (configuring = false)} />{/if}
 
 <style>
-  .both {
+  .split-view {
     display: flex;
     flex: 1;
     min-height: 0;
@@ -109,7 +109,7 @@
     width: 210px;
     overflow: auto;
     padding: 8px;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
     background: var(--surface);
   }
   a {
@@ -120,26 +120,26 @@
     overflow-wrap: anywhere;
   }
   a:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
     text-decoration: none;
   }
   a[aria-current] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
-  .one {
+  .detail-pane {
     flex: 1;
     min-width: 0;
     min-height: 0;
   }
   @media (max-width: 640px) {
-    .both {
+    .split-view {
       flex-direction: column;
     }
     nav {
       display: flex;
       width: auto;
       border-right: 0;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
     nav > * {
       flex: none;

@@ -61,11 +61,13 @@
       <div class="script"><Editor label="Script" language="javascript" bind:value={script.text} /></div>
     {/each}
     <div><button class="button" type="button" onclick={() => scripts!.push({ collection: "", text: EXAMPLE })}>Add script</button></div>
-    <label class="check"><input type="checkbox" bind:checked={resolveToLatest} /> If no script decides, the latest version wins</label>
+    <label class="checkbox-label">
+      <input type="checkbox" bind:checked={resolveToLatest} /> If no script decides, the latest version wins
+    </label>
   {/if}
   {#snippet actions()}
     <button class="button" type="button" onclick={close}>Cancel</button>
-    <button class="button main" type="submit" disabled={!scripts}>Save</button>
+    <button class="button primary" type="submit" disabled={!scripts}>Save</button>
   {/snippet}
 </Dialog>
 
@@ -77,6 +79,6 @@
   .script {
     flex: none;
     height: 120px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
   }
 </style>

@@ -15,7 +15,7 @@
   import { guardUnsaved, link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { parseDocument } from "../document/stored";
-  import { withCollection, merge, mergeChangeVectors, type Merged } from "./merge";
+  import { withCollection, merge, mergeChangeVectors, type MergeResult } from "./merge";
   import { versionTitles } from "./titles";
 
   let { id, onResolved }: { id: string; onResolved: () => void } = $props();
@@ -30,7 +30,7 @@
   const db = currentRoute.database;
   let versions = $state.raw<Version[] | null>(null); // newest first
   let comparedIndex = $state(0); // the version that the diff compares with `text`
-  let proposal = $state.raw<Merged>({ text: "", differingPaths: [] }); // the merge of all versions
+  let proposal = $state.raw<MergeResult>({ text: "", differingPaths: [] }); // the merge of all versions
   let text = $state(""); // the resolved version: the proposal with the user's edits
   let editorKey = $state(0); // incremented to recreate the editor with a new text
   let busy = $state(false);
@@ -129,19 +129,19 @@
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if versions?.length === 0}
     <p class="muted"><a href={link("document", { id })}>{id}</a> is not in conflict.</p>
-    {#if text !== proposal.text}<div class="body tight">
+    {#if text !== proposal.text}<div class="body no-padding">
         <Editor label="Your unsaved version" language="json" value={text} readonly />
       </div>{/if}
   {:else if versions}
     {@const version = versions[comparedIndex]!}
-    <div class="bar">
+    <div class="toolbar">
       <b class="id">{id}</b>
-      <span class="push"></span>
+      <span class="ml-auto"></span>
       {#if may("write")}<button class="button danger" onclick={() => (deleting = true)}>Delete document</button>
-        <button class="button main" disabled={busy || !text} onclick={save}>Resolve and save</button>{/if}
+        <button class="button primary" disabled={busy || !text} onclick={save}>Resolve and save</button>{/if}
     </div>
     {#if proposal.differingPaths.length > 0}
-      <p class="differ">
+      <p class="diff-summary">
         The versions differ in {proposal.differingPaths.slice(0, 12).join(", ")}{proposal.differingPaths.length > 12 ? " …" : ""}
       </p>
     {/if}
@@ -149,7 +149,7 @@
       {#each versions as v, i (v.changeVector)}
         <section aria-label="Version {i + 1}">
           <header>
-            <label class="check" title="Compare with the resolved version">
+            <label class="checkbox-label" title="Compare with the resolved version">
               <input type="radio" value={i} bind:group={comparedIndex} />
               <span>{titles[i]}<br /><span class="muted small" title={v.changeVector}>{formatTime(v.modified)}</span></span>
             </label>
@@ -169,7 +169,7 @@
         </section>
       {/each}
     </div>
-    <div class="body tight">
+    <div class="body no-padding">
       {#key editorKey}<DiffView
           before={version.text}
           bind:value={text}
@@ -191,14 +191,14 @@
     flex: none;
     height: 40%;
     overflow-x: auto;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   section {
     display: flex;
     flex: 1 0 300px;
     flex-direction: column;
     min-width: 0;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
   }
   header {
     display: flex;
@@ -215,9 +215,9 @@
   p {
     padding: 24px 16px;
   }
-  .differ {
+  .diff-summary {
     padding: 6px 16px;
-    background: var(--warn-back);
+    background: var(--warning-bg);
     overflow-wrap: anywhere;
   }
 </style>

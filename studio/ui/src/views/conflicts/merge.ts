@@ -2,7 +2,7 @@
 
 import { formatJson, isNested, rawProperties, rawObject } from "../../lib/json";
 
-export interface Merged {
+export interface MergeResult {
   text: string; // formatted JSON
   differingPaths: string[]; // the paths at which the versions differ
 }
@@ -12,7 +12,7 @@ const isObject = (value: string) => value[0] === "{";
 // merge combines versions of a document, given as JSON text, newest first. The result contains the
 // fields of all versions, and the newest value wins where they differ. Objects are merged field by
 // field, but an array is taken as a whole.
-export function merge(versions: string[]): Merged {
+export function merge(versions: string[]): MergeResult {
   const differingPaths: string[] = [];
 
   function mergeValues(values: string[], path: string): string {

@@ -50,7 +50,7 @@
   untrack(load).catch((e) => notifyError(e, "Couldn't list the connection strings"));
 </script>
 
-<label class="check">
+<label class="checkbox-label">
   <span class="muted">Connection string</span>
   <select class="input" required {form} bind:value={() => current?.Name ?? name ?? "", selectConnection}>
     {#if !current}<option value={name ?? ""}>{name || (connections?.length === 0 ? "None yet" : "Choose one")}</option>{/if}

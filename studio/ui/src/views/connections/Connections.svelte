@@ -11,7 +11,7 @@
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { del } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { apiPath } from "../tasks/draft.svelte";
   import { taskKind, taskLink } from "../tasks/kinds";
   import type { TaskList } from "../tasks/tasks";
@@ -27,8 +27,8 @@
   import EditConnection from "./EditConnection.svelte";
   import TestReports from "./TestReports.svelte";
 
-  const stored = new Polled<ConnectionsResponse>(apiPath("admin/connection-strings"));
-  const tasks = new Polled<TaskList>(apiPath("tasks/status"));
+  const stored = new PolledResource<ConnectionsResponse>(apiPath("admin/connection-strings"));
+  const tasks = new PolledResource<TaskList>(apiPath("tasks/status"));
   const testRuns = new SvelteMap<string, TestRun<TestReport[]>>(); // by connectionKey
 
   // editing is set while the EditConnection dialog is open. original is missing for a new
@@ -62,8 +62,8 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <button class="button main" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
+  <div class="toolbar">
+    <button class="button primary" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
     <span class="muted">
       Secrets stay in the cluster. Tasks refer to a connection string by name, so one definition works in every environment.
     </span>
@@ -72,32 +72,32 @@
   <div class="body">
     {#if connections.length > 0}
       <HorizontalScroll card>
-        <table class="plain">
+        <table class="data-table">
           <thead>
-            <tr><th>Name</th><th>System</th><th>Location</th><th>Used by</th><th><span class="hidden-text">Actions</span></th></tr>
+            <tr><th>Name</th><th>System</th><th>Location</th><th>Used by</th><th><span class="visually-hidden">Actions</span></th></tr>
           </thead>
           <tbody>
             {#each connections as { connection: c, location, serverWide } (connectionKey(c))}
               {@const dependents = dependentTasks(c)}
               {@const testRun = testRuns.get(connectionKey(c))}
               <tr>
-                <td class="long">
+                <td class="wrap-anywhere">
                   <b>{c.Name}</b>
                   {#if serverWide}<span class="tag">Server-wide</span>{/if}
                 </td>
                 <td>{findSystem(c).title}</td>
-                <td class="long">{location}</td>
+                <td class="wrap-anywhere">{location}</td>
                 <td>
                   {#each dependents ?? [] as t (t.Name)}<a href={taskLink(t)}>{t.Name}</a>{/each}
                   {#if dependents?.length === 0}<span class="muted">No task</span>{/if}
                 </td>
-                <td class="buttons">
-                  <button class="button bare" aria-label="Test {c.Name}" onclick={() => test(c)}>Test</button>
-                  <button class="button bare" aria-label="Edit {c.Name}" disabled={serverWide} onclick={() => (editing = { original: c })}>
+                <td class="row-actions">
+                  <button class="button ghost" aria-label="Test {c.Name}" onclick={() => test(c)}>Test</button>
+                  <button class="button ghost" aria-label="Edit {c.Name}" disabled={serverWide} onclick={() => (editing = { original: c })}>
                     Edit
                   </button>
                   <button
-                    class="button bare danger"
+                    class="button ghost danger"
                     aria-label="Delete {c.Name}"
                     title={dependents?.length ? "Cannot be deleted while tasks use it" : undefined}
                     disabled={serverWide || Boolean(dependents?.length)}
@@ -132,12 +132,12 @@
     onConfirm={() => remove(deleting!)}
     close={() => (deleting = null)}
   >
-    <p class="long"><b>{deleting.Name}</b> and its secrets will be deleted.</p>
+    <p class="wrap-anywhere"><b>{deleting.Name}</b> and its secrets will be deleted.</p>
   </Confirm>
 {/if}
 
 <style>
-  .long {
+  .wrap-anywhere {
     min-width: 100px;
     overflow-wrap: anywhere;
   }
@@ -148,7 +148,7 @@
   tr:has(+ .details) > td {
     border-bottom: 0;
   }
-  table.plain .details > td {
+  table.data-table .details > td {
     padding-top: 0;
   }
 </style>

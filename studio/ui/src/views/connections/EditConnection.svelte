@@ -63,7 +63,7 @@
 >
   {#if !stored}
     <label class="field"><span>Name</span><input class="input" required autocomplete="off" bind:value={name} /></label>
-    {#if isTaken}<p class="bad" role="alert">A connection string of this type has that name.</p>{/if}
+    {#if isTaken}<p class="error" role="alert">A connection string of this type has that name.</p>{/if}
   {/if}
   {#if systems.length > 1}
     <label class="field">

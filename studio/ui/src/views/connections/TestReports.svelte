@@ -20,11 +20,11 @@
 
 <div role="status">
   {#if testRun.busy}<p class="muted">Testing…</p>
-  {:else if testRun.failure}<p class="bad">{errorMessage(testRun.failure)}</p>
+  {:else if testRun.failure}<p class="error">{errorMessage(testRun.failure)}</p>
   {:else if testRun.result?.some((r) => !r.Reachable)}
-    {#each distinct((r) => r.Error) as error (error)}<p class="bad">Can't connect: {error}</p>{/each}
+    {#each distinct((r) => r.Error) as error (error)}<p class="error">Can't connect: {error}</p>{/each}
   {:else if testRun.result}
-    <p class={missing.length ? "warn" : "good"}>
+    <p class={missing.length ? "warning" : "success"}>
       Connected to {distinct((r) => r.Server).join(", ") || "the target"}{missing.length ? ", but something is missing:" : "."}
       {#if guarantees.length && !missing.length}<span class="muted">Delivery is {guarantees.join(" or ")}.</span>{/if}
     </p>

@@ -2,7 +2,7 @@
 // the server's format.
 
 import { get, post } from "../../lib/api";
-import type { Field } from "../../lib/fields";
+import type { FormField } from "../../lib/fields";
 import { TARGET_KINDS, settingsKey, TARGETS, type TargetKind } from "../backups/targets";
 import { apiPath } from "../tasks/draft.svelte";
 
@@ -29,7 +29,7 @@ export interface TargetSystem {
   title: string;
   defaults: Omit<Connection, "Name">; // the properties of every new connection string
   matches?: (c: Connection) => boolean; // distinguishes this system from others of the same type
-  fields: Field[];
+  fields: FormField[];
   help?: string;
 }
 

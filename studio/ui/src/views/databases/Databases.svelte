@@ -9,7 +9,7 @@
   import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
   import { navigate, link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { isOpen, isRestoring, refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
+  import { isOpen, isRestoring, refreshDatabases, server, type Database, type DatabaseStats } from "../../lib/state.svelte";
   import BackupStatusLink from "../backups/BackupStatusLink.svelte";
   import RemainingReplicas from "./RemainingReplicas.svelte";
   import NewDatabase from "./NewDatabase.svelte";
@@ -22,7 +22,7 @@
   let busy = $state(false); // a sample database is being created
   let deleting = $state(""); // the name of the database to delete, once the user confirms
   // The statistics of each database, or the message of the error that prevented loading them.
-  let statsByName = $state<Record<string, Stats | string>>({});
+  let statsByName = $state<Record<string, DatabaseStats | string>>({});
 
   const filter = $derived(currentRoute.query.filter ?? "");
   const databases = $derived((server.databases ?? []).filter((database) => database.Name.toLowerCase().includes(filter.toLowerCase())));
@@ -53,7 +53,7 @@
     };
   });
 
-  const loadStats = async (name: string) => (statsByName[name] = await get<Stats>(databasePath(name, "stats")));
+  const loadStats = async (name: string) => (statsByName[name] = await get<DatabaseStats>(databasePath(name, "stats")));
 
   // createSampleDatabase creates a database with the sample data and opens it.
   async function createSampleDatabase() {
@@ -81,7 +81,7 @@
     }
   }
 
-  const formatSize = (stats: Stats) => formatBytes(stats.SizeOnDisk.SizeInBytes);
+  const formatSize = (stats: DatabaseStats) => formatBytes(stats.SizeOnDisk.SizeInBytes);
 
   async function compact(database: Database) {
     try {
@@ -104,28 +104,28 @@
 </script>
 
 {#if server.databases?.length === 0 && !may("operator")}
-  <section class="first">
+  <section class="empty-state">
     <h2>No databases for you yet</h2>
     <p class="muted">Ask an operator for access to a database.</p>
   </section>
 {:else if server.databases?.length === 0}
-  <section class="first">
+  <section class="empty-state">
     <h2>No databases yet</h2>
     <p class="muted">Create a database, or explore Rookery with a sample store of about 1,000 documents.</p>
     <p>
-      <button class="button main" onclick={() => (creating = true)}>Create database</button>
+      <button class="button primary" onclick={() => (creating = true)}>Create database</button>
       <button class="button" disabled={busy} onclick={createSampleDatabase}>Use sample data</button>
       <a class="button" href={link("restore")}>Restore from a backup</a>
     </p>
   </section>
 {:else if server.databases}
   <div class="view">
-    <div class="bar">
-      {#if may("operator")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
+    <div class="toolbar">
+      {#if may("operator")}<button class="button primary" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
         <button class="button" disabled={busy} onclick={createSampleDatabase}>New sample database</button>
         <a class="button" href={link("restore")}>Restore from a backup</a>{/if}
       <input
-        class="input push"
+        class="input ml-auto"
         type="search"
         placeholder="Filter by name"
         aria-label="Filter by name"
@@ -133,12 +133,12 @@
         oninput={(e) => setQuery({ filter: e.currentTarget.value })}
       />
     </div>
-    <div class="body tight">
-      <table class="plain">
+    <div class="body no-padding">
+      <table class="data-table">
         <thead>
           <tr>
             <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">On disk</th><th>Backup</th><th>
-              <span class="hidden-text">Actions</span>
+              <span class="visually-hidden">Actions</span>
             </th>
           </tr>
         </thead>
@@ -158,7 +158,7 @@
                 </div>
               </td>
               {#if isRestoring(database)}
-                <td><span class="tag warn">Restoring</span></td>
+                <td><span class="tag warning">Restoring</span></td>
                 <td colspan="3">
                   {#if may("operator")}<a href={link("operations")}>View progress</a>{/if}
                 </td>
@@ -166,15 +166,15 @@
                 <td><span class="tag">Disabled</span></td>
                 <td colspan="3"></td>
               {:else if typeof stats === "string"}
-                <td><span class="tag bad">Error</span></td>
-                <td colspan="3" class="bad">{stats}</td>
+                <td><span class="tag error">Error</span></td>
+                <td colspan="3" class="error">{stats}</td>
               {:else if stats}
                 {@const staleCount = stats.Indexes.filter((i) => i.IsStale).length}
                 {@const erroredCount = stats.Indexes.filter((i) => i.State === "Error").length}
                 <td>
-                  <span class="tag good">Online</span>
+                  <span class="tag success">Online</span>
                   {#if database.RestoredFrom?.TasksOff}<a
-                      class="tag warn"
+                      class="tag warning"
                       href={link("tasks", {}, database.Name)}
                       title="Restored from a backup"
                     >
@@ -184,8 +184,8 @@
                 <td class="number">{formatCount(stats.CountOfDocuments)}</td>
                 <td>
                   {formatCount(stats.CountOfIndexes)}
-                  {#if staleCount}<span class="tag warn">{staleCount} stale</span>{/if}
-                  {#if erroredCount}<span class="tag bad">{erroredCount} errored</span>{/if}
+                  {#if staleCount}<span class="tag warning">{staleCount} stale</span>{/if}
+                  {#if erroredCount}<span class="tag error">{erroredCount} errored</span>{/if}
                 </td>
                 <td class="number">{formatSize(stats)}</td>
               {:else}
@@ -196,14 +196,14 @@
               </td>
               <td class="actions">
                 {#if may("operator") && !isRestoring(database)}<button
-                    class="button bare"
+                    class="button ghost"
                     disabled={database.Disabled}
                     onclick={() => compact(database)}
                   >
                     Compact
                   </button>
-                  <button class="button bare" onclick={() => toggleDisabled(database)}>{database.Disabled ? "Enable" : "Disable"}</button>
-                  <button class="button bare danger" disabled={database.LockMode !== "Unlock"} onclick={() => (deleting = database.Name)}>
+                  <button class="button ghost" onclick={() => toggleDisabled(database)}>{database.Disabled ? "Enable" : "Disable"}</button>
+                  <button class="button ghost danger" disabled={database.LockMode !== "Unlock"} onclick={() => (deleting = database.Name)}>
                     Delete
                   </button>{/if}
               </td>
@@ -242,21 +242,21 @@
     align-items: center;
     gap: 2px 6px;
   }
-  .first {
+  .empty-state {
     display: grid;
     gap: 14px;
     max-width: 600px;
     padding: 12vh 32px;
   }
-  .first h2 {
+  .empty-state h2 {
     font-size: 24px;
   }
-  .first p:last-child:has(.button) {
+  .empty-state p:last-child:has(.button) {
     display: flex;
     flex-wrap: wrap;
     gap: 6px;
   }
-  .first a {
+  .empty-state a {
     text-decoration: none;
   }
   .actions {

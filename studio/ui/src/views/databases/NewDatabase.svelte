@@ -58,29 +58,29 @@
     <input class="input" bind:value={nameInput} autocomplete="off" spellcheck="false" />
   </label>
   <ReplicasField bind:value={replicas} />
-  <label class="check"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
+  <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
   {#if key}
     <div class="field">
       <span>Encryption key</span>
       <code class="key">{key}</code>
       <p><button type="button" class="button" onclick={() => copy(key)}>Copy key</button></p>
       <p class="muted">This key is shown only once. Without it, you can't read the data on another machine.</p>
-      <label class="check"><input type="checkbox" bind:checked={keySaved} /> I have saved the key in a safe place</label>
+      <label class="checkbox-label"><input type="checkbox" bind:checked={keySaved} /> I have saved the key in a safe place</label>
     </div>
   {/if}
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !name || (key !== "" && !keySaved)}>Create</button>
+    <button type="submit" class="button primary" disabled={busy || !name || (key !== "" && !keySaved)}>Create</button>
   {/snippet}
 </Dialog>
 
 <style>
   .key {
     padding: 8px 10px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
     overflow-wrap: anywhere;
     user-select: all;
   }

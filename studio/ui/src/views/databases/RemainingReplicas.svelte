@@ -39,7 +39,7 @@
 
 {#if group}
   <HorizontalScroll>
-    <table class="plain" aria-label="Replicas of {database}">
+    <table class="data-table" aria-label="Replicas of {database}">
       <thead><tr><th>Node</th><th>Role</th><th>State</th><th>Replica</th></tr></thead>
       <tbody>
         {#each replicas as r (r.tag)}
@@ -47,7 +47,7 @@
             <td><NodeBadge tag={r.tag} {nodes} /></td>
             <td>{r.role}</td>
             <td>{r.state?.label ?? "Unknown"}</td>
-            <td class:bad={!r.remains}>{r.remains ? "Stays" : "Will be deleted"}</td>
+            <td class:error={!r.remains}>{r.remains ? "Stays" : "Will be deleted"}</td>
           </tr>
         {/each}
       </tbody>
@@ -56,13 +56,13 @@
   {#if remainingNodes.length}<p>The database stays available on {joinWithAnd(remainingNodes)}.</p>
   {:else if node}
     {@const isHealthy = replicas.some((r) => r.tag === node && r.healthy)}
-    <p class="bad">
+    <p class="error">
       <b>{isHealthy ? "This is the last healthy copy." : "No healthy copy is left."}</b> No other member is available right now.
     </p>
-  {:else}<p class="bad">
+  {:else}<p class="error">
       <b>{replicas.length === 1 ? "This is the last copy." : "These are the last copies."}</b> No replica will be left.
     </p>{/if}
-{:else if cluster.failure}<p class="bad">Couldn't check the replicas: {errorMessage(cluster.failure)}</p>
+{:else if cluster.failure}<p class="error">Couldn't check the replicas: {errorMessage(cluster.failure)}</p>
 {:else if !cluster.value}<p class="muted">Checking the replicas…</p>{/if}
 {#if backup?.LastProven}
   <p>
@@ -70,10 +70,10 @@
       ? ""
       : " Backups stay in their targets. If they are encrypted, you need their key."}
   </p>
-{:else}<p class={remainingNodes.length ? "muted" : "bad"}>{database} has no proven backup.</p>{/if}
+{:else}<p class={remainingNodes.length ? "muted" : "error"}>{database} has no proven backup.</p>{/if}
 
 <style>
-  table.plain :is(th, td) {
+  table.data-table :is(th, td) {
     padding: 3px 12px 3px 0;
   }
 </style>

@@ -25,7 +25,7 @@
     <span>Replicas</span>
     <input class="input" type="number" required min="1" max={nodeCount} bind:value />
   </label>
-  {#if failure}<p class="bad">Couldn't count the nodes: {failure}</p>
+  {#if failure}<p class="error">Couldn't count the nodes: {failure}</p>
   {:else if nodeCount === 1}<p class="muted">This server runs alone. Add nodes to keep more replicas.</p>
-  {:else if value === 1}<p class="warn">With one replica, the database won't survive the loss of its node.</p>{/if}
+  {:else if value === 1}<p class="warning">With one replica, the database won't survive the loss of its node.</p>{/if}
 </div>

@@ -3,6 +3,6 @@
   let { members }: { members: string[] } = $props();
 </script>
 
-<span class="tag warn" title="Only node {members.join(', ')} has all the data. The database won't survive the loss of that node.">
+<span class="tag warning" title="Only node {members.join(', ')} has all the data. The database won't survive the loss of that node.">
   One replica
 </span>

@@ -61,11 +61,11 @@
           onChange={(selected) => setQuery({ databases: formatNameList(selected) })}
         />
       {/if}
-      <div><a class="button main" href={archiveUrl} download><Download size={15} /> Download</a></div>
+      <div><a class="button primary" href={archiveUrl} download><Download size={15} /> Download</a></div>
     </div>
     {#if failure}<ErrorMessage error={failure} />{/if}
     {#if files}
-      <table class="plain">
+      <table class="data-table">
         <thead><tr><th>{pluralize(files.length, "file")}</th><th>Contents</th></tr></thead>
         <tbody>
           {#each files as file (file.Name)}<tr><td class="mono">{file.Name}</td><td>{file.Holds}</td></tr>{/each}
@@ -82,7 +82,7 @@
     max-width: 640px;
     margin-bottom: 20px;
   }
-  .plain {
+  .data-table {
     max-width: 860px;
   }
 </style>

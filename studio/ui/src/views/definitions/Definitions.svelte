@@ -103,7 +103,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <button class="button" onclick={() => download().catch((e) => notifyError(e, "Couldn't download the definitions"))}>
       <Download size={15} /> Download all
     </button>
@@ -112,11 +112,11 @@
     <input type="file" hidden webkitdirectory aria-label="Folder of definitions" onchange={onFilesSelected} bind:this={folderInput} />
     <input type="file" hidden multiple accept=".json" aria-label="Files of definitions" onchange={onFilesSelected} bind:this={filesInput} />
     {#if isFolder}
-      <label class="check">
+      <label class="checkbox-label">
         <input type="checkbox" bind:checked={() => prune, (on) => ((prune = on), compare())} /> Delete what the folder doesn't have
       </label>
     {:else if files}
-      <label class="check">
+      <label class="checkbox-label">
         <span class="muted">They belong in</span>
         <select class="input" bind:value={() => folder, (name) => ((folder = name), compare())}>
           <option value="" disabled>Choose a folder</option>
@@ -125,7 +125,7 @@
       </label>
     {/if}
     <button
-      class="button main push"
+      class="button primary ml-auto"
       disabled={testRun.busy || applicableCount === 0 || countChanges("Refused") > 0}
       onclick={() => (confirming = true)}
     >
@@ -142,7 +142,7 @@
             <span class="tag {ACTIONS[change.Action].tone}">{change.Action}</span>
             <b>{change.Name}</b> <span class="muted mono">{change.File}</span>
             {#if change.Action === "Keep"}<p class="muted">Only the database has it.</p>{:else if change.Note}<p
-                class={change.Action === "Refused" ? "bad" : "muted"}
+                class={change.Action === "Refused" ? "error" : "muted"}
               >
                 {change.Note}
               </p>{/if}
@@ -207,15 +207,15 @@
   }
   .diff {
     padding: 6px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
   pre {
     padding: 0 14px;
   }
   .added {
-    background: var(--good-back);
+    background: var(--success-bg);
   }
   .removed {
-    background: var(--bad-back);
+    background: var(--error-bg);
   }
 </style>

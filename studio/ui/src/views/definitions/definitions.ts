@@ -27,11 +27,11 @@ export interface Change {
 // the definition stays unchanged, while the others are applied. Keep means that the definition has
 // no file and stays, because prune is off.
 export const ACTIONS = {
-  Refused: { tone: "bad", applies: false },
-  Locked: { tone: "warn", applies: false },
-  Delete: { tone: "bad", applies: true },
-  Update: { tone: "warn", applies: true },
-  Create: { tone: "good", applies: true },
+  Refused: { tone: "error", applies: false },
+  Locked: { tone: "warning", applies: false },
+  Delete: { tone: "error", applies: true },
+  Update: { tone: "warning", applies: true },
+  Create: { tone: "success", applies: true },
   Keep: { tone: "", applies: false },
 } satisfies Record<string, { tone: Tone; applies: boolean }>;
 

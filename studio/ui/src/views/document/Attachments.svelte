@@ -52,7 +52,7 @@
 </script>
 
 <div
-  class="drop"
+  class="dropzone"
   role="group"
   aria-label="Attachments"
   ondragover={(event) => event.preventDefault()}
@@ -73,7 +73,7 @@
       />
     </p>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <table class="plain">
+  <table class="data-table">
     <tbody>
       {#each attachments as attachment (attachment.Name)}
         <tr>
@@ -82,9 +82,9 @@
             <div class="muted small">{attachment.ContentType}</div>
           </td>
           <td class="number">{formatBytes(attachment.Size)}</td>
-          <td class="act">
+          <td class="row-action">
             {#if may("write")}<button
-                class="button bare danger"
+                class="button ghost danger"
                 aria-label="Delete {attachment.Name}"
                 onclick={() => (deleting = attachment.Name)}
               >
@@ -110,7 +110,7 @@
 {/if}
 
 <style>
-  .drop {
+  .dropzone {
     min-height: 100%;
   }
   .add {
@@ -122,7 +122,7 @@
   td {
     overflow-wrap: anywhere;
   }
-  .act {
+  .row-action {
     width: 1px;
   }
 </style>

@@ -16,8 +16,8 @@
   if (draft.dirty) draft.formatText();
 </script>
 
-<div class="newer">
-  <div class="strip" role="alert">
+<div class="concurrent-change">
+  <div class="banner" role="alert">
     <p>
       {draft.newerVersion ? "This document was changed elsewhere." : "This document was deleted elsewhere."}
       {draft.saveRejected ? "Your changes were not saved." : ""}
@@ -36,20 +36,20 @@
 </div>
 
 <style>
-  .newer {
+  .concurrent-change {
     display: flex;
     flex-direction: column;
     height: 100%;
   }
-  .strip {
+  .banner {
     display: flex;
     flex-wrap: wrap;
     align-items: center;
     gap: 8px;
     padding: 7px 12px;
-    background: var(--warn-back);
+    background: var(--warning-bg);
   }
-  .strip p {
+  .banner p {
     flex: 1;
   }
 </style>

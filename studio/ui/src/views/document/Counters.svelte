@@ -82,15 +82,15 @@
     </button>
   </form>{/if}
 {#if failure}<ErrorMessage error={failure} />{/if}
-<table class="plain">
+<table class="data-table">
   <tbody>
     {#each counters as c (c.name)}
       <tr>
         <td>{c.name}</td>
         <td class="number" title={c.byReplica.map(([replica, amount]) => `${replica}: ${amount}`).join("\n")}>{c.value}</td>
-        <td class="act">
-          {#if may("write")}<button class="button bare" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
-            <button class="button bare danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>{/if}
+        <td class="row-action">
+          {#if may("write")}<button class="button ghost" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
+            <button class="button ghost danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>{/if}
         </td>
       </tr>
     {:else}
@@ -122,7 +122,7 @@
   td {
     overflow-wrap: anywhere;
   }
-  .act {
+  .row-action {
     width: 1px;
     white-space: nowrap;
   }

@@ -46,15 +46,15 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if collection}<a href={link("documents", { collection })}>{collection}</a><span class="muted">/</span>{/if}
     <b class="id" title={id}>{id}</b>
-    {#if draft.dirty}<span class="tag warn">Unsaved</span>{/if}
-    <span class="push"></span>
+    {#if draft.dirty}<span class="tag warning">Unsaved</span>{/if}
+    <span class="ml-auto"></span>
     {#if may("write")}<button class="button" disabled={!draft.stored} onclick={() => draft.formatText()}>Format</button>
       {#if draft.stored}<a class="button" href={link("document", { new: collection || "@empty", like: id })}>Clone</a>{/if}
       <button class="button danger" disabled={!draft.stored} onclick={() => (deleting = true)}>Delete</button>
-      <button class="button main" disabled={draft.busy || !draft.dirty} onclick={save}>Save</button>{:else}<span class="tag">
+      <button class="button primary" disabled={draft.busy || !draft.dirty} onclick={save}>Save</button>{:else}<span class="tag">
         Read-only
       </span>{/if}
   </div>
@@ -64,7 +64,7 @@
       <p class="hint"><a href={link("conflicts", { id })}>Resolve the conflict</a></p>
     {/if}
   {/if}
-  <div class="both">
+  <div class="split-view">
     <div class="text">
       {#if currentRoute.query.revision}
         {#key currentRoute.query.revision}<Revision {draft} changeVector={currentRoute.query.revision} />{/key}
@@ -104,7 +104,7 @@
     text-overflow: ellipsis;
     white-space: nowrap;
   }
-  .both {
+  .split-view {
     display: flex;
     flex: 1;
     min-height: 0;
@@ -118,7 +118,7 @@
     padding: 16px;
   }
   @media (max-width: 1000px) {
-    .both {
+    .split-view {
       flex-direction: column;
     }
   }

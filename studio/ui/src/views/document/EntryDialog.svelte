@@ -59,9 +59,9 @@
   {/if}
   <label class="field"><span>Values</span><input class="input mono" bind:value={values} placeholder="59.5, 61" autocomplete="off" /></label>
   <label class="field"><span>Tag</span><input class="input" bind:value={tag} placeholder="watches/1-A" autocomplete="off" /></label>
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={!isComplete}>{entry ? "Save" : "Add"}</button>
+    <button type="submit" class="button primary" disabled={!isComplete}>{entry ? "Save" : "Add"}</button>
   {/snippet}
 </Dialog>

@@ -13,7 +13,7 @@
   <p class="muted">It opens in a new tab. Your document was not saved, and stays here.</p>
   {#snippet actions()}
     <button type="button" class="button" onclick={onChangeId}>Change the ID</button>
-    <a class="button main" href={link("document", { id })} target="_blank" onclick={() => setTimeout(close)}>Open document</a>
+    <a class="button primary" href={link("document", { id })} target="_blank" onclick={() => setTimeout(close)}>Open document</a>
   {/snippet}
 </Dialog>
 

@@ -65,7 +65,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <label class="id">
       ID <input
         class="input mono"
@@ -77,10 +77,10 @@
       />
     </label>
     <span class="muted">{idHint}</span>
-    <button class="button main push" disabled={draft.busy || !draft.loaded} onclick={save}>Save</button>
+    <button class="button primary ml-auto" disabled={draft.busy || !draft.loaded} onclick={save}>Save</button>
   </div>
   {#if draft.failure}<ErrorMessage error={draft.failure} />{/if}
-  <div class="body tight">
+  <div class="body no-padding">
     {#if draft.loaded}
       {#key draft.editorKey}
         <Editor bind:value={draft.text} label="New document" language="json" markers={draft.markers} submit={save} />

@@ -14,7 +14,7 @@
   {@const metadata = stored.metadata}
   <dl>
     <dt>ID</dt>
-    <dd>{metadata["@id"]} <button class="button bare" onclick={() => copy(metadata["@id"])}>Copy</button></dd>
+    <dd>{metadata["@id"]} <button class="button ghost" onclick={() => copy(metadata["@id"])}>Copy</button></dd>
     <dt>Collection</dt>
     <dd>{metadata["@collection"] ?? "@empty"}</dd>
     <dt>Modified</dt>

@@ -52,7 +52,7 @@
 </script>
 
 {#if failure}<ErrorMessage error={failure} />{/if}
-<table class="plain">
+<table class="data-table">
   <tbody>
     {#each related ?? [] as r (r.id)}
       <tr>

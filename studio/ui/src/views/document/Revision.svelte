@@ -27,7 +27,7 @@
 
 {#await revisionPromise then revision}
   <div class="revision">
-    <div class="strip">
+    <div class="banner">
       <p>{revision ? `Revision from ${formatTime(revision.metadata["@last-modified"])}` : "This revision no longer exists."}</p>
       <button class="button" onclick={() => setQuery({ revision: null })}>Close</button>
       {#if revision && may("write")}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
@@ -61,15 +61,15 @@
     flex-direction: column;
     height: 100%;
   }
-  .strip {
+  .banner {
     display: flex;
     align-items: center;
     gap: 8px;
     padding: 7px 12px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
-  .strip p {
+  .banner p {
     flex: 1;
   }
 </style>

@@ -84,10 +84,10 @@
     cursor: pointer;
   }
   li button:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   li button[aria-pressed="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   li button[aria-pressed="true"] .muted {
     color: inherit;

@@ -23,7 +23,7 @@
   const CHART_ENTRIES_MAX = 2000; // the chart shows this many of the latest entries
   const LISTED_RANGES_MAX = 8; // how many ranges the delete confirmation lists
   // The CSS variables for the colors of the chart's lines.
-  const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
+  const COLORS = ["--accent", "--success", "--syntax-number", "--error", "--syntax-keyword", "--warning"];
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = databasePath(draft.db, "timeseries");
@@ -177,6 +177,6 @@
   .entries {
     flex: 1;
     min-height: 160px;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
 </style>

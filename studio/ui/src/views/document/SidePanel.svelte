@@ -47,14 +47,14 @@
     flex: none;
     flex-direction: column;
     width: clamp(400px, 34vw, 520px); /* from a window width of 1440 pixels, the tabs fit in one row */
-    border-left: 1px solid var(--line);
+    border-left: 1px solid var(--border);
     background: var(--surface);
   }
   .tabs {
     display: flex;
     flex-wrap: wrap;
     padding: 4px 8px 0;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   .tabs button {
     display: flex;
@@ -65,11 +65,11 @@
     border: 0;
     border-bottom: 2px solid transparent;
     background: none;
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     cursor: pointer;
   }
   .tabs button:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   .tabs button[aria-selected="true"] {
     border-color: var(--accent);
@@ -84,7 +84,7 @@
       width: auto;
       height: 45%;
       border: 0;
-      border-top: 1px solid var(--line);
+      border-top: 1px solid var(--border);
     }
   }
 </style>

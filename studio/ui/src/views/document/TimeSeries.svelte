@@ -36,8 +36,8 @@
   });
 </script>
 
-<div class="all">
-  <div class="choice">
+<div class="container">
+  <div class="series-picker">
     {#if allSeries.length > 0}
       <select
         class="input"
@@ -61,12 +61,12 @@
 {#if adding}<EntryDialog {draft} series={selected?.Name ?? ""} close={() => (adding = false)} />{/if}
 
 <style>
-  .all {
+  .container {
     display: flex;
     flex-direction: column;
     height: 100%;
   }
-  .choice {
+  .series-picker {
     display: flex;
     gap: 6px;
     padding: 10px 12px;

@@ -1,6 +1,6 @@
 // Loads a document from the server, and converts it to the form that users edit.
 
-import { ApiError, databasePath, send, type Query } from "../../lib/api";
+import { ApiError, databasePath, send, type QueryParams } from "../../lib/api";
 import { rawElements, formatJson, rawProperties, rawObject } from "../../lib/json";
 
 export interface Attachment {
@@ -58,7 +58,7 @@ export function parseDocument(json: string): StoredDocument {
 
 // fetchDocument returns the first result of a request, or null if the document does not exist. A
 // 404 that names an exception type reports some other error, and is thrown.
-async function fetchDocument(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
+async function fetchDocument(path: string, query: QueryParams, signal?: AbortSignal): Promise<StoredDocument | null> {
   try {
     const response = await send("GET", path, { query, signal });
     const [json] = rawElements(rawProperties(await response.text()).get("Results")!);

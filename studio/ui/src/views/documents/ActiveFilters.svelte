@@ -9,7 +9,7 @@
   import Hints from "../query/Hints.svelte";
   import { isIndex, shortIndexName } from "../query/run.svelte";
   import { parsePath } from "../../editor/rql-names";
-  import { describeCondition, METADATA_COLUMNS, serializeFilter, type Condition, type Order } from "./filter";
+  import { describeCondition, METADATA_COLUMNS, serializeFilter, type Condition, type SortOrder } from "./filter";
   import type { Search } from "./search.svelte";
 
   let {
@@ -22,7 +22,7 @@
   }: {
     search: Search;
     conditions: Condition[];
-    order?: Order;
+    order?: SortOrder;
     total: number; // the number of documents that match
     onIndexConfirmed: () => void; // the user has agreed to create the index
     // onRemove is called after a condition or the sort order was removed. The button that had the
@@ -58,7 +58,7 @@
   </span>
 {/snippet}
 
-<div class="bar">
+<div class="toolbar">
   {#each conditions as condition, i (i)}
     {@render chip(describeCondition(condition), { filter: serializeFilter(conditions.filter((other) => other !== condition)) })}
   {/each}
@@ -68,12 +68,12 @@
       desc: null,
     })}
   {/if}
-  <p class="push small" role="status">
+  <p class="ml-auto small" role="status">
     {#if search.index}
       {pluralize(total, "document")}{#if isIndex(search.index)}, from {search.createsIndex ? "the new auto-index" : ""}
         <a href={link("index", { name: search.index })} title={search.index}>{shortIndexName(search.index)}</a>
       {/if}
-      {#if search.isStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
+      {#if search.isStale}<b class="tag warning">Stale: some changes are not indexed yet</b>{/if}
     {:else if search.createsIndex}
       Creating an auto-index for these fields…
     {/if}
@@ -81,9 +81,9 @@
   <a class="button" href={link("query", search.query)}>Open as query</a>
 </div>
 {#if search.documentsToIndex}
-  <div class="bar" role="alert">
+  <div class="toolbar" role="alert">
     No index has these fields yet. Creating one reads {pluralize(search.documentsToIndex, "document")}, and adds work to later writes.
-    <button class="button main" onclick={() => (search.confirmIndexing(), onIndexConfirmed())}>Create auto-index</button>
+    <button class="button primary" onclick={() => (search.confirmIndexing(), onIndexConfirmed())}>Create auto-index</button>
   </div>
 {/if}
 <Hints
@@ -93,7 +93,7 @@
 />
 
 <style>
-  .bar {
+  .toolbar {
     padding-block: 6px;
   }
   p,
@@ -105,7 +105,7 @@
     align-items: center;
     padding-left: 10px;
     border-radius: 13px;
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   .chip button {
     display: grid;

@@ -33,7 +33,7 @@
   });
 </script>
 
-<div class="both">
+<div class="split-view">
   <nav aria-label="Collections" bind:this={nav}>
     {#if view === "documents"}
       <a href={link(view)} aria-current={ariaCurrent("")}>
@@ -48,16 +48,16 @@
       </a>
     {/each}
   </nav>
-  <div class="one">{@render children()}</div>
+  <div class="detail-pane">{@render children()}</div>
 </div>
 
 <style>
-  .both {
+  .split-view {
     display: flex;
     height: 100%;
     min-height: 0;
   }
-  .one {
+  .detail-pane {
     flex: 1;
     min-width: 0;
     min-height: 0;
@@ -67,7 +67,7 @@
     width: 210px;
     overflow: auto;
     padding: 8px;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
     background: var(--surface);
   }
   a {
@@ -80,11 +80,11 @@
     font-variant-numeric: tabular-nums;
   }
   a:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
     text-decoration: none;
   }
   a[aria-current] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   a[aria-current] .muted {
     color: inherit;
@@ -100,7 +100,7 @@
     }
   }
   @media (max-width: 640px) {
-    .both {
+    .split-view {
       flex-direction: column;
     }
     nav {
@@ -108,7 +108,7 @@
       width: auto;
       padding: 6px 8px;
       border-right: 0;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
     a {
       flex: none;

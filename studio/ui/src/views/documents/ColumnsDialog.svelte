@@ -84,11 +84,11 @@
   <ul>
     {#each matching as c, i (c.key)}
       <li>
-        <label class="check"><input type="checkbox" bind:checked={c.shown} /> {c.title}</label>
+        <label class="checkbox-label"><input type="checkbox" bind:checked={c.shown} /> {c.title}</label>
         {#if i > 0 && matching.length === choices.length}
           <button
             type="button"
-            class="button bare icon"
+            class="button ghost icon"
             aria-label="Move {c.title} up"
             onclick={() => choices.splice(i - 1, 2, c, choices[i - 1]!)}
           >
@@ -100,7 +100,7 @@
       <li class="muted">No columns match.</li>
     {/each}
   </ul>
-  {#if fieldCount > FIELDS_MAX}<p class="bad" role="alert">
+  {#if fieldCount > FIELDS_MAX}<p class="error" role="alert">
       A table can show up to {FIELDS_MAX} fields. You have selected {fieldCount}.
     </p>{/if}
   <label class="field">
@@ -115,7 +115,7 @@
   </datalist>
   {#snippet actions()}
     <button type="button" class="button" onclick={() => (onApply(null), close())}>Reset</button>
-    <button type="submit" class="button main" disabled={!isValid}>Apply</button>
+    <button type="submit" class="button primary" disabled={!isValid}>Apply</button>
   {/snippet}
 </Dialog>
 

@@ -24,14 +24,14 @@
     {/await}
   </div>
   {#snippet actions()}
-    <button type="submit" class="button main">Open</button>
+    <button type="submit" class="button primary">Open</button>
   {/snippet}
 </Dialog>
 
 <style>
   .text {
     height: 56vh;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     overflow: hidden;
   }

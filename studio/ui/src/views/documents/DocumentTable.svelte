@@ -217,8 +217,8 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if may("write")}<a class="button main" href={link("document", { new: collection || "@empty" })}>
+  <div class="toolbar">
+    {#if may("write")}<a class="button primary" href={link("document", { new: collection || "@empty" })}>
         <Plus size={15} /> <span class="name">New document{collection ? ` in ${collection}` : ""}</span>
       </a>{/if}
     <button class="button" aria-expanded={filtering} bind:this={filterButton} onclick={() => (filtering = !filtering)}>
@@ -234,11 +234,11 @@
       <button class="button" disabled={pages.count === 0} onclick={() => (dialog = "export")}><Download size={15} /> Export</button>
     {/if}
     {#if selected.size > 0}
-      <span class="push">{pluralize(selected.size, "document")} selected</span>
+      <span class="ml-auto">{pluralize(selected.size, "document")} selected</span>
       <button class="button" onclick={() => (selected = new Set())}>Clear</button>
       {#if may("write")}<button class="button danger" onclick={() => (dialog = "delete")}>Delete</button>{/if}
     {:else if collection && pages.count > 0 && !search && may("write")}
-      <button class="button bare danger push" onclick={() => (dialog = "delete all")}>Delete all</button>
+      <button class="button ghost danger ml-auto" onclick={() => (dialog = "delete all")}>Delete all</button>
     {/if}
   </div>
   {#if filtering}
@@ -263,9 +263,9 @@
   {#if pages.failure}<ErrorMessage error={pages.failure} retry={pages.refresh} />{/if}
   {#if isEmpty && !search?.documentsToIndex && !(search?.createsIndex && !search.index)}
     {#if isFiltered || search?.isStale}
-      <p class="none muted">No documents match{search?.isStale ? " so far" : ""}.</p>
+      <p class="empty-state muted">No documents match{search?.isStale ? " so far" : ""}.</p>
     {:else if collection}
-      <p class="none muted">No documents in {collection}.</p>
+      <p class="empty-state muted">No documents in {collection}.</p>
     {:else}
       <EmptyDatabase onSampleAdded={pages.refresh} />
     {/if}
@@ -331,7 +331,7 @@
     flex: 1;
     min-height: 160px;
   }
-  .main {
+  .primary {
     max-width: 100%;
   }
   .name {
@@ -341,7 +341,7 @@
   .hidden {
     display: none;
   }
-  .none {
+  .empty-state {
     padding: 24px 16px;
   }
   .id {

@@ -60,30 +60,32 @@
   {#if ids.length > 0}
     <fieldset>
       <legend>Documents</legend>
-      <label class="check">
+      <label class="checkbox-label">
         <input type="radio" bind:group={onlySelected} value={true} />
         {pluralize(ids.length, "selected document")}
       </label>
-      <label class="check"><input type="radio" bind:group={onlySelected} value={false} /> All {formatCount(total)} documents</label>
+      <label class="checkbox-label">
+        <input type="radio" bind:group={onlySelected} value={false} /> All {formatCount(total)} documents
+      </label>
     </fieldset>
   {/if}
   <fieldset>
     <legend>Format</legend>
-    <label class="check"><input type="radio" bind:group={format} value="spreadsheet" /> CSV for spreadsheets</label>
-    <label class="check"><input type="radio" bind:group={format} value="csv" /> Exact CSV, to import again</label>
-    <label class="check"><input type="radio" bind:group={format} value="json" /> JSON</label>
-    <label class="check"><input type="radio" bind:group={format} value="jsonl" /> JSON Lines</label>
+    <label class="checkbox-label"><input type="radio" bind:group={format} value="spreadsheet" /> CSV for spreadsheets</label>
+    <label class="checkbox-label"><input type="radio" bind:group={format} value="csv" /> Exact CSV, to import again</label>
+    <label class="checkbox-label"><input type="radio" bind:group={format} value="json" /> JSON</label>
+    <label class="checkbox-label"><input type="radio" bind:group={format} value="jsonl" /> JSON Lines</label>
   </fieldset>
   {#if extension === "csv"}
     <fieldset>
       <legend>Columns</legend>
-      <label class="check"><input type="radio" bind:group={onlyVisible} value={true} /> Visible columns</label>
-      <label class="check"><input type="radio" bind:group={onlyVisible} value={false} /> All fields</label>
+      <label class="checkbox-label"><input type="radio" bind:group={onlyVisible} value={true} /> Visible columns</label>
+      <label class="checkbox-label"><input type="radio" bind:group={onlyVisible} value={false} /> All fields</label>
     </fieldset>
   {/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main">Export</button>
+    <button type="submit" class="button primary">Export</button>
   {/snippet}
 </Dialog>
 

@@ -3,7 +3,7 @@
   import { isQueryable, joinPath } from "../../editor/rql-names";
   import { displayValue } from "../../lib/json";
   import { currentRoute } from "../../lib/router.svelte";
-  import { isTruncated, hasOnlyType, loadSchema, type Field } from "../schema/schema";
+  import { isTruncated, hasOnlyType, loadSchema, type SchemaField } from "../schema/schema";
   import { METADATA_COLUMNS, operators, conditionFromInput, type Condition } from "./filter";
 
   let {
@@ -18,7 +18,7 @@
     close: () => void;
   } = $props();
 
-  let fields = $state.raw<Field[]>([]);
+  let fields = $state.raw<SchemaField[]>([]);
   let name = $state(""); // the field as the user typed it
   let operator = $state<Condition["operator"]>("=");
   let value = $state("");
@@ -69,7 +69,7 @@
 <!--
   svelte-ignore a11y_no_noninteractive_element_interactions (handles Escape for all of its inputs)
 -->
-<form class="bar" aria-label="Filter" onsubmit={submit} onkeydown={(event) => event.key === "Escape" && close()}>
+<form class="toolbar" aria-label="Filter" onsubmit={submit} onkeydown={(event) => event.key === "Escape" && close()}>
   <input
     class="input"
     aria-label="Field"

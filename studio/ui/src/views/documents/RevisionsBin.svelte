@@ -79,7 +79,7 @@
 </script>
 
 <div class="view">
-  {#if may("write")}<div class="bar">
+  {#if may("write")}<div class="toolbar">
       <button class="button" disabled={selected.size === 0 || busy} onclick={restore}>Restore</button>
       {#if may("admin")}<button class="button danger" disabled={selected.size === 0 || busy} onclick={() => (purging = true)}>
           Delete permanently

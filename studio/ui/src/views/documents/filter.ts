@@ -4,7 +4,7 @@
 
 import { isQueryable, querySource, parsePath } from "../../editor/rql-names";
 import { abbreviate, rawElements, rawObject, displayValue } from "../../lib/json";
-import { hasOnlyType, type Field } from "../schema/schema";
+import { hasOnlyType, type SchemaField } from "../schema/schema";
 
 interface Operator {
   title: string;
@@ -36,7 +36,7 @@ export interface Condition {
   value: string; // raw JSON; empty if the operator takes no value
 }
 
-export interface Order {
+export interface SortOrder {
   key: string; // a path, as in Condition
   descending: boolean;
 }
@@ -84,7 +84,7 @@ export function parseFilter(text: string): Condition[] | null {
 // conditionFromInput builds a condition from the text that the user typed. field is the schema's
 // description of the field, if there is one. It decides whether the text becomes a number, a
 // boolean or a string, so that a postal code, for example, stays a string.
-export function conditionFromInput(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
+export function conditionFromInput(path: string, operator: Condition["operator"], text: string, field?: SchemaField): Condition {
   const { operand } = operators[operator];
   const withValue = (value: string) => ({ path, operator, value });
   if (operand === "nothing") return withValue("");
@@ -118,7 +118,7 @@ function isDateOnly(json: string): boolean {
 // view.
 export type QueryWithParameters = { q: string; p: string };
 
-export function buildQuery(collection: string, conditions: Condition[], order?: Order): QueryWithParameters {
+export function buildQuery(collection: string, conditions: Condition[], order?: SortOrder): QueryWithParameters {
   const { from, field } = querySource(collection, [...conditions.map((c) => c.path), order?.key ?? ""]);
   const toRql = (path: string) => (path === "@id" ? "id()" : field(METADATA_COLUMNS.has(path) ? `@metadata.${path}` : path));
   const parameters = new Map<string, string>();

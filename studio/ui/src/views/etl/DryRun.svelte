@@ -62,13 +62,13 @@
 </script>
 
 <div class="view">
-  <form class="bar" onsubmit={(e) => (e.preventDefault(), run())}>
+  <form class="toolbar" onsubmit={(e) => (e.preventDefault(), run())}>
     <button class="button" title={formatShortcut("mod+Enter")}><Flask size={15} /> Dry run</button>
-    <label class="check ids">
-      on <span class="hidden-text">document IDs</span>
+    <label class="checkbox-label ids">
+      on <span class="visually-hidden">document IDs</span>
       <ListInput placeholder="The first documents, or IDs with commas" bind:value={ids} />
     </label>
-    <label class="check"><input type="checkbox" bind:checked={deleted} /> As deleted</label>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={deleted} /> As deleted</label>
   </form>
   <DryRunResults
     {testRun}

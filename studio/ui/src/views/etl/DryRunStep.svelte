@@ -27,7 +27,7 @@
   {#if step.Parameters.length}<pre class="muted">Parameters: {step.Parameters.join(", ")}</pre>{/if}
   {#if rows.length}
     <HorizontalScroll>
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
             {#each step.Columns ?? [] as name, i (i)}<th class:number={isNumber(rows[0]![i])}>{name}</th>{/each}
@@ -44,7 +44,7 @@
         </tbody>
       </table>
     </HorizontalScroll>
-    {#if rows.length < step.Rows.length}<button class="button bare" onclick={() => (showAll = true)}>Show all rows</button>{/if}
+    {#if rows.length < step.Rows.length}<button class="button ghost" onclick={() => (showAll = true)}>Show all rows</button>{/if}
   {/if}
 </div>
 
@@ -66,7 +66,7 @@
     overflow-wrap: anywhere;
     vertical-align: top;
   }
-  table.plain tbody tr:last-child td {
+  table.data-table tbody tr:last-child td {
     border-bottom: 0;
   }
 </style>

@@ -110,7 +110,7 @@
     >
       {#snippet source(transform)}
         {#if !transform.ApplyToAllDocuments}
-          <label class="check collections">
+          <label class="checkbox-label collections">
             <span class="muted">Collections</span>
             <ListInput
               placeholder="Orders, Companies"
@@ -123,11 +123,11 @@
             {#each collections as name (name)}<option value={name}></option>{/each}
           </datalist>
         {/if}
-        <label class="check">
+        <label class="checkbox-label">
           <input type="checkbox" checked={transform.ApplyToAllDocuments} onchange={(e) => applyToAll(transform, e.currentTarget.checked)} /> All
           documents
         </label>
-        <label class="check" title="Run the script on each revision, not only on the newest state of a document">
+        <label class="checkbox-label" title="Run the script on each revision, not only on the newest state of a document">
           <input type="checkbox" checked={transform.Revisions} onchange={(e) => (transform.Revisions = e.currentTarget.checked)} /> Revisions
         </label>
       {/snippet}

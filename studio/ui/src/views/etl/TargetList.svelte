@@ -29,9 +29,9 @@
     <h3>{spec.title}</h3>
     {#if may("admin")}
       {#each missing as name (name)}
-        <button class="button" class:warn={spec.required} onclick={() => add(name)}><Plus size={14} /> <span>Add {name}</span></button>
+        <button class="button" class:warning={spec.required} onclick={() => add(name)}><Plus size={14} /> <span>Add {name}</span></button>
       {/each}
-      <button class="button bare" onclick={() => add("")}><Plus size={14} /> Add {spec.noun}</button>
+      <button class="button ghost" onclick={() => add("")}><Plus size={14} /> Add {spec.noun}</button>
     {/if}
   </div>
   {#each targets ?? [] as target, i (target)}
@@ -39,17 +39,17 @@
     <div class="row">
       <input class="input name" aria-label="Name of {label}" placeholder="Name" autocomplete="off" bind:value={target[spec.name]} />
       {#if spec.id}
-        <label class="check">
+        <label class="checkbox-label">
           <span class="muted">{spec.id.label}</span><input class="input id" autocomplete="off" bind:value={target[spec.id.property]} />
         </label>
       {/if}
       {#each Object.entries(spec.flags) as [flag, flagLabel] (flag)}
-        <label class="check">
+        <label class="checkbox-label">
           <input type="checkbox" checked={target[flag]} onchange={(e) => (target[flag] = e.currentTarget.checked)} />
           {flagLabel}
         </label>
       {/each}
-      {#if hasRouting && spec.routingKey && target.SendDeletes}<label class="check">
+      {#if hasRouting && spec.routingKey && target.SendDeletes}<label class="checkbox-label">
           <span class="muted">Routing key of deletes</span><input
             class="input id"
             autocomplete="off"
@@ -57,7 +57,7 @@
           />
         </label>{/if}
       {#if may("admin")}
-        <button class="button bare icon" aria-label="Remove {label}" onclick={() => (targets = targets!.filter((t) => t !== target))}>
+        <button class="button ghost icon" aria-label="Remove {label}" onclick={() => (targets = targets!.filter((t) => t !== target))}>
           <X size={15} />
         </button>
       {/if}
@@ -73,9 +73,9 @@
     min-width: 0;
     margin: 0;
     padding: 8px 16px 10px;
-    border: solid var(--line);
+    border: solid var(--border);
     border-width: 1px 0 0;
-    background: var(--page);
+    background: var(--page-bg);
   }
   .row {
     display: flex;
@@ -90,8 +90,8 @@
   .button {
     max-width: 100%;
   }
-  .button.warn {
-    color: var(--warn);
+  .button.warning {
+    color: var(--warning);
   }
   .button span {
     overflow: hidden;

@@ -8,18 +8,18 @@
   import { send } from "../../lib/api";
   import { formatBytes, formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { may } from "../../lib/session.svelte";
   import Card from "../subscriptions/Card.svelte";
   import { apiPath } from "../tasks/draft.svelte";
   import TaskDetails from "../tasks/TaskDetails.svelte";
   import CardStack from "../tasks/CardStack.svelte";
-  import { STATE_TONES, type Details, type Task } from "../tasks/tasks";
+  import { STATE_TONES, type TaskStatusDetails, type Task } from "../tasks/tasks";
 
   // name is the name of the task. unit is the noun for what its scripts produce, such as "row".
   let { name, unit }: { name: string; unit: string } = $props();
 
-  interface Transform extends Details, Pick<Task, "Lag" | "Processed" | "LastError"> {
+  interface Transform extends TaskStatusDetails, Pick<Task, "Lag" | "Processed" | "LastError"> {
     Name: string;
     // The most documents that the next batch reads. Only the node that owns the task reports
     // BatchSize and Batches.
@@ -30,7 +30,11 @@
 
   const BATCHES_MAX = 10;
 
-  const stats = new Polled<{ Results: { Owner: string | null; Transforms: Transform[] }[] }>(apiPath("etl/stats"), () => ({ name }), 1000);
+  const stats = new PolledResource<{ Results: { Owner: string | null; Transforms: Transform[] }[] }>(
+    apiPath("etl/stats"),
+    () => ({ name }),
+    1000,
+  );
 
   let resetting = $state<string | null>(null); // the transform to reset, once the user confirms
 
@@ -63,7 +67,7 @@
       </h3>
       {#if transform.Batches?.length}
         <HorizontalScroll>
-          <table class="plain">
+          <table class="data-table">
             <thead>
               <tr>
                 <th>Start</th>
@@ -76,7 +80,7 @@
                   <td class="start">{formatTime(batch.Start)}</td>
                   <td class="number">{formatCount(batch.Documents)}</td>
                   <td class="number">{formatCount(batch.Rows)}</td>
-                  <td class="number" class:bad={batch.Failed}>{formatCount(batch.Failed)}</td>
+                  <td class="number" class:error={batch.Failed}>{formatCount(batch.Failed)}</td>
                   <td class="number">{formatBytes(batch.Bytes)}</td>
                   <td class="number">{formatDuration(batch.TransformMs)}</td>
                   <td class="number">{formatDuration(batch.LoadMs)}</td>

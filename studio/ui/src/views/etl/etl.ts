@@ -2,7 +2,7 @@
 // definition of a new task.
 
 import { post } from "../../lib/api";
-import type { Field } from "../../lib/fields";
+import type { FormField } from "../../lib/fields";
 import { apiPath, type Definition } from "../tasks/draft.svelte";
 
 // A target is a table, an index or a queue that a script loads data into. The definition of a task
@@ -24,10 +24,10 @@ export interface EtlType {
   defaults: Definition; // the initial properties of a new task
   unit: string; // what one call of the script function loadTo produces, such as "row"
   targets?: TargetListSpec;
-  options: Field[]; // the fields of the Settings tab
+  options: FormField[]; // the fields of the Settings tab
 }
 
-const checkboxField = (name: string, label: string): Field => ({ name, label, type: "check", wide: true });
+const checkboxField = (name: string, label: string): FormField => ({ name, label, type: "check", wide: true });
 export const ALLOW_UNENCRYPTED = checkboxField(
   "AllowEtlOnNonEncryptedChannel",
   "Allow connections without TLS, even if this database is encrypted",

@@ -85,12 +85,12 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if name}<IndexTabs />{/if}
     <TimelineTools {timeline} />
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <div class="body tight">
+  <div class="body no-padding">
     <TimelineArea bind:this={area} {timeline} bind:hover legend={[]}>
       {#each indexes as index (index)}
         <TimelineRow
@@ -110,7 +110,7 @@
             <b>{pluralize(hoveredBatch.documents, "document")}</b>, {pluralize(hoveredBatch.entries, "entry", "entries")}
             {#if hoveredBatch.removed}, {formatCount(hoveredBatch.removed)} removed{/if}
             {#if hoveredBatch.results}, {pluralize(hoveredBatch.results, "result")} changed{/if}
-            {#if hoveredBatch.failed}<b class="bad">, {formatCount(hoveredBatch.failed)} failed</b>{/if}
+            {#if hoveredBatch.failed}<b class="error">, {formatCount(hoveredBatch.failed)} failed</b>{/if}
           </p>
           {#each STEP_ORDER.filter((step) => (hoveredBatch!.steps[step] ?? 0) > busyTime(hoveredBatch!) / 100) as step (step)}
             <p class="step">
@@ -123,12 +123,12 @@
                 hoveredBatch.endedBy
               ]}.{/if}
           </p>
-          {#if hoveredBatch.error}<p class="bad">{hoveredBatch.error}</p>{/if}
+          {#if hoveredBatch.error}<p class="error">{hoveredBatch.error}</p>{/if}
         {/if}
       {/snippet}
     </TimelineArea>
     <HorizontalScroll>
-      <table class="plain figures">
+      <table class="data-table stats">
         <thead>
           <tr>
             <th>Visible range</th><th class="number">Batches</th><th class="number">Documents</th><th class="number">Entries</th>
@@ -142,7 +142,7 @@
               <td><a href={link("index-performance", { ...currentRoute.query, name: index.name })}>{index.name}</a></td>
               <td class="number">{formatCount(sum.batches)}</td>
               <td class="number">
-                {formatCount(sum.documents)}{#if sum.failed}<a class="bad" href={link("index-errors", { name: index.name })}>
+                {formatCount(sum.documents)}{#if sum.failed}<a class="error" href={link("index-errors", { name: index.name })}>
                     , {formatCount(sum.failed)} failed
                   </a>{/if}
               </td>
@@ -160,7 +160,7 @@
     </HorizontalScroll>
     {#if slowest.length}
       <HorizontalScroll>
-        <table class="plain">
+        <table class="data-table">
           <thead>
             <tr>
               <th>Slowest batches</th><th>Index</th><th class="number">Documents</th><th class="number">Size</th><th class="number">
@@ -183,7 +183,7 @@
                 <td class="number">{formatCount(batch.documents)}</td>
                 <td class="number">{formatBytes(batch.size)}</td>
                 <td class="number">{formatDuration(busyTime(batch))}</td>
-                <td class:bad={batch.error}>{batch.error ?? END_REASONS[batch.endedBy]}</td>
+                <td class:error={batch.error}>{batch.error ?? END_REASONS[batch.endedBy]}</td>
               </tr>
             {/each}
           </tbody>
@@ -203,7 +203,7 @@
   .step span {
     float: right;
   }
-  .figures {
+  .stats {
     margin-bottom: 12px;
   }
 </style>

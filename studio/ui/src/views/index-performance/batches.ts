@@ -32,14 +32,14 @@ export interface Index {
 // Remove processes deleted documents. Refer finds changes to the documents and compare-exchange
 // values that the maps have loaded. Store writes the output documents of a map-reduce index.
 export const STEPS = {
-  Remove: ["Remove", "--bad"],
+  Remove: ["Remove", "--error"],
   Refer: ["Follow references", "--muted"],
-  Read: ["Read", "--flush"],
-  Map: ["Map", "--sync"],
-  Reduce: ["Reduce", "--key"],
-  Write: ["Write", "--write"],
-  Commit: ["Commit", "--journal"],
-  Store: ["Store results", "--warn"],
+  Read: ["Read", "--io-flush"],
+  Map: ["Map", "--io-sync"],
+  Reduce: ["Reduce", "--syntax-keyword"],
+  Write: ["Write", "--io-write"],
+  Commit: ["Commit", "--io-journal"],
+  Store: ["Store results", "--warning"],
 } as const;
 export type Step = keyof typeof STEPS;
 export const STEP_ORDER = Object.keys(STEPS) as Step[];

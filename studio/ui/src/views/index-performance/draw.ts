@@ -43,7 +43,7 @@ export function draw(canvas: HTMLCanvasElement, index: Index, span: TimeRange, c
       }
     }
     if (batch.failed || batch.error) {
-      context.fillStyle = color("--bad");
+      context.fillStyle = color("--error");
       context.fillRect(from, 0, Math.max(2, barWidth), gap);
     }
   }

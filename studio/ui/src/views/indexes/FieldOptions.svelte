@@ -40,11 +40,11 @@
 </script>
 
 <HorizontalScroll>
-  <table class="plain">
+  <table class="data-table">
     <thead>
       <tr>
         <th>Field</th>{#each choices as c (c.key)}<th>{c.title}</th>{/each}<th>Analyzer</th><th>Suggestions</th>
-        <th><span class="hidden-text">Remove</span></th>
+        <th><span class="visually-hidden">Remove</span></th>
       </tr>
     </thead>
     <tbody>
@@ -83,7 +83,7 @@
           </td>
           <td>
             <button
-              class="button bare icon"
+              class="button ghost icon"
               aria-label="Remove the options of {field}"
               onclick={() => (fields = Object.fromEntries(Object.entries(fields).filter(([f]) => f !== field)))}
             >

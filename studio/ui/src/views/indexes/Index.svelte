@@ -101,14 +101,14 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if name}<IndexTabs />{:else}<b>New index</b>{/if}
     {#if !isAuto}
-      <button class="button push" aria-pressed={testing} onclick={() => setQuery({ test: testing ? null : "new" })}>
+      <button class="button ml-auto" aria-pressed={testing} onclick={() => setQuery({ test: testing ? null : "new" })}>
         <FlaskConical size={14} /> Test
       </button>
       {#if may("write")}<button
-          class="button main"
+          class="button primary"
           disabled={busy || !definition?.Name || savedJson === JSON.stringify(definition)}
           onclick={save}
         >
@@ -120,11 +120,13 @@
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if definition && isAuto}
     <p class="note muted">Queries created this auto-index. The server extends or removes it as queries change.</p>
-    <div class="whole"><Editor label="Definition as JSON" language="json" readonly value={formatJson(JSON.stringify(definition))} /></div>
+    <div class="json-view">
+      <Editor label="Definition as JSON" language="json" readonly value={formatJson(JSON.stringify(definition))} />
+    </div>
   {:else if definition}
     <div class="body">
       {#if !name}
-        <div class="new">
+        <div class="new-index-fields">
           <label class="field name">
             <span>Name</span><input class="input" placeholder="Orders/ByCompany" bind:value={definition.Name} />
           </label>
@@ -156,7 +158,7 @@
             />
           </div>
           {#if definition.Maps.length > 1}
-            <button class="button bare" onclick={() => definition!.Maps.splice(i, 1)}>Remove map</button>
+            <button class="button ghost" onclick={() => definition!.Maps.splice(i, 1)}>Remove map</button>
           {/if}
         </section>
       {/each}
@@ -202,7 +204,7 @@
   h2 {
     margin-bottom: 6px;
   }
-  .new {
+  .new-index-fields {
     display: flex;
     flex-wrap: wrap;
     gap: 12px;
@@ -213,7 +215,7 @@
   .note {
     padding: 10px 16px;
   }
-  .whole {
+  .json-view {
     flex: 1;
     min-height: 0;
   }
@@ -221,7 +223,7 @@
     height: 200px;
     min-height: 60px;
     overflow: hidden;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     resize: vertical;
   }

@@ -41,13 +41,13 @@
 </script>
 
 <div class="view">
-  {#if name || may("write")}<div class="bar">
+  {#if name || may("write")}<div class="toolbar">
       {#if name}<IndexTabs />{/if}
-      {#if may("write")}<button class="button push" disabled={!errors?.length} onclick={clearErrors}>Clear errors</button>{/if}
+      {#if may("write")}<button class="button ml-auto" disabled={!errors?.length} onclick={clearErrors}>Clear errors</button>{/if}
     </div>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <div class="body tight">
-    <table class="plain">
+  <div class="body no-padding">
+    <table class="data-table">
       <thead>
         <tr>
           <th>Time</th>{#if !name}<th>Index</th>{/if}<th>Document</th><th>Step</th><th>Error</th>

@@ -44,7 +44,7 @@
     <label class="setting">
       <code>{key}</code><input class="input" aria-label={key} bind:value={definition.Configuration![key]} />
     </label>
-    <button class="button bare icon" aria-label="Remove {key}" onclick={() => remove("Configuration", key)}><Trash size={14} /></button>
+    <button class="button ghost icon" aria-label="Remove {key}" onclick={() => remove("Configuration", key)}><Trash size={14} /></button>
   {/each}
 </div>
 <form onsubmit={(e) => (e.preventDefault(), add("Configuration", newSetting), (newSetting = ""))}>
@@ -58,7 +58,9 @@
 {#each Object.keys(definition.AdditionalSources ?? {}) as key (key)}
   <div class="head">
     <code>{key}</code>
-    <button class="button bare icon" aria-label="Remove {key}" onclick={() => remove("AdditionalSources", key)}><Trash size={14} /></button>
+    <button class="button ghost icon" aria-label="Remove {key}" onclick={() => remove("AdditionalSources", key)}>
+      <Trash size={14} />
+    </button>
   </div>
   <div class="code">
     <Editor
@@ -106,7 +108,7 @@
   .code {
     height: 110px;
     overflow: hidden;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     resize: vertical;
   }

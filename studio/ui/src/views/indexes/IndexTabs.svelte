@@ -18,11 +18,11 @@
 <b>{name}</b>
 <nav aria-label="Parts of the index">
   {#each tabs as tab (tab.view)}
-    <a class="button bare" aria-current={currentRoute.view === tab.view ? "page" : undefined} href={link(tab.view, { name })}>
+    <a class="button ghost" aria-current={currentRoute.view === tab.view ? "page" : undefined} href={link(tab.view, { name })}>
       {tab.title}
     </a>
   {/each}
-  <a class="button bare" href={link("query", { q: indexQuery(name) })}>Query</a>
+  <a class="button ghost" href={link("query", { q: indexQuery(name) })}>Query</a>
 </nav>
 
 <style>
@@ -31,7 +31,7 @@
     flex-wrap: wrap;
   }
   a[aria-current] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   b {
     overflow-wrap: anywhere;

@@ -128,9 +128,9 @@
         From {pluralize(result.documents, "document")}{#if result.truncated}, truncated{/if}. Nothing was saved.
       </span>
     </div>
-    <div class="answer" role="tabpanel" tabindex="0" aria-label={tab.title}>
+    <div class="tab-panel" role="tabpanel" tabindex="0" aria-label={tab.title}>
       {#if tab.key === "failed"}
-        <table class="plain">
+        <table class="data-table">
           <thead><tr><th>Document</th><th>Step</th><th>Error</th></tr></thead>
           <tbody>
             {#each result.errors as f, i (i)}
@@ -147,7 +147,7 @@
       {:else if tab.rows.length}
         {#key tab.rows}<ResultTable sampleRows={tab.rows} count={tab.rows.length} row={(i) => tab.rows[i]} />{/key}
       {:else}
-        <p class="none muted">No results.</p>
+        <p class="empty-state muted">No results.</p>
       {/if}
     </div>
   {/if}
@@ -159,7 +159,7 @@
     flex: none;
     flex-direction: column;
     height: 45%;
-    border-top: 2px solid var(--line);
+    border-top: 2px solid var(--border);
     background: var(--surface);
   }
   form,
@@ -183,17 +183,17 @@
   }
   .tabs {
     padding: 0 12px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   .tabs > span {
     margin-left: auto;
   }
-  .answer {
+  .tab-panel {
     flex: 1;
     min-height: 0;
     overflow: auto;
   }
-  .none {
+  .empty-state {
     padding: 16px;
   }
   @media (max-width: 760px) {

@@ -79,8 +79,8 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if may("write")}<a class="button main" href={link("index")}><Plus size={15} /> New index</a>{/if}
+  <div class="toolbar">
+    {#if may("write")}<a class="button primary" href={link("index")}><Plus size={15} /> New index</a>{/if}
     {#if visibleSelected.length && may("admin")}
       <span class="muted">{pluralize(visibleSelected.length, "index", "indexes")} selected</span>
       <button class="button" onclick={() => runCommand("stop", "pause")}>Pause</button>
@@ -109,7 +109,7 @@
       <button class="button danger" onclick={() => (dialog = "delete")}>Delete</button>
     {/if}
     <input
-      class="input push"
+      class="input ml-auto"
       type="search"
       placeholder="Filter by name"
       aria-label="Filter by name"
@@ -118,8 +118,8 @@
     />
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <div class="body tight">
-    <table class="plain">
+  <div class="body no-padding">
+    <table class="data-table">
       <thead>
         <tr>
           {#if may("admin")}<th>
@@ -153,21 +153,21 @@
             </td>
             <td class="muted type">{INDEX_TYPE_LABELS[index.Type] ?? index.Type}</td>
             <td class="state">
-              {#if index.State === "Error"}<a class="tag bad" href={link("index-errors", { name: index.Name })}>Error</a>
-              {:else if index.Status !== "Running"}<span class="tag warn">{index.Status}</span>
+              {#if index.State === "Error"}<a class="tag error" href={link("index-errors", { name: index.Name })}>Error</a>
+              {:else if index.Status !== "Running"}<span class="tag warning">{index.Status}</span>
               {:else if index.IsStale}
-                <span class="tag warn">Stale</span>
+                <span class="tag warning">Stale</span>
                 <progress value={progress} aria-label="Indexed"></progress>
                 <span class="small">{Math.floor(progress * 100)}%, {formatCount(Math.round(index.MappedPerSecondRate))}/s</span>
-              {:else}<span class="tag good">Up to date</span>{/if}
+              {:else}<span class="tag success">Up to date</span>{/if}
             </td>
             <td class="number">{formatCount(index.EntriesCount)}</td>
             <td class="number">
-              {#if index.ErrorsCount}<a class="bad" href={link("index-errors", { name: index.Name })}>
+              {#if index.ErrorsCount}<a class="error" href={link("index-errors", { name: index.Name })}>
                   {formatCount(index.ErrorsCount)}
                 </a>{:else}0{/if}
             </td>
-            <td class="muted when">{index.LastQueryingTime ? formatAgo(index.LastQueryingTime) : "never"}</td>
+            <td class="muted timestamp">{index.LastQueryingTime ? formatAgo(index.LastQueryingTime) : "never"}</td>
           </tr>
         {:else}
           {#if indexes}
@@ -208,10 +208,10 @@
     }
     .state,
     .type,
-    .when {
+    .timestamp {
       white-space: nowrap;
     }
-    .when {
+    .timestamp {
       min-width: 130px;
     }
   }

@@ -63,9 +63,9 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <IndexTabs />
-    <select class="input push" aria-label="Field" value={field} onchange={(e) => setQuery({ field: e.currentTarget.value, from: "" })}>
+    <select class="input ml-auto" aria-label="Field" value={field} onchange={(e) => setQuery({ field: e.currentTarget.value, from: "" })}>
       {#each fields as f (f)}<option>{f}</option>{/each}
     </select>
     <input

@@ -25,7 +25,7 @@
   import { draw, LANE_HEIGHT, visibleTracks } from "./draw";
   import { COUNTED_TYPES, computeStats, eventsAt } from "./stats";
   import Stalls from "./Stalls.svelte";
-  import { parseRecording, Recording, environmentTitle, EVENT_TYPES, type Environment, type Event } from "./recording";
+  import { parseRecording, Recording, environmentTitle, EVENT_TYPES, type Environment, type IoEvent } from "./recording";
 
   const HOVER_RADIUS = 2; // in pixels
 
@@ -82,7 +82,7 @@
 
   let area: TimelineArea;
   let hover = $state.raw<HoverPoint | null>(null);
-  let hoveredEvents = $state.raw<Event[]>([]); // the events under the pointer
+  let hoveredEvents = $state.raw<IoEvent[]>([]); // the events under the pointer
 
   function onHover(env: Environment, event: PointerEvent) {
     hover = area.hoverPointAt(event);
@@ -129,7 +129,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if !currentRoute.database && !file}
       <select
         class="input"
@@ -145,21 +145,21 @@
       <button class="button" onclick={closeFile}>Close file</button>
     {/if}
     <TimelineTools {timeline} />
-    <button class="button push" onclick={exportFile}><Download size={14} /> Export</button>
+    <button class="button ml-auto" onclick={exportFile}><Download size={14} /> Export</button>
     <label class="button">
-      <Upload size={14} /> Import<input class="hidden-text" type="file" accept=".ndjson" onchange={importFile} />
+      <Upload size={14} /> Import<input class="visually-hidden" type="file" accept=".ndjson" onchange={importFile} />
     </label>
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
-  <div class="body tight">
+  <div class="body no-padding">
     <TimelineArea
       bind:this={area}
       {timeline}
       bind:hover
       legend={[
-        ["--journal", "Journal"],
-        ["--flush", "Flush"],
-        ["--sync", "Sync"],
+        ["--io-journal", "Journal"],
+        ["--io-flush", "Flush"],
+        ["--io-sync", "Sync"],
         ...(environments.some((env) => env.hasOtherEvents) ? [["--muted", "Other"] as [string, string]] : []),
       ]}
     >
@@ -180,7 +180,7 @@
       {/each}
       {#snippet tooltip()}
         {#each hoveredEvents.slice(0, 4) as event (event.sequence)}
-          <p class:bad={event.failed}>
+          <p class:error={event.failed}>
             <b>{EVENT_TYPES[event.type]?.name}</b>
             {event.size ? formatBytes(event.size) : ""} in {formatDuration(event.duration)}{event.failed ? ", failed" : ""}<br /><span
               class="muted small"
@@ -192,9 +192,9 @@
         {#if hoveredEvents.length > 4}<p class="muted">and {formatCount(hoveredEvents.length - 4)} more</p>{/if}
       {/snippet}
     </TimelineArea>
-    {#if lost}<p class="warn">{pluralize(lost, "operation")} skipped to keep up.</p>{/if}
+    {#if lost}<p class="warning">{pluralize(lost, "operation")} skipped to keep up.</p>{/if}
     <HorizontalScroll>
-      <table class="plain figures">
+      <table class="data-table stats">
         <thead>
           <tr>
             <th>Visible range</th>
@@ -205,7 +205,7 @@
           <tr>
             <th></th>
             {#each Object.keys(COUNTED_TYPES) as type (type)}
-              <th class="number first">Count</th>
+              <th class="number group-start">Count</th>
               {#if type !== "Sync"}<th class="number">Size</th>{/if}
               <th class="number">Average</th><th class="number">Max</th>
             {/each}
@@ -216,8 +216,8 @@
             <tr>
               <td>{environmentTitle(env)}</td>
               {#each Object.entries(byType) as [type, sum] (type)}
-                <td class="number first">
-                  {formatCount(sum.count)}{#if sum.failed}<b class="bad">, {formatCount(sum.failed)} failed</b>{/if}
+                <td class="number group-start">
+                  {formatCount(sum.count)}{#if sum.failed}<b class="error">, {formatCount(sum.failed)} failed</b>{/if}
                 </td>
                 {#if type !== "Sync"}<td class="number">{sum.size ? formatBytes(sum.size) : ""}</td>{/if}
                 <td class="number">{sum.count ? formatDuration(sum.time / sum.count) : ""}</td>
@@ -232,7 +232,7 @@
       {#key db}<Stalls {db} show={(start, length) => timeline.pauseAt(start + length * 3, length * 5)} />{/key}
     {/if}
     <HorizontalScroll>
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
             <th>Slowest</th><th>Operation</th><th>Environment</th><th>File</th><th class="number">Size</th><th class="number">Time</th>
@@ -246,7 +246,7 @@
                   {formatClock(event.start)}
                 </button>
               </td>
-              <td class:bad={event.failed}>{EVENT_TYPES[event.type]?.name}{event.failed ? ", failed" : ""}</td>
+              <td class:error={event.failed}>{EVENT_TYPES[event.type]?.name}{event.failed ? ", failed" : ""}</td>
               <td class="name">{environmentTitle(env)}</td>
               <td class="file" title={event.file}>{event.file}</td>
               <td class="number">{event.size ? formatBytes(event.size) : ""}</td>
@@ -262,28 +262,28 @@
 </div>
 
 <style>
-  p.warn {
+  p.warning {
     padding: 8px 16px;
   }
-  .figures {
+  .stats {
     margin: 12px 0;
   }
-  .figures td,
-  .figures th {
+  .stats td,
+  .stats th {
     padding-left: 4px;
   }
-  .figures :first-child {
+  .stats :first-child {
     padding-left: 12px;
   }
-  .figures td:first-child,
+  .stats td:first-child,
   .name {
     min-width: 100px;
     overflow-wrap: anywhere;
   }
-  .figures .group {
+  .stats .group {
     text-align: center;
   }
-  .figures .first {
+  .stats .group-start {
     padding-left: 12px;
   }
   .file {

@@ -8,7 +8,7 @@
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import { databasePath } from "../../lib/api";
   import { formatBytes, formatClock, formatCount, formatDuration, parseTimestamp } from "../../lib/format";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
 
   interface Stall {
     Start: string;
@@ -38,11 +38,11 @@
 
   // Only the initial value of db is needed, because the parent recreates this component when the
   // database changes.
-  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => databasePath(db, "debug/perf-metrics")));
+  const stalls = new PolledResource<{ Stalls: Stall[] }>(untrack(() => databasePath(db, "debug/perf-metrics")));
 </script>
 
 <HorizontalScroll>
-  <table class="plain" aria-label="Longest write stalls">
+  <table class="data-table" aria-label="Longest write stalls">
     <thead>
       <tr>
         <th>Longest write stalls</th><th>Likely cause</th><th class="number">Requests</th><th class="number">Size</th><th class="number">

@@ -3,12 +3,12 @@
 // a bar shows the size of the write.
 
 import type { TimeRange } from "../../lib/timeline.svelte";
-import { endTime, TRACKS, eventTrack, type Environment, type Event, type Track } from "./recording";
+import { endTime, TRACKS, eventTrack, type Environment, type IoEvent, type Track } from "./recording";
 
 export const LANE_HEIGHT = 20; // in pixels
 const GAP = 3; // the space above each lane
 
-const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--muted" };
+const COLORS: Record<Track, string> = { journal: "--io-journal", flush: "--io-flush", sync: "--io-sync", other: "--muted" };
 
 // visibleTracks returns the tracks to draw for env.
 export const visibleTracks = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.hasOtherEvents);
@@ -19,14 +19,14 @@ export const laneAt = (env: Environment, y: number): Track | undefined => visibl
 // barHeight returns the height of an event's bar in pixels. The scale is logarithmic, from 5 pixels
 // at 4 KiB to the full height at 64 MiB, which is 14 doublings more. An event that writes no bytes
 // itself, such as a sync, gets the full height.
-function barHeight(e: Event): number {
+function barHeight(e: IoEvent): number {
   const max = LANE_HEIGHT - GAP;
   if (e.size === 0) return max;
   return Math.round(Math.min(max, Math.max(5, 5 + ((max - 5) * Math.log2(e.size / 4096)) / 14)));
 }
 
 // visibleEvents yields the events that overlap the range, newest first.
-export function* visibleEvents(env: Environment, { from, to }: TimeRange): Generator<Event> {
+export function* visibleEvents(env: Environment, { from, to }: TimeRange): Generator<IoEvent> {
   for (let i = env.events.length - 1; i >= 0; i--) {
     const e = env.events[i]!;
     if (endTime(e) < from) return; // events are sorted by end time
@@ -88,7 +88,7 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRang
     paint(bars, COLORS[track], 1);
     paint(
       failed.map((f) => f * 4),
-      "--bad",
+      "--error",
       1,
     );
   });

@@ -6,7 +6,7 @@ import { parseTimestamp } from "../../lib/format";
 
 const HISTORY_MAX = 100_000; // events kept across all environments, roughly ten megabytes
 
-export interface Event {
+export interface IoEvent {
   sequence: number; // numbers the events of an environment, from 1 each time it is opened
   type: string; // a key of EVENT_TYPES
   file: string;
@@ -22,10 +22,10 @@ export interface Environment {
   path: string;
   // the number of events that were dropped because they came faster than the feed could send them
   lost: number;
-  events: Event[]; // sorted by end time
+  events: IoEvent[]; // sorted by end time
   hasOtherEvents: boolean; // some events belong to the track "other"
   // The operations that are still in progress.
-  running: Pick<Event, "type" | "file" | "start" | "size">[];
+  running: Pick<IoEvent, "type" | "file" | "start" | "size">[];
 }
 
 // A track is a category of events that are drawn in the same lane of the timeline.
@@ -46,7 +46,7 @@ export const EVENT_TYPES: Record<string, { track: Track; name: string }> = {
 
 export const eventTrack = (type: string): Track => EVENT_TYPES[type]?.track ?? "other";
 export const environmentTitle = (env: Environment) => (env.type === "Documents" ? "Documents" : env.name);
-export const endTime = (e: Event) => e.start + e.duration;
+export const endTime = (e: IoEvent) => e.start + e.duration;
 
 // isComposite reports whether an event of this type spans other events, as a Flush spans its
 // writes. The list of the slowest operations skips such events.
@@ -58,7 +58,7 @@ function formatTimestamp(ms: number): string {
   return new Date(ms).toISOString().replace("Z", `${String(Math.min(micros, 999)).padStart(3, "0")}Z`);
 }
 
-const parseEvent = (e: any, previous?: Event): Event => ({
+const parseEvent = (e: any, previous?: IoEvent): IoEvent => ({
   sequence: e.Sequence,
   type: e.Type,
   file: previous?.file === e.File ? previous!.file : e.File, // share one string among many events
@@ -68,7 +68,7 @@ const parseEvent = (e: any, previous?: Event): Event => ({
   failed: e.Failed === true,
 });
 
-function pushEvent(env: Environment, e: Event) {
+function pushEvent(env: Environment, e: IoEvent) {
   env.events.push(e);
   env.hasOtherEvents ||= eventTrack(e.type) === "other";
 }
@@ -79,7 +79,7 @@ function pushEvent(env: Environment, e: Event) {
 // After a reconnect, the feed starts again at the oldest event that the server has kept. The
 // overlapping events of env are then replaced. `lost` may then also count events that env already
 // has, so only the actual gap in the sequence numbers is added to env.lost.
-function appendEvents(env: Environment, events: Event[], lost: number) {
+function appendEvents(env: Environment, events: IoEvent[], lost: number) {
   const first = events[0]!;
   if (first.sequence <= (env.events.at(-1)?.sequence ?? 0)) {
     env.events = env.events.filter((e) => endTime(e) < endTime(first));
@@ -100,7 +100,7 @@ export class Recording {
     for (const payload of message.Environments) {
       const env = this.#environment(payload);
       env.running = payload.Running.map((r: any) => ({ type: r.Type, file: r.File, start: parseTimestamp(r.Start), size: r.Size }));
-      const events: Event[] = [];
+      const events: IoEvent[] = [];
       for (const e of payload.Events) events.push(parseEvent(e, events.at(-1) ?? env.events.at(-1)));
       if (events.length > 0) appendEvents(env, events, payload.Lost);
     }

@@ -2,7 +2,7 @@
 
 import type { TimeRange } from "../../lib/timeline.svelte";
 import { visibleEvents, laneAt } from "./draw";
-import { isComposite, eventTrack, type Environment, type Event } from "./recording";
+import { isComposite, eventTrack, type Environment, type IoEvent } from "./recording";
 
 const SLOWEST_COUNT = 10;
 
@@ -10,8 +10,8 @@ const SLOWEST_COUNT = 10;
 export const COUNTED_TYPES = { JournalWrite: "Journal writes", DataWrite: "Data writes", Sync: "Syncs" } as const;
 type CountedType = keyof typeof COUNTED_TYPES;
 
-// Sum holds the totals of the events of one type in one environment.
-export interface Sum {
+// IoTotals holds the totals of the events of one type in one environment.
+export interface IoTotals {
   count: number;
   failed: number; // how many of the events failed
   size: number; // in bytes
@@ -20,13 +20,13 @@ export interface Sum {
 }
 
 export interface IoStats {
-  sums: { env: Environment; byType: Record<CountedType, Sum> }[];
-  slowest: { env: Environment; event: Event }[];
+  sums: { env: Environment; byType: Record<CountedType, IoTotals> }[];
+  slowest: { env: Environment; event: IoEvent }[];
 }
 
-const emptySum = (): Sum => ({ count: 0, failed: 0, size: 0, time: 0, longest: 0 });
+const emptySum = (): IoTotals => ({ count: 0, failed: 0, size: 0, time: 0, longest: 0 });
 
-function addEvent(sum: Sum, event: Event) {
+function addEvent(sum: IoTotals, event: IoEvent) {
   sum.count++;
   sum.failed += Number(event.failed);
   sum.size += event.size;
@@ -51,7 +51,7 @@ export function computeStats(environments: Environment[], span: TimeRange): IoSt
 }
 
 // eventsAt returns the events of env within span, in the lane at offset y of its row, newest first.
-export function eventsAt(env: Environment, y: number, span: TimeRange): Event[] {
+export function eventsAt(env: Environment, y: number, span: TimeRange): IoEvent[] {
   const track = laneAt(env, y);
   return [...visibleEvents(env, span)].filter((event) => eventTrack(event.type) === track);
 }

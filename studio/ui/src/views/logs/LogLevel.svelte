@@ -46,9 +46,9 @@
 {#if isOpen}
   <Dialog title="Log level" {submit} close={() => (isOpen = false)}>
     <fieldset>
-      <legend class="hidden-text">Lines</legend>
+      <legend class="visually-hidden">Lines</legend>
       {#each Object.entries(MODES) as [mode, label] (mode)}
-        <label class="check"><input type="radio" value={mode} bind:group={selected} /> {label}</label>
+        <label class="checkbox-label"><input type="radio" value={mode} bind:group={selected} /> {label}</label>
       {/each}
     </fieldset>
     <p>These messages are written to the server's standard error. This view always shows all messages.</p>
@@ -56,10 +56,10 @@
       Applies until the server restarts. It then returns to “{MODES[configuredMode]?.toLowerCase()}”, as set in
       <a href={link("settings", { filter: "Logs.Mode" }, "")}>the server settings</a>.
     </p>
-    {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+    {#if failure}<p class="error" role="alert">{failure}</p>{/if}
     {#snippet actions()}
       <button type="button" class="button" onclick={() => (isOpen = false)}>Cancel</button>
-      <button type="submit" class="button main">Change</button>
+      <button type="submit" class="button primary">Change</button>
     {/snippet}
   </Dialog>
 {/if}

@@ -3,9 +3,9 @@
   import Dialog from "../../components/Dialog.svelte";
   import { formatClock, formatTime } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
-  import { LEVELS, parseLine, type Line } from "./line";
+  import { LEVELS, parseLine, type LogLine } from "./line";
 
-  let { line, close }: { line: Line; close: () => void } = $props();
+  let { line, close }: { line: LogLine; close: () => void } = $props();
 
   const parts = $derived(parseLine(line));
   const level = $derived(LEVELS[line.Level]);

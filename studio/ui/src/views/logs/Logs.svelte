@@ -9,8 +9,8 @@
   import { formatClock, formatCount, pluralize, formatTime } from "../../lib/format";
   import { openFeed } from "../../lib/live";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
-  import { Tail } from "../../lib/tail.svelte";
-  import { isForDatabase, LEVELS, parseLine, type Line } from "./line";
+  import { TailBuffer } from "../../lib/tail.svelte";
+  import { isForDatabase, LEVELS, parseLine, type LogLine } from "./line";
   import LogLineDialog from "./LogLineDialog.svelte";
   import LogLevel from "./LogLevel.svelte";
 
@@ -27,16 +27,16 @@
   const minLevel = $derived(Math.max(0, LEVEL_ORDER.indexOf(currentRoute.query.level ?? "")));
   const onlyThisDatabase = $derived(currentRoute.database !== "" && currentRoute.query.own !== undefined);
 
-  const matches = (l: Line) =>
+  const matches = (l: LogLine) =>
     LEVEL_ORDER.indexOf(l.Level) >= minLevel &&
     l.Text.toLowerCase().includes(filter) &&
     (!onlyThisDatabase || isForDatabase(l, currentRoute.database));
 
-  const tail = new Tail<Line>(HISTORY_MAX, matches);
+  const tail = new TailBuffer<LogLine>(HISTORY_MAX, matches);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0); // the number of lines that the feed skipped to keep up
-  let openLine = $state.raw<Line | null>(null);
+  let openLine = $state.raw<LogLine | null>(null);
 
   // Filter the buffered lines again whenever one of the criteria of matches changes.
   $effect(() => {
@@ -46,7 +46,7 @@
 
   $effect(() => {
     if (paused) return;
-    const feed = openFeed<{ Lost: number; Lines: Line[] }>("admin/logs/watch", {
+    const feed = openFeed<{ Lost: number; Lines: LogLine[] }>("admin/logs/watch", {
       onOpen() {
         connected = true;
         tail.clear(); // the server sends its whole buffer again
@@ -62,7 +62,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <button class="button" onclick={() => (paused = !paused)}>
       {#if paused}<Play size={14} /> Resume{:else}<Pause size={14} /> Pause{/if}
     </button>
@@ -85,21 +85,21 @@
       <option value="ERROR">Errors</option>
     </select>
     {#if currentRoute.database}
-      <label class="check">
+      <label class="checkbox-label">
         <input type="checkbox" checked={onlyThisDatabase} onchange={(e) => setQuery({ own: e.currentTarget.checked })} /> Only {currentRoute.database}
       </label>
     {/if}
     <span class="muted small">
       {formatCount(tail.rows.length)} of {pluralize(tail.total, "line")}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
-    {#if lost}<span class="warn small">{pluralize(lost, "line")} skipped to keep up</span>{/if}
-    {#if !connected}<span class="warn small" role="alert">Connection lost. Reconnecting…</span>{/if}
-    <span class="push"></span>
+    {#if lost}<span class="warning small">{pluralize(lost, "line")} skipped to keep up</span>{/if}
+    {#if !connected}<span class="warning small" role="alert">Connection lost. Reconnecting…</span>{/if}
+    <span class="ml-auto"></span>
     <LogLevel />
     <a class="button" href={apiUrl("admin/logs/download").href} download="rookery-log.zip"><Download size={14} /> Download</a>
   </div>
   {#if tail.rows.length === 0}
-    <p class="none muted">{tail.total ? "No lines match." : "No log lines yet. New lines appear here live."}</p>
+    <p class="empty-state muted">{tail.total ? "No lines match." : "No log lines yet. New lines appear here live."}</p>
   {/if}
   <div class="rows" hidden={tail.rows.length === 0}>
     <Grid
@@ -115,7 +115,7 @@
   </div>
 </div>
 
-{#snippet cell(line: Line, column: Column)}
+{#snippet cell(line: LogLine, column: Column)}
   {#if column.key === "time"}{formatTime(line.At).slice(0, 10)} {formatClock(Date.parse(line.At))}
   {:else if column.key === "level"}<b class="tag {LEVELS[line.Level]?.kind}">{LEVELS[line.Level]?.name ?? line.Level}</b>
   {:else}
@@ -135,7 +135,7 @@
   .rows[hidden] {
     display: none;
   }
-  .none {
+  .empty-state {
     padding: 24px 16px;
   }
   .tag {

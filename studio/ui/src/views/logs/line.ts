@@ -1,6 +1,6 @@
 // Parses the log lines that /admin/logs/watch sends.
 
-export interface Line {
+export interface LogLine {
   At: string;
   Level: string;
   // The whole line as key=value pairs, such as: time=… level=WARN msg="index waits" db=Shop err="…"
@@ -9,10 +9,10 @@ export interface Line {
 
 // LEVELS lists the log levels from the least to the most severe. kind is the CSS class that colors
 // the label of a level.
-export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }> = {
+export const LEVELS: Record<string, { name: string; kind: "" | "warning" | "error" }> = {
   INFO: { name: "Info", kind: "" },
-  WARN: { name: "Warning", kind: "warn" },
-  ERROR: { name: "Error", kind: "bad" },
+  WARN: { name: "Warning", kind: "warning" },
+  ERROR: { name: "Error", kind: "error" },
 };
 
 const ESCAPES: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
@@ -29,8 +29,8 @@ const unquote = (value: string): string =>
         );
 
 // parseLine returns the message of a line and its other fields. It omits the time and level, which
-// are already properties of Line.
-export function parseLine({ Text }: Line): { message: string; fields: [string, string][] } {
+// are already properties of LogLine.
+export function parseLine({ Text }: LogLine): { message: string; fields: [string, string][] } {
   const fields = Array.from(Text.matchAll(/([^\s=]+)=("(?:[^"\\]|\\.)*"?|\S*)/g), ([, name, value]): [string, string] => [
     name!,
     unquote(value!),
@@ -39,5 +39,5 @@ export function parseLine({ Text }: Line): { message: string; fields: [string, s
   return { message, fields: fields.filter(([name]) => !["time", "level", "msg"].includes(name)) };
 }
 
-export const isForDatabase = (line: Line, database: string) =>
+export const isForDatabase = (line: LogLine, database: string) =>
   parseLine(line).fields.some(([name, value]) => name === "db" && value.toLowerCase() === database.toLowerCase());

@@ -59,13 +59,13 @@
   svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a
   link fires a click)
 -->
-<div class="view" class:listed={showList} onclick={onLinkClick}>
-  <div class="bar">
+<div class="view" class:nav-open={showList} onclick={onLinkClick}>
+  <div class="toolbar">
     <button class="button" aria-expanded={showList} onclick={() => (showList = !showList)}>
       {showList ? "Back to the page" : "All pages"}
     </button>
   </div>
-  <div class="halves">
+  <div class="split-view">
     <nav aria-label="Pages of the manual">
       <input class="input" type="search" placeholder="Search the manual" aria-label="Search the manual" bind:value={search} />
       {#if search.trim()}
@@ -96,10 +96,10 @@
 </div>
 
 <style>
-  .bar {
+  .toolbar {
     display: none;
   }
-  .halves {
+  .split-view {
     display: grid;
     flex: 1;
     grid-template: minmax(0, 1fr) / 260px minmax(0, 1fr);
@@ -113,7 +113,7 @@
   nav {
     overflow: auto;
     padding: 12px 10px;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
     overflow-wrap: anywhere;
   }
   input {
@@ -136,24 +136,24 @@
     margin-top: 8px;
   }
   nav a:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
     text-decoration: none;
   }
   nav a[aria-current] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   @media (max-width: 760px) {
-    .bar {
+    .toolbar {
       display: flex;
     }
-    .halves {
+    .split-view {
       grid-template-columns: minmax(0, 1fr);
     }
     .body {
       padding: 16px;
     }
-    .view:not(.listed) nav,
-    .listed .body {
+    .view:not(.nav-open) nav,
+    .nav-open .body {
       display: none;
     }
     nav a {

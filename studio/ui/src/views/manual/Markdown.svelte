@@ -63,7 +63,7 @@
   {:else if token.type === "table"}
     <div class="table">
       <HorizontalScroll>
-        <table class="plain">
+        <table class="data-table">
           {#if token.header.some((cell) => cell.text)}<thead>{@render cells(token.header)}</thead>{/if}
           <tbody>
             {#each token.rows as row}{@render cells(row)}{/each}
@@ -125,17 +125,17 @@
   }
   blockquote {
     padding-left: 12px;
-    border-left: 3px solid var(--line);
+    border-left: 3px solid var(--border);
   }
   code {
     padding: 1px 4px;
     border-radius: 4px;
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   .code {
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
   pre {
     width: max-content;
@@ -145,7 +145,7 @@
     white-space: pre;
   }
   table {
-    font-size: var(--normal);
+    font-size: var(--font-size-base);
   }
   td {
     vertical-align: top;

@@ -41,7 +41,7 @@
     min-height: 24px;
   }
   mark {
-    background: var(--chosen);
+    background: var(--selected-bg);
     color: var(--text);
   }
 </style>

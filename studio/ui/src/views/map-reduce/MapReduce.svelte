@@ -69,7 +69,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if currentRoute.query.name}
       <IndexTabs />
     {:else if indexNames.length}
@@ -83,7 +83,7 @@
       </select>
     {/if}
     <input
-      class="input push"
+      class="input ml-auto"
       type="search"
       placeholder="Document ID"
       aria-label="Document"
@@ -93,11 +93,11 @@
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if !name}
-    <p class="none">
+    <p class="empty-state">
       No map-reduce indexes yet. Define one, or run a query with <code>group by</code>.
     </p>
   {:else if results}
-    <div class="halves">
+    <div class="split-view">
       <div class="results">
         <p class="muted small">
           {#if documentId}
@@ -119,15 +119,17 @@
           {/each}
         </ul>
       </div>
-      <div class="way">
+      <div class="tree-pane">
         {#if tree}
           {#if tree.nodes.length}
             <ReduceTree {tree} {documentId} open={(number) => setQuery({ key, through: number })} />
           {:else}
-            <p class="none muted">This index only counts and sums, so it stores no map results.</p>
+            <p class="empty-state muted">This index only counts and sums, so it stores no map results.</p>
           {/if}
           {#if tree.row && !tree.nodes.length}
-            <p class="none">{documentId} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.</p>
+            <p class="empty-state">
+              {documentId} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.
+            </p>
           {/if}
         {/if}
       </div>
@@ -136,10 +138,10 @@
 </div>
 
 <style>
-  .none {
+  .empty-state {
     padding: 16px;
   }
-  .halves {
+  .split-view {
     display: grid;
     flex: 1;
     grid-template-columns: 260px minmax(0, 1fr);
@@ -147,7 +149,7 @@
   }
   .results {
     overflow: auto;
-    border-right: 1px solid var(--line);
+    border-right: 1px solid var(--border);
     background: var(--surface);
   }
   .results p {
@@ -169,24 +171,24 @@
     overflow-wrap: anywhere;
   }
   button:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   button[aria-current="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   button b {
     font-weight: 550;
   }
-  .way {
+  .tree-pane {
     overflow: auto;
   }
   @media (max-width: 760px) {
-    .halves {
+    .split-view {
       grid-template: fit-content(35%) minmax(0, 1fr) / minmax(0, 1fr);
     }
     .results {
       border-right: 0;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
   }
 </style>

@@ -7,7 +7,7 @@
   import { formatCount, pluralize } from "../../lib/format";
   import { abbreviate, isNumber } from "../../lib/json";
   import { link } from "../../lib/router.svelte";
-  import type { Node, TreePath } from "./tree-paths";
+  import type { TreeNode, TreePath } from "./tree-paths";
 
   // documentId is the document to highlight, or "". open expands the item with the given number.
   let { tree, documentId, open }: { tree: TreePath; documentId: string; open: (number: number) => void } = $props();
@@ -27,10 +27,10 @@
         .map(([name]) => name),
     ),
   );
-  const visibleFields = (node: Node) =>
+  const visibleFields = (node: TreeNode) =>
     [...new Set(node.items.flatMap((i) => [...i.values.keys()]))].filter((name) => !keyFields.has(name));
 
-  const nodeHeight = (node: Node) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
+  const nodeHeight = (node: TreeNode) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
 
   // tops holds the vertical offset of each node's table, in pixels. A table is centered on the
   // expanded item of the previous table, but never starts above the top of the tree.
@@ -51,7 +51,7 @@
     return `0,${from} ${COLUMN_GAP},${next + CAPTION_HEIGHT} ${COLUMN_GAP},${next + nodeHeight(tree.nodes[i + 1]!)} 0,${from + ROW_HEIGHT}`;
   }
 
-  const nodeTitle = (node: Node) =>
+  const nodeTitle = (node: TreeNode) =>
     node.level === 0 ? pluralize(node.items.length, "map result") : pluralize(node.items.length, "partial result");
   const isSelectedDocument = (name: string) => name !== "" && name.toLowerCase() === documentId.toLowerCase();
 </script>
@@ -68,7 +68,7 @@
       </thead>
       <tbody>
         {#each node.items as item, k (item.number)}
-          <tr class:chosen={k === node.expanded || isSelectedDocument(item.document)}>
+          <tr class:selected={k === node.expanded || isSelectedDocument(item.document)}>
             <td>
               {#if node.level > 0}
                 <button class="link" aria-expanded={k === node.expanded} onclick={() => open(item.number)}>
@@ -106,12 +106,12 @@
   table {
     border-collapse: collapse;
     background: var(--surface);
-    box-shadow: 0 0 0 1px var(--line);
+    box-shadow: 0 0 0 1px var(--border);
   }
   caption {
     height: 24px;
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     text-align: left;
     white-space: nowrap;
   }
@@ -125,17 +125,17 @@
   }
   th {
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     font-weight: 550;
     text-align: left;
   }
   th.number {
     text-align: right;
   }
-  .chosen {
-    background: var(--chosen);
+  .selected {
+    background: var(--selected-bg);
   }
   polygon {
-    fill: var(--chosen);
+    fill: var(--selected-bg);
   }
 </style>

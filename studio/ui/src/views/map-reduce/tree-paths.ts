@@ -6,7 +6,7 @@
 import { databasePath, send } from "../../lib/api";
 import { rawElements, isNested, rawProperties } from "../../lib/json";
 
-export interface Item {
+export interface TreeItem {
   number: number; // pass this as the parameter "through" of loadTreePaths to expand the item
   // The ID of the document that produced this map result; "" for a partial result, or if the ID was
   // too costly for the server to find.
@@ -16,10 +16,10 @@ export interface Item {
   values: Map<string, string>;
 }
 
-export interface Node {
+export interface TreeNode {
   level: number; // level 0 holds the map results of documents
   expanded: number; // the index of the expanded item, or -1
-  items: Item[];
+  items: TreeItem[];
 }
 
 export interface TreePath {
@@ -29,7 +29,7 @@ export interface TreePath {
   // The map result of the requested document; null if no document was requested.
   row: Map<string, string> | null;
   // From the root down; empty in a list of first results, and for an index that stores only totals.
-  nodes: Node[];
+  nodes: TreeNode[];
 }
 
 export interface TreePaths {
@@ -40,7 +40,7 @@ export interface TreePaths {
 
 const parseValues = (text: string | undefined) => (isNested(text) ? rawProperties(text!) : null);
 
-function parseNode(text: string): Node {
+function parseNode(text: string): TreeNode {
   const { Level, Chosen, Items } = JSON.parse(text);
   const values = rawElements(rawProperties(text).get("Items")!).map((item) => parseValues(rawProperties(item).get("Value")) ?? new Map());
   return {

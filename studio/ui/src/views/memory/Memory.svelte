@@ -3,19 +3,19 @@
   collection.
 -->
 <script lang="ts" module>
-  import type { Line } from "../../components/Chart.svelte";
+  import type { ChartSeries } from "../../components/Chart.svelte";
 
   // These arrays are constants, because a new array would recreate the chart.
-  const MEMORY: Line[] = [
+  const MEMORY: ChartSeries[] = [
     { name: "Process", color: "--accent" },
-    { name: "Heap", color: "--journal" },
+    { name: "Heap", color: "--io-journal" },
   ];
-  const CPU: Line[] = [
+  const CPU: ChartSeries[] = [
     { name: "This server", color: "--accent" },
     { name: "Machine", color: "--muted" },
   ];
-  const GOROUTINES: Line[] = [{ name: "Goroutines", color: "--flush" }];
-  const PAUSES: Line[] = [{ name: "GC pause per second", color: "--sync" }];
+  const GOROUTINES: ChartSeries[] = [{ name: "Goroutines", color: "--io-flush" }];
+  const PAUSES: ChartSeries[] = [{ name: "GC pause per second", color: "--io-sync" }];
 </script>
 
 <script lang="ts">
@@ -187,11 +187,11 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <select class="input" aria-label="Time" value={minutes} onchange={(e) => setQuery({ minutes: e.currentTarget.value })}>
       {#each RANGE_MINUTES as m (m)}<option value={m}>Last {m === 1 ? "minute" : `${m} minutes`}</option>{/each}
     </select>
-    {#if details && details.Severity !== "normal"}<span class="tag bad">Memory is {details.Severity}</span>{/if}
+    {#if details && details.Severity !== "normal"}<span class="tag error">Memory is {details.Severity}</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
@@ -204,15 +204,15 @@
       <section class="card">
         <h2>Memory usage</h2>
         <HorizontalScroll>
-          <table class="plain">
-            <thead class="hidden-text"><tr><th>Part</th><th>Size</th><th>Share</th></tr></thead>
+          <table class="data-table">
+            <thead class="visually-hidden"><tr><th>Part</th><th>Size</th><th>Share</th></tr></thead>
             <tbody>
               {#each [...parts].sort((a, b) => b.Bytes - a.Bytes) as part (part.Name)}
                 {#if part.Bytes > 0}
                   <tr>
                     <td>{PART_LABELS[part.Name] ?? part.Name}</td>
                     <td class="number">{formatBytes(part.Bytes)}</td>
-                    <td class="share"><i style:width="{Math.min(100, (100 * part.Bytes) / (latest?.resident || 1))}%"></i></td>
+                    <td class="percent-bar"><i style:width="{Math.min(100, (100 * part.Bytes) / (latest?.resident || 1))}%"></i></td>
                   </tr>
                 {/if}
               {/each}
@@ -224,7 +224,7 @@
         <section class="card">
           <h2>Data files in memory</h2>
           <HorizontalScroll>
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>File</th><th class="number">In memory</th><th class="number">File size</th></tr></thead>
               <tbody>
                 {#each files as file (file.Path)}
@@ -243,7 +243,7 @@
         <section class="card">
           <h2>Database pages</h2>
           <HorizontalScroll>
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Database</th><th class="number">Retained</th><th class="number">Unflushed</th></tr></thead>
               <tbody>
                 {#each databasesRetainingPages as d (d.Name)}
@@ -262,7 +262,7 @@
         <section class="card">
           <h2>Low-memory events</h2>
           <HorizontalScroll>
-            <table class="plain">
+            <table class="data-table">
               <thead><tr><th>Time</th><th>Memory level</th><th class="number">Available</th></tr></thead>
               <tbody>
                 {#each [...details.Changes].reverse() as change (change.At)}

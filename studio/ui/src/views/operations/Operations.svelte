@@ -42,17 +42,17 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <div class="states" role="group" aria-label="State">
       {#each states as s (s.name)}
         {@const n = s.name ? matching.filter((operation) => operation.State.Status === s.name).length : matching.length}
-        <button class="button bare" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
+        <button class="button ghost" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
           {s.title} <span class="muted">{formatCount(n)}</span>
         </button>
       {/each}
     </div>
     <input
-      class="input push"
+      class="input ml-auto"
       type="search"
       placeholder="Filter"
       aria-label="Filter"
@@ -92,7 +92,7 @@
     flex-wrap: wrap;
   }
   [aria-pressed="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   [aria-pressed="true"] .muted {
     color: inherit;

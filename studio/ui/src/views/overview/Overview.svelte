@@ -1,15 +1,15 @@
 <!-- The live dashboard of a database: four charts, and the metrics behind them. -->
 <script lang="ts" module>
-  import type { Line } from "../../components/Chart.svelte";
+  import type { ChartSeries } from "../../components/Chart.svelte";
 
   // These arrays are constants, because a new array would recreate the chart.
-  const REQUESTS: Line[] = [
+  const REQUESTS: ChartSeries[] = [
     { name: "Requests", color: "--accent" },
-    { name: "Failed", color: "--bad" },
+    { name: "Failed", color: "--error" },
   ];
-  const WRITES: Line[] = [{ name: "Writes and deletes", color: "--journal" }];
-  const INDEXING: Line[] = [{ name: "Documents", color: "--flush" }];
-  const SIZES: Line[] = [{ name: "On disk", color: "--key" }];
+  const WRITES: ChartSeries[] = [{ name: "Writes and deletes", color: "--io-journal" }];
+  const INDEXING: ChartSeries[] = [{ name: "Documents", color: "--io-flush" }];
+  const SIZES: ChartSeries[] = [{ name: "On disk", color: "--syntax-keyword" }];
 </script>
 
 <script lang="ts">
@@ -153,16 +153,16 @@
   <div class="body">
     <TasksOffNotice database={currentRoute.database} />
     {#if backup?.Warning}
-      <p class="hint warn">
+      <p class="hint warning">
         {backup.Warning}
         {#if may("admin")}<a href={link("backups")}>View backups</a>{/if}
       </p>
     {/if}
     {#each hints as hint (hint.Message)}
-      <p class="hint warn"><b>{hint.Title}.</b> {hint.Message} <a href={link("io")}>View disk I/O</a></p>
+      <p class="hint warning"><b>{hint.Title}.</b> {hint.Message} <a href={link("io")}>View disk I/O</a></p>
     {/each}
     {#each failedIndexes as index (index.Name)}
-      <p class="hint bad">
+      <p class="hint error">
         {#if index.Failure}{index.Failure}{:else}<b>{index.Name}</b> failed to index {pluralize(index.Errors, "document")}.{/if}
         <a href={link("index-errors", { name: index.Name })}>View errors</a>
       </p>

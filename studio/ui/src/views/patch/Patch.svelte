@@ -93,8 +93,8 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <button class="button main" disabled={busy || !text.trim()} onclick={test}><FlaskConical size={14} /> Test</button>
+  <div class="toolbar">
+    <button class="button primary" disabled={busy || !text.trim()} onclick={test}><FlaskConical size={14} /> Test</button>
     <input
       class="input"
       aria-label="Document to test on"
@@ -157,7 +157,7 @@
   }
   .running {
     padding: 12px 16px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   .hint {

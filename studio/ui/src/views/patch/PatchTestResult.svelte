@@ -15,7 +15,7 @@
   const verbs: Record<string, string> = { put: "Stores", del: "Deletes" };
 </script>
 
-<p class="told">
+<p class="summary">
   {#if !result.id}
     The query matches no documents to test on.
   {:else if result.status === "DocumentDoesNotExist"}
@@ -27,12 +27,12 @@
   <span class="muted">The query matches {pluralize(result.total, "document")}{result.isStale ? " so far; its index is stale" : ""}.</span>
 </p>
 {#if result.before}
-  <div class="tried">
+  <div class="test-result">
     <div class="documents">
       {#key result}<DiffView before={result.before} value={result.after || result.before} labels={["Before", "After"]} />{/key}
     </div>
     {#if result.output.length + result.actions.length}
-      <div class="more">
+      <div class="output">
         {#if result.output.length}
           <h2>Output</h2>
           <pre class="mono">{result.output.join("\n")}</pre>
@@ -60,12 +60,12 @@
 {/if}
 
 <style>
-  .told {
+  .summary {
     padding: 9px 16px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
-  .tried {
+  .test-result {
     display: flex;
     flex: 1;
     min-height: 0;
@@ -74,7 +74,7 @@
     flex: 1;
     min-width: 0;
   }
-  .more {
+  .output {
     display: grid;
     flex: none;
     align-content: start;
@@ -82,7 +82,7 @@
     width: 320px;
     padding: 10px 14px;
     overflow: auto;
-    border-left: 1px solid var(--line);
+    border-left: 1px solid var(--border);
     background: var(--surface);
   }
   ul {

@@ -40,7 +40,7 @@
     The query matches <b>{pluralize(testResult.total, "document")}</b>. Documents are patched in batches. If you cancel the operation, those
     that are already patched stay patched.
   </p>
-  {#if testResult.isStale}<p class="warn">The index is stale, so more than {pluralize(testResult.total, "document")} may match.</p>{/if}
+  {#if testResult.isStale}<p class="warning">The index is stale, so more than {pluralize(testResult.total, "document")} may match.</p>{/if}
   <label class="field">
     <span>Max documents per second</span>
     <input class="input" type="number" min="1" placeholder="no limit" bind:value={rateLimit} />

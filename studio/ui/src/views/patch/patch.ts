@@ -5,8 +5,8 @@ import { rawElements, formatJson, rawProperties, rawObject, displayValue } from 
 import { queryRequestBody } from "../../lib/rql";
 import type { Hint } from "../query/hints";
 
-// Action is a call of a script function that writes something other than the tested document.
-export interface Action {
+// PatchAction is a call of a script function that writes something other than the tested document.
+export interface PatchAction {
   name: string; // for example "put"
   arguments: string[]; // raw JSON values
 }
@@ -20,7 +20,7 @@ export interface PatchTest {
   before: string; // the document's JSON, or "" if it does not exist
   after: string; // the JSON after the patch, or "" if the server returned none
   output: string[]; // the lines that the script logged
-  actions: Action[]; // the script's writes other than to the tested document
+  actions: PatchAction[]; // the script's writes other than to the tested document
 }
 
 const WAIT_MS = 15_000; // how long to wait for stale indexes

@@ -40,10 +40,10 @@
     <div role="tabpanel" tabindex="0" aria-label={selected.title}><pre>{selected.text}</pre></div>
     <p class="muted small">Requires: {selected.needs}</p>
   {:else}
-    <p class="bad" role="alert">{failure}</p>
+    <p class="error" role="alert">{failure}</p>
   {/if}
   {#snippet actions()}
-    <button type="button" class="button main" disabled={!selected} onclick={() => copy(selected!.text)}>
+    <button type="button" class="button primary" disabled={!selected} onclick={() => copy(selected!.text)}>
       <Copy size={14} /> Copy code
     </button>
   {/snippet}
@@ -55,7 +55,7 @@
     padding: 8px 10px;
     overflow: auto;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
     tab-size: 4;
   }
 </style>

@@ -29,10 +29,10 @@
     {@const hasSeveralFields = facet.Values.some((v) => v.Name !== facet.Values[0]?.Name)}
     <section class="card">
       <h3>{facet.Name}</h3>
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
-            <th>Value</th><th class="number">Documents</th><th class="share"><span class="hidden-text">Share</span></th>
+            <th>Value</th><th class="number">Documents</th><th class="percent-bar"><span class="visually-hidden">Share</span></th>
             {#if hasSeveralFields}<th>Field</th>{/if}
             {#each usedAggregations as aggregation (aggregation)}<th class="number">
                 {aggregation}{!hasSeveralFields && facet.Values[0]?.Name ? ` of ${facet.Values[0].Name}` : ""}
@@ -44,7 +44,7 @@
             <tr>
               <td>{v.Range}</td>
               <td class="number">{formatCount(v.Count)}</td>
-              <td class="share"><i style:width="{(100 * v.Count) / max}%"></i></td>
+              <td class="percent-bar"><i style:width="{(100 * v.Count) / max}%"></i></td>
               {#if hasSeveralFields}<td>{v.Name}</td>{/if}
               {#each usedAggregations as aggregation (aggregation)}<td class="number">{v[aggregation]}</td>{/each}
             </tr>
@@ -67,10 +67,10 @@
   th {
     padding: 4px 8px !important;
   }
-  .share {
+  .percent-bar {
     width: 90px;
   }
-  .share i {
+  .percent-bar i {
     display: block;
     height: 8px;
     border-radius: 2px;

@@ -20,7 +20,7 @@
   );
 </script>
 
-<table class="plain">
+<table class="data-table">
   <thead><tr><th>Document</th><th>Field</th><th>Matches</th></tr></thead>
   <tbody>
     {#each rows as row (row.field + "\n" + row.id)}
@@ -41,8 +41,8 @@
 
 <style>
   mark {
-    background: var(--warn-back);
-    color: var(--warn);
+    background: var(--warning-bg);
+    color: var(--warning);
     font-weight: 600;
   }
 </style>

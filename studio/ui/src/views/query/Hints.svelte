@@ -27,7 +27,7 @@
     align-items: center;
     gap: 4px 12px;
     padding: 6px 16px;
-    background: var(--warn-back);
+    background: var(--warning-bg);
     overflow-wrap: anywhere;
   }
   button {

@@ -129,17 +129,17 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if run?.busy}
       <button class="button" onclick={() => run!.cancel()}><Square size={13} /> Cancel</button>
     {:else}
-      <button class="button main" disabled={!text.trim()} onclick={() => runQuery()}><Play size={13} /> Run</button>
+      <button class="button primary" disabled={!text.trim()} onclick={() => runQuery()}><Play size={13} /> Run</button>
     {/if}
     <button class="button" disabled={!text.trim()} onclick={() => runQuery(true)}>Explain</button>
     <button class="button" aria-expanded={showParameters} onclick={() => (showParameters = !showParameters)}>Parameters</button>
     <button class="button" onclick={() => (showHistory = true)}>Saved and recent</button>
     <button class="button" disabled={!text.trim()} onclick={() => (showCode = true)}>View as code</button>
-    {#if may("write")}<a class="button push" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>{/if}
+    {#if may("write")}<a class="button ml-auto" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>{/if}
   </div>
   <QueryInput
     label="Query"
@@ -154,7 +154,7 @@
   {#if run?.failure}<ErrorMessage error={run.failure} />{/if}
   {#if run?.busy}
     {#await slowNoticeDelay() then}
-      <p class="none muted" role="status">
+      <p class="empty-state muted" role="status">
         Running the query…
         {#if currentDatabase.stats?.Indexes.some((i) => i.IsStale)}
           It may be waiting for an index to finish building. <a href={link("indexes")}>View progress</a>
@@ -183,7 +183,7 @@
         />
       {/if}
       {#if response}
-        <div class="about">
+        <div class="result-summary">
           <span class="small">
             {pluralize(response.TotalResults, "result")} in {response.DurationInMs} ms from
             {#if isIndex(response.IndexName)}
@@ -191,17 +191,19 @@
             {:else}
               {response.IndexName}
             {/if}
-            {#if response.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
-            {#each response.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
+            {#if response.IsStale}<b class="tag warning">Stale: some changes are not indexed yet</b>{/if}
+            {#each response.Warnings ?? [] as warning (warning)}<b class="tag warning" title={warning}>Answered by a scan</b>{/each}
           </span>
-          <a class="button bare" href={downloadUrl(spreadsheetParams)} download="{currentRoute.database}.csv"><Download size={13} /> CSV</a>
-          <a class="button bare" href={downloadUrl({ format: "array" })} download="{currentRoute.database}.json">
+          <a class="button ghost" href={downloadUrl(spreadsheetParams)} download="{currentRoute.database}.csv">
+            <Download size={13} /> CSV
+          </a>
+          <a class="button ghost" href={downloadUrl({ format: "array" })} download="{currentRoute.database}.json">
             <Download size={13} /> JSON
           </a>
         </div>
       {/if}
     </div>
-    <div class="answer" role="tabpanel" tabindex="0" aria-label={tab!.title}>
+    <div class="tab-panel" role="tabpanel" tabindex="0" aria-label={tab!.title}>
       {#if tab!.key === "rows"}
         {#if run!.count}{#key run}<ResultTable
               sampleRows={response!.rows}
@@ -209,7 +211,7 @@
               row={run!.row}
               onVisibleRange={run!.setVisibleRange}
               {columnFilter}
-            />{/key}{:else}<p class="none muted">No results.</p>{/if}
+            />{/key}{:else}<p class="empty-state muted">No results.</p>{/if}
       {:else if tab!.key === "facets"}
         <Facets facets={facets!} />
       {:else if tab!.key === "json"}
@@ -219,7 +221,7 @@
       {:else if tab!.key === "highlights"}
         <Highlights highlightings={response!.Highlightings!} />
       {:else if tab!.key === "explanations"}
-        <div class="texts">
+        <div class="explanations">
           {#each Object.entries(response!.Explanations!) as [id, lines] (id)}
             <h3><a href={link("document", { id })}>{id}</a></h3>
             <pre class="mono">{lines.join("\n")}</pre>
@@ -237,7 +239,7 @@
       {:else if tab!.key === "plan"}
         {@const name = run!.plan!.IndexName}
         {@const candidates = run!.plan!.Results.filter((p) => isIndex(p.Index))}
-        <p class="none">
+        <p class="empty-state">
           {#if !name}
             No index covers this query yet. Running it creates an auto-index.
           {:else if isIndex(name)}
@@ -247,7 +249,7 @@
           {/if}
         </p>
         {#if candidates.length}
-          <table class="plain">
+          <table class="data-table">
             <thead><tr><th>Auto-index</th><th>Reason</th></tr></thead>
             <tbody>
               {#each candidates as p (p.Index)}
@@ -285,34 +287,34 @@
     align-items: center;
     gap: 0 8px;
     padding: 0 12px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   .tabs input {
     width: 140px;
     height: 26px;
   }
-  .about {
+  .result-summary {
     display: flex;
     align-items: center;
     min-width: 0;
     margin-left: auto;
   }
-  .about span {
+  .result-summary span {
     overflow-wrap: anywhere;
   }
-  .about span a {
+  .result-summary span a {
     text-decoration: underline;
   }
-  .answer {
+  .tab-panel {
     flex: 1;
     min-height: 160px;
     overflow: auto;
   }
-  .none {
+  .empty-state {
     padding: 16px;
   }
-  .texts {
+  .explanations {
     display: grid;
     gap: 10px;
     padding: 12px 16px;

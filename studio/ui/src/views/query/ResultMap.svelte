@@ -56,11 +56,11 @@
   });
 </script>
 
-<div class="places">
+<div class="map-container">
   <p class="muted small">
     {pluralize(locations.length, "location")} in the first {pluralize(rows, "result")}
-    <button class="button bare" onclick={() => zoomSteps--}>Zoom in</button>
-    <button class="button bare" onclick={() => zoomSteps++}>Zoom out</button>
+    <button class="button ghost" onclick={() => zoomSteps--}>Zoom in</button>
+    <button class="button ghost" onclick={() => zoomSteps++}>Zoom out</button>
   </p>
   <svg viewBox="{viewBox.x} {viewBox.y} {viewBox.width} {viewBox.height}" role="group" aria-label="Map">
     <path d={land} stroke-width={viewBox.width / 1200} />
@@ -74,7 +74,7 @@
 </div>
 
 <style>
-  .places {
+  .map-container {
     display: flex;
     flex-direction: column;
     height: 100%;
@@ -83,12 +83,12 @@
   svg {
     flex: 1;
     min-height: 0;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
   path {
-    fill: var(--hover);
+    fill: var(--hover-bg);
     stroke: var(--muted);
   }
   circle {

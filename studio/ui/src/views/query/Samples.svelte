@@ -26,7 +26,7 @@
   });
 </script>
 
-<div class="body tight">
+<div class="body no-padding">
   {#if selected}
     <section aria-label="Sample queries">
       <header>

@@ -17,27 +17,29 @@
   const totalMs = $derived(Math.max(timing.DurationInMs, 1));
 </script>
 
-<table class="plain">
-  <thead><tr><th>Step</th><th class="number">Milliseconds</th><th class="share"><span class="hidden-text">Share</span></th></tr></thead>
+<table class="data-table">
+  <thead>
+    <tr><th>Step</th><th class="number">Milliseconds</th><th class="percent-bar"><span class="visually-hidden">Share</span></th></tr>
+  </thead>
   <tbody>
     {#each steps as part, i (i)}
       <tr>
         <td style:padding-left="{12 + part.depth * 20}px">{part.name}</td>
         <td class="number">{part.ms}</td>
-        <td class="share"><i style:width="{Math.min(100, (100 * part.ms) / totalMs)}%"></i></td>
+        <td class="percent-bar"><i style:width="{Math.min(100, (100 * part.ms) / totalMs)}%"></i></td>
       </tr>
     {/each}
   </tbody>
 </table>
 
 <style>
-  .plain {
+  .data-table {
     max-width: 760px;
   }
-  .share {
+  .percent-bar {
     width: 45%;
   }
-  .share i {
+  .percent-bar i {
     display: block;
     height: 10px;
     border-radius: 2px;

@@ -1,6 +1,6 @@
 // Generates a shell command or a program that runs a query with its parameters.
 
-import { curlPost, goStore, isSecured, stringLiteral, nodeStore, shellQuote, type ConnectionTarget } from "../../lib/code";
+import { curlPost, goStoreSnippet, isSecured, stringLiteral, nodeStoreSnippet, shellQuote, type ConnectionTarget } from "../../lib/code";
 import { rawElements, isNumber, rawProperties, displayValue } from "../../lib/json";
 import { queryRequestBody } from "../../lib/rql";
 
@@ -72,14 +72,14 @@ const multilineLiteral = (text: string, indent: string) =>
 // methods for facets and for rows.
 type Kind = "rows" | "facets";
 
-const nodeSnippet = (target: ConnectionTarget, text: string, parameters: string, kind: Kind) => `${nodeStore(target)}
+const nodeSnippet = (target: ConnectionTarget, text: string, parameters: string, kind: Kind) => `${nodeStoreSnippet(target)}
 const results = await store.openSession().advanced
   .rawQuery(${multilineLiteral(text, "    ")})${forEachParameter(parameters, JAVASCRIPT, (args) => `\n  .addParameter(${args})`)}
   .${kind === "facets" ? "executeAggregation" : "all"}();
 console.log(JSON.stringify(results, null, 2));
 store.dispose();`;
 
-const goSnippet = (target: ConnectionTarget, text: string, parameters: string) => `${goStore(target)}
+const goSnippet = (target: ConnectionTarget, text: string, parameters: string) => `${goStoreSnippet(target)}
 results := client.Query[map[string]any](ctx, store.Session(),
 \t${multilineLiteral(text, "\t\t")},${forEachParameter(parameters, GO, (args) => `\n\tclient.Param(${args}),`)}
 )

@@ -1,10 +1,10 @@
 // Builds sample queries from the fields and values of a collection. A Sample is such a query,
-// whereas Field.samples holds example values of a field.
+// whereas SchemaField.samples holds example values of a field.
 
 import { isQueryable, querySource, parsePath } from "../../editor/rql-names";
 import { displayValue } from "../../lib/json";
 import { quoteRql } from "../../lib/rql";
-import { isTruncated, isDate, hasOnlyType, type Field, type Schema } from "../schema/schema";
+import { isTruncated, isDate, hasOnlyType, type SchemaField, type Schema } from "../schema/schema";
 
 export interface Sample {
   title: string;
@@ -25,15 +25,15 @@ const searchableWord = (text: string) => (/\s.*\s/.test(text) ? /(?:^| )([A-Za-z
 // buildSamples returns one query for each kind of sample for which the schema has a suitable field.
 export function buildSamples({ Collection, fields: allFields }: Schema): Sample[] {
   // The most common fields come first, and among them the least nested.
-  const depth = (f: Field) => parsePath(f.Path).length;
+  const depth = (f: SchemaField) => parsePath(f.Path).length;
   const fields = allFields
     .filter((f) => isQueryable(f.Path) && f.samples.length > 0)
     .sort((a, b) => b.Count - a.Count || depth(a) - depth(b));
   const scalarFields = fields.filter((f) => !f.Path.includes("[]"));
-  const example = (f: Field) => displayValue(f.samples[0]);
-  const hasUsableExample = (f: Field) =>
+  const example = (f: SchemaField) => displayValue(f.samples[0]);
+  const hasUsableExample = (f: SchemaField) =>
     hasOnlyType(f, "number") || (hasOnlyType(f, "string") && isTypeable(example(f)) && !isTruncated(f.samples[0]!));
-  const literal = (f: Field) => (hasOnlyType(f, "string") ? quoteRql(example(f)) : example(f));
+  const literal = (f: SchemaField) => (hasOnlyType(f, "string") ? quoteRql(example(f)) : example(f));
 
   const stringFields = scalarFields.filter((f) => hasOnlyType(f, "string"));
   const shortStrings = stringFields.filter((f) => hasUsableExample(f) && !isDate(example(f)));
@@ -52,7 +52,7 @@ export function buildSamples({ Collection, fields: allFields }: Schema): Sample[
   // add adds a sample, unless an entry of `used` is undefined because no suitable field was found.
   // `clauses` receives those fields in RQL syntax, and returns the part of the query after the from
   // clause.
-  function add(title: string, used: (Field | undefined)[], clauses: (...names: string[]) => string) {
+  function add(title: string, used: (SchemaField | undefined)[], clauses: (...names: string[]) => string) {
     if (used.includes(undefined)) return;
     const paths = used.map((f) => f!.Path);
     const { from, field } = querySource(Collection, paths);

@@ -1,13 +1,13 @@
 // Converts the time series in query results to chart lines, from either raw entries or aggregates
 // per interval.
 
-import type { Line } from "../../components/Chart.svelte";
+import type { ChartSeries } from "../../components/Chart.svelte";
 
 export interface Graph {
   row: number; // 1-based
   id: string; // the document ID, or "" if the row has none
   column: string; // "" if the row itself is the time series
-  lines: Line[];
+  lines: ChartSeries[];
   data: (number | null)[][]; // in the format of Chart's data prop
 }
 
@@ -21,7 +21,7 @@ interface SeriesPoint {
 }
 
 // A graph has at most one line per color; further lines are omitted.
-const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
+const COLORS = ["--accent", "--success", "--syntax-number", "--error", "--syntax-keyword", "--warning"];
 // The magnitude of these aggregates is unrelated to the magnitude of the values, so they would
 // distort a chart that they share with the others.
 const OFF_SCALE_AGGREGATES = ["Count", "Sum", "Slope", "StandardDeviation"];

@@ -65,7 +65,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <button class="button" title={formatShortcut("mod+Enter")} onclick={run}><Flask size={15} /> Dry run</button> on this message:
     <input class="input" aria-label="ID of the message" placeholder="ID" autocomplete="off" bind:value={messageProps.Id} />
     {#if definition.BrokerType === "Kafka"}<input
@@ -99,7 +99,7 @@
     flex: none;
     height: 150px;
     overflow: hidden;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     resize: vertical;
   }
 </style>

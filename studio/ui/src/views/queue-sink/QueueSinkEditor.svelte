@@ -92,12 +92,12 @@ put("orders/" + this.Id, {
       run={() => dryRun?.run()}
     >
       {#snippet source(s)}
-        <label class="check queues">
+        <label class="checkbox-label queues">
           <span class="muted">{draft.current.BrokerType === "Kafka" ? "Topics" : "Queues"}</span>
           <ListInput placeholder="orders, returns" bind:value={s.Queues} />
         </label>
         {#if draft.current.BrokerType === "Kafka"}
-          <label class="check" title="Run the script for messages without a value too">
+          <label class="checkbox-label" title="Run the script for messages without a value too">
             <input type="checkbox" checked={s.Tombstones} onchange={(e) => (s.Tombstones = e.currentTarget.checked)} /> Tombstones
           </label>
         {/if}
@@ -107,7 +107,7 @@ put("orders/" + this.Id, {
     {#if tab === "settings"}
       <CardStack form>
         <section class="card">
-          <label class="check">
+          <label class="checkbox-label">
             <input
               type="checkbox"
               checked={deduplicates}

@@ -11,7 +11,7 @@
   import { del } from "../../lib/api";
   import { parseTimestamp, formatTime } from "../../lib/format";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import Card from "../subscriptions/Card.svelte";
   import { apiPath, type Definition } from "../tasks/draft.svelte";
 
@@ -29,7 +29,7 @@
   let editing = $state.raw<{ original?: Access } | null>(null);
   let revoking = $state.raw<Access | null>(null);
 
-  const polled = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
+  const polled = new PolledResource<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
   const accesses = $derived(polled.value?.Results ?? []);
 
   // isLimited reports whether an access may replicate only its allowed paths. That is so for all
@@ -50,10 +50,12 @@
   {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
   {#if accesses.length > 0}
     <HorizontalScroll>
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
-            <th>Name</th><th>From hub to sink</th><th>From sink to hub</th><th>Expires</th><th><span class="hidden-text">Actions</span></th>
+            <th>Name</th><th>From hub to sink</th><th>From sink to hub</th><th>Expires</th><th>
+              <span class="visually-hidden">Actions</span>
+            </th>
           </tr>
         </thead>
         <tbody>
@@ -65,10 +67,10 @@
               </td>
               <td>{parseMode(hub.Mode).toSink ? pathsText(access, access.AllowedHubToSinkPaths) : "Nothing"}</td>
               <td>{parseMode(hub.Mode).toHub ? pathsText(access, access.AllowedSinkToHubPaths) : "Nothing"}</td>
-              <td class:bad={parseTimestamp(access.NotAfter) < polled.receivedAt}>{formatTime(access.NotAfter).slice(0, 10)}</td>
-              <td class="buttons">
-                <button class="button bare" aria-label="Edit {access.Name}" onclick={() => (editing = { original: access })}>Edit</button>
-                <button class="button bare danger" aria-label="Revoke {access.Name}" onclick={() => (revoking = access)}>Revoke</button>
+              <td class:error={parseTimestamp(access.NotAfter) < polled.receivedAt}>{formatTime(access.NotAfter).slice(0, 10)}</td>
+              <td class="row-actions">
+                <button class="button ghost" aria-label="Edit {access.Name}" onclick={() => (editing = { original: access })}>Edit</button>
+                <button class="button ghost danger" aria-label="Revoke {access.Name}" onclick={() => (revoking = access)}>Revoke</button>
               </td>
             </tr>
           {/each}

@@ -63,10 +63,10 @@
     <p>
       Your browser has downloaded <code>{fileName}</code>. Choose that file in the sink, with <b>{hub.Name}</b> as the name of the hub.
     </p>
-    <p class="warn">It holds the private key and has no password. You can't download it again once you close this.</p>
+    <p class="warning">It holds the private key and has no password. You can't download it again once you close this.</p>
     {#snippet actions()}
       <button type="button" class="button" onclick={download}>Download again</button>
-      <button type="button" class="button main" onclick={close}>Done</button>
+      <button type="button" class="button primary" onclick={close}>Done</button>
     {/snippet}
   </Dialog>
 {:else}

@@ -36,7 +36,7 @@
 </script>
 
 {#snippet direction()}
-  <label class="field short">
+  <label class="field narrow">
     <span>Direction</span>
     <select class="input" bind:value={() => mode, (selected) => (definition.Mode = selected)}>
       {#each Object.entries(MODES) as [value, title] (value)}<option {value}>{title}</option>{/each}
@@ -64,7 +64,7 @@
               Sinks connect to a hub, so only this cluster needs an open port. Save the hub, then give each sink an access.
             </p>
             {@render direction()}
-            <label class="check">
+            <label class="checkbox-label">
               <input
                 type="checkbox"
                 checked={definition.WithFiltering}
@@ -73,7 +73,7 @@
               Accept only sinks that have an access with paths
             </label>
             {#if toHub}
-              <label class="check">
+              <label class="checkbox-label">
                 <input
                   type="checkbox"
                   checked={definition.PreventDeletionsMode === PREVENT_DELETIONS}
@@ -87,7 +87,7 @@
         {:else if isSink}
           <section class="card">
             <p class="muted">A sink connects to the hub in the database of its connection string. This cluster needs no open port.</p>
-            <label class="field short">
+            <label class="field narrow">
               <span>Name of the hub</span>
               <input
                 class="input"
@@ -123,7 +123,7 @@
 </TaskLayout>
 
 <style>
-  .short {
+  .narrow {
     max-width: 260px;
   }
 </style>

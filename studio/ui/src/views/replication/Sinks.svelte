@@ -17,7 +17,7 @@
   {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
   {#if polled.value?.OngoingTasks.length}
     <HorizontalScroll>
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr><th>Database</th><th>Access</th><th>Address</th><th>Direction</th><th>Connected at</th><th>Lag</th><th>Served by</th></tr>
         </thead>

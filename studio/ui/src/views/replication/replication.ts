@@ -2,7 +2,7 @@
 // sinks.
 
 import { databasePath } from "../../lib/api";
-import { Polled } from "../../lib/polled.svelte";
+import { PolledResource } from "../../lib/polled.svelte";
 
 export interface ConnectedSink {
   AccessName: string | null;
@@ -39,7 +39,7 @@ export function parseMode(mode: string | null | undefined) {
 
 // watchSinks polls the sinks connected to a hub. hub() returns its task ID.
 export const watchSinks = (database: string, hub: () => number) =>
-  new Polled<{ OngoingTasks: ConnectedSink[] }>(databasePath(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
+  new PolledResource<{ OngoingTasks: ConnectedSink[] }>(databasePath(database, "tasks/pull-replication/hub"), () => ({ key: hub() }), 2000);
 
 export const decodeBase64 = (base64: string) => Uint8Array.from(atob(base64), (c) => c.charCodeAt(0));
 

@@ -77,11 +77,11 @@
 </script>
 
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
-  <div class="bar">
-    {#if may("admin")}<button class="button main" disabled={!changed || busy}>Save</button>{:else}<span class="muted">
+  <div class="toolbar">
+    {#if may("admin")}<button class="button primary" disabled={!changed || busy}>Save</button>{:else}<span class="muted">
         Changing these settings requires admin access to {db}.
       </span>{/if}
-    {#if changed}<span class="tag warn">Unsaved</span>{/if}
+    {#if changed}<span class="tag warning">Unsaved</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} retry={savedJson ? undefined : load} />{/if}
   {#if savedJson}
@@ -92,11 +92,11 @@
           Earlier versions of documents. With both limits set, a revision is deleted when it exceeds both; with none, all are kept.
         </p>
         <HorizontalScroll card>
-          <table class="plain">
+          <table class="data-table">
             <thead>
               <tr>
                 <th>Collection</th><th>Enabled</th><th>Revisions to keep</th><th>Days to keep</th><th>On document delete</th><th>
-                  <span class="hidden-text">Remove</span>
+                  <span class="visually-hidden">Remove</span>
                 </th>
               </tr>
             </thead>
@@ -137,7 +137,7 @@
                   </td>
                   <td class="number">
                     {#if policy.collection && may("admin")}
-                      <button type="button" class="button bare" aria-label="Remove {name}" onclick={() => policies.splice(i, 1)}>
+                      <button type="button" class="button ghost" aria-label="Remove {name}" onclick={() => policies.splice(i, 1)}>
                         Remove
                       </button>
                     {/if}
@@ -163,7 +163,7 @@
         <h2>Expiration and refresh</h2>
         {#each TIMED_JOBS as { path, description }, i (path)}
           <div class="date">
-            <label class="check"><input type="checkbox" bind:checked={jobs[i]!.enabled} /> {description}</label>
+            <label class="checkbox-label"><input type="checkbox" bind:checked={jobs[i]!.enabled} /> {description}</label>
             <label>
               Check every <input class="input" type="number" min="1" required disabled={!jobs[i]!.enabled} bind:value={jobs[i]!.seconds} /> seconds
             </label>

@@ -81,7 +81,7 @@
       {:else if isRunning}<span class="muted">Waiting for index</span>{/if}
       {#if q.IsStreaming}<span class="tag">Streaming</span>{/if}
     </td>
-    <td class="act">
+    <td class="row-action">
       {#if isRunning}
         {#if may("write", q.database)}<button class="button danger" disabled={killedIds.includes(q.QueryId)} onclick={() => kill(q)}>
             Kill
@@ -92,12 +92,12 @@
 {/snippet}
 
 <div class="view">
-  <div class="body tight">
-    <table class="plain">
+  <div class="body no-padding">
+    <table class="data-table">
       <thead>
         <tr>
           <th class="number">Duration</th><th>Started</th>{#if !currentRoute.database}<th>Database</th>{/if}<th>Query</th><th>Index</th>
-          <th><span class="hidden-text">Actions</span></th>
+          <th><span class="visually-hidden">Actions</span></th>
         </tr>
       </thead>
       <tbody>
@@ -125,7 +125,7 @@
     white-space: pre-wrap;
     overflow-wrap: anywhere;
   }
-  .act {
+  .row-action {
     white-space: nowrap;
   }
 </style>

@@ -10,7 +10,7 @@
   import { displayValue } from "../../lib/json";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { serializeFilter, type Condition } from "../documents/filter";
-  import { isTruncated, isMixed, loadSchema, typeQuery, type Field, type Schema } from "./schema";
+  import { isTruncated, isMixed, loadSchema, typeQuery, type SchemaField, type Schema } from "./schema";
 
   let { collection }: { collection: string } = $props();
 
@@ -59,7 +59,7 @@
 
   // exampleLink returns the URL of the documents in which a field has the example value. For a
   // truncated string, it drops the final "…" and matches the rest as a prefix.
-  const exampleLink = ({ Path: path }: Field, value: string) =>
+  const exampleLink = ({ Path: path }: SchemaField, value: string) =>
     filterLink(
       isTruncated(value)
         ? { path, operator: "starts", value: JSON.stringify(displayValue(value).slice(0, -1)) }
@@ -68,7 +68,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <a class="button" href={link("documents", { collection })}>View documents</a>
     <input
       class="input"
@@ -78,13 +78,13 @@
       bind:value={() => search, (field) => setQuery({ field })}
     />
     {#if mixed.length > 0 || onlyMixed}
-      <label class="check">
+      <label class="checkbox-label">
         <input type="checkbox" bind:checked={() => onlyMixed, (mixed) => setQuery({ mixed })} />
         Only mixed types ({formatCount(mixed.length)})
       </label>
     {/if}
     {#if schema && schema.Documents > 0}
-      <span class="push muted" role="status">
+      <span class="ml-auto muted" role="status">
         {#if schema.Sampled < schema.Documents}
           Based on a sample of {formatCount(schema.Sampled)} of {pluralize(schema.Documents, "document")}
         {:else}
@@ -99,14 +99,14 @@
   {#if failure}<ErrorMessage error={failure} retry={() => attempt++} />{/if}
   {#if schema}
     {@const total = schema.Sampled}
-    <div class="body tight">
-      {#if schema.Truncated}<p class="warn">Some documents are too large or too deeply nested to be described completely.</p>{/if}
+    <div class="body no-padding">
+      {#if schema.Truncated}<p class="warning">Some documents are too large or too deeply nested to be described completely.</p>{/if}
       {#if visibleFields.length === 0}
         <p class="muted">
           {total === 0 ? `No documents in ${collection}.` : schema.fields.length ? "No fields match." : "These documents have no fields."}
         </p>
       {:else}
-        <table class="plain" aria-label="Fields of {collection}">
+        <table class="data-table" aria-label="Fields of {collection}">
           <thead><tr><th>Field</th><th>Types</th><th>Present in</th><th>Examples</th></tr></thead>
           <tbody>
             {#each visibleFields.slice(0, rowLimit) as field (field.Path)}
@@ -116,7 +116,7 @@
                 <td>
                   <div class="list">
                     <a class="mono" href={filterLink({ path, operator: "exists", value: "" })}>{path}</a>
-                    {#if isMixed(field)}<b class="warn small">Mixed types</b>{/if}
+                    {#if isMixed(field)}<b class="warning small">Mixed types</b>{/if}
                   </div>
                 </td>
                 <td>
@@ -129,7 +129,7 @@
                   </div>
                 </td>
                 <td>
-                  <div class="list present" title={pluralize(presentIn, "document")}>
+                  <div class="list presence" title={pluralize(presentIn, "document")}>
                     <span class="meter"><i style:width="{(100 * presentIn) / total}%"></i></span>
                     {formatPercent(presentIn, total)}
                     <!--
@@ -172,11 +172,11 @@
   p {
     padding: 16px;
   }
-  table.plain td {
+  table.data-table td {
     padding-block: 4px;
   }
   .mixed {
-    background: var(--warn-back);
+    background: var(--warning-bg);
   }
   .list {
     display: flex;
@@ -196,7 +196,7 @@
     padding-block: 0;
     color: var(--text);
   }
-  .present {
+  .presence {
     flex-wrap: nowrap;
     column-gap: 8px;
     white-space: nowrap;
@@ -205,7 +205,7 @@
     flex: none;
     width: 48px;
     border-radius: 2px;
-    background: var(--line);
+    background: var(--border);
   }
   .meter i {
     display: block;
@@ -222,9 +222,9 @@
       flex-wrap: wrap;
       justify-content: space-between;
       padding: 6px 0;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
-    table.plain td {
+    table.data-table td {
       padding-block: 1px;
       border: 0;
     }

@@ -4,7 +4,7 @@ import { fromClause, parsePath } from "../../editor/rql-names";
 import { databasePath, send } from "../../lib/api";
 import { rawElements, rawProperties, displayValue } from "../../lib/json";
 
-export interface Field {
+export interface SchemaField {
   Path: string; // for example Lines[].Product; see parsePath
   Count: number; // the number of sampled documents that have the field
   Types: Record<string, number>; // counts by type: string, number, boolean, null, object, array
@@ -16,7 +16,7 @@ export interface Schema {
   Documents: number; // the number of documents in the collection
   Sampled: number; // how many of them the server examined
   Truncated: boolean; // the server reached a limit, so some fields may be missing
-  fields: Field[];
+  fields: SchemaField[];
 }
 
 export async function loadSchema(db: string, name: string, sampleSize?: number, signal?: AbortSignal): Promise<Schema> {
@@ -29,11 +29,11 @@ export async function loadSchema(db: string, name: string, sampleSize?: number, 
 }
 
 // nonNullTypes omits null, because an optional value does not count as a second type.
-export const nonNullTypes = (field: Field) => Object.keys(field.Types).filter((type) => type !== "null");
+export const nonNullTypes = (field: SchemaField) => Object.keys(field.Types).filter((type) => type !== "null");
 
-export const isMixed = (field: Field) => nonNullTypes(field).length > 1;
+export const isMixed = (field: SchemaField) => nonNullTypes(field).length > 1;
 
-export const hasOnlyType = (field: Field, type: string) => nonNullTypes(field).join() === type;
+export const hasOnlyType = (field: SchemaField, type: string) => nonNullTypes(field).join() === type;
 
 // isTruncated reports whether an example value may be only the beginning of a string. The server
 // marks a string that it has shortened with a final "…".

@@ -46,12 +46,12 @@
       autocomplete="off"
     />
   </label>
-  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     {#if setting.Source === "DatabaseRecord"}
       <button type="button" class="button" disabled={busy} onclick={() => save("")}>Use server value</button>
     {/if}
     <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !value.trim()}>Save</button>
+    <button type="submit" class="button primary" disabled={busy || !value.trim()}>Save</button>
   {/snippet}
 </Dialog>

@@ -53,7 +53,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <input
       class="input"
       type="search"
@@ -72,7 +72,7 @@
       <option value="set">Changed from default</option>
       {#if currentRoute.database}<option value="own">Configurable per database</option>{/if}
     </select>
-    <label class="check">
+    <label class="checkbox-label">
       <input
         type="checkbox"
         checked={currentRoute.query.all !== undefined}
@@ -81,21 +81,21 @@
       Show settings without effect
     </label>
     {#if currentRoute.database && may("operator")}
-      <a class="push" href={link("settings", {}, "")}>Server settings</a>
+      <a class="ml-auto" href={link("settings", {}, "")}>Server settings</a>
     {/if}
   </div>
   {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
-  <div class="body tight" role="region" aria-label="Settings" tabindex="0">
+  <div class="body no-padding" role="region" aria-label="Settings" tabindex="0">
     {#if settings}
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
             <th>{pluralize(visibleSettings.length, "setting")}</th>
             <th>Value</th>
             <th>Default</th>
             <th>Source</th>
-            {#if currentRoute.database}<th><span class="hidden-text">Change</span></th>{/if}
+            {#if currentRoute.database}<th><span class="visually-hidden">Change</span></th>{/if}
           </tr>
         </thead>
         <tbody>
@@ -103,7 +103,7 @@
             <tr>
               <td>
                 <code class="key">{setting.Key}</code>
-                {#if !setting.Acts}<span class="tag warn">no effect</span>{/if}
+                {#if !setting.Acts}<span class="tag warning">no effect</span>{/if}
                 <p class="muted small">
                   <Description text={setting.Description} />
                 </p>
@@ -111,7 +111,7 @@
               <td class="value mono">{setting.Value || "–"}</td>
               <td class="value mono muted default">{setting.Default || "–"}</td>
               <td>
-                {#if setting.Source === "Default"}<span class="muted">Default</span>{:else}<span class="tag good">
+                {#if setting.Source === "Default"}<span class="muted">Default</span>{:else}<span class="tag success">
                     {sourceLabel(setting)}
                   </span>{/if}
                 {#if setting.Name}<p class="mono small value">{setting.Name}</p>{/if}
@@ -127,7 +127,7 @@
           {/each}
         </tbody>
       </table>
-      {#if visibleSettings.length === 0}<p class="none muted">No settings match.</p>{/if}
+      {#if visibleSettings.length === 0}<p class="empty-state muted">No settings match.</p>{/if}
     {/if}
   </div>
 </div>
@@ -166,7 +166,7 @@
   td.value {
     min-width: 96px;
   }
-  .none {
+  .empty-state {
     padding: 16px;
   }
   /* Put the values below the description, which would otherwise push them out of the window. */
@@ -185,13 +185,13 @@
       display: flex;
       flex-wrap: wrap;
       align-items: baseline;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
-    table.plain td {
+    table.data-table td {
       max-width: 100%;
       border: 0;
     }
-    table.plain td:first-child {
+    table.data-table td:first-child {
       width: 100%;
       padding-bottom: 0;
     }

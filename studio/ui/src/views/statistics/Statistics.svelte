@@ -135,7 +135,7 @@
     <section>
       <h2>Collections</h2>
       <HorizontalScroll card>
-        <table class="plain" aria-label="Collections">
+        <table class="data-table" aria-label="Collections">
           <thead>
             <tr>
               <th>Name</th>
@@ -171,7 +171,7 @@
     <section>
       <h2>Indexes</h2>
       <HorizontalScroll card>
-        <table class="plain" aria-label="Indexes">
+        <table class="data-table" aria-label="Indexes">
           <thead>
             <tr>
               <th>Name</th><th>State</th><th class="number">Entries</th><th class="number">Pending</th><th class="number">
@@ -184,10 +184,10 @@
               <tr>
                 <td><a href={link("index", { name: i.Name })}>{i.Name}</a></td>
                 <td>
-                  {#if i.State !== "Normal"}<span class="tag" class:bad={i.State !== "Idle"}>{i.State}</span>
+                  {#if i.State !== "Normal"}<span class="tag" class:error={i.State !== "Idle"}>{i.State}</span>
                   {:else if i.Paused}<span class="tag">Paused</span>
-                  {:else if i.Stale}<span class="tag warn">Stale</span>
-                  {:else}<span class="tag good">Up to date</span>{/if}
+                  {:else if i.Stale}<span class="tag warning">Stale</span>
+                  {:else}<span class="tag success">Up to date</span>{/if}
                 </td>
                 <td class="number">{formatCount(i.Entries)}</td>
                 <td class="number">{formatCount(i.Waiting)}</td>
@@ -206,7 +206,7 @@
     {#if may("admin")}<section>
         <h2>Open transactions</h2>
         <HorizontalScroll card>
-          <table class="plain" aria-label="Open transactions">
+          <table class="data-table" aria-label="Open transactions">
             <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
             <tbody>
               {#each transactions as t, i (i)}
@@ -227,7 +227,7 @@
     <section>
       <h2>Change feed consumers</h2>
       <HorizontalScroll card>
-        <table class="plain" aria-label="Change feed consumers">
+        <table class="data-table" aria-label="Change feed consumers">
           <thead>
             <tr><th>Consumer</th><th class="number">Position</th><th class="number">Retained tombstones</th><th>Status</th></tr>
           </thead>

@@ -9,7 +9,7 @@
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
-  import { environmentPart, KIND_LABELS, groupParts, type EnvironmentReport, type Part } from "./parts";
+  import { environmentPart, KIND_LABELS, groupParts, type EnvironmentReport, type StoragePart } from "./parts";
   import TreeMap from "./TreeMap.svelte";
 
   // Reader is a request or a snapshot that has been reading one state of a database for a long
@@ -28,7 +28,7 @@
 
   // The number and size of the revisions that were kept from conflicts, by database name.
   const conflictRevisions = $state<Record<string, Usage | undefined>>({});
-  let databases = $state.raw<Part[] | null>(null);
+  let databases = $state.raw<StoragePart[] | null>(null);
   let readers = $state.raw<Reader[]>([]); // readers that keep journals from being deleted
   let failure = $state<unknown>(null);
   let refreshCount = $state(0);
@@ -39,7 +39,7 @@
   // If `measured` is set, the server reads every page to find out how full the pages are.
   const measured = $derived(currentRoute.query.measured === "true");
 
-  async function loadReport(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
+  async function loadReport(name: string, details: boolean, signal: AbortSignal): Promise<StoragePart> {
     const { Results, ConflictRevisions } = await get<{ Results: EnvironmentReport[]; ConflictRevisions?: Usage }>(
       databasePath(name, "debug/storage/report"),
       { query: { details }, signal },
@@ -107,7 +107,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <nav aria-label="Path">
       {#each breadcrumbs as p, i (i)}
         {#if i > 0}<span class="muted">/</span>{/if}
@@ -119,7 +119,7 @@
     {#if conflictUsage?.Count}<span class="tag">
         {pluralize(conflictUsage.Count, "conflict revision")}, {formatBytes(conflictUsage.SizeInBytes)}
       </span>{/if}
-    <label class="check push" title="Reads every page, which can take a while">
+    <label class="checkbox-label ml-auto" title="Reads every page, which can take a while">
       <input type="checkbox" checked={measured} onchange={(e) => setQuery({ measured: e.currentTarget.checked })} /> Measure page usage
     </label>
     <button class="button" onclick={() => refreshCount++}>Refresh</button>
@@ -127,13 +127,13 @@
   {#if failure}<ErrorMessage error={failure} retry={() => refreshCount++} />{/if}
   {#if part}
     {#if part.children}<div class="map"><TreeMap {part} {linkTo} /></div>{/if}
-    <div class="body tight">
-      <table class="plain">
+    <div class="body no-padding">
+      <table class="data-table">
         <thead>
           <tr>
             <th>Name</th><th>Type</th><th class="number">Entries</th><th class="number">Pages</th>
             {#if measured}<th class="number">Used</th>{/if}
-            <th class="number">Size</th><th class="share"><span class="hidden-text">Share</span></th>
+            <th class="number">Size</th><th class="percent-bar"><span class="visually-hidden">Share</span></th>
           </tr>
         </thead>
         <tbody>
@@ -147,14 +147,14 @@
               <td class="number">{p.pages ? formatCount(p.pages) : ""}</td>
               {#if measured}<td class="number">{p.usedFraction === undefined ? "" : `${Math.round(p.usedFraction * 100)}%`}</td>{/if}
               <td class="number">{formatBytes(p.size)}</td>
-              <td class="share"><i style:width="{(100 * p.size) / (part.size || 1)}%"></i></td>
+              <td class="percent-bar"><i style:width="{(100 * p.size) / (part.size || 1)}%"></i></td>
             </tr>
           {/each}
         </tbody>
       </table>
       {#if readers.length}
         <h2>Clients that hold back disk space</h2>
-        <table class="plain">
+        <table class="data-table">
           <thead>
             <tr>
               {#if !currentRoute.database}<th>Database</th>{/if}

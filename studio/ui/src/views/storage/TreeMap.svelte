@@ -1,16 +1,16 @@
 <!-- A treemap of a part's children and grandchildren, with areas proportional to their sizes. -->
 <script lang="ts">
   import { formatBytes } from "../../lib/format";
-  import type { Part } from "./parts";
+  import type { StoragePart } from "./parts";
   import { squarify, type Box } from "./squarify";
 
   // linkTo returns the URL of the part that a path of names leads to, starting below part.
-  let { part, linkTo }: { part: Part; linkTo: (...path: string[]) => string } = $props();
+  let { part, linkTo }: { part: StoragePart; linkTo: (...path: string[]) => string } = $props();
 
   const TITLE_HEIGHT = 20; // in pixels, above the children of a tile
   const LABEL_WIDTH_MIN = 34; // the width in pixels that a name needs
 
-  interface Tile extends Box<Part> {
+  interface Tile extends Box<StoragePart> {
     path: string[]; // the argument for linkTo
     inner: boolean; // the tile shows a grandchild, and is drawn inside the tile of its parent
   }
@@ -63,7 +63,7 @@
     border-radius: 3px;
     background: color-mix(in srgb, var(--tint) 16%, var(--surface));
     color: var(--text);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     line-height: 18px;
   }
   .box.inner {
@@ -74,16 +74,16 @@
     text-decoration: none;
   }
   .index {
-    --tint: var(--flush);
+    --tint: var(--io-flush);
   }
   .tree {
-    --tint: var(--key);
+    --tint: var(--syntax-keyword);
   }
   .files {
-    --tint: var(--journal);
+    --tint: var(--io-journal);
   }
   .free,
-  .upkeep {
+  .metadata {
     --tint: var(--muted);
   }
   span {

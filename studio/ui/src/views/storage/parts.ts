@@ -1,17 +1,17 @@
 // Converts a storage report to a tree of parts.
 
-// Part is something that takes up disk space, such as a database, a table or a journal file.
-// KIND_LABELS names each kind: "all" is a whole database or all databases, and "upkeep" is the
+// StoragePart is something that takes up disk space, such as a database, a table or a journal file.
+// KIND_LABELS names each kind: "all" is a whole database or all databases, and "metadata" is the
 // storage engine's own metadata.
-export interface Part {
+export interface StoragePart {
   name: string; // unique among its siblings
   title: string;
-  kind: "all" | "documents" | "index" | "table" | "rows" | "tree" | "files" | "free" | "upkeep";
+  kind: "all" | "documents" | "index" | "table" | "rows" | "tree" | "files" | "free" | "metadata";
   size: number; // in bytes
   entries?: number;
   pages?: number;
   usedFraction?: number; // the used fraction of its pages, if it was measured
-  children?: Part[];
+  children?: StoragePart[];
 }
 
 // Structure is a data structure in a data file: a B+tree, or a "section set", which stores the rows
@@ -41,7 +41,7 @@ const sum = <T>(list: T[], getValue: (item: T) => number | undefined) => list.re
 
 // groupParts returns a part that consists only of the given children. It omits empty children, and
 // sorts the others by size, largest first.
-export function groupParts(name: string, title: string, kind: Part["kind"], children: Part[]): Part {
+export function groupParts(name: string, title: string, kind: StoragePart["kind"], children: StoragePart[]): StoragePart {
   children = children.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
   const size = sum(children, (p) => p.size);
   const measured = children.filter((p) => p.usedFraction !== undefined);
@@ -56,7 +56,7 @@ export function groupParts(name: string, title: string, kind: Part["kind"], chil
   };
 }
 
-const structurePart = (s: Structure): Part => ({
+const structurePart = (s: Structure): StoragePart => ({
   name: s.Name,
   title: s.Name,
   kind: s.Type === "section set" ? "rows" : "tree",
@@ -69,7 +69,7 @@ const structurePart = (s: Structure): Part => ({
 
 // groupTables groups structures by name prefix: a table's rows and the trees that index them, such
 // as "documents" and "documents.etag".
-function groupTables(list: Structure[]): Part[] {
+function groupTables(list: Structure[]): StoragePart[] {
   const groups = new Map<string, Structure[]>();
   for (const s of list) {
     const name = s.Name.split(/[./]/)[0]!;
@@ -84,25 +84,25 @@ function groupTables(list: Structure[]): Part[] {
 
 // environmentPart converts the report of one storage environment, which holds either the documents
 // of a database or one index.
-export function environmentPart({ Name, Type, Report }: EnvironmentReport): Part {
+export function environmentPart({ Name, Type, Report }: EnvironmentReport): StoragePart {
   const { DataFile, Journals, TempFiles, Structures, HeaderBytes } = Report;
-  const leaf = (name: string, title: string, kind: Part["kind"], size: number): Part => ({ name, title, kind, size });
+  const leaf = (name: string, title: string, kind: StoragePart["kind"], size: number): StoragePart => ({ name, title, kind, size });
   const files = (list: typeof Journals) => list.map((f) => leaf(f.Name, f.Name, "files", f.AllocatedSpaceInBytes));
   return groupParts(`${Type}/${Name}`, Type === "Documents" ? "Documents" : Name, Type === "Documents" ? "documents" : "index", [
     ...groupTables(Structures),
     groupParts("@journals", "Journals", "files", files(Journals)),
     leaf("@free", "Free space", "free", DataFile.FreeSpaceInBytes),
     leaf("@ahead", "Preallocated", "free", DataFile.PreallocatedSpaceInBytes),
-    groupParts("@upkeep", "Headers and free-page maps", "upkeep", [
+    groupParts("@upkeep", "Headers and free-page maps", "metadata", [
       leaf("headers", "Header files", "files", HeaderBytes),
-      leaf("bitmap", "Free-page maps", "upkeep", DataFile.BitmapBytes),
-      leaf("reserved", "Reserved pages", "upkeep", DataFile.ReservedBytes),
+      leaf("bitmap", "Free-page maps", "metadata", DataFile.BitmapBytes),
+      leaf("reserved", "Reserved pages", "metadata", DataFile.ReservedBytes),
       ...files(TempFiles),
     ]),
   ]);
 }
 
-export const KIND_LABELS: Record<Part["kind"], string> = {
+export const KIND_LABELS: Record<StoragePart["kind"], string> = {
   all: "Database",
   documents: "Documents",
   index: "Index",
@@ -111,5 +111,5 @@ export const KIND_LABELS: Record<Part["kind"], string> = {
   tree: "Tree",
   files: "Files",
   free: "Free",
-  upkeep: "Metadata",
+  metadata: "Metadata",
 };

@@ -1,14 +1,14 @@
 // Lays out a treemap: rectangles with areas proportional to their sizes, and as close to square as
 // possible. See Bruls, Huizing and van Wijk, "Squarified Treemaps", 2000.
 
-export interface Area {
+export interface Rect {
   x: number;
   y: number;
   width: number;
   height: number;
 }
 
-export interface Box<T> extends Area {
+export interface Box<T> extends Rect {
   item: T;
 }
 
@@ -17,7 +17,7 @@ export interface Box<T> extends Area {
 // Each round fills one strip along the shorter side of the free area. The strip takes the largest
 // remaining item, and then further items as long as that does not worsen the aspect ratio of its
 // most elongated rectangle. The strip is then cut off the free area.
-export function squarify<T extends { size: number }>(items: T[], area: Area): Box<T>[] {
+export function squarify<T extends { size: number }>(items: T[], area: Rect): Box<T>[] {
   const remaining = items.filter((i) => i.size > 0).sort((a, b) => b.size - a.size);
   const boxes: Box<T>[] = [];
   let { x, y, width, height } = area;

@@ -37,23 +37,23 @@
   h2 {
     margin-right: auto;
   }
-  section :global(table.plain :is(th, td):first-child) {
+  section :global(table.data-table :is(th, td):first-child) {
     padding-left: 2px;
   }
-  section :global(table.plain :is(th, td):last-child) {
+  section :global(table.data-table :is(th, td):last-child) {
     padding-right: 2px;
   }
-  section :global(table.plain tbody tr:last-child > td) {
+  section :global(table.data-table tbody tr:last-child > td) {
     border-bottom: 0;
   }
   @media (max-width: 560px) {
-    section :global(table.plain :is(th, td)) {
+    section :global(table.data-table :is(th, td)) {
       padding-inline: 4px;
     }
-    section :global(table.plain .button) {
+    section :global(table.data-table .button) {
       padding-inline: 4px;
     }
-    section :global(table.plain .optional) {
+    section :global(table.data-table .optional) {
       display: none;
     }
   }

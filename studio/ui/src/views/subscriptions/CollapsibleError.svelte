@@ -32,6 +32,6 @@
     margin: 4px 0;
     padding: 8px 10px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

@@ -32,7 +32,7 @@
     margin: 8px 0;
     padding: 8px 10px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
     tab-size: 2;
   }
 </style>

@@ -8,7 +8,7 @@
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import { formatAgo, formatCount, parseTimestamp, pluralize, formatTime } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import CollapsibleError from "./CollapsibleError.svelte";
@@ -44,11 +44,11 @@
   // documents of this kind.
   let dialog = $state.raw<{ action: "retry" | "discard"; ids: string[] | null } | null>(null);
 
-  // Polled repeats its request whenever state that its query reads is invalidated. The `name` prop
-  // is invalidated by every status response for the subscription, even if it is unchanged, whereas
-  // stableName changes only when the name does.
+  // PolledResource repeats its request whenever state that its query reads is invalidated. The
+  // `name` prop is invalidated by every status response for the subscription, even if it is
+  // unchanged, whereas stableName changes only when the name does.
   const stableName = $derived(name);
-  const polled = new Polled<{ TotalResults: number; Results: Failure[] }>(
+  const polled = new PolledResource<{ TotalResults: number; Results: Failure[] }>(
     subscriptionsPath("dead-letters"),
     () => ({ name: stableName, state: kind, start, pageSize: PAGE_SIZE }),
     1000,
@@ -115,11 +115,11 @@
     </div>
   {/if}
   <div class="scroll-x">
-    <table class="plain">
+    <table class="data-table">
       <thead>
         <tr>
           {#if may("write")}
-            <th class="box">
+            <th class="checkbox-cell">
               <input
                 type="checkbox"
                 aria-label="Select all on this page"
@@ -133,7 +133,7 @@
               />
             </th>
           {/if}
-          <th>Document</th><th>Error</th><th><span class="hidden-text">Actions</span></th>
+          <th>Document</th><th>Error</th><th><span class="visually-hidden">Actions</span></th>
         </tr>
       </thead>
       <tbody>
@@ -143,7 +143,7 @@
         {#each rows as failure (`${failure.Id} ${failure.ChangeVector}`)}
           <tr>
             {#if may("write")}
-              <td class="box">
+              <td class="checkbox-cell">
                 <input
                   type="checkbox"
                   aria-label="Select {failure.Id}"
@@ -153,7 +153,7 @@
               </td>
             {/if}
             <td><a href={link("document", { id: failure.Id })}>{failure.Id}</a></td>
-            <td class="error">
+            <td class="error-cell">
               <CollapsibleError text={failure.Error} />
               <div class="muted small" title="Last failed at {formatTime(failure.FailedAt)}">
                 {pluralize(failure.Tries, "try", "tries")}, last {formatAgo(failure.FailedAt, polled.receivedAt)}{kind === "Retrying" &&
@@ -162,8 +162,8 @@
                   : ""}
               </div>
             </td>
-            <td class="buttons">
-              {#if may("write")}<button class="button bare" aria-label="Retry {failure.Id}" onclick={() => retry([failure.Id])}>
+            <td class="row-actions">
+              {#if may("write")}<button class="button ghost" aria-label="Retry {failure.Id}" onclick={() => retry([failure.Id])}>
                   Retry
                 </button>{/if}
             </td>
@@ -194,11 +194,11 @@
     gap: 8px;
     margin: 4px 0;
   }
-  table.plain .box {
+  table.data-table .checkbox-cell {
     width: 24px;
     padding-right: 0;
   }
-  .error {
+  .error-cell {
     width: 60%;
     min-width: 110px;
   }

@@ -51,12 +51,12 @@
     </label>
   </div>
   {#if !isNew && draft.start !== "keep"}
-    <p class="warn small">
+    <p class="warning small">
       Saving moves the position. Workers get the documents after it, even those they had before, and skip the others.
     </p>
   {/if}
   {#if draft.MentorNode}
-    <label class="check">
+    <label class="checkbox-label">
       <input type="checkbox" bind:checked={draft.PinToMentorNode} /> Pin the subscription: it stops while this node is away
     </label>
   {/if}
@@ -71,8 +71,8 @@
     Documents with the same value in the ordering key, such as <code>Company</code>, are processed in order. A batch that isn't acknowledged
     within the timeout is sent again.
   </p>
-  <label class="check"><input type="checkbox" bind:checked={draft.Deletes} /> Send deletes too</label>
-  <label class="check">
+  <label class="checkbox-label"><input type="checkbox" bind:checked={draft.Deletes} /> Send deletes too</label>
+  <label class="checkbox-label">
     <input type="checkbox" bind:checked={draft.Delayed} /> <span>Delay each document until its <code>@refresh</code> time</span>
   </label>
 </Card>
@@ -91,7 +91,9 @@
 <Card title="Webhook">
   {#if !may("admin")}<p class="muted">Only administrators of the database can set up a webhook.</p>{/if}
   {#if may("admin") || draft.hasWebhook}
-    <label class="check"><input type="checkbox" bind:checked={draft.hasWebhook} /> Send the documents to a URL instead of workers</label>
+    <label class="checkbox-label">
+      <input type="checkbox" bind:checked={draft.hasWebhook} /> Send the documents to a URL instead of workers
+    </label>
     {#if draft.hasWebhook}
       <label class="field">
         <span>URL</span><input
@@ -128,7 +130,7 @@
     grid-template-columns: repeat(auto-fit, minmax(150px, 1fr));
     gap: 8px 12px;
   }
-  .check {
+  .checkbox-label {
     min-height: 28px;
   }
   p,

@@ -18,7 +18,7 @@
 <Card title="Recent errors">
   {#snippet tools()}
     {#if errors.length > COLLAPSED_COUNT}
-      <button class="button bare" aria-expanded={expanded} onclick={() => (expanded = !expanded)}>
+      <button class="button ghost" aria-expanded={expanded} onclick={() => (expanded = !expanded)}>
         {expanded ? "Show fewer" : `Show all ${errors.length}`}
       </button>
     {/if}
@@ -49,6 +49,6 @@
   }
   li {
     padding: 6px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
 </style>

@@ -2,12 +2,12 @@
   The details of one subscription: whether its workers keep up, and what they failed to process.
 -->
 <script lang="ts" module>
-  import type { Line } from "../../components/Chart.svelte";
+  import type { ChartSeries } from "../../components/Chart.svelte";
 
   // These arrays are constants, because a new array would recreate the chart.
-  const LAG_SECONDS_LINES: Line[] = [{ name: "Lag", color: "--accent" }];
-  const LAG_DOCUMENTS_LINES: Line[] = [{ name: "Lag", color: "--flush" }];
-  const RATE_LINES: Line[] = [{ name: "Rate", color: "--journal" }];
+  const LAG_SECONDS_LINES: ChartSeries[] = [{ name: "Lag", color: "--accent" }];
+  const LAG_DOCUMENTS_LINES: ChartSeries[] = [{ name: "Lag", color: "--io-flush" }];
+  const RATE_LINES: ChartSeries[] = [{ name: "Rate", color: "--io-journal" }];
 </script>
 
 <script lang="ts">
@@ -106,17 +106,17 @@
 
 {#if subscription}
   <div class="view">
-    <div class="bar">
-      <span class="path">
+    <div class="toolbar">
+      <span class="breadcrumb">
         <a href={link("subscriptions")}>Subscriptions</a> <span class="muted">/</span> <b>{subscription.SubscriptionName}</b>
       </span>
       <span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span>
-      <span class="push"><LiveIndicator polled={status} /></span>
+      <span class="ml-auto"><LiveIndicator polled={status} /></span>
       {#if mayChange(subscription)}
         <button class="button" onclick={() => toggleDisabled(subscription).then(status.refresh)}>{toggleLabel(subscription)}</button>
         <button class="button danger" onclick={() => (deleting = subscription)}>Delete</button>
       {/if}
-      {#if may("write")}<a class="button main" href={link("subscription-editor", { name })}>
+      {#if may("write")}<a class="button primary" href={link("subscription-editor", { name })}>
           {mayChange(subscription) ? "Edit" : "Test query"}
         </a>{/if}
     </div>
@@ -150,7 +150,7 @@
   />{/if}
 
 <style>
-  .path {
+  .breadcrumb {
     min-width: 0;
     overflow-wrap: anywhere;
   }

@@ -73,17 +73,17 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <span class="path">
+  <div class="toolbar">
+    <span class="breadcrumb">
       <a href={link("subscriptions")}>Subscriptions</a> <span class="muted">/</span>
       {#if saved}<a href={link("subscription", { name: saved.SubscriptionName })}>{saved.SubscriptionName}</a>{:else}<b>
           New subscription
         </b>{/if}
     </span>
     {#if mayChange(saved)}
-      <span class="push muted small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
-      <button class="button main" form="subscription" disabled={busy || !canSave}>Save</button>
-    {:else}<span class="push tag" title="You can test changes, but not save them">Read-only</span>{/if}
+      <span class="ml-auto muted small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
+      <button class="button primary" form="subscription" disabled={busy || !canSave}>Save</button>
+    {:else}<span class="ml-auto tag" title="You can test changes, but not save them">Read-only</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body">
@@ -129,7 +129,7 @@
                 bind:value={draft.Name}
               />
             </label>
-            {#if saved && draft.Name !== original.Name}<p class="warn small">Workers connect by name. Give them the new one.</p>{/if}
+            {#if saved && draft.Name !== original.Name}<p class="warning small">Workers connect by name. Give them the new one.</p>{/if}
           </section>
           <Options bind:draft isNew={!saved} />
         </fieldset>
@@ -139,7 +139,7 @@
 </div>
 
 <style>
-  .path {
+  .breadcrumb {
     min-width: 0;
     overflow-wrap: anywhere;
   }
@@ -162,7 +162,7 @@
     height: 220px;
     min-height: 60px;
     overflow: hidden;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     resize: vertical;
   }

@@ -144,8 +144,8 @@
       {#each result.results as r, i (r)}
         <li>
           {#if r.error !== undefined}
-            <a href={link("document", { id: r.id })}>{r.id}</a> <span class="tag bad">Failed</span>
-            <pre class="bad">{r.error}</pre>
+            <a href={link("document", { id: r.id })}>{r.id}</a> <span class="tag error">Failed</span>
+            <pre class="error">{r.error}</pre>
           {:else}
             <details open={i === first}>
               <summary>
@@ -173,7 +173,7 @@
     margin: 6px 0;
     resize: vertical;
   }
-  .failure :global(.problem) {
+  .failure :global(.error-message) {
     margin: 6px 0 0;
   }
   ul {
@@ -184,7 +184,7 @@
   }
   li {
     padding: 5px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
   summary {
     cursor: pointer;
@@ -195,6 +195,6 @@
     padding: 8px 10px;
     overflow: auto;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

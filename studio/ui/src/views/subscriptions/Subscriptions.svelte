@@ -73,7 +73,7 @@
 
 {#if polled.value}
   <div class="view">
-    <div class="bar">
+    <div class="toolbar">
       {#if subscriptions.length}
         <input
           class="input filter"
@@ -100,8 +100,8 @@
           "subscription",
         )}
       </span>
-      <span class="push"><LiveIndicator {polled} /></span>
-      {#if may("write")}<a class="button main" href={link("subscription-editor")}><Plus size={14} /> New subscription</a>{/if}
+      <span class="ml-auto"><LiveIndicator {polled} /></span>
+      {#if may("write")}<a class="button primary" href={link("subscription-editor")}><Plus size={14} /> New subscription</a>{/if}
     </div>
     <div class="body">
       {#if subscriptions.length === 0}
@@ -112,11 +112,13 @@
           {#if matching.length === 0}
             <p class="muted">No subscriptions match “{filter}”.</p>
           {:else}
-            <table class="plain">
+            <table class="data-table">
               <thead>
                 <tr>
                   <th>Subscription</th><th>State</th><th>Owner</th><th class="number">Workers</th><th class="number">Lag</th>
-                  <th class="number">Per second</th><th class="number">Dead letters</th><th><span class="hidden-text">Actions</span></th>
+                  <th class="number">Per second</th><th class="number">Dead letters</th><th>
+                    <span class="visually-hidden">Actions</span>
+                  </th>
                 </tr>
               </thead>
               <tbody>
@@ -155,19 +157,19 @@
                       <span class:muted={!rate}>{rate === null ? "–" : formatRate(rate)}</span>
                     </td>
                     <td class="number" data-label="Dead letters">
-                      <span class={subscription.DeadLetters ? "tag bad" : "muted"}>{formatCount(subscription.DeadLetters)}</span>
+                      <span class={subscription.DeadLetters ? "tag error" : "muted"}>{formatCount(subscription.DeadLetters)}</span>
                       {#if subscription.Retrying}<div class="muted small">{formatCount(subscription.Retrying)} retrying</div>{/if}
                     </td>
-                    <td class="buttons">
+                    <td class="row-actions">
                       {#if mayChange(subscription)}
                         <button
-                          class="button bare"
+                          class="button ghost"
                           aria-label="{toggleLabel(subscription)} {name}"
                           onclick={() => toggleDisabled(subscription).then(polled.refresh)}
                         >
                           {toggleLabel(subscription)}
                         </button>
-                        <button class="button bare" aria-label="Delete {name}" onclick={() => (deleting = subscription)}>Delete</button>
+                        <button class="button ghost" aria-label="Delete {name}" onclick={() => (deleting = subscription)}>Delete</button>
                       {/if}
                     </td>
                   </tr>
@@ -194,7 +196,7 @@
   .filter {
     width: 240px;
   }
-  .buttons .button {
+  .row-actions .button {
     padding-inline: 6px;
   }
   .reason {
@@ -232,9 +234,9 @@
       grid-template-columns: repeat(3, minmax(0, 1fr));
       gap: 6px 10px;
       padding: 10px 0;
-      border-bottom: 1px solid var(--line);
+      border-bottom: 1px solid var(--border);
     }
-    table.plain tr > td {
+    table.data-table tr > td {
       padding: 0;
       border: 0;
       text-align: left;
@@ -246,7 +248,7 @@
     td[data-label]::before {
       display: block;
       color: var(--muted);
-      font-size: var(--small);
+      font-size: var(--font-size-sm);
       content: attr(data-label);
     }
   }

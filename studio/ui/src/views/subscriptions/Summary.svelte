@@ -48,7 +48,7 @@
   pre {
     padding: 8px 10px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
   dl {
     display: grid;

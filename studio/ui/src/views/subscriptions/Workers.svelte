@@ -51,11 +51,11 @@
   {:else}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="scroll-x" tabindex="0">
-      <table class="plain">
+      <table class="data-table">
         <thead>
           <tr>
             <th>Worker</th><th class="optional">Strategy</th><th class="number">In flight</th><th class="number">Delivered</th>
-            <th><span class="hidden-text">Actions</span></th>
+            <th><span class="visually-hidden">Actions</span></th>
           </tr>
         </thead>
         <tbody>
@@ -72,8 +72,8 @@
               <td class="optional">{worker.Strategy}</td>
               <td class="number">{formatCount(worker.InFlight)}</td>
               <td class="number">{formatCount(worker.Delivered)}</td>
-              <td class="buttons">
-                {#if mayDrop}<button class="button bare" aria-label="Drop {worker.Id}" onclick={() => (dropping = { id: worker.Id })}>
+              <td class="row-actions">
+                {#if mayDrop}<button class="button ghost" aria-label="Drop {worker.Id}" onclick={() => (dropping = { id: worker.Id })}>
                     Drop
                   </button>{/if}
               </td>

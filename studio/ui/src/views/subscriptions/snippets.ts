@@ -1,6 +1,6 @@
 // Generates the commands and programs that connect a worker.
 
-import { curlPost, goStore, isSecured, stringLiteral, nodeStore, shellQuote, type ConnectionTarget } from "../../lib/code";
+import { curlPost, goStoreSnippet, isSecured, stringLiteral, nodeStoreSnippet, shellQuote, type ConnectionTarget } from "../../lib/code";
 
 export { defaultTarget } from "../../lib/code";
 
@@ -15,7 +15,7 @@ const curlSnippet = (target: ConnectionTarget, name: string) =>
   curlPost(target, `subscriptions/stream?name=${encodeURIComponent(name)}`, "-sSNL");
 
 function nodeSnippet(target: ConnectionTarget, name: string): string {
-  return `${nodeStore(target)}
+  return `${nodeStoreSnippet(target)}
 const worker = store.subscriptions.getSubscriptionWorker({
   subscriptionName: ${stringLiteral(name)},
 });
@@ -27,7 +27,7 @@ worker.on("batch", (batch, acknowledge) => {
 }
 
 function goSnippet(target: ConnectionTarget, name: string): string {
-  return `${goStore(target)}
+  return `${goStoreSnippet(target)}
 return client.Consume(ctx, store, ${stringLiteral(name)}, client.WorkerOptions{},
 \tfunc(ctx context.Context, b *client.Batch[map[string]any]) error {
 \t\tfor _, item := range b.Items {

@@ -2,7 +2,7 @@
 
 import { ApiError, databasePath } from "../../lib/api";
 import { formatCount, formatDuration, pluralize } from "../../lib/format";
-import { Polled } from "../../lib/polled.svelte";
+import { PolledResource } from "../../lib/polled.svelte";
 import { currentRoute } from "../../lib/router.svelte";
 import { may } from "../../lib/session.svelte";
 import { toSentence, type Tone, type HealthSummary } from "../cluster/cluster";
@@ -67,12 +67,12 @@ export interface Subscription extends Definition {
 }
 
 export const STATES: Record<Subscription["State"], { label: string; tone: Tone }> = {
-  Running: { label: "Running", tone: "good" },
+  Running: { label: "Running", tone: "success" },
   Idle: { label: "Idle", tone: "" },
   NoWorker: { label: "No worker", tone: "" },
-  Retrying: { label: "Retrying", tone: "warn" },
+  Retrying: { label: "Retrying", tone: "warning" },
   Disabled: { label: "Disabled", tone: "" },
-  Stopped: { label: "Stopped", tone: "bad" },
+  Stopped: { label: "Stopped", tone: "error" },
 };
 
 export const subscriptionsPath = (rest = "") => databasePath(currentRoute.database, rest ? `subscriptions/${rest}` : "subscriptions");
@@ -80,12 +80,12 @@ export const subscriptionsPath = (rest = "") => databasePath(currentRoute.databa
 // watchSubscriptions polls the status of all subscriptions. The server measures the lag of each one
 // for every response, so a long list is polled less often.
 export const watchSubscriptions = () =>
-  new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), undefined, (last) =>
+  new PolledResource<{ Results: Subscription[] }>(subscriptionsPath("status"), undefined, (last) =>
     Math.min(1000 + 1.5 * (last?.Results.length ?? 0), 2500),
   );
 
 export const watchSubscription = (name: string) =>
-  new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), () => ({ name }), 1000);
+  new PolledResource<{ Results: Subscription[] }>(subscriptionsPath("status"), () => ({ name }), 1000);
 
 export const isNotFound = (e: unknown) => e instanceof ApiError && e.type === "SubscriptionDoesNotExistException";
 

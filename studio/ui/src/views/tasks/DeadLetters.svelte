@@ -26,7 +26,7 @@
   import { post } from "../../lib/api";
   import { formatAgo, pluralize, formatTime } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { formatIfJson } from "../etl/steps";
@@ -48,7 +48,7 @@
   let card: Card;
 
   const name = $derived(draft.name);
-  const polled = new Polled<{ TotalResults: number; Results: DeadLetter[] }>(
+  const polled = new PolledResource<{ TotalResults: number; Results: DeadLetter[] }>(
     apiPath(`${path}/dead-letters`),
     () => ({ name, start, pageSize: PAGE_SIZE }),
     1000,
@@ -87,11 +87,11 @@
     {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
     {#if polled.value && total === 0}
       <p class="muted">No dead letters. A {noun} that fails is listed here, and processing continues with the others.</p>
-    {:else if total && draft.isChanged}<p class="warn">A retry runs the saved script. Save your changes first.</p>{/if}
+    {:else if total && draft.isChanged}<p class="warning">A retry runs the saved script. Save your changes first.</p>{/if}
     <ul>
       {#each polled.value?.Results ?? [] as deadLetter (`${deadLetter.Transform} ${deadLetter.Id} ${deadLetter.ChangeVector}`)}
         <li>
-          <div class="what">
+          <div class="item-id">
             {#if noun === "document" && !deadLetter.Deleted}<a href={link("document", { id: deadLetter.Id })}>
                 {deadLetter.Id}
               </a>{:else}{deadLetter.Id}{/if}
@@ -100,8 +100,8 @@
             </div>
             {#if deadLetter.Retrying}<span class="tag">Waits for its retry</span>{/if}
           </div>
-          <div class="why">
-            <span class="tag bad">{deadLetter.Line ? `Line ${deadLetter.Line}` : deadLetter.Step === "Load" ? "Refused" : "Script"}</span>
+          <div class="reason">
+            <span class="tag error">{deadLetter.Line ? `Line ${deadLetter.Line}` : deadLetter.Step === "Load" ? "Refused" : "Script"}</span>
             <div>
               <CollapsibleError text={deadLetter.Error} />
               {#if deadLetter.Input}<details>
@@ -113,9 +113,9 @@
           {#if may("admin")}
             <div>
               <button class="button" aria-label="Dry run of {deadLetter.Id}" onclick={() => test(deadLetter)}>Dry run</button>
-              <button class="button bare" aria-label="Retry {deadLetter.Id}" onclick={() => retry(deadLetter.Id)}>Retry</button>
+              <button class="button ghost" aria-label="Retry {deadLetter.Id}" onclick={() => retry(deadLetter.Id)}>Retry</button>
               <button
-                class="button bare danger"
+                class="button ghost danger"
                 aria-label="Discard {deadLetter.Id}"
                 onclick={() => (dialog = { action: "discard", id: deadLetter.Id })}
               >
@@ -152,19 +152,19 @@
     align-items: baseline;
     gap: 4px 16px;
     padding: 8px 0;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
     overflow-wrap: anywhere;
   }
-  .what {
+  .item-id {
     flex: 0 1 220px;
   }
-  .why {
+  .reason {
     display: flex;
     flex: 1 1 280px;
     align-items: baseline;
     gap: 8px;
   }
-  .why > div {
+  .reason > div {
     flex: 1;
   }
   summary {
@@ -175,6 +175,6 @@
   pre {
     padding: 8px 10px;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

@@ -38,8 +38,8 @@
   {@const version = earlier[selected]}
   {#if latest && version}
     <div class="view">
-      <div class="bar">
-        <label class="check">
+      <div class="toolbar">
+        <label class="checkbox-label">
           <span class="muted">Saved at</span>
           <select class="input" bind:value={selected}>
             {#each earlier as { Etag, At }, i (Etag)}<option value={i}>{formatTime(At)}</option>{/each}

@@ -26,10 +26,10 @@
     {#if testRun.busy}<span class="muted">Running…</span>
     {:else if testRun.result}
       {@render summary(testRun.result)}
-      {#if testRun.inputKey !== inputKey}<span class="tag warn">Changed since this run</span>{/if}
+      {#if testRun.inputKey !== inputKey}<span class="tag warning">Changed since this run</span>{/if}
     {:else if !testRun.failure}<span class="muted">{placeholder}</span>{/if}
   </p>
-  {#if testRun.failure}<pre class="bad" role="alert">{errorMessage(testRun.failure)}</pre>{/if}
+  {#if testRun.failure}<pre class="error" role="alert">{errorMessage(testRun.failure)}</pre>{/if}
   {#if testRun.result}{@render details(testRun.result)}{/if}
 </div>
 

@@ -12,12 +12,12 @@
 </script>
 
 <div class="outcome">
-  <span class={error ? "bad" : "good"}>
+  <span class={error ? "error" : "success"}>
     {#if error}<Failed size={16} />{:else}<Check size={16} />{/if}
   </span>
   <div>
     <b>{title}</b>
-    <span class={error ? "bad" : "muted"}>{error ? errorText(error) : text}</span>
+    <span class={error ? "error" : "muted"}>{error ? errorText(error) : text}</span>
     {#if output?.length}<pre class="muted">{output.join("\n")}</pre>{/if}
   </div>
 </div>

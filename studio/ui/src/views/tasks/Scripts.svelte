@@ -56,22 +56,22 @@
   }
 </script>
 
-<div class="panes" class:alone={!may("admin")} {hidden}>
+<div class="panes" class:single-pane={!may("admin")} {hidden}>
   <div class="scripts">
-    <div class="bar">
+    <div class="toolbar">
       {#each scripts as { Name, Disabled }, i (i)}
-        <button class="button bare name" aria-pressed={i === selected} onclick={() => (selected = i)}>
+        <button class="button ghost name" aria-pressed={i === selected} onclick={() => (selected = i)}>
           <span>{Name || "Unnamed"}{Disabled ? " (disabled)" : ""}</span>
         </button>
       {/each}
-      {#if may("admin")}<button class="button bare" onclick={add}><Plus size={14} /> Add {noun}</button>{/if}
-      <a class="push" href={manualLink(help)} target="_blank">Functions</a>
+      {#if may("admin")}<button class="button ghost" onclick={add}><Plus size={14} /> Add {noun}</button>{/if}
+      <a class="ml-auto" href={manualLink(help)} target="_blank">Functions</a>
     </div>
     {#if script}
       {#key script}
         <fieldset disabled={!may("admin")}>
           <div>
-            <label class="check">
+            <label class="checkbox-label">
               <span class="muted">Name</span><input
                 class="input"
                 autocomplete="off"
@@ -79,11 +79,11 @@
                 bind:value={script.Name}
               />
             </label>
-            <label class="check">
+            <label class="checkbox-label">
               <input type="checkbox" checked={script.Disabled} onchange={(e) => (script.Disabled = e.currentTarget.checked)} /> Disabled
             </label>
             {#if scripts.length > 1 && may("admin")}
-              <button class="button bare danger" onclick={() => (scripts = scripts.filter((s) => s !== script))}>Remove {noun}</button>
+              <button class="button ghost danger" onclick={() => (scripts = scripts.filter((s) => s !== script))}>Remove {noun}</button>
             {/if}
           </div>
           <div>{@render source(script)}</div>
@@ -112,7 +112,7 @@
     grid-template: minmax(0, 1fr) / repeat(2, minmax(0, 1fr));
     height: 100%;
   }
-  .panes.alone {
+  .panes.single-pane {
     grid-template-columns: minmax(0, 1fr);
   }
   .scripts {
@@ -121,7 +121,7 @@
     overflow-y: auto;
     background: var(--surface);
   }
-  .bar {
+  .toolbar {
     gap: 2px;
   }
   .name span {
@@ -130,7 +130,7 @@
     text-overflow: ellipsis;
   }
   .name[aria-pressed="true"] {
-    background: var(--chosen);
+    background: var(--selected-bg);
   }
   fieldset {
     display: grid;
@@ -138,7 +138,7 @@
     min-width: 0;
     margin: 0;
     padding: 8px 16px;
-    border: solid var(--line);
+    border: solid var(--border);
     border-width: 0 0 1px;
   }
   fieldset > div {
@@ -156,7 +156,7 @@
     min-height: 0;
   }
   section {
-    border-left: 1px solid var(--line);
+    border-left: 1px solid var(--border);
   }
   @media (max-width: 1000px) {
     .panes:not([hidden]) {
@@ -168,7 +168,7 @@
       height: 300px;
     }
     section {
-      border-top: 1px solid var(--line);
+      border-top: 1px solid var(--border);
       border-left: 0;
     }
   }

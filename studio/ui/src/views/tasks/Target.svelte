@@ -10,8 +10,8 @@
 </script>
 
 <div class="target {lineStyle}">
-  <i class:sends={target.sends} class:receives={target.receives}></i>
-  <span class="hidden-text">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
+  <i class:outgoing={target.sends} class:incoming={target.receives}></i>
+  <span class="visually-hidden">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
   <div class="box">
     <target.icon size={16} />
     <div>
@@ -23,22 +23,22 @@
 
 <style>
   .target {
-    --ink: var(--accent);
+    --arrow-color: var(--accent);
     display: flex;
     align-items: center;
     gap: 3px;
   }
   .dashed {
-    --ink: var(--bad);
+    --arrow-color: var(--error);
   }
   .dotted {
-    --ink: var(--muted);
+    --arrow-color: var(--muted);
   }
   i {
     position: relative;
     flex: none;
     width: 44px;
-    border-top: 2px solid var(--ink);
+    border-top: 2px solid var(--arrow-color);
   }
   .dashed i {
     border-top-style: dashed;
@@ -46,21 +46,21 @@
   .dotted i {
     border-top-style: dotted;
   }
-  .sends::after,
-  .receives::before {
+  .outgoing::after,
+  .incoming::before {
     content: "";
     position: absolute;
     top: -5px;
     width: 8px;
     height: 8px;
-    border: solid var(--ink);
+    border: solid var(--arrow-color);
     border-width: 2px 2px 0 0;
   }
-  .sends::after {
+  .outgoing::after {
     right: 0;
     rotate: 45deg;
   }
-  .receives::before {
+  .incoming::before {
     left: 0;
     rotate: 225deg;
   }
@@ -72,12 +72,12 @@
     min-width: 0;
     min-height: 44px;
     padding: 3px 10px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 8px;
   }
   .dashed .box {
-    border: 1px dashed var(--bad);
-    color: var(--bad);
+    border: 1px dashed var(--error);
+    color: var(--error);
   }
   .box div {
     min-width: 0;

@@ -9,7 +9,7 @@
   import Confirm from "../../components/Confirm.svelte";
   import FormDialog from "../../components/FormDialog.svelte";
   import MoreMenu from "../../components/MoreMenu.svelte";
-  import { del, get, databasePath, post, type Query } from "../../lib/api";
+  import { del, get, databasePath, post, type QueryParams } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { taskKind } from "./kinds";
   import { isBackup, isOngoing, isSubscription, qualifiedName, type Task } from "./tasks";
@@ -46,7 +46,7 @@
 
   // sendAction posts an action, such as "pause", for the task. On success, it shows a notification
   // that ends in pastTense, such as "paused", and closes the open dialog.
-  async function sendAction(action: string, pastTense: string, query: Query = {}) {
+  async function sendAction(action: string, pastTense: string, query: QueryParams = {}) {
     await post(databasePath(task.Database, `admin/tasks/${action}`), { query: { name: qualifiedName(task), ...query } });
     notifySuccess(`${task.Name} ${pastTense}.`);
     restarting = assigning = null;
@@ -81,7 +81,7 @@
   }
 </script>
 
-<button type="button" class={["button", compact && "bare icon"]} aria-label="{verb} {label}" title={verb} onclick={togglePause}>
+<button type="button" class={["button", compact && "ghost icon"]} aria-label="{verb} {label}" title={verb} onclick={togglePause}>
   {#if task.Paused}<Play size={15} />{:else}<Pause size={15} />{/if}{compact ? "" : verb}
 </button><MoreMenu label="More actions for {label}" {items} />
 
@@ -110,7 +110,7 @@
         {#each assigning.tags as tag (tag)}<option>{tag}</option>{/each}
       </select>
     </label>
-    <label class="check">
+    <label class="checkbox-label">
       <input type="checkbox" bind:checked={assigning.pin} disabled={!assigning.node} /> Pin the task: it stops while this node is away
     </label>
   </FormDialog>

@@ -6,10 +6,10 @@
   import { formatAgo, formatCount, formatTime } from "../../lib/format";
   import CollapsibleError from "../subscriptions/CollapsibleError.svelte";
   import Lag from "./Lag.svelte";
-  import { GUARANTEES, type Details, type Task } from "./tasks";
+  import { GUARANTEES, type TaskStatusDetails, type Task } from "./tasks";
 
   // now is in Unix milliseconds.
-  let { status, now }: { status: Partial<Details> & Pick<Task, "Lag" | "Processed" | "LastError">; now: number } = $props();
+  let { status, now }: { status: Partial<TaskStatusDetails> & Pick<Task, "Lag" | "Processed" | "LastError">; now: number } = $props();
 
   const guarantee = $derived(GUARANTEES[status.Guarantee ?? ""]);
 </script>

@@ -9,7 +9,7 @@
   import { formatCount, formatOwnerReason } from "../../lib/format";
   import { registerShortcuts } from "../../lib/shortcuts";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { navigate, guardUnsaved, link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import NodeBadge from "../cluster/NodeBadge.svelte";
@@ -17,7 +17,7 @@
   import ConnectionPicker from "../connections/ConnectionPicker.svelte";
   import type { Connection, TestReport } from "../connections/connections";
   import TaskActions from "./TaskActions.svelte";
-  import { refreshAttention } from "./attention.svelte";
+  import { refreshTaskAlerts } from "./attention.svelte";
   import { apiPath, type Draft } from "./draft.svelte";
   import DefinitionHistory from "./DefinitionHistory.svelte";
   import { TASK_KINDS } from "./kinds";
@@ -46,7 +46,7 @@
   } = $props();
 
   const kind = untrack(() => TASK_KINDS[draft.kind]!);
-  const polled = new Polled<TaskList>(apiPath("tasks/status"), undefined, 1000);
+  const polled = new PolledResource<TaskList>(apiPath("tasks/status"), undefined, 1000);
 
   let failure = $state.raw<unknown>(null);
   let busy = $state(false);
@@ -65,7 +65,7 @@
   // for its next poll.
   const urgency = $derived(row?.urgency);
   $effect(() => {
-    if (urgency !== undefined) untrack(refreshAttention);
+    if (urgency !== undefined) untrack(refreshTaskAlerts);
   });
 
   guardUnsaved(() => may("admin") && draft.isChanged);
@@ -99,13 +99,13 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     <span class="path">
       <a href={link("tasks")}>Tasks</a> <span class="muted">/</span>
       <b>{draft.name || "New task"}</b> <span class="muted">{kind.title}</span>
     </span>
     {#if row}<span class="tag {row.tone}" role="status">{row.state}</span>{/if}
-    <span class="push"></span>
+    <span class="ml-auto"></span>
     {#if row}
       {#if row.task.Owner}<span class="muted" title={formatOwnerReason(row.task.Why)}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
       {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={polled.receivedAt} /></div>{/if}
@@ -113,12 +113,12 @@
     {/if}
     {#if may("admin")}
       {#if row}<TaskActions task={row.task} onChange={polled.refresh} onDeleted={leave} />{/if}
-      <button class="button main" form="task" disabled={!canSave}>Save</button>
+      <button class="button primary" form="task" disabled={!canSave}>Save</button>
     {:else}<span class="tag">Read-only</span>{/if}
   </div>
-  <div class="bar">
+  <div class="toolbar">
     <form id="task" aria-busy={busy} bind:this={form} onsubmit={(e) => (e.preventDefault(), save())}>
-      <label class="check">
+      <label class="checkbox-label">
         <span class="muted">Name</span>
         <input class="input" required pattern=".*\S.*" autocomplete="off" readonly={!may("admin")} bind:value={draft.current.Name} />
       </label>
@@ -138,18 +138,18 @@
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   {#if polled.value && !polled.value.HasLeader}
-    <p class="trouble" role="alert">This node has no contact with a leader. It runs no tasks, and can't save changes until it has.</p>
-  {:else if row?.urgency === 2}<div class="trouble"><Remarks {row} now={polled.receivedAt} /></div>{/if}
+    <p class="alert-banner" role="alert">This node has no contact with a leader. It runs no tasks, and can't save changes until it has.</p>
+  {:else if row?.urgency === 2}<div class="alert-banner"><Remarks {row} now={polled.receivedAt} /></div>{/if}
   {#if Object.keys(tabTitles).length > 1}
     <div role="tablist" aria-label="Parts of the task">
       {#each Object.entries(tabTitles) as [key, title] (key)}
         <button role="tab" aria-selected={key === tab} onclick={() => setQuery({ tab: key })}>
-          {title}{#if key === "dead-letters" && row?.deadLetters}{" "}<span class="tag warn">{formatCount(row.deadLetters)}</span>{/if}
+          {title}{#if key === "dead-letters" && row?.deadLetters}{" "}<span class="tag warning">{formatCount(row.deadLetters)}</span>{/if}
         </button>
       {/each}
     </div>
   {/if}
-  <div class="body tight" role="tabpanel" aria-label={tabTitles[tab]}>
+  <div class="body no-padding" role="tabpanel" aria-label={tabTitles[tab]}>
     {#if tab === "history"}<DefinitionHistory {draft} />{/if}
     {@render panel(tab, row)}
   </div>
@@ -173,21 +173,21 @@
   form {
     margin-right: 8px;
   }
-  .trouble {
+  .alert-banner {
     display: flex;
     flex-wrap: wrap;
     align-items: baseline;
     gap: 0 14px;
     padding: 8px 16px;
-    background: var(--bad-back);
-    color: var(--bad);
+    background: var(--error-bg);
+    color: var(--error);
   }
   [role="tablist"] {
     display: flex;
     flex: none;
     flex-wrap: wrap;
     padding: 0 6px;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   /* On a phone, the toolbars scroll away with the content. */

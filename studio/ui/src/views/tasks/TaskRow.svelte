@@ -47,7 +47,7 @@
   <td class="owner">
     {#key task.Owner}
       <span>
-        {#if task.Owner}<NodeBadge tag={task.Owner} />{:else}<span class={task.Paused ? "muted" : "bad"}>None</span>{/if}
+        {#if task.Owner}<NodeBadge tag={task.Owner} />{:else}<span class={task.Paused ? "muted" : "error"}>None</span>{/if}
       </span>
     {/key}
     {#if task.Owner}<div class="muted small">
@@ -91,7 +91,7 @@
 <style>
   td {
     padding: 7px 8px;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
     overflow-wrap: anywhere;
   }
   .owner {
@@ -127,7 +127,7 @@
       align-items: center;
       column-gap: 12px;
       padding: 8px 12px;
-      border-top: 1px solid var(--line);
+      border-top: 1px solid var(--border);
     }
     td,
     .owner {

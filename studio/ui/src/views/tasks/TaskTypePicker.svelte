@@ -40,12 +40,12 @@
     gap: 12px;
     height: 100%;
     padding: 9px 12px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: 8px;
     background: var(--surface);
   }
   a:hover {
-    background: var(--hover);
+    background: var(--hover-bg);
     text-decoration: none;
   }
   b {

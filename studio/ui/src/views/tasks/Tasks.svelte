@@ -11,13 +11,13 @@
   import StatusSummary from "../../components/StatusSummary.svelte";
   import { databasePath } from "../../lib/api";
   import { formatCount } from "../../lib/format";
-  import { Polled } from "../../lib/polled.svelte";
+  import { PolledResource } from "../../lib/polled.svelte";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import TasksOffNotice from "../backups/TasksOffNotice.svelte";
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
   import { watchSubscriptions } from "../subscriptions/subscriptions";
-  import { attention } from "./attention.svelte";
+  import { taskAlerts } from "./attention.svelte";
   import TaskTypePicker from "./TaskTypePicker.svelte";
   import { GROUPS, taskKind } from "./kinds";
   import { describeTask, describeTarget, type TaskInfo } from "./targets";
@@ -30,10 +30,10 @@
   // database is "" in the list for all databases. That list shows only the status of the tasks: it
   // loads neither the status of subscriptions nor the definitions (infos).
   const database = currentRoute.database;
-  const polled = new Polled<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
+  const polled = new PolledResource<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
   const subscriptions = database ? watchSubscriptions() : undefined;
   const infos = database
-    ? new Polled<{ OngoingTasks: TaskInfo[] }>(databasePath(database, "tasks"), undefined, DEFINITIONS_POLL_MS)
+    ? new PolledResource<{ OngoingTasks: TaskInfo[] }>(databasePath(database, "tasks"), undefined, DEFINITIONS_POLL_MS)
     : undefined;
 
   let showTypePicker = $state(false);
@@ -69,27 +69,27 @@
 
   // Keep the badge in the menu consistent with this list.
   $effect(() => {
-    if (database && polled.value) attention.count = allRows.filter((r) => r.urgency).length;
+    if (database && polled.value) taskAlerts.count = allRows.filter((r) => r.urgency).length;
   });
 
   const refresh = () => Promise.all([polled.refresh(), subscriptions?.refresh()]);
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if database && may("write")}<button class="button main" onclick={() => (showTypePicker = true)}>
+  <div class="toolbar">
+    {#if database && may("write")}<button class="button primary" onclick={() => (showTypePicker = true)}>
         <Plus size={15} /> New task
       </button>{/if}
     {#if allRows.length > 0}
-      <div class="kinds" role="group" aria-label="Kind of task">
+      <div class="type-filter" role="group" aria-label="Kind of task">
         {#each groups as group (group)}
-          <button class="button bare" aria-pressed={group === kind} onclick={() => setQuery({ kind: group, start: null })}>
+          <button class="button ghost" aria-pressed={group === kind} onclick={() => setQuery({ kind: group, start: null })}>
             {group || "All"} <span class="muted">{formatCount(rowsInGroup(group).length)}</span>
           </button>
         {/each}
       </div>
     {/if}
-    <span class="push" title={polled.value && `Seen from node ${polled.value.NodeTag}`}>
+    <span class="ml-auto" title={polled.value && `Seen from node ${polled.value.NodeTag}`}>
       {#if polled.value}<LiveIndicator {polled} />{/if}
     </span>
     <input
@@ -120,7 +120,7 @@
             <thead>
               <tr>
                 <th>Owner</th><th>Task</th><th>Target</th><th>State</th><th>Lag</th><th>Remarks</th>
-                <th><span class="hidden-text">Actions</span></th>
+                <th><span class="visually-hidden">Actions</span></th>
               </tr>
             </thead>
             <tbody>
@@ -142,15 +142,15 @@
 {#if showTypePicker}<Dialog title="New task" width={680} close={() => (showTypePicker = false)}><TaskTypePicker /></Dialog>{/if}
 
 <style>
-  .kinds {
+  .type-filter {
     display: flex;
     flex-wrap: wrap;
   }
-  .kinds .button {
+  .type-filter .button {
     padding-inline: 8px;
   }
-  .kinds .button[aria-pressed="true"] {
-    background: var(--chosen);
+  .type-filter .button[aria-pressed="true"] {
+    background: var(--selected-bg);
   }
   input {
     width: 220px;
@@ -169,7 +169,7 @@
   th {
     padding: 6px 8px;
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
     font-weight: 550;
     text-align: left;
   }
@@ -195,7 +195,7 @@
   }
   .heading td {
     padding: 12px 14px 6px;
-    border-top: 1px solid var(--line);
+    border-top: 1px solid var(--border);
   }
   @container (max-width: 900px) {
     table,

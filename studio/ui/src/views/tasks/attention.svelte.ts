@@ -7,25 +7,25 @@ import { isSubscription, withHealth, type TaskList } from "./tasks";
 // The interval is long, because the server measures the lag of every task for each response.
 const POLL_MS = 15_000;
 
-// attention holds the count. Tasks.svelte sets it too, because that view polls more often than
-// watchAttention and so has a more recent value.
-export const attention = $state({ count: 0 });
+// taskAlerts holds the count. Tasks.svelte sets it too, because that view polls more often than
+// watchTaskAlerts and so has a more recent value.
+export const taskAlerts = $state({ count: 0 });
 
-let refreshNow: (() => unknown) | undefined; // set while watchAttention is active
+let refreshNow: (() => unknown) | undefined; // set while watchTaskAlerts is active
 
-// refreshAttention refreshes the count at once. TaskLayout calls it when the urgency of the open
+// refreshTaskAlerts refreshes the count at once. TaskLayout calls it when the urgency of the open
 // task changes.
-export const refreshAttention = () => void refreshNow?.();
+export const refreshTaskAlerts = () => void refreshNow?.();
 
-// watchAttention keeps the count up to date until the returned function is called.
-export function watchAttention(database: string): () => void {
+// watchTaskAlerts keeps the count up to date until the returned function is called.
+export function watchTaskAlerts(database: string): () => void {
   const controller = new AbortController();
   const { signal } = controller;
 
   async function load() {
     const { Tasks } = await get<TaskList>(databasePath(database, "tasks/status"), { signal });
     const subscriptions = Tasks.some(isSubscription) ? (await get(databasePath(database, "subscriptions/status"), { signal })).Results : [];
-    attention.count = withHealth(Tasks, subscriptions).filter((r) => r.urgency).length;
+    taskAlerts.count = withHealth(Tasks, subscriptions).filter((r) => r.urgency).length;
   }
 
   // Nothing is loaded while the browser tab is hidden. Errors are ignored, because App.svelte
@@ -38,6 +38,6 @@ export function watchAttention(database: string): () => void {
     clearInterval(timer);
     controller.abort();
     refreshNow = undefined;
-    attention.count = 0;
+    taskAlerts.count = 0;
   };
 }

@@ -43,11 +43,11 @@ export interface Task {
   TaskId?: number | null;
   ConnectionString?: string | null;
   Target?: { Driver: string | null; Location: string } | null;
-  Details?: Details | null;
+  Details?: TaskStatusDetails | null;
 }
 
-// Details is the part of the status that only ETL, queue sink and replication tasks have.
-export interface Details {
+// TaskStatusDetails is the part of the status that only ETL, queue sink and replication tasks have.
+export interface TaskStatusDetails {
   Status: string | null; // Running, Idle, Retrying or Paused
   Reason: string | null; // why the task is retrying or paused
   NextTry: string | null;
@@ -60,13 +60,13 @@ export interface Details {
 // STATE_TONES holds the color in which each value of TaskHealth.state is shown. Other states, such
 // as Idle and Paused, are shown in a neutral color.
 export const STATE_TONES: Record<string, Tone> = {
-  Active: "good",
-  Running: "good",
-  Failing: "bad",
-  Retrying: "bad",
-  Stopped: "bad",
-  Starting: "warn",
-  Moving: "warn",
+  Active: "success",
+  Running: "success",
+  Failing: "error",
+  Retrying: "error",
+  Stopped: "error",
+  Starting: "warning",
+  Moving: "warning",
 };
 
 export const isSubscription = (task: Task) => task.Kind === "Subscription";
@@ -83,8 +83,8 @@ export const qualifiedName = (task: Task) =>
 export const taskKey = (task: Task) => `${task.Database}/${qualifiedName(task)}`;
 
 // TaskHealth combines Task.State, which every task has, with the more detailed status of a
-// subscription or of a task with Details. A task is halted if the server paused it or if it is
-// stopped.
+// subscription or of a task with TaskStatusDetails. A task is halted if the server paused it or if
+// it is stopped.
 export interface TaskHealth {
   state: string; // the state to display
   tone: Tone;
@@ -103,8 +103,8 @@ export function taskHealth(task: Task, subscription?: Subscription): TaskHealth 
   const deadLetters = task.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
   // A pause with a reason came from the server, because a user cannot give a reason.
   const isPausedByServer = state === "Paused" && reason !== "";
-  const tone = isPausedByServer ? "bad" : (STATE_TONES[state] ?? "");
-  return { state, tone, reason, deadLetters, urgency: tone === "bad" || task.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
+  const tone = isPausedByServer ? "error" : (STATE_TONES[state] ?? "");
+  return { state, tone, reason, deadLetters, urgency: tone === "error" || task.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
 }
 
 // withHealth pairs each task with its health, most urgent first.
@@ -116,7 +116,7 @@ export function withHealth(tasks: Task[], subscriptions: Subscription[] = []) {
       const health = taskHealth(task, subscription);
       // Only the broker knows how many messages are waiting for a queue sink, so the lag is unknown
       // unless the sink is running or idle.
-      const lagUnknown = task.Kind === "QueueSink" && health.tone !== "good" && health.state !== "Idle";
+      const lagUnknown = task.Kind === "QueueSink" && health.tone !== "success" && health.state !== "Idle";
       return { task: lagUnknown ? { ...task, Lag: null } : task, subscription, ...health };
     })
     .sort((a, b) => b.urgency - a.urgency);
@@ -141,7 +141,7 @@ export function summarizeTasks(hasLeader: boolean, rows: Row[]): HealthSummary {
   return { good: true, title: paused ? `No task is failing, ${paused} paused` : "No task is failing", text };
 }
 
-// GUARANTEES describes the delivery guarantees, by Details.Guarantee.
+// GUARANTEES describes the delivery guarantees, by TaskStatusDetails.Guarantee.
 export const GUARANTEES: Record<string, { title: string; text: string }> = {
   ExactlyOnce: { title: "Exactly once", text: "The position is committed together with each batch." },
   Idempotent: { title: "Idempotent", text: "After a failure a batch may be sent again, which leaves the same state." },

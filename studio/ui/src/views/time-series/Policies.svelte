@@ -20,14 +20,14 @@
 <section class="card flush" aria-label="Policies of {collection.name}">
   <header>
     <h3>{collection.name}</h3>
-    <label class="check"><input type="checkbox" bind:checked={collection.enabled} /> Enabled</label>
-    {#if may("admin")}<button type="button" class="button bare danger" aria-label="Remove {collection.name}" onclick={remove}>
+    <label class="checkbox-label"><input type="checkbox" bind:checked={collection.enabled} /> Enabled</label>
+    {#if may("admin")}<button type="button" class="button ghost danger" aria-label="Remove {collection.name}" onclick={remove}>
         Remove
       </button>{/if}
   </header>
   <HorizontalScroll>
-    <table class="plain">
-      <thead><tr><th>Policy</th><th>Interval</th><th>Retention</th><th><span class="hidden-text">Remove</span></th></tr></thead>
+    <table class="data-table">
+      <thead><tr><th>Policy</th><th>Interval</th><th>Retention</th><th><span class="visually-hidden">Remove</span></th></tr></thead>
       <tbody>
         <tr>
           <td>Raw entries</td>
@@ -41,9 +41,9 @@
             <td><input class="input name" required aria-label="Name of rollup {i + 1}" bind:value={rollup.name} /></td>
             <td><PeriodInput label="Interval of {name}" bind:period={rollup.interval} /></td>
             <td><PeriodInput label="Retention of {name}" allowForever bind:period={rollup.retention} /></td>
-            <td class="buttons">
+            <td class="row-actions">
               {#if may("admin")}
-                <button type="button" class="button bare icon" aria-label="Remove {name}" onclick={() => collection.rollups.splice(i, 1)}>
+                <button type="button" class="button ghost icon" aria-label="Remove {name}" onclick={() => collection.rollups.splice(i, 1)}>
                   <Trash size={14} />
                 </button>
               {/if}
@@ -53,7 +53,7 @@
       </tbody>
     </table>
   </HorizontalScroll>
-  {#if error}<p class="bad" role="alert" use:scrollIntoView>{error}</p>{/if}
+  {#if error}<p class="error" role="alert" use:scrollIntoView>{error}</p>{/if}
   {#if may("admin")}
     <footer>
       <button type="button" class="button" onclick={() => collection.rollups.push(nextRollup(collection))}>Add rollup</button>
@@ -84,7 +84,7 @@
     padding: 8px 12px;
   }
   p {
-    background: var(--bad-back);
+    background: var(--error-bg);
     overflow-wrap: anywhere;
   }
 </style>

@@ -37,7 +37,7 @@
   function validateAndSave() {
     const draft = configuration.draft!;
     if (draft.namedValues.some((_, i) => validateNames(draft.namedValues, i))) {
-      document.querySelector("main [role=alert].bad")?.scrollIntoView({ block: "nearest" });
+      document.querySelector("main [role=alert].error")?.scrollIntoView({ block: "nearest" });
       return;
     }
     pendingDeletions = describeDeletions(toDraft(configuration.stored), draft);

@@ -30,7 +30,7 @@
       </label>
     {/each}
   </div>
-  {#if error}<p class="bad" role="alert">{error}</p>{/if}
+  {#if error}<p class="error" role="alert">{error}</p>{/if}
   {#if may("admin")}
     <div>
       <button type="button" class="button" disabled={namedValues.values.length >= NAMES_MAX} onclick={() => namedValues.values.push("")}>
@@ -39,7 +39,7 @@
       {#if namedValues.values.length > 1}<button type="button" class="button" onclick={() => namedValues.values.pop()}>
           Remove last value
         </button>{/if}
-      <button type="button" class="button bare danger" onclick={remove}>Remove names</button>
+      <button type="button" class="button ghost danger" onclick={remove}>Remove names</button>
     </div>
   {/if}
 </section>

@@ -15,10 +15,10 @@ interface Policy {
   AggregationTime?: TimeValue;
 }
 
-// Stored is the configuration in the format of the server. RawPolicy sets the retention of the raw
-// entries, and Policies are the rollups. NamedValues holds the names of the values by collection,
-// and then by time series.
-export interface Stored {
+// TimeSeriesConfig is the configuration in the format of the server. RawPolicy sets the retention
+// of the raw entries, and Policies are the rollups. NamedValues holds the names of the values by
+// collection, and then by time series.
+export interface TimeSeriesConfig {
   Collections?: Record<string, { Disabled?: boolean; RawPolicy?: Policy | null; Policies?: Policy[] | null }> | null;
   NamedValues?: Record<string, Record<string, string[] | null> | null> | null;
   PolicyCheckFrequency?: string | null; // a time span, such as "00:30:00"
@@ -85,7 +85,7 @@ const toTimeValue = ({ count, unit }: Period): TimeValue =>
 
 // toDraft converts the configuration for the form. The check interval is converted through days, of
 // 1440 minutes each, here and in toStored.
-export function toDraft(stored: Stored | null): Draft {
+export function toDraft(stored: TimeSeriesConfig | null): Draft {
   const days = spanToDays(stored?.PolicyCheckFrequency);
   return {
     collections: Object.entries(stored?.Collections ?? {}).map(([name, c]) => ({
@@ -105,7 +105,7 @@ export function toDraft(stored: Stored | null): Draft {
   };
 }
 
-export function toStored(draft: Draft): Stored {
+export function toStored(draft: Draft): TimeSeriesConfig {
   // Collection names are case-insensitive on the server, so rows for "Users" and "users" are merged
   // under the first spelling.
   const named = new Map<string, [collection: string, series: [string, string[]][]]>();

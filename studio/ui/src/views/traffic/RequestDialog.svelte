@@ -3,9 +3,9 @@
   import Dialog from "../../components/Dialog.svelte";
   import { formatBytes, formatClock, formatDuration, formatTime } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
-  import { isFailed, isNotFound, isSlow, urlParameters, type Request } from "./requests";
+  import { isFailed, isNotFound, isSlow, urlParameters, type TrafficRequest } from "./requests";
 
-  let { request, close }: { request: Request; close: () => void } = $props();
+  let { request, close }: { request: TrafficRequest; close: () => void } = $props();
 
   const path = $derived(request.RequestUri.split("?")[0]);
   const parameters = $derived(urlParameters(request));
@@ -15,14 +15,20 @@
   <dl>
     <dt>Status</dt>
     <dd>
-      <span class="tag" class:bad={isFailed(request)} class:warn={isNotFound(request)} class:good={request.ResponseStatusCode < 400}>
+      <span
+        class="tag"
+        class:error={isFailed(request)}
+        class:warning={isNotFound(request)}
+        class:success={request.ResponseStatusCode < 400}
+      >
         {request.ResponseStatusCode}
       </span>
     </dd>
     <dt>Time</dt>
     <dd>
       {formatTime(request.TimeStamp).slice(0, 10)}
-      {formatClock(Date.parse(request.TimeStamp))}, took <b class:warn={isSlow(request)}>{formatDuration(request.ElapsedMilliseconds)}</b>
+      {formatClock(Date.parse(request.TimeStamp))}, took
+      <b class:warning={isSlow(request)}>{formatDuration(request.ElapsedMilliseconds)}</b>
     </dd>
     <dt>Received</dt>
     <dd>{formatBytes(request.RequestSizeInBytes)}</dd>
@@ -43,7 +49,7 @@
     <pre class="query">{request.CustomInfo}</pre>
     {#if request.DatabaseName}<p><a href={link("query", { q: request.CustomInfo }, request.DatabaseName)}>Open this query</a></p>{/if}
   {/if}
-  {#if request.IsCut}<p class="warn">Truncated: only the beginning is shown.</p>{/if}
+  {#if request.IsCut}<p class="warning">Truncated: only the beginning is shown.</p>{/if}
 </Dialog>
 
 <style>
@@ -67,6 +73,6 @@
     padding: 10px 12px;
     overflow: auto;
     border-radius: var(--radius);
-    background: var(--page);
+    background: var(--page-bg);
   }
 </style>

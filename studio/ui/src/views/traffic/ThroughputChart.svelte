@@ -32,7 +32,7 @@
   const barHeight = (n: number) => (n > 0 ? Math.max(1, (n / max) * HEIGHT) : 0);
 </script>
 
-<div class="pace">
+<div class="throughput">
   <dl>
     <div>
       <dt>Requests per second</dt>
@@ -40,7 +40,7 @@
     </div>
     <div>
       <dt>Failed per second</dt>
-      <dd class:bad={sum.failed}>{formatRate(sum.failed)}</dd>
+      <dd class:error={sum.failed}>{formatRate(sum.failed)}</dd>
     </div>
     <div>
       <dt>Received</dt>
@@ -75,7 +75,7 @@
 </div>
 
 <style>
-  .pace {
+  .throughput {
     display: flex;
     flex: none;
     flex-wrap: wrap; /* the chart is hidden where it does not fit */
@@ -85,7 +85,7 @@
     height: 54px;
     padding: 6px 16px;
     overflow: hidden;
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
     background: var(--surface);
   }
   dl {
@@ -99,7 +99,7 @@
   }
   dt {
     color: var(--muted);
-    font-size: var(--small);
+    font-size: var(--font-size-sm);
   }
   dd {
     margin: 0;
@@ -117,16 +117,16 @@
     font-variant-numeric: tabular-nums;
   }
   svg {
-    border-bottom: 1px solid var(--line);
+    border-bottom: 1px solid var(--border);
   }
   rect {
     fill: var(--accent);
   }
   .failed {
-    fill: var(--bad);
+    fill: var(--error);
   }
   @media (max-width: 760px) {
-    .pace {
+    .throughput {
       gap: 6px;
       height: auto;
     }

@@ -20,7 +20,7 @@
   import { notifyError } from "../../lib/notifications.svelte";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
-  import { Tail } from "../../lib/tail.svelte";
+  import { TailBuffer } from "../../lib/tail.svelte";
   import { loadTrafficHistory } from "../../lib/traffic";
   import ThroughputChart from "./ThroughputChart.svelte";
   import {
@@ -29,13 +29,13 @@
     isSlow,
     computeThroughput,
     BUCKET_COUNT,
-    Rates,
+    RequestRates,
     parseRequests,
     FILTERS,
     timeRange,
     requestsFromHistory,
     serializeRequests,
-    type Request,
+    type TrafficRequest,
   } from "./requests";
   import RequestDialog from "./RequestDialog.svelte";
 
@@ -45,23 +45,23 @@
   const kind = $derived(currentRoute.query.kind ?? ""); // a key of FILTERS
   const db = $derived(currentRoute.database || (currentRoute.query.database ?? "")); // "" for all
 
-  const matches = (r: Request) =>
+  const matches = (r: TrafficRequest) =>
     (FILTERS[kind] ?? FILTERS[""]!).matches(r) &&
     (!filter || `${r.HttpMethod} ${r.RequestUri} ${r.ResponseStatusCode} ${r.CustomInfo} ${r.ClientIP}`.toLowerCase().includes(filter));
 
-  const live = new Tail<Request>(REQUESTS_MAX, matches);
+  const live = new TailBuffer<TrafficRequest>(REQUESTS_MAX, matches);
   // An imported recording, which is shown instead of live data. span is the time range of its
   // requests, in Unix milliseconds.
-  let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null);
+  let file = $state.raw<{ name: string; tail: TailBuffer<TrafficRequest>; span: [number, number] } | null>(null);
   const tail = $derived(file?.tail ?? live);
-  let rates = $state.raw(new Rates([]));
+  let rates = $state.raw(new RequestRates([]));
   // The server's totals for the last minute, which cover the requests up to the ID lastRequestId.
-  // Each element of sums is a total in the form of a Request; see requestsFromHistory.
-  let history = $state.raw<{ lastRequestId: number; sums: Request[] } | null>(null);
+  // Each element of sums is a total in the form of a TrafficRequest; see requestsFromHistory.
+  let history = $state.raw<{ lastRequestId: number; sums: TrafficRequest[] } | null>(null);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0); // the number of requests that the feed skipped to keep up
-  let openRequest = $state.raw<Request | null>(null);
+  let openRequest = $state.raw<TrafficRequest | null>(null);
 
   // Discard the live data when the database changes or a file is opened or closed. Here and below,
   // "void [...]" only reads the values, so that the effect runs again when one of them changes.
@@ -76,7 +76,7 @@
   // while the text filter or the kind "slow" is set.
   const usableHistory = $derived(filter || kind === "slow" ? null : history);
   // isAfterHistory reports whether r is missing from the totals, so that no request counts twice.
-  const isAfterHistory = (r: Request) => r.RequestId > (usableHistory?.lastRequestId ?? 0);
+  const isAfterHistory = (r: TrafficRequest) => r.RequestId > (usableHistory?.lastRequestId ?? 0);
 
   $effect(() => {
     void [db, filter, kind];
@@ -86,14 +86,17 @@
   // Compute the rates from scratch when a filter or the history changes.
   $effect(() => {
     void [db, filter, kind];
-    rates = new Rates([...(usableHistory?.sums.filter(matches) ?? []), ...untrack(() => live.rows.toReversed().filter(isAfterHistory))]);
+    rates = new RequestRates([
+      ...(usableHistory?.sums.filter(matches) ?? []),
+      ...untrack(() => live.rows.toReversed().filter(isAfterHistory)),
+    ]);
   });
 
   // Follow the live feed, and load the history each time that the feed connects.
   $effect(() => {
     if (paused || file) return;
     const controller = new AbortController();
-    const feed = openFeed<{ Lost: number; Requests: Request[] }>(
+    const feed = openFeed<{ Lost: number; Requests: TrafficRequest[] }>(
       "admin/traffic-watch",
       {
         onOpen() {
@@ -143,7 +146,7 @@
     if (!selected) return;
     try {
       const requests = parseRequests(await selected.text());
-      const fileTail = new Tail<Request>(requests.length, matches);
+      const fileTail = new TailBuffer<TrafficRequest>(requests.length, matches);
       fileTail.add(requests);
       file = { name: selected.name, tail: fileTail, span: timeRange(requests) };
     } catch (e) {
@@ -153,7 +156,7 @@
 </script>
 
 <div class="view">
-  <div class="bar">
+  <div class="toolbar">
     {#if file}
       <span>
         Recorded {formatTime(new Date(file.span[0]).toISOString())} to {formatTime(new Date(file.span[1]).toISOString()).slice(11)}
@@ -184,23 +187,23 @@
     <span class="muted small">
       {formatCount(tail.rows.length)} of {formatCount(tail.total)}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
-    {#if lost}<span class="warn small">{pluralize(lost, "request")} skipped to keep up</span>{/if}
-    <span class="push files">
+    {#if lost}<span class="warning small">{pluralize(lost, "request")} skipped to keep up</span>{/if}
+    <span class="ml-auto files">
       <button class="button" disabled={tail.rows.length === 0} onclick={exportFile}><Download size={14} /> Export</button>
       <label class="button">
-        <Upload size={14} /> Import<input class="hidden-text" type="file" accept=".ndjson" onchange={importFile} />
+        <Upload size={14} /> Import<input class="visually-hidden" type="file" accept=".ndjson" onchange={importFile} />
       </label>
     </span>
   </div>
   {#if file}
     <ThroughputChart {getThroughput} />
   {:else if paused}
-    <p class="still">Paused. Requests made while paused won't be shown.</p>
+    <p class="status-message">Paused. Requests made while paused won't be shown.</p>
   {:else if !connected}
-    <p class="still" role="alert">Connection lost. Reconnecting…</p>
+    <p class="status-message" role="alert">Connection lost. Reconnecting…</p>
   {:else}<ThroughputChart {getThroughput} />{/if}
   {#if tail.rows.length === 0}
-    <p class="none muted">
+    <p class="empty-state muted">
       {tail.total && (filter || kind)
         ? "No requests match."
         : "Waiting for data requests. Each one appears here when it completes. Monitoring requests, such as those of the Studio, are hidden."}
@@ -222,11 +225,11 @@
   </div>
 </div>
 
-{#snippet cell(r: Request, column: Column)}
+{#snippet cell(r: TrafficRequest, column: Column)}
   {#if column.key === "time"}{formatClock(Date.parse(r.TimeStamp))}
   {:else if column.key === "method"}{r.HttpMethod}
-  {:else if column.key === "status"}<span class:bad={isFailed(r)} class:warn={isNotFound(r)}>{r.ResponseStatusCode}</span>
-  {:else if column.key === "duration"}<span class:warn={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
+  {:else if column.key === "status"}<span class:error={isFailed(r)} class:warning={isNotFound(r)}>{r.ResponseStatusCode}</span>
+  {:else if column.key === "duration"}<span class:warning={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
   {:else if column.key === "received"}{r.RequestSizeInBytes ? formatBytes(r.RequestSizeInBytes) : ""}
   {:else if column.key === "sent"}{r.ResponseSizeInBytes ? formatBytes(r.ResponseSizeInBytes) : ""}
   {:else if r.CustomInfo}{r.RequestUri.split("?")[0]} <code class="muted">{r.CustomInfo}</code>
@@ -247,16 +250,16 @@
   .rows[hidden] {
     display: none;
   }
-  .still {
+  .status-message {
     display: flex;
     align-items: center;
     height: 52px;
     padding: 0 16px;
-    border-bottom: 1px solid var(--line);
-    background: var(--warn-back);
-    color: var(--warn);
+    border-bottom: 1px solid var(--border);
+    background: var(--warning-bg);
+    color: var(--warning);
   }
-  .none {
+  .empty-state {
     padding: 24px 16px;
   }
   code {

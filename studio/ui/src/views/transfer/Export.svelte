@@ -68,16 +68,16 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <button class="button main" onclick={start}><Download size={14} /> Export</button>
+  <div class="toolbar">
+    <button class="button primary" onclick={start}><Download size={14} /> Export</button>
     <span class="muted">Exports the database as it is when you start.</span>
   </div>
   <div class="body">
-    <div class="choices">
+    <div class="options">
       <fieldset>
         <legend>Format</legend>
         {#each formats as f (f.name)}
-          <label class="check">
+          <label class="checkbox-label">
             <input type="radio" name="form" checked={f === format} onchange={() => setQuery({ format: f.name })} />
             {f.title}
           </label>
@@ -100,7 +100,7 @@
         onChange={(names) => setQuery({ collections: formatNameList(names) })}
       />
       <div class="script">
-        <label class="check"><input type="checkbox" bind:checked={useScript} /> <b>Use transform script</b></label>
+        <label class="checkbox-label"><input type="checkbox" bind:checked={useScript} /> <b>Use transform script</b></label>
         {#if useScript}
           <p class="muted small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
           <div class="editor">
@@ -129,7 +129,7 @@
     gap: 24px;
     align-content: start;
   }
-  .choices {
+  .options {
     display: grid;
     gap: 22px;
     min-width: 0;
@@ -151,7 +151,7 @@
   }
   .editor {
     height: 160px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
   }
   section {
     display: grid;

@@ -177,8 +177,8 @@
   }}
 >
   <div class="body">
-    <div class="choices">
-      <label class="file" class:over={dragOver}>
+    <div class="options">
+      <label class="file" class:drag-over={dragOver}>
         <Upload size={20} />
         {#if file}
           <span><b>{file.name}</b> <span class="muted">{formatBytes(file.size)}</span></span>
@@ -213,13 +213,16 @@
             <ParseOptions bind:options report={lastValidReport} {isCsv} />
           {/if}
           <div class="switches">
-            <label class="check"><input type="checkbox" bind:checked={skipInvalid} /> Skip invalid items and continue</label>
+            <label class="checkbox-label"><input type="checkbox" bind:checked={skipInvalid} /> Skip invalid items and continue</label>
             {#if !isDump}
-              <label class="check" title="Otherwise a row gets the same ID each time, so that importing again creates no duplicates">
+              <label
+                class="checkbox-label"
+                title="Otherwise a row gets the same ID each time, so that importing again creates no duplicates"
+              >
                 <input type="checkbox" bind:checked={options.newIDs} /> Generate new IDs each time
               </label>
             {/if}
-            <label class="check"><input type="checkbox" bind:checked={useScript} /> Use transform script</label>
+            <label class="checkbox-label"><input type="checkbox" bind:checked={useScript} /> Use transform script</label>
           </div>
           {#if useScript}
             <div class="script">
@@ -230,7 +233,7 @@
             </div>
           {/if}
           <div class="switches">
-            <button class="button main" onclick={start}><Upload size={14} /> Import into {currentRoute.database}</button>
+            <button class="button primary" onclick={start}><Upload size={14} /> Import into {currentRoute.database}</button>
             <span class="muted small" role="status">
               {#if busy === "types"}Checking the whole file first…{:else if previewing}Updating the preview…{/if}
             </span>
@@ -246,7 +249,7 @@
             fetch throws a TypeError if it cannot send the request. The server's own error ends with
             advice on resuming through the API (transfer.ResumeAdvice), which is cut off here.
           -->
-          <p class="bad reason" role="alert">
+          <p class="error reason" role="alert">
             {error instanceof TypeError
               ? "The connection to the server was lost, or the file has changed since you chose it."
               : errorMessage(error).split(" (everything before this point")[0]}
@@ -319,7 +322,7 @@
 </div>
 
 <style>
-  .choices {
+  .options {
     display: grid;
     gap: 18px;
     grid-template-columns: minmax(0, 1fr);
@@ -338,9 +341,9 @@
     text-align: center;
   }
   .file:hover,
-  .file.over {
+  .file.drag-over {
     border-color: var(--accent);
-    background: var(--hover);
+    background: var(--hover-bg);
   }
   .file input {
     position: absolute;
@@ -384,6 +387,6 @@
   }
   .editor {
     height: 140px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
   }
 </style>

@@ -29,7 +29,7 @@
 {#if report?.Columns?.length}
   <h2>Columns</h2>
   <div class="wide">
-    <table class="plain" aria-label="Columns">
+    <table class="data-table" aria-label="Columns">
       <thead><tr><th>Column</th><th>Field</th><th>Type</th><th>Samples</th></tr></thead>
       <tbody>
         {#each report.Columns as column (column.Header)}
@@ -72,7 +72,7 @@
   <h2>First documents</h2>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="wide" tabindex="0" role="group" aria-label="First documents">
-    <table class="plain" aria-label="First documents">
+    <table class="data-table" aria-label="First documents">
       <thead>
         <tr>
           <th>ID</th><th>Collection</th>
@@ -103,7 +103,7 @@
   .wide {
     position: relative;
     overflow-x: auto;
-    border: 1px solid var(--line);
+    border: 1px solid var(--border);
     border-radius: var(--radius);
     background: var(--surface);
     white-space: nowrap;
@@ -120,7 +120,7 @@
     display: block;
   }
   .text {
-    color: var(--string);
+    color: var(--syntax-string);
   }
   @media (max-width: 480px) {
     .input {

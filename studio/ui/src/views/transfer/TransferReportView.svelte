@@ -31,7 +31,7 @@
   </ul>
 {/if}
 {#if items.length}
-  <table class="plain" aria-label={report.DryRun ? "Contents" : "Items"}>
+  <table class="data-table" aria-label={report.DryRun ? "Contents" : "Items"}>
     <thead>
       <tr>
         <th>Type</th><th class="number">Read</th><th class="number">{report.DryRun ? "To write" : "Written"}</th><th class="number">
@@ -46,7 +46,7 @@
           <td class="number">{formatCount(counts.ReadCount)}</td>
           <td class="number">{formatCount(counts.WrittenCount)}</td>
           <td class="number">{formatCount(counts.SkippedCount)}</td>
-          <td class="number" class:bad={counts.ErroredCount}>{formatCount(counts.ErroredCount)}</td>
+          <td class="number" class:error={counts.ErroredCount}>{formatCount(counts.ErroredCount)}</td>
         </tr>
       {/each}
     </tbody>
@@ -56,7 +56,7 @@
   <p class="small">Documents: {formatCount(newCount)} new; {existing.map(([label, n]) => `${formatCount(n)} ${label}`).join("; ")}.</p>
 {/if}
 {#if problems.length}
-  <table class="plain" aria-label={report.DryRun ? "Errors found" : "Problems"}>
+  <table class="data-table" aria-label={report.DryRun ? "Errors found" : "Problems"}>
     <thead><tr><th class="number">Line</th><th class="number">Column</th><th>Item</th><th>Error</th></tr></thead>
     <tbody>
       {#each problems as p (p.Item)}
@@ -93,16 +93,16 @@
   .warnings {
     padding: 8px 12px 8px 28px;
     border-radius: var(--radius);
-    background: var(--warn-back);
-    color: var(--warn);
+    background: var(--warning-bg);
+    color: var(--warning);
   }
   @media (max-width: 480px) {
-    table.plain :is(th, td) {
+    table.data-table :is(th, td) {
       padding-inline: 4px;
-      font-size: var(--small);
+      font-size: var(--font-size-sm);
       white-space: normal;
     }
-    table.plain td:not(.number) {
+    table.data-table td:not(.number) {
       overflow-wrap: anywhere;
     }
   }

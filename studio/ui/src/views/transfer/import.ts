@@ -1,6 +1,6 @@
 // The options of an import, and the dry runs that preview their effect.
 
-import { ApiError, databasePath, type Query, send } from "../../lib/api";
+import { ApiError, databasePath, type QueryParams, send } from "../../lib/api";
 import type { TransferReport } from "./transfer";
 
 // For a file larger than this, only the beginning is previewed, because every change of an option
@@ -56,13 +56,13 @@ export type ImportOptions = ReturnType<typeof defaultOptions>;
 export interface Upload {
   database: string;
   file: File;
-  query: Query;
+  query: QueryParams;
   script: string; // the transform script, or ""
 }
 
 // toImportQuery converts options to query parameters. The parameter "source" makes the server give
 // a document without an ID the same ID in each import of the file, so newIDs leaves it empty.
-export function toImportQuery(file: File, { newIDs, columns, key, ...rest }: ImportOptions): Query {
+export function toImportQuery(file: File, { newIDs, columns, key, ...rest }: ImportOptions): QueryParams {
   return {
     ...rest,
     collection: rest.collection.trim(),
@@ -84,7 +84,7 @@ export const collectionFromFileName = (name: string) =>
 // sent in place of the whole file.
 export async function sendImport<T>(
   upload: Upload,
-  extraQuery: Query,
+  extraQuery: QueryParams,
   { content = upload.file as Blob, skipInvalid = false, signal }: SendOptions = {},
 ) {
   const body = new FormData();
@@ -115,7 +115,7 @@ export interface PreviewResult {
   isComplete: boolean; // false if only the beginning of the file was read
 }
 
-async function dryRun(upload: Upload, extraQuery: Query, options: SendOptions): Promise<Omit<PreviewResult, "isComplete">> {
+async function dryRun(upload: Upload, extraQuery: QueryParams, options: SendOptions): Promise<Omit<PreviewResult, "isComplete">> {
   try {
     return { report: await sendImport<DryRun>(upload, { ...extraQuery, dryRun: true }, options) };
   } catch (error) {
