@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,15 +55,15 @@ func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 			return err
 		}
 		err := db.commit(ctx, cmd)
-		if !isSlowPatch(err) || attempt == planAttemptsMax {
+		slow, isSlow := errors.AsType[*SlowPatchError](err)
+		if !isSlow {
 			return err
 		}
+		if attempt == planAttemptsMax {
+			// A script that also fails on the snapshot is best described by its own error.
+			return cmp.Or(slow.planErr, err)
+		}
 	}
-}
-
-func isSlowPatch(err error) bool {
-	_, ok := errors.AsType[*SlowPatchError](err)
-	return ok
 }
 
 // makePlan runs the script on the newest snapshot. It records the planned document writes in
@@ -115,15 +116,11 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // replan runs the script on the current state in the writer, which blocks all other writes. If the
-// writer's budget runs out, replan returns the error from planning in advance if there was one, and
-// otherwise a *SlowPatchError, which makes doPlanned try again.
+// writer's budget runs out, replan returns a *SlowPatchError, which makes doPlanned try again.
 func (c *Patch) replan(tx *storage.WriteTx) error {
 	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.writerBudget)
 	if err != nil && c.writerBudget.TimeLeft <= 0 {
-		if c.planErr != nil {
-			return c.planErr
-		}
-		return &SlowPatchError{ID: c.In.ID}
+		return &SlowPatchError{ID: c.In.ID, planErr: c.planErr}
 	}
 	if err == nil {
 		c.plan = plan
@@ -179,7 +176,10 @@ func isPermanentScriptError(err error) bool {
 
 // SlowPatchError reports a script that had to run again in the writer because its inputs had
 // changed, and that was too slow to run there. Nothing was written.
-type SlowPatchError struct{ ID string }
+type SlowPatchError struct {
+	ID      string
+	planErr error // the error of the script on the snapshot, if it failed there
+}
 
 func (e *SlowPatchError) Kind() fault.Kind { return fault.Timeout }
 

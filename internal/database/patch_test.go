@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -137,6 +138,11 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 // during planning therefore does not reject the Batch: only a failure in the writer does.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	t.Parallel()
+	// In virtual time, a busy machine cannot use up the writer's time budget.
+	synctest.Test(t, testPatchFailsOnlyInWriter)
+}
+
+func testPatchFailsOnlyInWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 	patchAfterDelete := newPatch("a", `throw new Error('a is there')`)
