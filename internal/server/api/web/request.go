@@ -55,6 +55,16 @@ type Request struct {
 	QueryIndex *executor.IndexSnapshot
 }
 
+// FromOfficialClient reports whether one of RavenDB's client libraries sent the request, or the
+// multi_get that contains it. Handlers use it where these libraries need a different response than
+// the documented one. Rookery's Go client sends their version header too, but has its own
+// User-Agent.
+func (r *Request) FromOfficialClient() bool {
+	header := r.HTTP.Header
+	return header["Raven-Client-Version"] != nil &&
+		!strings.HasPrefix(FirstValue(header["User-Agent"]), "rookery-go-client/")
+}
+
 // NotModified sets the ETag of the response. If the client already has that version, it also sets
 // status 304 and returns true.
 func (r *Request) NotModified(etag string) bool {
