@@ -35,7 +35,7 @@ type call struct {
 	ifNoneMatch string      // change vector from the caller; must not be combined with cacheable
 	snapshot    string      // token of the snapshot to read; empty for the latest state
 	route       route       // selects the node to try first
-	after       string      // writes that the node must have; see Session.Position
+	minPosition string      // writes that the node must have; see Session.Position
 	write       *writeID    // makes a nonIdempotent call retryable; may be nil
 	probe       bool        // a liveness probe (silence.go); sent without a token or Known-Raft-Index
 	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does

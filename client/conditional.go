@@ -90,6 +90,6 @@ func (s *Session) reload(e *entity, d *rawDocument) error {
 	if err := e.conventions.unmarshal(d.text, e.doc, d.id); err != nil {
 		return err
 	}
-	e.id, e.changeVector, e.metadata, e.deleted, e.isNew, e.expected = d.id, d.changeVector, d.metadata, false, false, nil
+	e.id, e.changeVector, e.metadata, e.deleted, e.isNew, e.expectedChangeVector = d.id, d.changeVector, d.metadata, false, false, nil
 	return e.setBaseline(d.text)
 }

@@ -35,7 +35,7 @@ func (s *Session) checkDeferred() error {
 
 // deferCommand queues a command for the next SaveChanges.
 func (s *Session) deferCommand(cmd *deferredCommand) error {
-	if s.completedByServer(cmd.id) {
+	if s.isIDCompletedByServer(cmd.id) {
 		return &UsageError{"id " + cmd.id, "use the complete ID: a server-generated ID is not known before the document is saved"}
 	}
 	s.deferred = append(s.deferred, cmd)

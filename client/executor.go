@@ -42,7 +42,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 			return nil, err // checked before sending, so this attempt has written nothing
 		}
 		if c.write != nil && c.write.expired() {
-			return nil, c.write.uncertain
+			return nil, c.write.uncertainErr
 		}
 		n, ok := s.nodes.next(c.route, triedURLs)
 		if c.node != "" {
@@ -237,8 +237,8 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 	if c.write != nil {
 		c.write.setHeaders(req.Header)
 	}
-	if c.after != "" {
-		req.Header.Set(afterHeader, c.after)
+	if c.minPosition != "" {
+		req.Header.Set(afterHeader, c.minPosition)
 	}
 	maps.Copy(req.Header, c.header)
 	if index := s.raftIndex.Load(); index > 0 && !c.probe {

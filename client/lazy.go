@@ -153,8 +153,8 @@ func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyRespon
 	if len(calls) == 0 {
 		return nil, nil
 	}
-	if len(calls) > lazyCountMax {
-		return nil, &UsageError{fmt.Sprintf("a batch of %d", len(calls)), fmt.Sprintf("send %d at most", lazyCountMax)}
+	if len(calls) > lazyRequestsMax {
+		return nil, &UsageError{fmt.Sprintf("a batch of %d", len(calls)), fmt.Sprintf("send %d at most", lazyRequestsMax)}
 	}
 	if err := s.countRequest(); err != nil {
 		return nil, err

@@ -26,8 +26,8 @@ const (
 	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512
 
-	// lazyCountMax is the number of requests that the server accepts in one multi_get.
-	lazyCountMax = 1024
+	// lazyRequestsMax is the number of requests that the server accepts in one multi_get.
+	lazyRequestsMax = 1024
 
 	// topologyTimeout limits the duration of a topology request to one node.
 	topologyTimeout = 15 * time.Second

@@ -26,9 +26,9 @@ type topology struct {
 // A route determines which healthy member a request tries first. The zero value uses the order of
 // the topology.
 type route struct {
-	prefer   string // URL of the member to try first
-	key      string // otherwise, the member that this key hashes to
-	rotation int    // otherwise, the member at this index modulo the member count
+	preferredURL string // URL of the member to try first
+	key          string // otherwise, the member that this key hashes to
+	rotation     int    // otherwise, the member at this index modulo the member count
 }
 
 // sort sorts members by preference, in place.
@@ -46,7 +46,7 @@ func (r route) sort(members []node) {
 	} else if offset := r.rotation % len(members); offset > 0 {
 		copy(members, slices.Concat(members[offset:], members[:offset]))
 	}
-	if i := slices.IndexFunc(members, func(n node) bool { return n.url == r.prefer }); i > 0 {
+	if i := slices.IndexFunc(members, func(n node) bool { return n.url == r.preferredURL }); i > 0 {
 		copy(members, slices.Concat(members[i:i+1], members[:i]))
 	}
 }

@@ -10,14 +10,14 @@ import (
 type StoreOption func(*storeSettings)
 
 type storeSettings struct {
-	expected   *string
-	collection string
-	serverID   bool
+	expectedChangeVector *string
+	collection           string
+	serverID             bool
 }
 
 // Overwrite returns an option that disables the concurrency check, so that the document replaces
 // any existing document with the same ID.
-func Overwrite() StoreOption { return func(o *storeSettings) { o.expected = nil } }
+func Overwrite() StoreOption { return func(o *storeSettings) { o.expectedChangeVector = nil } }
 
 // ExpectChangeVector returns an option that makes the save fail unless the stored document has the
 // given change vector. An empty change vector requires that the document does not exist.
@@ -25,7 +25,7 @@ func Overwrite() StoreOption { return func(o *storeSettings) { o.expected = nil 
 // Use it for optimistic concurrency across sessions, for example when a change vector is sent to a
 // web form and comes back with the edited data.
 func ExpectChangeVector(changeVector string) StoreOption {
-	return func(o *storeSettings) { o.expected = &changeVector }
+	return func(o *storeSettings) { o.expectedChangeVector = &changeVector }
 }
 
 // InCollection returns an option that puts a new document in the named collection, regardless of
@@ -62,7 +62,7 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 		return e.checkRepeatedStore(id)
 	}
 	o := s.storeSettings(options)
-	e := &entity{doc: doc, isNew: true, expected: o.expected, metadata: Metadata{}, conventions: &s.store.config.Conventions}
+	e := &entity{doc: doc, isNew: true, expectedChangeVector: o.expectedChangeVector, metadata: Metadata{}, conventions: &s.store.config.Conventions}
 	if name := s.collectionName(doc, o); name != "" {
 		e.metadata[metaCollection] = name
 	}
@@ -75,8 +75,8 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 		return err
 	}
 	e.id = id
-	if s.completedByServer(id) {
-		e.expected = nil // an ID that the server completes is always unused
+	if s.isIDCompletedByServer(id) {
+		e.expectedChangeVector = nil // an ID that the server completes is always unused
 	}
 	s.track(e)
 	return s.store.config.Conventions.setID(doc, id)
@@ -88,7 +88,7 @@ func (s *Session) storeSettings(options []StoreOption) storeSettings {
 	var o storeSettings
 	if !s.options.LastWriteWins {
 		none := ""
-		o.expected = &none
+		o.expectedChangeVector = &none
 	}
 	for _, option := range options {
 		option(&o)
@@ -175,7 +175,7 @@ func (s *Session) Delete(doc any) error {
 // If the session tracks the document, DeleteID behaves like [Session.Delete], except that it
 // returns an error if the document has unsaved changes.
 func (s *Session) DeleteID(id string, options ...StoreOption) error {
-	if s.completedByServer(id) {
+	if s.isIDCompletedByServer(id) {
 		return &UsageError{"id " + id, "name the document to delete"}
 	}
 	var o storeSettings
@@ -184,7 +184,7 @@ func (s *Session) DeleteID(id string, options ...StoreOption) error {
 	}
 	e, ok := s.byID[idKey(id)]
 	if !ok {
-		s.deletes = append(s.deletes, deletion{id: id, expected: o.expected})
+		s.deletes = append(s.deletes, deletion{id: id, expectedChangeVector: o.expectedChangeVector})
 		return nil
 	}
 	changed, err := e.changed()
@@ -195,8 +195,8 @@ func (s *Session) DeleteID(id string, options ...StoreOption) error {
 		return &UsageError{"document " + id, "it was changed in this session: Evict it, or Delete the value"}
 	}
 	e.deleted = true
-	if o.expected != nil {
-		e.expected = o.expected
+	if o.expectedChangeVector != nil {
+		e.expectedChangeVector = o.expectedChangeVector
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ type writeID struct {
 	started time.Time
 
 	uncertainTags []string        // tags of the nodes that may have applied the write
-	uncertain     *UncertainError // error from the first of those nodes; nil if there is none
+	uncertainErr  *UncertainError // error from the first of those nodes; nil if there is none
 }
 
 func (w *writeID) setHeaders(h http.Header) {
@@ -39,8 +39,8 @@ func (w *writeID) setHeaders(h http.Header) {
 
 // recordUncertain records an attempt on n that failed but may have been applied.
 func (w *writeID) recordUncertain(n node, err error) {
-	if w.uncertain == nil {
-		w.uncertain = &UncertainError{URL: n.url, Err: err}
+	if w.uncertainErr == nil {
+		w.uncertainErr = &UncertainError{URL: n.url, Err: err}
 	}
 	if !slices.Contains(w.uncertainTags, n.tag) {
 		w.uncertainTags = append(w.uncertainTags, n.tag)
@@ -57,7 +57,7 @@ func (w *writeID) recordFinalError(n node, err error) {
 		// The node evaluated the write instead of replaying a receipt, so no earlier attempt was
 		// applied there.
 		if w.uncertainTags = slices.DeleteFunc(w.uncertainTags, func(tag string) bool { return tag == n.tag }); len(w.uncertainTags) == 0 {
-			w.uncertain = nil
+			w.uncertainErr = nil
 		}
 	}
 }
@@ -65,7 +65,7 @@ func (w *writeID) recordFinalError(n node, err error) {
 // expired reports whether the nodes may have dropped the receipt of an earlier attempt. It uses the
 // wall clock, which advances while the machine is suspended.
 func (w *writeID) expired() bool {
-	return w.uncertain != nil && time.Since(w.started.Round(0)) > retryWindow
+	return w.uncertainErr != nil && time.Since(w.started.Round(0)) > retryWindow
 }
 
 // asUncertain returns the error to report for a write that failed with err after an earlier attempt
@@ -77,7 +77,7 @@ func (w *writeID) asUncertain(err error) error {
 	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
 		return err
 	}
-	return &UncertainError{URL: w.uncertain.URL, Err: &retryError{first: w.uncertain.Err, last: err}}
+	return &UncertainError{URL: w.uncertainErr.URL, Err: &retryError{first: w.uncertainErr.Err, last: err}}
 }
 
 // retryError holds the reason why the first attempt of a write got no response, and the error of

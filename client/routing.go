@@ -9,8 +9,8 @@ import (
 // do sends a request on behalf of the session. It tries the session's preferred node first, and
 // accepts only nodes that have the session's writes.
 func (s *Session) do(ctx context.Context, c *call) (*response, error) {
-	c.after = s.position
-	c.route = route{key: s.options.RoutingKey, prefer: s.pinnedNode}
+	c.minPosition = s.position
+	c.route = route{key: s.options.RoutingKey, preferredURL: s.pinnedNode}
 	if c.effect == readOnly && s.pinnedNode == "" && c.route.key == "" {
 		c.route = s.readRoute
 	}
@@ -30,10 +30,10 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 	resp, err := s.do(ctx, c)
 	if w := c.write; w != nil {
 		// Retry once: the receipt may have replicated by now, or the node may have recovered.
-		if w.uncertain != nil && is[*NodesDownError](err) {
+		if w.uncertainErr != nil && is[*NodesDownError](err) {
 			resp, err = s.do(ctx, c)
 		}
-		if err != nil && w.uncertain != nil {
+		if err != nil && w.uncertainErr != nil {
 			return nil, w.asUncertain(err)
 		}
 		c.write = nil
@@ -76,9 +76,9 @@ func advancePosition(position, entry string) string {
 func (s *Store) readRoute() route {
 	switch s.config.ReadBalance {
 	case RoundRobin:
-		return route{rotation: int(s.sessions.Add(1)-1) & rotationMask}
+		return route{rotation: int(s.sessionCount.Add(1)-1) & rotationMask}
 	case FastestNode:
-		return route{prefer: s.fastestNode()}
+		return route{preferredURL: s.fastestNode()}
 	default:
 		return route{}
 	}

@@ -89,7 +89,7 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 // save in s.pending, unless the server has definitely rejected it.
 func (s *Session) sendBatch(ctx context.Context, commands []command) (*response, error) {
 	body := batchBody(commands, s.readSet(s.versionChecks(commands)))
-	previous := s.pending
+	previous := s.pendingSave
 	if previous != (pendingSave{}) && previous.bodyHash != sha256.Sum256(body) {
 		previous = pendingSave{}
 	}
@@ -98,9 +98,9 @@ func (s *Session) sendBatch(ctx context.Context, commands []command) (*response,
 		return nil, err
 	}
 	resp, err := s.write(ctx, c)
-	s.pending = pendingSave{}
+	s.pendingSave = pendingSave{}
 	if rejected := is[*ServerError](err) && !is[*NodesDownError](err) && !is[*TimeoutError](err); c.write != nil || err != nil && !rejected {
-		s.pending = pendingSave{bodyHash: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
+		s.pendingSave = pendingSave{bodyHash: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
 	}
 	return resp, err
 }
@@ -154,7 +154,7 @@ func (o *SessionOptions) waitParams() url.Values {
 func (s *Session) commands() ([]command, error) {
 	var deletes, puts []command
 	for _, d := range s.deletes {
-		deletes = append(deletes, command{json: encodeDelete(d.id, d.expected), isDelete: true})
+		deletes = append(deletes, command{json: encodeDelete(d.id, d.expectedChangeVector), isDelete: true})
 	}
 	for _, e := range s.entities {
 		if e.deleted {
@@ -180,8 +180,8 @@ func (s *Session) commands() ([]command, error) {
 // expectedChangeVector returns the change vector that the server must find for e, or nil if any
 // version is acceptable.
 func (s *Session) expectedChangeVector(e *entity) *string {
-	if e.isNew || e.expected != nil {
-		return e.expected
+	if e.isNew || e.expectedChangeVector != nil {
+		return e.expectedChangeVector
 	}
 	if s.options.LastWriteWins {
 		return nil
@@ -194,11 +194,11 @@ func (s *Session) expectedChangeVector(e *entity) *string {
 // document's atomic guard, a compare-exchange value that the cluster checks.
 func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
-		return appendExpected(out, s.expectedChangeVector(e))
+		return appendExpectedChangeVector(out, s.expectedChangeVector(e))
 	}
 	knownVersion := e.changeVector
-	if e.expected != nil && *e.expected != "" {
-		knownVersion = *e.expected
+	if e.expectedChangeVector != nil && *e.expectedChangeVector != "" {
+		knownVersion = *e.expectedChangeVector
 	}
 	if knownVersion == "" || s.options.LastWriteWins {
 		return out
@@ -212,10 +212,10 @@ func (s *Session) encodeEntityDelete(e *entity) []byte {
 
 func encodeDelete(id string, expected *string) []byte {
 	out := jsonedit.AppendString([]byte(`{"Type":"DELETE","Id":`), id)
-	return append(appendExpected(out, expected), '}')
+	return append(appendExpectedChangeVector(out, expected), '}')
 }
 
-func appendExpected(out []byte, expected *string) []byte {
+func appendExpectedChangeVector(out []byte, expected *string) []byte {
 	if expected == nil {
 		return append(out, `,"ChangeVector":null`...)
 	}
@@ -284,14 +284,14 @@ func (s *Session) applyResults(commands []command, results []batchResult) error 
 
 func (s *Session) applyPutResult(c command, r batchResult) error {
 	e := c.entity
-	if s.completedByServer(e.id) {
+	if s.isIDCompletedByServer(e.id) {
 		e.id = r.ID
 		s.byID[idKey(e.id)] = e
 		if err := s.store.config.Conventions.setID(e.doc, e.id); err != nil {
 			return err
 		}
 	}
-	e.isNew, e.expected, e.changeVector = false, nil, r.ChangeVector
+	e.isNew, e.expectedChangeVector, e.changeVector = false, nil, r.ChangeVector
 	for name, value := range map[string]string{
 		metaID: e.id, metaChangeVector: r.ChangeVector, metaCollection: r.Collection, metaLastModified: r.LastModified,
 	} {

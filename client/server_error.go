@@ -13,7 +13,7 @@ type errorBody struct {
 	class, message   string
 	id               string
 	expected, actual string // change vectors
-	moved            []string
+	readSetConflicts []string
 }
 
 // parseErrorBody parses the body of an error response. ok is false if it is not a JSON object.
@@ -41,8 +41,8 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 		names = append(names, d.ID)
 	}
 	return errorBody{
-		moved: slices.Concat(names, moved.Prefixes, moved.Collections),
-		class: stringProperty("Type"), message: stringProperty("Message"), id: cmp.Or(stringProperty("Id"), stringProperty("DocId")),
+		readSetConflicts: slices.Concat(names, moved.Prefixes, moved.Collections),
+		class:            stringProperty("Type"), message: stringProperty("Message"), id: cmp.Or(stringProperty("Id"), stringProperty("DocId")),
 		expected: stringProperty("ExpectedChangeVector"), actual: stringProperty("ActualChangeVector"),
 	}, true
 }
@@ -114,7 +114,7 @@ func errorForClass(e *ServerError, body errorBody) error {
 }
 
 func concurrencyError(e *ServerError, body errorBody) error {
-	return &ConcurrencyError{ServerError: e, ID: body.id, Expected: body.expected, Actual: body.actual, Moved: body.moved}
+	return &ConcurrencyError{ServerError: e, ID: body.id, Expected: body.expected, Actual: body.actual, Moved: body.readSetConflicts}
 }
 
 // bodyExcerpt returns the beginning of a body that is not JSON, for use in an error message.

@@ -18,11 +18,11 @@ type Session struct {
 	options      SessionOptions
 	requestCount int
 
-	readRoute  route  // selects the node for reads while pinnedNode is empty
-	pinnedNode string // URL of the node of the last write, the snapshot or the subscription batch
-	position   string // covers the session's writes; see Position
-	pending    pendingSave
-	hasWritten bool // the session has sent a write, whatever its outcome
+	readRoute   route  // selects the node for reads while pinnedNode is empty
+	pinnedNode  string // URL of the node of the last write, the snapshot or the subscription batch
+	position    string // covers the session's writes; see Position
+	pendingSave pendingSave
+	hasWritten  bool // the session has sent a write, whatever its outcome
 
 	transactionIndex int64 // Raft index of the last cluster-wide save
 
@@ -38,13 +38,13 @@ type Session struct {
 
 // An entity is a document that the session tracks.
 type entity struct {
-	id           string // incomplete until the save if the server completes it
-	doc          any    // pointer that was returned to the caller or passed to Store
-	changeVector string // empty if the document was never saved
-	isNew        bool   // the document was never saved
-	deleted      bool
-	conventions  *Conventions
-	expected     *string // if not nil, overrides the change vector that a save expects
+	id                   string // incomplete until the save if the server completes it
+	doc                  any    // pointer that was returned to the caller or passed to Store
+	changeVector         string // empty if the document was never saved
+	isNew                bool   // the document was never saved
+	deleted              bool
+	conventions          *Conventions
+	expectedChangeVector *string // if not nil, overrides the change vector that a save expects
 
 	original         []byte // JSON as loaded or last saved, without @metadata; nil if isNew
 	baseline         []byte // encoding of doc at that time; nil if isNew
@@ -54,14 +54,14 @@ type entity struct {
 
 // A deletion is a pending deletion of a document that the session does not track.
 type deletion struct {
-	id       string
-	expected *string
+	id                   string
+	expectedChangeVector *string
 }
 
 // Clear stops tracking all documents, and discards all unsaved changes and queued commands.
 func (s *Session) Clear() {
 	s.entities, s.deletes, s.deferred = nil, nil, nil
-	s.pending, s.batchIncludes = pendingSave{}, sharedIncludes{}
+	s.pendingSave, s.batchIncludes = pendingSave{}, sharedIncludes{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.undecoded = map[string]*rawDocument{}
 }
@@ -158,15 +158,15 @@ func (s *Session) untrack(e *entity) {
 func (s *Session) track(e *entity) {
 	s.entities = append(s.entities, e)
 	s.byDoc[e.doc] = e
-	if !s.completedByServer(e.id) {
+	if !s.isIDCompletedByServer(e.id) {
 		s.byID[idKey(e.id)] = e
 		delete(s.undecoded, idKey(e.id))
 	}
 }
 
-// completedByServer reports whether the server determines the final ID. That is the case if id is
-// empty, or ends in the separator or in "|".
-func (s *Session) completedByServer(id string) bool {
+// isIDCompletedByServer reports whether the server determines the final ID. That is the case if id
+// is empty, or ends in the separator or in "|".
+func (s *Session) isIDCompletedByServer(id string) bool {
 	if id == "" || id[len(id)-1] == '|' {
 		return true
 	}

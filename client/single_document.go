@@ -20,7 +20,7 @@ func Get[T any](ctx context.Context, store *Store, id string) (doc *T, ok bool, 
 // If the ID is generated, Put expects that no such document exists, as a session does.
 func (s *Store) Put(ctx context.Context, doc any, id string, options ...StoreOption) (string, error) {
 	session := s.Session()
-	if named := cmp.Or(id, s.config.Conventions.currentID(doc)); named != "" && !session.completedByServer(named) {
+	if named := cmp.Or(id, s.config.Conventions.currentID(doc)); named != "" && !session.isIDCompletedByServer(named) {
 		options = append([]StoreOption{Overwrite()}, options...)
 	}
 	if err := session.Store(ctx, doc, id, options...); err != nil {

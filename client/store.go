@@ -26,9 +26,9 @@ type Store struct {
 	probes  *liveness.Tracker
 	speed   speedTest
 
-	raftIndex  atomic.Int64  // highest Raft index that the store has seen
-	sessions   atomic.Uint64 // counts sessions, for RoundRobin
-	refreshing atomic.Bool   // a topology refresh is in progress
+	raftIndex    atomic.Int64  // highest Raft index that the store has seen
+	sessionCount atomic.Uint64 // counts sessions, for RoundRobin
+	refreshing   atomic.Bool   // a topology refresh is in progress
 
 	hiloMu sync.Mutex       // guards the hilo map, but not its values
 	hilo   map[string]*hilo // by ID prefix

@@ -53,7 +53,7 @@ func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 		}
 	}
 	for ctx.Err() == nil {
-		n, ok := w.store.nodes.next(route{prefer: w.presumedOwner}, tried)
+		n, ok := w.store.nodes.next(route{preferredURL: w.presumedOwner}, tried)
 		if !ok {
 			break
 		}

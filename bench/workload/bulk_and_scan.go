@@ -24,7 +24,7 @@ func (r *engineRound) measureBulk() error {
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendKey); err != nil {
 		return err
 	}
-	r.add(Bulk, "1/s", float64(r.loaded)/time.Since(began).Seconds())
+	r.add(Bulk, "1/s", float64(r.loadedCount)/time.Since(began).Seconds())
 	if !r.config.wants(WrittenBulk, FileLoad, DiskLoad) {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (r *engineRound) measureBulk() error {
 }
 
 // dataBytes returns the total size of the loaded keys and documents.
-func (r *engineRound) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
+func (r *engineRound) dataBytes() float64 { return float64(r.loadedCount) * (keyBytes + documentBytes) }
 
 // measureDisk measures the disk space that the engine occupies, relative to dataBytes. The result
 // FileLoad counts only its data files, and DiskLoad counts all of its files.
@@ -71,22 +71,22 @@ func (r *engineRound) measureBulkInOrder() error {
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendAscendingKey); err != nil {
 		return err
 	}
-	r.add(BulkInOrder, "1/s", float64(r.loaded)/time.Since(began).Seconds())
+	r.add(BulkInOrder, "1/s", float64(r.loadedCount)/time.Since(began).Seconds())
 	return nil
 }
 
 // load commits batches of documents until count documents are stored.
 func (r *engineRound) load(count uint64, commit func([]Row) error, appendKey func([]byte, uint64) []byte) error {
 	rows := make([]Row, bulkBatchSize)
-	for r.loaded < count {
+	for r.loadedCount < count {
 		for i := range rows {
-			rows[i].Key = appendKey(rows[i].Key[:0], r.loaded+uint64(i))
-			rows[i].Value = r.documents.appendTo(rows[i].Value[:0], r.loaded+uint64(i))
+			rows[i].Key = appendKey(rows[i].Key[:0], r.loadedCount+uint64(i))
+			rows[i].Value = r.documents.appendTo(rows[i].Value[:0], r.loadedCount+uint64(i))
 		}
 		if err := commit(rows); err != nil {
-			return fmt.Errorf("commit a batch after %d documents: %w", r.loaded, err)
+			return fmt.Errorf("commit a batch after %d documents: %w", r.loadedCount, err)
 		}
-		r.loaded += bulkBatchSize
+		r.loadedCount += bulkBatchSize
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (r *engineRound) measureScan() error {
 		if err != nil {
 			return fmt.Errorf("scan: %w", err)
 		}
-		if n != r.loaded || bytes < n*documentBytes {
+		if n != r.loadedCount || bytes < n*documentBytes {
 			return errors.New("scan: the rows read differ from the rows stored")
 		}
 		rows += n

@@ -14,11 +14,11 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-const unreplicatedName = "alone" // name of a database that is on one node only
+const unreplicatedDatabaseName = "alone" // name of a database that is on one node only
 
 // measureFaults measures replication, and how slow, killed or paused nodes affect clients.
 func (r *clusterRound) measureFaults(cluster *httpCluster) error {
-	if err := cluster.database(0, unreplicatedName).createOnNodes(`"A"`); err != nil {
+	if err := cluster.database(0, unreplicatedDatabaseName).createOnNodes(`"A"`); err != nil {
 		return err
 	}
 	for _, w := range []struct {
@@ -69,9 +69,9 @@ func (r *clusterRound) measureSlowMember(cluster *httpCluster) error {
 // until it has received that write.
 func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	const pause = 2 * time.Millisecond
-	source, err1 := cluster.connect(0, replicatedName)
-	replica, err2 := cluster.connect(1, replicatedName)
-	unreplicated, err3 := cluster.connect(0, unreplicatedName)
+	source, err1 := cluster.connect(0, replicatedDatabaseName)
+	replica, err2 := cluster.connect(1, replicatedDatabaseName)
+	unreplicated, err3 := cluster.connect(0, unreplicatedDatabaseName)
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
@@ -118,11 +118,11 @@ func (r *clusterRound) measureCatchUp(cluster *httpCluster) error {
 	cluster.processes[2].stop()
 	<-time.After(r.config.duration()) // let the disk go idle before each of the two measurements
 	began := time.Now()
-	if err := load(unreplicatedName); err != nil {
+	if err := load(unreplicatedDatabaseName); err != nil {
 		return err
 	}
 	r.results.add(BulkUnreplicated, "1/s", float64(count)/time.Since(began).Seconds())
-	if err := errors.Join(load(replicatedName), cluster.awaitSameCount(0, 1)); err != nil {
+	if err := errors.Join(load(replicatedDatabaseName), cluster.awaitSameCount(0, 1)); err != nil {
 		return err
 	}
 	<-time.After(r.config.duration())

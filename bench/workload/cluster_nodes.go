@@ -13,8 +13,8 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-// replicatedName is the name of the database that is on all three nodes.
-const replicatedName = "replicated"
+// replicatedDatabaseName is the name of the database that is on all three nodes.
+const replicatedDatabaseName = "replicated"
 
 // RunHTTPCluster measures a cluster of three nodes of s.Bin. The subject "go-client" writes through
 // sessions of the Go client; any other subject uses this package's HTTP client.
@@ -57,7 +57,7 @@ func (h *httpCluster) start() (err error) {
 		h.processes = append(h.processes, p)
 		join = []string{"--join", h.processes[0].url}
 	}
-	dbOnLeader := h.database(0, replicatedName)
+	dbOnLeader := h.database(0, replicatedDatabaseName)
 	if err := WaitUntil("all nodes vote", func() bool {
 		var response struct {
 			Topology struct{ Members map[string]string }
@@ -70,7 +70,7 @@ func (h *httpCluster) start() (err error) {
 	if err := dbOnLeader.createOnNodes(`"A","B","C"`); err != nil {
 		return err
 	}
-	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: replicatedName})
+	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: replicatedDatabaseName})
 	return errors.Join(err, h.Settle())
 }
 
@@ -115,7 +115,7 @@ func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
 // key does not exist yet. Each request carries an ID that would make a retry safe, as with the
 // drivers of the compared products.
 func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
-	c, err := h.connect(0, replicatedName)
+	c, err := h.connect(0, replicatedDatabaseName)
 	switch {
 	case err != nil:
 		return nil, err
@@ -150,7 +150,7 @@ func (h *httpCluster) awaitSameCount(nodes ...int) error {
 	return WaitUntil("the nodes have the same orders", func() bool {
 		counts := make([]struct{ CountOfDocuments int }, len(nodes))
 		for i, node := range nodes {
-			if h.database(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
+			if h.database(node, replicatedDatabaseName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}
 		}

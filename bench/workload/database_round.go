@@ -20,7 +20,7 @@ type databaseRound struct {
 	results         *results
 	db              Database
 	local           LocalDatabase // db if the benchmark started its server, otherwise nil
-	loaded          uint64        // the workloads read the stored orders 0 to loaded-1
+	loadedCount     uint64        // the workloads read the stored orders 0 to loadedCount-1
 	nextOrder       atomic.Uint64 // number of the next new order
 	peakPutRate     float64       // highest rate of puts measured so far
 	peakMemoryBytes int64
@@ -108,9 +108,9 @@ func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 		took = time.Since(began)
 		return err
 	})
-	r.loaded = first + perClient*uint64(clients)
-	r.nextOrder.Store(r.loaded)
-	return float64(r.loaded-first) / took.Seconds(), err
+	r.loadedCount = first + perClient*uint64(clients)
+	r.nextOrder.Store(r.loadedCount)
+	return float64(r.loadedCount-first) / took.Seconds(), err
 }
 
 func (r *databaseRound) measureDisk() error {
@@ -223,7 +223,7 @@ func (r *databaseRound) measurePutsWithRevisions() error {
 // newGetStep returns a step that reads a random stored order.
 func (r *databaseRound) newGetStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
-	return func() error { return c.Get(rng.Uint64N(r.loaded)) }
+	return func() error { return c.Get(rng.Uint64N(r.loadedCount)) }
 }
 
 // newGetIfChangedStep returns a step that reads one of a small set of orders. After the first read
@@ -232,7 +232,7 @@ func (r *databaseRound) newGetIfChangedStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	cached := make([]uint64, cachedCount)
 	for i := range cached {
-		cached[i] = rng.Uint64N(r.loaded)
+		cached[i] = rng.Uint64N(r.loadedCount)
 	}
 	return func() error { return c.GetIfChanged(cached[rng.IntN(cachedCount)]) }
 }
@@ -252,9 +252,9 @@ func (r *databaseRound) newPatchStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, ordersPerBatch)
 	return func() error {
-		from := rng.Uint64N(r.loaded)
+		from := rng.Uint64N(r.loadedCount)
 		for i := range orders { // evenly spaced, without duplicates
-			orders[i] = (from + uint64(i)*(r.loaded/ordersPerBatch)) % r.loaded
+			orders[i] = (from + uint64(i)*(r.loadedCount/ordersPerBatch)) % r.loadedCount
 		}
 		return c.Patch(orders)
 	}

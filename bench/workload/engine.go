@@ -144,13 +144,13 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 
 // engineRound is one pass over the workloads on one engine.
 type engineRound struct {
-	config    *Config
-	open      func(dir string) (Engine, error)
-	engine    Engine
-	dir       string // directory of engine
-	documents *documentGenerator
-	results   *results
-	loaded    uint64 // measureBulk has stored the documents 0 to loaded-1
+	config      *Config
+	open        func(dir string) (Engine, error)
+	engine      Engine
+	dir         string // directory of engine
+	documents   *documentGenerator
+	results     *results
+	loadedCount uint64 // measureBulk has stored the documents 0 to loadedCount-1
 }
 
 // run runs every selected workload once, in subdirectories of dir. Most workloads share one
@@ -185,7 +185,7 @@ func (r *engineRound) withEngine(dir string, measurements ...func() error) (err 
 	if r.engine, err = r.open(dir); err != nil {
 		return fmt.Errorf("open: %w", err)
 	}
-	r.dir, r.loaded = dir, 0
+	r.dir, r.loadedCount = dir, 0
 	defer func() {
 		if closeErr := r.engine.Close(); err == nil && closeErr != nil {
 			err = fmt.Errorf("close: %w", closeErr)

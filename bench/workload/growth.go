@@ -103,10 +103,10 @@ func (r *databaseRound) loadToSize(size uint64) error {
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, FormatNumber(rate),
+		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loadedCount, FormatNumber(rate),
 			time.Since(began).Round(time.Second))
 	}
-	r.loaded = r.nextOrder.Load()
+	r.loadedCount = r.nextOrder.Load()
 	return nil
 }
 

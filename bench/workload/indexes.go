@@ -111,7 +111,7 @@ func (r *databaseRound) measureScriptedIndexes() error {
 // newFindStep returns a step that picks a random order, and queries the orders of its company.
 func (r *databaseRound) newFindStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
-	return func() error { return c.Find(rng.Uint64N(r.loaded)) }
+	return func() error { return c.Find(rng.Uint64N(r.loadedCount)) }
 }
 
 // measureGroupQuery measures the latency of the group query. The first run is not timed, since it

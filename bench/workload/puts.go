@@ -12,7 +12,7 @@ import (
 // 64 writers cause to be written.
 func (r *engineRound) measurePuts() error {
 	nextDocument := &atomic.Uint64{}
-	nextDocument.Store(r.loaded)
+	nextDocument.Store(r.loadedCount)
 	if r.config.wants(Put1) {
 		rate, err := r.putRate(nextDocument, 1, func() func([]Row) error { return r.engine.Commit }, nil)
 		if err != nil {

@@ -34,8 +34,8 @@ type Change struct {
 	Pairs     int
 }
 
-// Slower reports whether the rate has dropped by more than the noise.
-func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-changeMin }
+// IsSlower reports whether the rate has dropped by more than the noise.
+func (c Change) IsSlower() bool { return c.High < 1 && c.Ratio < 1-changeMin }
 
 // RunRegress measures the new build (candidate) and the base build alternately, for a total time of
 // about budget. A pair is one measurement of each build; the build that goes first changes from one
@@ -113,7 +113,7 @@ func PrintChanges(w io.Writer, changes []Change) error {
 	for _, c := range changes {
 		verdict := "within the noise"
 		switch {
-		case c.Slower():
+		case c.IsSlower():
 			verdict, slower = "SLOWER", append(slower, c.Name)
 		case c.Low > 1 && c.Ratio > 1+changeMin:
 			verdict = "faster"

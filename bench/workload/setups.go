@@ -43,7 +43,7 @@ func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, 
 	if err := cluster.start(); err != nil {
 		return nil, errors.Join(err, cluster.Close())
 	}
-	return &replicatedDatabase{httpDatabase: cluster.database(0, replicatedName), cluster: cluster}, nil
+	return &replicatedDatabase{httpDatabase: cluster.database(0, replicatedDatabaseName), cluster: cluster}, nil
 }
 
 // settlePause keeps the polling of Settle below 20 requests per second. At that rate or above, a
@@ -57,8 +57,8 @@ func (d *replicatedDatabase) Settle() error {
 		return err
 	}
 	return WaitUntil("the followers have all writes", func() bool {
-		etagB, _ := fetchLastEtag(d.cluster.database(1, replicatedName))
-		etagC, _ := fetchLastEtag(d.cluster.database(2, replicatedName))
+		etagB, _ := fetchLastEtag(d.cluster.database(1, replicatedDatabaseName))
+		etagC, _ := fetchLastEtag(d.cluster.database(2, replicatedDatabaseName))
 		if etagB == etagA && etagC == etagA {
 			return true
 		}

@@ -33,7 +33,7 @@ func (r *engineRound) readRate(goroutines int) (float64, error) {
 		key := make([]byte, 0, keyBytes)
 		return func() error {
 			for range readsPerStep {
-				i := rng.Uint64N(r.loaded)
+				i := rng.Uint64N(r.loadedCount)
 				key = appendKey(key[:0], i)
 				correct := false
 				if err := r.engine.Get(key, func(value []byte) { correct = isDocument(value, i) }); err != nil {

@@ -68,6 +68,6 @@ The exit code is 0 for success, 1 if the work failed, and 2 for a mistake in the
 	cli.AddGroup(root, "Files of a stopped server", offline.Commands()...)
 	root.AddCommand(newVersionCommand(), newManCommand())
 	offline.AddHints(root)
-	cli.Finish(root)
+	cli.FinalizeCommandTree(root)
 	return root
 }

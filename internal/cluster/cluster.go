@@ -85,9 +85,9 @@ func (o *Options) setDefaults() {
 // Cluster is this node's part of the cluster: its Raft log, and the State that results from
 // applying the log. Its methods are safe for concurrent use.
 type Cluster struct {
-	// holds records the databases whose cluster-wide transactions must stay in the value store; see
-	// HoldTransactions.
-	holds transactionHolds
+	// transactionHolds records the databases whose cluster-wide transactions must stay in the value
+	// store; see HoldTransactions.
+	transactionHolds transactionHolds
 
 	options         Options
 	env             *storage.Env
@@ -106,15 +106,15 @@ type Cluster struct {
 	log             *raft.Log     // owned by the Raft loop
 	// endEpoch makes the Raft loop stop running the current log and open the next one, when this
 	// node joins or leaves a cluster (see log_epoch.go). It is owned by the Raft loop.
-	endEpoch     context.CancelFunc
-	proposals    chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
-	calls        chan func()         // functions for the Raft loop to run; see runOnLoop
-	received     chan []byte         // Raft messages from peers; if full, their connections block
-	endpoint     *transport.Endpoint // nil for a node without a network
-	gossip       gossipState
-	contacts     contactTracker
-	incarnations incarnationTracker
-	refusals     refusalTracker
+	endEpoch         context.CancelFunc
+	proposals        chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
+	loopCalls        chan func()         // functions for the Raft loop to run; see runOnLoop
+	incomingMessages chan []byte         // Raft messages from peers; if full, their connections block
+	endpoint         *transport.Endpoint // nil for a node without a network
+	gossip           gossipState
+	contacts         contactTracker
+	incarnations     incarnationTracker
+	refusals         refusalTracker
 	// snapshotTransferID numbers the snapshots that this node receives, so that a transfer can
 	// detect that a later one has replaced it. It is owned by the Raft loop.
 	snapshotTransferID int64
@@ -177,9 +177,9 @@ func Open(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		options: o, env: env, encryption: o.Encryption, commandBytesMax: o.CommandBytesMax, now: o.Now, rand: o.Rand,
-		proposals: make(chan *raft.Proposal, raft.ProposalBatchMax), calls: make(chan func(), queuedCallsMax),
-		received: make(chan []byte, queuedMessagesMax),
-		done:     make(chan struct{}),
+		proposals: make(chan *raft.Proposal, raft.ProposalBatchMax), loopCalls: make(chan func(), queuedCallsMax),
+		incomingMessages: make(chan []byte, queuedMessagesMax),
+		done:             make(chan struct{}),
 	}
 	c.address.Store(new(string))
 	c.leadership.Store(&leaderState{changed: make(chan struct{})})
@@ -266,9 +266,9 @@ func (c *Cluster) Changed() (*state.State, <-chan struct{}) {
 // the log. The node applies no commands after that.
 func (c *Cluster) Done() <-chan struct{} { return c.done }
 
-// Failed returns the error that stopped the Raft loop. It returns nil while the loop runs, and if
-// Close stopped it.
-func (c *Cluster) Failed() error {
+// LoopError returns the error that stopped the Raft loop. It returns nil while the loop runs, and
+// if Close stopped it.
+func (c *Cluster) LoopError() error {
 	select {
 	case <-c.done:
 		return c.loopErr

@@ -295,8 +295,8 @@ func TestCluster_WaitIndexEndsOnApplyCancelOrClose(t *testing.T) {
 	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: state.SetNodeURL{Tag: "A"}}); !isClosed(err) {
 		t.Errorf("err = %v, want *ClosedError", err)
 	}
-	if c.Failed() != nil {
-		t.Errorf("Failed() = %v after Close, want nil", c.Failed())
+	if c.LoopError() != nil {
+		t.Errorf("Failed() = %v after Close, want nil", c.LoopError())
 	}
 }
 

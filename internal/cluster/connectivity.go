@@ -19,7 +19,7 @@ func (c *Cluster) UnreachableNodes() map[string]error {
 
 // RefusedConnections returns the recent incoming connections that this node has refused, oldest
 // first. It omits refusals with Number <= lastNumber. For the opposite case, in which other nodes
-// refuse this one, see Excluded.
+// refuse this one, see ExclusionError.
 func (c *Cluster) RefusedConnections(lastNumber uint64) []transport.Refusal {
 	if c.endpoint == nil {
 		return nil

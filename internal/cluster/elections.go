@@ -58,15 +58,15 @@ type LeaderChange struct {
 // reasonTexts has a format string for each reason. The argument of each format names the previous
 // leader.
 var reasonTexts = map[raft.Reason]string{
-	raft.Reconnected:  "contact with %s is back, without an election",
-	raft.LeaderSilent: "%s stopped responding",
-	raft.HandOver:     "%s handed over",
-	raft.Requested:    "an operator requested an election while %s was the leader",
-	raft.DiskHangs:    "%s handed over because its disk does not respond",
-	raft.DiskFull:     "%s stepped down because its disk is full",
-	raft.Stalled:      "%s stalled, because its disk does not respond or it was paused",
-	raft.NoMajority:   "%s stepped down because it cannot reach a majority",
-	raft.NewerTerm:    "%s was replaced while it was out of contact",
+	raft.Reconnected:       "contact with %s is back, without an election",
+	raft.LeaderSilent:      "%s stopped responding",
+	raft.HandOver:          "%s handed over",
+	raft.ElectionRequested: "an operator requested an election while %s was the leader",
+	raft.DiskHangs:         "%s handed over because its disk does not respond",
+	raft.DiskFull:          "%s stepped down because its disk is full",
+	raft.LoopStalled:       "%s stalled, because its disk does not respond or it was paused",
+	raft.NoMajority:        "%s stepped down because it cannot reach a majority",
+	raft.NewerTerm:         "%s was replaced while it was out of contact",
 }
 
 // String returns a sentence for the event log.
@@ -114,11 +114,11 @@ func (c *Cluster) onLeadershipChange(status raft.Status) {
 	t := &c.elections
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled &&
+	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.LoopStalled &&
 		(status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
 		// This node has already reported that it stalled. The Raft loop sees only the consequence,
 		// a newer term or a lost majority, so keep the stall as the reason.
-		status.Reason = raft.Stalled
+		status.Reason = raft.LoopStalled
 	}
 	t.raftStatus, t.stalledTicksLeft = status, 0
 	c.publishLeadershipLocked(status)
@@ -168,7 +168,7 @@ func (c *Cluster) onStall() {
 		return
 	}
 	t.stalledTicksLeft = stallRecoveryTicks
-	c.publishLeadershipLocked(raft.Status{Term: t.raftStatus.Term, Role: raft.Follower, Former: t.raftStatus.Leader, Reason: raft.Stalled})
+	c.publishLeadershipLocked(raft.Status{Term: t.raftStatus.Term, Role: raft.Follower, Former: t.raftStatus.Leader, Reason: raft.LoopStalled})
 }
 
 func (t *electionTracker) stopStallTimer() {

@@ -78,7 +78,7 @@ func (e *JoinError) Error() string {
 
 // NoMajorityError reports a request that failed because too few voters respond.
 type NoMajorityError struct {
-	Silent []string // tags of the unreachable voters
+	Unreachable []string // tags of the unreachable voters
 	// Voters is the number of all voters, including the unreachable ones.
 	Voters int
 	Cause  error // the underlying error; an *UncertainError if a command may still take effect
@@ -89,9 +89,9 @@ func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }
 func (e *NoMajorityError) Unwrap() error { return e.Cause }
 
 func (e *NoMajorityError) Error() string {
-	subject := "node " + strings.Join(e.Silent, ", ") + " is"
-	if len(e.Silent) > 1 {
-		subject = "nodes " + strings.Join(e.Silent, ", ") + " are"
+	subject := "node " + strings.Join(e.Unreachable, ", ") + " is"
+	if len(e.Unreachable) > 1 {
+		subject = "nodes " + strings.Join(e.Unreachable, ", ") + " are"
 	}
 	return fmt.Sprintf("this needs a majority, %d of %d voting nodes, and %s unreachable (%v). If the majority "+
 		"is lost for good, see 'rookery cluster recover --help'",

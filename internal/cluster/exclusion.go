@@ -42,10 +42,10 @@ func (e *ExcludedError) Error() string {
 	return text
 }
 
-// Excluded returns an *ExcludedError while the cluster refuses this node, and nil otherwise. A node
-// that merely cannot reach the others is not excluded. Excluded never blocks, and is cheap enough
-// to call for each write.
-func (c *Cluster) Excluded() error {
+// ExclusionError returns an *ExcludedError while the cluster refuses this node, and nil otherwise.
+// A node that merely cannot reach the others is not excluded. The method never blocks, and is cheap
+// enough to call for each write.
+func (c *Cluster) ExclusionError() error {
 	refusals := c.refusals.current.Load()
 	if len(refusals.Peers) == 0 {
 		return nil
@@ -98,7 +98,7 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 	// build, so refusals that called its build outdated no longer apply.
 	if stored.NewestVersion != state.NewestVersion {
 		stored.Peers = slices.DeleteFunc(stored.Peers, func(r raftstore.Refusal) bool {
-			return r.Cause == raftstore.RefusedOutdated
+			return r.Cause == raftstore.RefusedOutdatedBuild
 		})
 		stored.NewestVersion = state.NewestVersion
 	}
@@ -130,7 +130,7 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	switch {
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedRemoved:
 		return // a removed Raft ID never becomes a member again
-	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
+	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.LoopError() != nil:
 		// This node has stopped its Raft loop because it is a copy. It applies no entries until it
 		// restarts, so it stays excluded even if the peer now admits it.
 		return
@@ -172,12 +172,12 @@ func refusalCause(refused *transport.RefusedError) raftstore.RefusalCause {
 	switch {
 	case refused.Removed:
 		return raftstore.RefusedRemoved
-	case refused.Copied:
+	case refused.IsDataCopy:
 		return raftstore.RefusedCopy
-	case refused.Behind:
-		return raftstore.RefusedBehind
-	case refused.Outdated:
-		return raftstore.RefusedOutdated
+	case refused.MissedRecovery:
+		return raftstore.RefusedMissedRecovery
+	case refused.OutdatedBuild:
+		return raftstore.RefusedOutdatedBuild
 	}
 	return raftstore.RefusedOther
 }
@@ -187,7 +187,7 @@ func refusalCause(refused *transport.RefusedError) raftstore.RefusalCause {
 // refusal under the Raft ID 0, which no node has, since a removal counts no matter which node
 // reports it.
 func (c *Cluster) recordRemoval(req joinRequest) {
-	if !req.Removed || c.Failed() == nil {
+	if !req.Removed || c.LoopError() == nil {
 		return
 	}
 	st := c.State()
@@ -221,7 +221,7 @@ func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 			return
 		}
 		_, stateChanged := c.Changed()
-		err := c.Excluded()
+		err := c.ExclusionError()
 		switch {
 		case err != nil && !wasExcluded:
 			c.options.Logger.Error("this node is excluded from its cluster", "err", err)
@@ -251,13 +251,13 @@ func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error
 }
 
 // WriteGuard returns a function for a database that is being opened now. The function returns an
-// error if the database must reject writes, and nil otherwise. Besides the errors of Excluded, it
-// returns a *LogReplacedError once the node has left or rejoined the cluster: the database is then
-// about to be closed, and its files are not used again.
+// error if the database must reject writes, and nil otherwise. Besides the errors of
+// ExclusionError, it returns a *LogReplacedError once the node has left or rejoined the cluster:
+// the database is then about to be closed, and its files are not used again.
 func (c *Cluster) WriteGuard() func() error {
 	raftID := c.RaftID()
 	return func() error {
-		if err := c.Excluded(); err != nil {
+		if err := c.ExclusionError(); err != nil {
 			return err
 		}
 		if c.RaftID() != raftID {

@@ -18,16 +18,16 @@ func sleepVirtual(d time.Duration) { <-time.After(d) }
 // wantExcluded checks that n is excluded for a reason that contains text.
 func wantExcluded(t *testing.T, n *node, text string) {
 	t.Helper()
-	excluded, ok := errors.AsType[*cluster.ExcludedError](n.Excluded())
+	excluded, ok := errors.AsType[*cluster.ExcludedError](n.ExclusionError())
 	if !ok || !strings.Contains(excluded.Reason, text) {
-		t.Errorf("node %s: Excluded = %v, want a reason with %q", n.Tag(), n.Excluded(), text)
+		t.Errorf("node %s: Excluded = %v, want a reason with %q", n.Tag(), n.ExclusionError(), text)
 	}
 }
 
 func wantNotExcluded(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		if err := n.Excluded(); err != nil {
+		if err := n.ExclusionError(); err != nil {
 			t.Errorf("node %s: Excluded = %v, want nil", n.Tag(), err)
 		}
 	}
@@ -144,7 +144,7 @@ func TestExcluded_DependsOnRefusalReason(t *testing.T) {
 		a.RecordHandshake(c.RaftID(), nil)
 		wantNotExcluded(t, a)
 
-		a.RecordHandshake(c.RaftID(), &transport.RefusedError{Reason: "older build", Outdated: true})
+		a.RecordHandshake(c.RaftID(), &transport.RefusedError{Reason: "older build", OutdatedBuild: true})
 		wantExcluded(t, a, "older build")
 		tc.network.Heal(a.address)
 		sleepVirtual(5 * time.Second)

@@ -38,7 +38,7 @@ func (c *Cluster) openState() (*state.State, error) {
 
 // joiningState returns the placeholder State of a node that knows only its own identity and the
 // cluster that it has joined. Its index is 0, which distinguishes it from the State of a
-// single-node cluster (see IsAlone).
+// single-node cluster (see IsSingleNode).
 func joiningState(id raftstore.Identity, url string) (*state.State, error) {
 	initial, err := state.New(id.ClusterID, state.Node{
 		Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance,

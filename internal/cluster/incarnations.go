@@ -93,7 +93,7 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 		return refused
 	case ok && c.endpoint.IsConnected(from.RaftID, last.Number):
 		return c.refuseOverlap(from, current)
-	case c.Failed() != nil: // This node cannot store the incarnation, but still replicates its databases.
+	case c.LoopError() != nil: // This node cannot store the incarnation, but still replicates its databases.
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), contactInterval)
@@ -137,8 +137,8 @@ func copyRefusal(from transport.Identity) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here",
 			from.Tag),
-		Copied: true,
-		Remedy: "keep one of them, and stop the other one. " + remedyForCopies(from.Tag),
+		IsDataCopy: true,
+		Remedy:     "keep one of them, and stop the other one. " + remedyForCopies(from.Tag),
 	}
 }
 
@@ -158,7 +158,7 @@ func descendsFrom(peer transport.Identity, lastSeen raftstore.Incarnation) bool 
 // with an empty By field, which mean that this node has refused the other.
 func (r *memberReconciler) stopIfCopy(ctx context.Context) {
 	for _, p := range r.c.endpoint.Peers() {
-		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {
+		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.IsDataCopy && refused.By != "" {
 			failure := fault.Errorf(fault.Conflict, "this node does not take part in the cluster: %w", refused)
 			_ = r.c.runOnLoop(ctx, func() { r.c.log.Fail(failure) }) // fails only if the loop has exited already
 		}

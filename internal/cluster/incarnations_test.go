@@ -20,7 +20,7 @@ func wantStopped(t *testing.T, n *node) {
 	t.Helper()
 	select {
 	case <-n.Done():
-		if err := n.Failed(); err == nil || !strings.Contains(err.Error(), "'rookery cluster remove URL ") {
+		if err := n.LoopError(); err == nil || !strings.Contains(err.Error(), "'rookery cluster remove URL ") {
 			t.Errorf("Failed() = %v, want an error that suggests 'rookery cluster remove'", err)
 		}
 	case <-time.After(time.Minute):
@@ -49,8 +49,8 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 			tc.start(copied)
 			wantStopped(t, copied)
 			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-			if lead := copied.Leadership(); lead.Leader == copied.Tag() || original.Failed() != nil {
-				t.Errorf("leadership on the copy = %+v, Failed() on the original = %v; want another leader and nil", lead, original.Failed())
+			if lead := copied.Leadership(); lead.Leader == copied.Tag() || original.LoopError() != nil {
+				t.Errorf("leadership on the copy = %+v, Failed() on the original = %v; want another leader and nil", lead, original.LoopError())
 			}
 			tc.stop(copied)
 		}

@@ -72,7 +72,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	}
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
-		DurableIndex: c.valueStore.Applied(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
+		DurableIndex: c.valueStore.AppliedIndex(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
 		OnStatusChange: c.onLeadershipChange, DiskStalled: c.tickAndCheckDisk,
 	})
 	return err
@@ -96,7 +96,7 @@ func (c *Cluster) run(ctx context.Context) error {
 	for {
 		epochCtx, cancel := context.WithCancel(ctx)
 		c.endEpoch = cancel
-		err := c.log.Run(epochCtx, c.proposals, c.calls)
+		err := c.log.Run(epochCtx, c.proposals, c.loopCalls)
 		cancel()
 		if err != nil || ctx.Err() != nil {
 			return err
@@ -134,7 +134,7 @@ func (c *Cluster) replaceLog(b raftstore.Batch) error {
 func (c *Cluster) runOnLoop(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	select {
-	case c.calls <- func() { f(); close(done) }:
+	case c.loopCalls <- func() { f(); close(done) }:
 	case <-c.done:
 		return c.stoppedError()
 	case <-ctx.Done():
@@ -165,10 +165,10 @@ func (c *Cluster) waitBeforeRetry(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// IsAlone reports whether this node is a single-node cluster that commits entries by itself. It is
-// false for a node that was removed but has not been notified yet, and for a node that is waiting
-// for the log of its new cluster.
-func (c *Cluster) IsAlone() bool {
+// IsSingleNode reports whether this node is a single-node cluster that commits entries by itself.
+// It is false for a node that was removed but has not been notified yet, and for a node that is
+// waiting for the log of its new cluster.
+func (c *Cluster) IsSingleNode() bool {
 	st := c.State()
 	return len(st.Nodes) == 1 && st.Nodes[0].ID() == c.identity.Load().RaftID && st.Index > 0
 }
@@ -178,7 +178,7 @@ func (c *Cluster) IsAlone() bool {
 // *raft.NoLeaderError if no majority responded before the deadline; *ClosedError, *FailedError,
 // *LogReplacedError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
-	if c.endpoint == nil || c.IsAlone() {
+	if c.endpoint == nil || c.IsSingleNode() {
 		return nil // a single node publishes each command before it acknowledges it
 	}
 	ctx, stop := c.withMajorityCheck(ctx)

@@ -114,7 +114,7 @@ func (m *stateMachine) Snapshot() []byte { return state.AppendState(nil, m.state
 
 // Cleanup purges some of the values of deleted databases.
 func (m *stateMachine) Cleanup() (more bool, err error) {
-	if !m.valueStore.HasDropped() {
+	if !m.valueStore.HasDroppedDatabases() {
 		return false, nil
 	}
 	err = m.valueStore.PurgeStep()
@@ -225,7 +225,7 @@ func (b *applyBatch) apply(e *raft.Entry) error {
 // applyCommand applies e to the State or to the value store. The value store records its own
 // applied index, so each entry changes it only once, even when the log is replayed.
 func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
-	before, updateValues := b.state, b.valueStore != nil && e.Index > b.valueStore.Applied() || mutation.Is(mutation.ApplyTwice)
+	before, updateValues := b.state, b.valueStore != nil && e.Index > b.valueStore.AppliedIndex() || mutation.Is(mutation.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
 		b.state = before.WithIndex(e.Index)
 		if !updateValues {
@@ -261,7 +261,7 @@ func (b *applyBatch) markDropped(index uint64, oldState, newState *state.State, 
 	if err := b.ensureWriter(); err != nil {
 		return err
 	}
-	return b.writer.MarkDropped(index, id)
+	return b.writer.MarkDatabaseDropped(index, id)
 }
 
 // ensureWriter begins the transaction of the value store, unless it has begun already.

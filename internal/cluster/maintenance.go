@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// OfferLeadership starts a leadership transfer if this node is the leader. The target is the voter
-// with the highest match index for which eligible returns true. Unlike HandOver, OfferLeadership
+// StartHandOver starts a leadership transfer if this node is the leader. The target is the voter
+// with the highest match index for which eligible returns true. Unlike HandOver, StartHandOver
 // does not wait for the outcome.
-func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string) bool) error {
+func (c *Cluster) StartHandOver(ctx context.Context, eligible func(tag string) bool) error {
 	return c.runOnLoop(ctx, func() {
 		if c.leadership.Load().Role != raft.Leader {
 			return
@@ -30,16 +30,16 @@ func (c *Cluster) OfferLeadership(ctx context.Context, eligible func(tag string)
 	})
 }
 
-// checkRebuilt refuses to add an empty node that has the URL of an existing member, which suggests
-// that the member was rebuilt, that is, set up again without its data. Under a new tag, the node
-// would get none of the member's databases, and the old member would remain as a voter that never
-// returns. The node must not take the member's place automatically either, because its data
-// directory may only have failed to mount.
+// rejectRebuiltMember refuses to add an empty node that has the URL of an existing member, which
+// suggests that the member was rebuilt, that is, set up again without its data. Under a new tag,
+// the node would get none of the member's databases, and the old member would remain as a voter
+// that never returns. The node must not take the member's place automatically either, because its
+// data directory may only have failed to mount.
 //
 // The check is skipped if the request names a tag, if the URL is unknown, or if a tag is already
 // reserved for that URL (state.ReserveTag). It is also skipped if the cluster version is too low
 // for such reservations, which the suggested remedy needs.
-func (c *Cluster) checkRebuilt(newNode NewNode, peer transport.Identity) error {
+func (c *Cluster) rejectRebuiltMember(newNode NewNode, peer transport.Identity) error {
 	st, url := c.State(), cmp.Or(newNode.URL, peer.URL)
 	if newNode.Tag != "" || url == "" || st.ClusterVersion() < state.ObserverVersion || st.ReservedTag(url) != "" {
 		return nil

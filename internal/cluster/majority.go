@@ -22,10 +22,10 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 			continue
 		}
 		if noMajority.Voters++; !connected[n.ID()] {
-			noMajority.Silent = append(noMajority.Silent, n.Tag)
+			noMajority.Unreachable = append(noMajority.Unreachable, n.Tag)
 		}
 	}
-	if len(noMajority.Silent) == 0 || noMajority.Voters-len(noMajority.Silent) > noMajority.Voters/2 {
+	if len(noMajority.Unreachable) == 0 || noMajority.Voters-len(noMajority.Unreachable) > noMajority.Voters/2 {
 		return nil
 	}
 	return noMajority
@@ -36,7 +36,7 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 // If ctx has no deadline, it is returned unchanged, so that background work keeps waiting. A
 // single-node cluster needs no check, and also gets ctx back.
 func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
-	if _, hasDeadline := ctx.Deadline(); !hasDeadline || c.endpoint == nil || c.IsAlone() {
+	if _, hasDeadline := ctx.Deadline(); !hasDeadline || c.endpoint == nil || c.IsSingleNode() {
 		return ctx, func() {}
 	}
 	child, cancel := context.WithCancelCause(ctx)

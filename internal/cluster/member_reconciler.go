@@ -34,7 +34,7 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 		case lead.Role == raft.Leader:
 			r.reconcileAsLeader(ctx)
 		case !isMember || lead.Leader == 0 && c.now().Sub(lead.since) > contactInterval:
-			r.findPeers(ctx)
+			r.handshakeWithPeers(ctx)
 		}
 	}
 }
@@ -152,9 +152,9 @@ func (c *Cluster) IsForming() bool {
 		!slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != self.Tag && n.Role != state.Promotable })
 }
 
-// findPeers performs a handshake with each other node. This announces a new address of this node,
-// and lets a removed node learn of its removal, in which case it leaves the cluster.
-func (r *memberReconciler) findPeers(ctx context.Context) {
+// handshakeWithPeers performs a handshake with each other node. This announces a new address of
+// this node, and lets a removed node learn of its removal, in which case it leaves the cluster.
+func (r *memberReconciler) handshakeWithPeers(ctx context.Context) {
 	c := r.c
 	selfID := c.identity.Load().RaftID
 	for _, n := range c.State().Nodes {

@@ -268,8 +268,8 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 // addNode adds a node as a learner, and returns once the node has accepted its membership (see
 // adopt). The node catches up and is promoted to voter in the background.
 //
-// Each membership gets a new random Raft ID. The mutation ReuseID is a deliberate bug for tests: it
-// derives the ID from the address, so that a node that rejoins gets its old ID again.
+// Each membership gets a new random Raft ID. The mutation ReuseRaftID is a deliberate bug for
+// tests: it derives the ID from the address, so that a node that rejoins gets its old ID again.
 func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNode) (MemberResult, error) {
 	peer, err := c.probeNode(ctx, newNode.Address)
 	if err != nil {
@@ -283,17 +283,17 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	}
 	// If this node is still alone, first raise the cluster to the highest version that both nodes
 	// support.
-	if err := c.raiseIfAlone(ctx, newNodeBuild(peer).SupportedVersion()); err != nil {
+	if err := c.raiseVersionIfSingleNode(ctx, newNodeBuild(peer).SupportedVersion()); err != nil {
 		return MemberResult{}, err
 	}
 	if err := c.checkJoiningNodeVersion(peer, newNode.Address); err != nil {
 		return MemberResult{}, err
 	}
-	if err := c.checkRebuilt(newNode, peer); err != nil {
+	if err := c.rejectRebuiltMember(newNode, peer); err != nil {
 		return MemberResult{}, err
 	}
 	raftID := c.randomNonzero()
-	if mutation.Is(mutation.ReuseID) {
+	if mutation.Is(mutation.ReuseRaftID) {
 		raftID = 1000 + uint64(newNode.Address[0])
 	}
 	proposal.Command = state.AddNode{

@@ -67,7 +67,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 		for range 2 { // Try once while the node is still the leader, and once after it has stepped down.
 			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
 			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
-			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
+			if !ok || !slices.Equal(noMajority.Unreachable, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
 				t.Errorf("got %v, want a NoMajorityError that names the unreachable voter and suggests 'rookery cluster recover'", err)
 			}
 		}

@@ -43,7 +43,7 @@ func (c *Cluster) openEndpoint() {
 		Receive: func(from uint64, message []byte) {
 			c.recordContact(from, message)
 			select {
-			case c.received <- message:
+			case c.incomingMessages <- message:
 			case <-c.done:
 			}
 		},
@@ -144,7 +144,7 @@ func (c *Cluster) admit(from transport.Identity) error {
 	case state.RecoveriesEqual:
 	case state.RecoveriesBehind:
 		return &transport.RefusedError{
-			Reason: fmt.Sprintf("the cluster lost its majority and was recovered without node %s", from.Tag), Behind: true,
+			Reason: fmt.Sprintf("the cluster lost its majority and was recovered without node %s", from.Tag), MissedRecovery: true,
 			Remedy: "restart that node with --join and the URL of a node of the recovered cluster. It gets the databases " +
 				"from there, and keeps its own files in the directory Former",
 		}
@@ -164,7 +164,7 @@ func (c *Cluster) admit(from transport.Identity) error {
 			return removedRefusal(n.Tag)
 		}
 	}
-	if refused := checkOutdated(from, st.ClusterVersion()); refused != nil {
+	if refused := refuseOutdatedBuild(from, st.ClusterVersion()); refused != nil {
 		return refused
 	}
 	return c.checkIncarnation(from)
@@ -185,7 +185,7 @@ func (t raftTransport) Send(to uint64, message []byte, urgent bool) bool {
 	return t.c.endpoint.Post(to, lane, message)
 }
 
-func (t raftTransport) Received() <-chan []byte { return t.c.received }
+func (t raftTransport) Received() <-chan []byte { return t.c.incomingMessages }
 
 // Message kinds of the services in this package. A JSON service receives one requestKind message.
 // The snapshot service receives a chunkKind message for each chunk of the value store, and then an

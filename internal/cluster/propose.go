@@ -35,7 +35,7 @@ import (
 // they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	if _, isSetNodeURL := p.Command.(state.SetNodeURL); !isSetNodeURL {
-		if err := c.Excluded(); err != nil {
+		if err := c.ExclusionError(); err != nil {
 			return Result{}, err
 		}
 	}
@@ -64,7 +64,7 @@ func (c *Cluster) proposeWithRetry(ctx context.Context, p Proposal) (Result, err
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
-		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsAlone()) ||
+		if !noLeader && (!uncertain || p.RequestID == "" && !mutation.Is(mutation.RepeatUncertain) || c.IsSingleNode()) ||
 			c.waitBeforeRetry(ctx) != nil {
 			if wasUncertain && noLeader {
 				err = lastErr // only this attempt is known to have had no effect; an earlier one may still commit

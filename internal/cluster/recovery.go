@@ -140,7 +140,7 @@ func (r *recoverer) forceNewCluster(execute bool) error {
 		return err
 	}
 	r.plan = newRecoveryPlan(before, next, node)
-	r.plan.Term, r.plan.Index, r.plan.UnconfirmedEntries = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.Applied()))
+	r.plan.Term, r.plan.Index, r.plan.UnconfirmedEntries = term, lastIndex, lastIndex-min(lastIndex, max(hardState.GetCommit(), r.valueStore.AppliedIndex()))
 	if !execute {
 		return nil
 	}
@@ -158,7 +158,7 @@ func (r *recoverer) forceNewCluster(execute bool) error {
 		}},
 		HardState: &raftpb.HardState{Term: &entry.Term, Vote: new(uint64(0)), Commit: &entry.Index},
 	}
-	if err := r.batch.writer.WithTx(func(tx *storage.WriteTx) error { return r.logStore.SaveIn(tx, batch) }); err != nil {
+	if err := r.batch.writer.WithTx(func(tx *storage.WriteTx) error { return r.logStore.SaveInTx(tx, batch) }); err != nil {
 		return err
 	}
 	writer := r.batch.writer

@@ -18,8 +18,8 @@ type transactionHolds struct {
 // it (values.ConfirmTransactions), so a hold works by delaying this node's confirmation; see
 // HasTransactionHold.
 func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
-	c.holds.add(databaseID, 1)
-	return sync.OnceFunc(func() { c.holds.add(databaseID, -1) })
+	c.transactionHolds.add(databaseID, 1)
+	return sync.OnceFunc(func() { c.transactionHolds.add(databaseID, -1) })
 }
 
 // HasTransactionHold reports whether a hold currently forbids this node to confirm the transactions
@@ -29,9 +29,9 @@ func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
 // call HasTransactionHold, and confirm only that index. A hold that is taken after the call needs
 // only transactions that the replica applies later, so the confirmation cannot remove any of them.
 func (c *Cluster) HasTransactionHold(databaseID string) bool {
-	c.holds.mu.Lock()
-	defer c.holds.mu.Unlock()
-	return c.holds.counts[databaseID] > 0
+	c.transactionHolds.mu.Lock()
+	defer c.transactionHolds.mu.Unlock()
+	return c.transactionHolds.counts[databaseID] > 0
 }
 
 func (h *transactionHolds) add(databaseID string, delta int) {

@@ -34,8 +34,9 @@ const (
 	UpgradeWaiting UpgradeState = "Waiting" // fix the nodes that have an Obstacle
 )
 
-// Upgrade returns the state of the upgrade, based on each node's last handshake. It never blocks.
-func (c *Cluster) Upgrade() Upgrade {
+// UpgradeStatus returns the state of the upgrade, based on each node's last handshake. It never
+// blocks.
+func (c *Cluster) UpgradeStatus() Upgrade {
 	st, self := c.State(), c.localIdentity()
 	builds := make([]NodeBuild, len(st.Nodes))
 	for i, n := range st.Nodes {
@@ -49,8 +50,8 @@ func (c *Cluster) Upgrade() Upgrade {
 	return evaluateUpgrade(st.ClusterVersion(), builds)
 }
 
-// CheckUpgrade is like Upgrade, but contacts each node for its current build. It takes at most two
-// seconds.
+// CheckUpgrade is like UpgradeStatus, but contacts each node for its current build. It takes at
+// most two seconds.
 func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade {
 	return c.fetchUpgradeState(ctx, c.State())
 }

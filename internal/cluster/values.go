@@ -55,8 +55,8 @@ func (c *Cluster) HasRequestResult(id string) bool { return c.valueReader.HasReq
 // CheckValues verifies the values of all databases, and yields each inconsistency.
 func (c *Cluster) CheckValues() iter.Seq[error] { return c.valueReader.Check() }
 
-// RecordValues starts recording changes to the values of the database with the given ID, as this
-// node applies them. The caller must close the result. See values.Reader.Record.
-func (c *Cluster) RecordValues(id string, commitPoint func() values.CommitPoint) *values.Recorder {
+// RecordValueChanges starts recording changes to the values of the database with the given ID, as
+// this node applies them. The caller must close the result. See values.Reader.Record.
+func (c *Cluster) RecordValueChanges(id string, commitPoint func() values.CommitPoint) *values.Recorder {
 	return c.valueReader.Record(id, commitPoint)
 }

@@ -34,7 +34,7 @@ func (c *Cluster) RequireVersion(ctx context.Context, feature string, requiredVe
 	if requiredVersion <= c.State().ClusterVersion() {
 		return nil
 	}
-	if err := c.raiseIfAlone(ctx, requiredVersion); err != nil {
+	if err := c.raiseVersionIfSingleNode(ctx, requiredVersion); err != nil {
 		return err
 	}
 	if found := c.State().ClusterVersion(); found < requiredVersion {
@@ -47,14 +47,14 @@ func (c *Cluster) RequireVersion(ctx context.Context, feature string, requiredVe
 // settings allow. A larger cluster keeps its version. Unlike for RequireVersion, a version that
 // remains lower is not an error.
 func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
-	return c.raiseIfAlone(ctx, version)
+	return c.raiseVersionIfSingleNode(ctx, version)
 }
 
-// raiseIfAlone raises a single-node cluster to the given version, or as close to it as the node's
-// settings allow.
-func (c *Cluster) raiseIfAlone(ctx context.Context, version int) error {
+// raiseVersionIfSingleNode raises a single-node cluster to the given version, or as close to it as
+// the node's settings allow.
+func (c *Cluster) raiseVersionIfSingleNode(ctx context.Context, version int) error {
 	version = min(version, newNodeBuild(c.localIdentity()).SupportedVersion())
-	if !c.IsAlone() || c.State().ClusterVersion() >= version {
+	if !c.IsSingleNode() || c.State().ClusterVersion() >= version {
 		return nil
 	}
 	_, err := c.proposeWithRetry(ctx, Proposal{Command: state.RaiseVersion{To: version, Asked: []uint64{c.RaftID()}}})
@@ -84,9 +84,9 @@ func (c *Cluster) checkJoiningNodeVersion(peer transport.Identity, address strin
 	return nil
 }
 
-// checkOutdated refuses a member whose build does not know the cluster's version. Such a node
+// refuseOutdatedBuild refuses a member whose build does not know the cluster's version. Such a node
 // rarely gets as far as connecting, because it cannot read its own log.
-func checkOutdated(peer transport.Identity, version int) *transport.RefusedError {
+func refuseOutdatedBuild(peer transport.Identity, version int) *transport.RefusedError {
 	newestKnown := newNodeBuild(peer).NewestVersion
 	if newestKnown >= version {
 		return nil
@@ -94,7 +94,7 @@ func checkOutdated(peer transport.Identity, version int) *transport.RefusedError
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d",
 			peer.Tag, newestKnown, version),
-		Remedy: "upgrade that node", Outdated: true,
+		Remedy: "upgrade that node", OutdatedBuild: true,
 	}
 }
 

@@ -33,7 +33,7 @@ func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) erro
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			known, err = db.store.KnownVector(tx)
 			return err
-		}); err != nil || docstore.Contains(known, position) {
+		}); err != nil || docstore.ContainsLocalWrites(known, position) {
 			return err
 		}
 		select {

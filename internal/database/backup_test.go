@@ -114,7 +114,7 @@ func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
 func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
 	t.Parallel()
 	from, to := newOptions(memfs.New()), newOptions(memfs.New())
-	to.Encryption = storagetest.Encryption(crypt.Preferred(), 1)
+	to.Encryption = storagetest.Encryption(crypt.PreferredAlgorithm(), 1)
 	if _, err := database.OpenReadOnly(to); !errors.As(err, new(*storage.MissingError)) {
 		t.Fatalf("OpenReadOnly(empty directory) = %v, want a *storage.MissingError", err)
 	}

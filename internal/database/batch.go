@@ -14,18 +14,18 @@ import (
 // commit). It is unrelated to Batch, which is one such command.
 type batch struct {
 	db            *DB
-	commands      []*pending
+	commands      []*pendingCommand
 	sizeBytes     int // the total size of the commands' documents
 	queuedAtStart int // the length of the write queue when the batch started
-	// base is the previous batch's commit, if that was still being written when this batch started,
-	// and nil otherwise. The commands see its changes, so their outcomes are valid only if it
-	// becomes durable.
-	base *storage.Pending
+	// previousCommit is the previous batch's commit, if that was still being written when this
+	// batch started, and nil otherwise. The commands see its changes, so their outcomes are valid
+	// only if it becomes durable.
+	previousCommit *storage.Pending
 
-	touched      []string         // the collections that the batch wrote to
-	events       []changes.Change // the change events of the commands, collected only while there are subscribers
-	recorder     *recorder        // nil if no recording of commands (recorder.go) was active when the batch started
-	recordingSeq uint64           // the batch's sequence number in the recording
+	touchedCollections []string         // the collections that the batch wrote to
+	events             []changes.Change // the change events of the commands, collected only while there are subscribers
+	recorder           *recorder        // nil if no recording of commands (recorder.go) was active when the batch started
+	recordingSeq       uint64           // the batch's sequence number in the recording
 
 	sessions []*compression.Session // the compression sessions of the committed transactions
 }
@@ -80,13 +80,13 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 	if err != nil {
 		return nil, fmt.Errorf("begin write: %w", err)
 	}
-	if b.base == nil {
-		b.base = tx.Base()
+	if b.previousCommit == nil {
+		b.previousCommit = tx.Base()
 	}
 	// The transaction no longer starts on the original base, so that commit has finished. Check
 	// that it succeeded.
-	if b.base != tx.Base() {
-		if err := b.base.Wait(); err != nil {
+	if b.previousCommit != tx.Base() {
+		if err := b.previousCommit.Wait(); err != nil {
 			tx.Rollback()
 			return nil, b.wrapError(err)
 		}
@@ -96,7 +96,7 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 
 // runCommand runs p in tx, unless p has already failed. It reports whether p failed in a way that
 // requires a rollback.
-func (b *batch) runCommand(tx *storage.WriteTx, p *pending) (mustRollBack bool) {
+func (b *batch) runCommand(tx *storage.WriteTx, p *pendingCommand) (mustRollBack bool) {
 	if p.err != nil {
 		return false
 	}
@@ -174,7 +174,7 @@ func (b *batch) runOneByOne() error {
 // the transaction or its base failed, that error replaces the commands' own, because they were
 // rejected on the basis of a state that never became durable. Only a panic is kept.
 func (b *batch) setOutcomes(err error) {
-	if baseErr := b.base.Wait(); baseErr != nil {
+	if baseErr := b.previousCommit.Wait(); baseErr != nil {
 		err = b.wrapError(baseErr)
 	}
 	for _, p := range b.commands {
@@ -219,7 +219,7 @@ func isHousekeeping(cmd Command) bool {
 // stays until the commit is durable or has failed. A session compresses the documents of one
 // transaction, and collects samples of them for training dictionaries.
 func (b *batch) takeCompressionSession(tx *storage.WriteTx) {
-	if s := b.db.store.TakeSession(tx); s != nil {
+	if s := b.db.store.TakeCompressionSession(tx); s != nil {
 		b.sessions = append(b.sessions, s)
 	}
 }
@@ -270,7 +270,7 @@ func (db *DB) returnBatch(b *batch) {
 	clear(b.commands)
 	clear(b.events)
 	clear(b.sessions)
-	*b = batch{db: db, commands: b.commands[:0], events: b.events[:0], touched: b.touched[:0], sessions: b.sessions[:0]}
+	*b = batch{db: db, commands: b.commands[:0], events: b.events[:0], touchedCollections: b.touchedCollections[:0], sessions: b.sessions[:0]}
 	if cap(b.events) > reusedEventsMax {
 		b.events = nil
 	}

@@ -36,12 +36,12 @@ type batchLog struct {
 
 	mu     sync.Mutex // guards the fields below; never held while a batch runs
 	stats  BatchStats // without Recent
-	recent []BatchRun // a ring buffer of batchesKeptMax; the next slot is stats.Count modulo that size
+	recent []BatchRun // a ring buffer of recentBatchesMax; the next slot is stats.Count modulo that size
 }
 
 // add records a batch that ran from start until now. It must be called before the batch's callers
 // are woken.
-func (l *batchLog) add(start time.Time, commands []*pending) BatchRun {
+func (l *batchLog) add(start time.Time, commands []*pendingCommand) BatchRun {
 	run := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
 	for _, p := range commands {
 		if errors.Is(p.err, errOutOfOrder) {
@@ -55,10 +55,10 @@ func (l *batchLog) add(start time.Time, commands []*pending) BatchRun {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.recent) < batchesKeptMax {
+	if len(l.recent) < recentBatchesMax {
 		l.recent = append(l.recent, run)
 	} else {
-		l.recent[l.stats.Count%batchesKeptMax] = run
+		l.recent[l.stats.Count%recentBatchesMax] = run
 	}
 	stats := &l.stats
 	stats.Count++
@@ -72,18 +72,18 @@ func (l *batchLog) add(start time.Time, commands []*pending) BatchRun {
 	return run
 }
 
-// Batches returns the batch statistics, including the most recent batches.
-func (db *DB) Batches() BatchStats {
+// BatchStats returns the batch statistics, including the most recent batches.
+func (db *DB) BatchStats() BatchStats {
 	l := &db.batchLog
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	stats := l.stats
 	stats.Recent = make([]BatchRun, 0, len(l.recent))
-	if len(l.recent) < batchesKeptMax {
+	if len(l.recent) < recentBatchesMax {
 		stats.Recent = append(stats.Recent, l.recent...)
 		return stats
 	}
-	oldest := stats.Count % batchesKeptMax
+	oldest := stats.Count % recentBatchesMax
 	stats.Recent = append(append(stats.Recent, l.recent[oldest:]...), l.recent[:oldest]...)
 	return stats
 }

@@ -18,7 +18,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 	t.Parallel()
 	db := openDB(t, memfs.New())
 	runQueued(t, db, []database.Command{newPut("a", `{}`), &writeThenFail{id: "bad", fail: func() error { return errors.New("injected command failure") }}, newPut("b", `{}`)})
-	stats := db.Batches()
+	stats := db.BatchStats()
 	// The first batch holds the command with which runQueued blocks the committer. The second holds
 	// the commands that were queued behind it.
 	if len(stats.Recent) != 2 {
@@ -35,7 +35,7 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 }
 
 // The most recent batches are listed in order, however many have run. listedMax equals
-// batchesKeptMax.
+// recentBatchesMax.
 func TestBatches_KeepsTheNewest(t *testing.T) {
 	t.Parallel()
 	tiertest.MediumUnderRace(t)
@@ -46,7 +46,7 @@ func TestBatches_KeepsTheNewest(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stats := db.Batches()
+	stats := db.BatchStats()
 	if stats.Count != listedMax+extra || len(stats.Recent) != listedMax {
 		t.Fatalf("%d batches, %d listed; want 612 and 512", stats.Count, len(stats.Recent))
 	}
@@ -106,7 +106,7 @@ func TestBatches_CountsFailedCommits(t *testing.T) {
 	if err := db.Do(t.Context(), newPut("a", `{}`)); err == nil {
 		t.Fatal("a write succeeded on a broken disk")
 	}
-	if stats := db.Batches(); stats.Commands != 1 || stats.Refused != 1 {
+	if stats := db.BatchStats(); stats.Commands != 1 || stats.Refused != 1 {
 		t.Errorf("%d commands, %d refused; want 1 and 1", stats.Commands, stats.Refused)
 	}
 }

@@ -56,7 +56,7 @@ func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 			t.Errorf("batch %d: error %v, want nil before batch 30 and the injected error from there on", i, err)
 		}
 	}
-	if b := db.Batches(); b.Commands != failAt+1 || b.Refused != 1 {
+	if b := db.BatchStats(); b.Commands != failAt+1 || b.Refused != 1 {
 		t.Errorf("%d commands, %d refused; want 31 and 1", b.Commands, b.Refused)
 	}
 	stats, err := db.Stats()

@@ -133,7 +133,7 @@ func (c *cleaner) filterUnused(numbers []blob.Number) []blob.Number {
 	defer c.mu.Unlock()
 	unused := numbers[:0]
 	for _, n := range numbers {
-		if c.readers[n] > 0 && !mutation.Is(mutation.CleanUnderReader) {
+		if c.readers[n] > 0 && !mutation.Is(mutation.RemoveAttachmentDuringRead) {
 			c.skipped = true
 		} else if c.uploads[n] == nil {
 			unused = append(unused, n)

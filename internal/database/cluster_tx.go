@@ -15,7 +15,7 @@ import (
 // the transaction's Raft log index together with the documents. Transactions must therefore be
 // applied in the order of the Raft log.
 type ApplyClusterTx struct {
-	Tx     docstore.ClusterTx // identifies the transaction; Run sets Nth for each document
+	Tx     docstore.ClusterTx // identifies the transaction; Run sets Ordinal for each document
 	Writes []ClusterTxWrite
 
 	written bool // false if the transaction had already been applied here, or had arrived entirely by replication
@@ -58,7 +58,7 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		}
 	}
 	for i, w := range c.Writes {
-		if clusterTx.Nth = i; alreadyApplied[i] {
+		if clusterTx.Ordinal = i; alreadyApplied[i] {
 			continue
 		}
 		if err := w.run(tx, store, clusterTx); err != nil {

@@ -11,7 +11,7 @@ import (
 // becomes readable. The name is case-insensitive, and an empty name means any collection. Call it
 // before reading a snapshot, so that no commit is missed.
 func (db *DB) NextWrite(collection string) <-chan struct{} {
-	return db.collectionSignals.next(string(docstore.Folded(collection)))
+	return db.collectionSignals.next(string(docstore.FoldCase(collection)))
 }
 
 // collectionSignals wakes the goroutines that wait for the next commit to a collection.
@@ -19,8 +19,8 @@ type collectionSignals struct {
 	used atomic.Bool // set by the first waiter; until then, commits take no lock
 
 	mu sync.Mutex // guards channels
-	// channels is keyed by the collection's name in the form of docstore.Folded. The channel for ""
-	// is closed by a write to any collection.
+	// channels is keyed by the collection's name as docstore.FoldCase returns it. The channel for
+	// "" is closed by a write to any collection.
 	channels map[string]chan struct{}
 }
 

@@ -57,7 +57,7 @@ type Delete struct {
 	Out       DeleteResult
 
 	// output is set if a map-reduce index deletes a document that it has written from a reduce
-	// result; see docstore.Store.DeleteOutput.
+	// result; see docstore.Store.DeleteIndexOutput.
 	output *index.OutputDocument
 }
 
@@ -80,7 +80,7 @@ func (c *Delete) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tombstone, bool, error) {
 	switch {
 	case c.output != nil:
-		return store.DeleteOutput(tx, c.ID, c.output.Collection)
+		return store.DeleteIndexOutput(tx, c.ID, c.output.Collection)
 	case c.Automatic:
 		return store.DeleteAutomatically(tx, c.ID, c.Expected)
 	default:
@@ -138,17 +138,17 @@ type Batch struct {
 	Failed int
 	Etag   int64 // the database's last etag after the commands have run
 
-	// These fields order the Batch commands that are submitted with Begin (begin.go). The committer
-	// owns them. predecessor is the Batch that must be applied before this one, or nil.
+	// These fields order the Batch commands that are submitted with Begin (pending_batch.go). The
+	// committer owns them. predecessor is the Batch that must be applied before this one, or nil.
 	predecessor *Batch
-	ranIn       *storage.WriteTx // the transaction of the last run, if it succeeded
+	lastRunTx   *storage.WriteTx // the transaction of the last run, if it succeeded
 	// outOfOrder reports whether the last run failed with errOutOfOrder.
 	outOfOrder bool
 }
 
 // Run checks the read set and runs the commands. It returns the first error.
 func (b *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	switch b.ranIn = nil; {
+	switch b.lastRunTx = nil; {
 	case b.isOutOfOrder(tx):
 		err = errOutOfOrder
 	case b.Idempotency != nil:
@@ -157,7 +157,7 @@ func (b *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 		err = b.runCommands(tx, store)
 	}
 	if err == nil {
-		b.ranIn = tx
+		b.lastRunTx = tx
 	}
 	return err
 }

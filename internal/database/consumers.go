@@ -21,10 +21,10 @@ type Consumer struct {
 	db   *DB
 	name string
 
-	mu          sync.Mutex // guards the fields below
-	position    int64
-	stallReason string // why the consumer makes no progress; empty if it does
-	overdue     bool   // see SetOverdue
+	mu                sync.Mutex // guards the fields below
+	position          int64
+	stallReason       string // why the consumer makes no progress; empty if it does
+	retentionExceeded bool   // see SetRetentionExceeded
 }
 
 // runningConsumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
@@ -136,22 +136,23 @@ func (c *Consumer) RetainedTombstones() (n int64, err error) {
 	return n, err
 }
 
-// SetOverdue sets whether tombstones may be purged before the consumer has seen them. It is for a
-// consumer that has been disconnected for too long, and will learn of the deletes in another way,
-// as a replica does with ApplyCensus. The other deletion markers are still kept for it.
-func (c *Consumer) SetOverdue(overdue bool) {
+// SetRetentionExceeded sets whether tombstones may be purged before the consumer has seen them. It
+// is for a consumer that has been disconnected for too long, and will learn of the deletes in
+// another way, as a replica does with ApplyCensus. The other deletion markers are still kept for
+// it.
+func (c *Consumer) SetRetentionExceeded(overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.overdue = overdue
+	c.retentionExceeded = overdue
 }
 
 // Close marks the consumer as not running. It stays registered. Close is idempotent.
 func (c *Consumer) Close() { c.db.consumers.remove(c) }
 
-func (c *Consumer) isOverdue() bool {
+func (c *Consumer) isRetentionExceeded() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.overdue
+	return c.retentionExceeded
 }
 
 func (c *Consumer) status() string {
@@ -192,16 +193,16 @@ func (l *runningConsumers) status(name string) (status string, overdue bool) {
 	if c == nil {
 		return "Not running", false
 	}
-	return c.status(), c.isOverdue()
+	return c.status(), c.isRetentionExceeded()
 }
 
 // ConsumerState describes the progress of a consumer of the change feed.
 type ConsumerState struct {
-	Name     string // for an index, its name with the prefix "indexes/"
-	Position int64  // the etag up to which it needs no deletion markers
-	HeldBack int64  // the number of tombstones and other deletion markers after Position; 0 if Overdue
-	Overdue  bool   // tombstones are not kept for it
-	Status   string // Running, Starting, Not running, Paused, Disabled, Error, or its stall reason
+	Name              string // for an index, its name with the prefix "indexes/"
+	Position          int64  // the etag up to which it needs no deletion markers
+	RetainedMarkers   int64  // deletion markers after Position; 0 if RetentionExceeded
+	RetentionExceeded bool   // tombstones are not kept for it
+	Status            string // Running, Starting, Not running, Paused, Disabled, Error, or its stall reason
 }
 
 // Consumers returns all consumers of the change feed: first the indexes and then the others, each
@@ -212,10 +213,10 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 			return err
 		}
 		for i := range list {
-			if list[i].Overdue {
+			if list[i].RetentionExceeded {
 				continue
 			}
-			if list[i].HeldBack, err = db.store.CountDeletionMarkers(tx, list[i].Position); err != nil {
+			if list[i].RetainedMarkers, err = db.store.CountDeletionMarkers(tx, list[i].Position); err != nil {
 				return err
 			}
 		}
@@ -224,8 +225,9 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 	return list, err
 }
 
-// listConsumers returns the consumers, without setting HeldBack. Until the indexes have started,
-// their positions are unknown, so a placeholder at position 0 keeps all deletion markers for them.
+// listConsumers returns the consumers, without setting RetainedMarkers. Until the indexes have
+// started, their positions are unknown, so a placeholder at position 0 keeps all deletion markers
+// for them.
 func (db *DB) listConsumers(tx *storage.ReadTx) (list []ConsumerState, err error) {
 	followers, started, err := db.indexes.Followers(tx)
 	if err != nil {
@@ -242,7 +244,7 @@ func (db *DB) listConsumers(tx *storage.ReadTx) (list []ConsumerState, err error
 			return nil, err
 		}
 		status, overdue := db.consumers.status(c.Name)
-		list = append(list, ConsumerState{Name: c.Name, Position: c.Position, Status: status, Overdue: overdue})
+		list = append(list, ConsumerState{Name: c.Name, Position: c.Position, Status: status, RetentionExceeded: overdue})
 	}
 	return list, nil
 }
@@ -256,7 +258,7 @@ func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
 			continue
 		}
 		limits.Ranges = min(limits.Ranges, c.Position)
-		if !c.Overdue {
+		if !c.RetentionExceeded {
 			limits.Tombstones = min(limits.Tombstones, c.Position)
 		}
 	}

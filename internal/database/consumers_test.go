@@ -63,13 +63,13 @@ func TestConsumer_RetainsTombstones(t *testing.T) {
 	must(t, c.Acknowledge(t.Context(), 3))
 	must(t, c.Acknowledge(t.Context(), 1)) // the position never decreases
 	c.SetStallReason("disk full")
-	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "disk full"})
+	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, RetainedMarkers: 2, Status: "disk full"})
 	wantPurged(1)
 	c.Close()
-	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "Not running"})
+	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, RetainedMarkers: 2, Status: "Not running"})
 
 	db.MustReopen()
-	wantConsumers(t, db, database.ConsumerState{Name: "indexes", HeldBack: 2, Status: "Starting"}, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "Not running"})
+	wantConsumers(t, db, database.ConsumerState{Name: "indexes", RetainedMarkers: 2, Status: "Starting"}, database.ConsumerState{Name: "etl/a", Position: 3, RetainedMarkers: 2, Status: "Not running"})
 	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	wantPurged(0)
 	c, err = db.OpenConsumer(t.Context(), "etl/a")
@@ -154,7 +154,7 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 		t.Errorf("Acknowledge = %v, position %d; want a *docstore.MissingDocumentError and 0", err, c.Position())
 	}
 	must(t, c.Acknowledge(t.Context(), 1, &database.Delete{ID: "users/1"}))
-	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
+	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, RetainedMarkers: 1, Status: "Running"})
 }
 
 // TestCrash_KeepsConsumerPositions cuts the power at each file operation. A consumer's position
@@ -387,9 +387,9 @@ func TestConsumers_ListsIndexes(t *testing.T) {
 	must(t, err)
 	db.MustDo(&database.Delete{ID: "users/1"})
 	wantConsumers(
-		t, db, database.ConsumerState{Name: "indexes/A", Position: 1, HeldBack: 1, Status: "Paused"},
+		t, db, database.ConsumerState{Name: "indexes/A", Position: 1, RetainedMarkers: 1, Status: "Paused"},
 		// The disabled index never had the document, so it needs no tombstone for it.
 		database.ConsumerState{Name: "indexes/B", Position: 2, Status: "Disabled"},
-		database.ConsumerState{Name: "a", HeldBack: 1, Status: "Running"},
+		database.ConsumerState{Name: "a", RetainedMarkers: 1, Status: "Running"},
 	)
 }

@@ -147,16 +147,16 @@ type DB struct {
 	consumers         runningConsumers
 	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
-	changes     changes.Hub
-	outbox      outbox
-	leases      leases
-	holders     snapshotHolds
-	batchLog    batchLog
-	stalls      stallLog
-	batchPool   sync.Pool // holds *batch values
-	pendingPool sync.Pool // holds *pending values
-	cleaner     cleaner
-	indexes     *index.Set
+	changes       changes.Hub
+	outbox        outbox
+	leases        leases
+	snapshotHolds snapshotHolds
+	batchLog      batchLog
+	stalls        stallLog
+	batchPool     sync.Pool // holds *batch values
+	pendingPool   sync.Pool // holds *pendingCommand values
+	cleaner       cleaner
+	indexes       *index.Set
 }
 
 // Open opens the database in o.Dir, and creates it if it does not exist. Errors come from package
@@ -174,7 +174,7 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	o.Storage.ReaderJournalBytesMax = cmp.Or(o.Storage.ReaderJournalBytesMax, heldBackBytesMax)
+	o.Storage.ReaderJournalBytesMax = cmp.Or(o.Storage.ReaderJournalBytesMax, readerJournalBytesDefault)
 	env, err := storage.Open(envOptions)
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)

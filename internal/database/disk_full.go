@@ -57,7 +57,7 @@ func (b *batch) onlyDeletes() bool {
 // run again without them. It returns false if the batch's base commit has failed, because then all
 // commands fail.
 func (b *batch) failNonDeletes(err error) (retry bool) {
-	if !isDiskFull(err) || b.base.Wait() != nil {
+	if !isDiskFull(err) || b.previousCommit.Wait() != nil {
 		return false
 	}
 	for _, p := range b.commands {

@@ -21,11 +21,12 @@
 // A rejected command fails alone. If it has not changed anything, the batch continues. Otherwise
 // the transaction is rolled back, and the other commands run again without it.
 //
-// A caller that writes a stream of Batch commands can keep two in flight with Begin (begin.go).
+// A caller that writes a stream of Batch commands can keep two in flight with Begin
+// (pending_batch.go).
 //
-// Requests and operations run inside WithWriteConcern or RunLoad (replicas.go), which track their
-// commands through the context, and wait for the other replicas before the caller acknowledges the
-// writes.
+// Requests and operations run inside WithWriteConcern or RunBulkLoad (replicas.go), which track
+// their commands through the context, and wait for the other replicas before the caller
+// acknowledges the writes.
 //
 // Changes are published to subscribers (outbox.go, package changes) after they are durable and
 // readable, so a subscriber can always read what it is notified of. They are published before Do
@@ -61,5 +62,5 @@
 //   - writeQueue.mu is never held while a command runs, a transaction commits or a change is
 //     published.
 //   - leases.mu is held while a read transaction is opened or closed.
-//   - outbox.publishing is acquired before outbox.mu.
+//   - outbox.publishMu is acquired before outbox.mu.
 package database

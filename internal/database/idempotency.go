@@ -18,11 +18,11 @@ import (
 // Idempotency makes a Batch take effect at most once, no matter how often and to which node it is
 // sent. See ADR 0060.
 type Idempotency struct {
-	ID    receipt.ID
-	Tried []string // the tags of the nodes that may already have run the Batch
-	// Respond builds the response to store from the results of the commands. It runs in the
+	ID             receipt.ID
+	AttemptedNodes []string // the tags of the nodes that may already have run the Batch
+	// BuildResponse builds the response to store from the results of the commands. It runs in the
 	// committer's goroutine, inside the transaction. An error rolls the Batch back.
-	Respond func() ([]byte, error)
+	BuildResponse func() ([]byte, error)
 
 	// Out is the result: the receipt, which holds the response.
 	Out      receipt.Receipt
@@ -55,7 +55,7 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 	if err := i.checkRetry(tx, store, batch); err != nil {
 		return err
 	}
-	response, err := i.Respond()
+	response, err := i.BuildResponse()
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 // checkRetry rejects a Batch that would take effect twice if another node has also run it.
 func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
 	selfTag, _ := store.LastWriter()
-	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.Tried), func(tag string) bool { return tag == selfTag })}
+	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.AttemptedNodes), func(tag string) bool { return tag == selfTag })}
 	if len(r.otherNodes) == 0 {
 		return nil
 	}

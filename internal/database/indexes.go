@@ -18,7 +18,7 @@ func (o *Options) indexOptions(db *DB) index.Options {
 	return index.Options{
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
 		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes,
-		Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, Values: o.Values,
+		Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, CompareExchange: o.Values,
 		BatchBytesMax: o.BatchBytesMax,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,

@@ -167,7 +167,7 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 		queryIndex(t, db, byTotal, "total", `1`)
 		s, err := byName.Stats()
 		must(t, err)
-		names, _ := db.Indexes().Obsolete()
+		names, _ := db.Indexes().ObsoleteAutoIndexes()
 		if s.State != state || !slices.Equal(names, obsolete) {
 			t.Errorf("after %d minutes: %s, obsolete %v; want %s, %v", minutes.Load(), s.State, names, state, obsolete)
 		}
@@ -180,7 +180,7 @@ func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	queryIndex(t, db, byName, "name", `"ada"`)
 	queryOtherAndWantState(index.StateNormal)
 	minutes.Add(100 * 60)
-	if names, _ := db.Indexes().Obsolete(); len(names) > 0 {
+	if names, _ := db.Indexes().ObsoleteAutoIndexes(); len(names) > 0 {
 		t.Errorf("obsolete although no index was queried: %v", names)
 	}
 	queryOtherAndWantState(index.StateIdle, "Auto/Users/Byname")

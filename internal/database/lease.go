@@ -41,7 +41,7 @@ type leases struct {
 type lease struct {
 	Lease
 
-	description string // shown in Holders
+	description string // shown in SnapshotHolders
 	started     time.Time
 	tx          *storage.ReadTx // pins the state; each reader uses its own clone of this transaction
 }
@@ -127,7 +127,7 @@ func (db *DB) EndLease(token string) error {
 // ViewLease is like View on a leased snapshot, and may be called concurrently. If the lease has
 // ended, it returns a *LeaseEndedError; it never reads another state instead.
 func (db *DB) ViewLease(token string, fn func(tx *storage.ReadTx) error) error {
-	return db.ViewHeld(new(SnapshotHold), token, fn)
+	return db.ViewWithHold(new(SnapshotHold), token, fn)
 }
 
 // read opens a new transaction on the leased snapshot. The caller must close it.
@@ -168,7 +168,7 @@ func (ls *leases) dropLocked(shouldDrop func(*lease) bool) {
 // ExpireSnapshots therefore ends all leases, so that a slow reader never causes a write to be
 // rejected.
 func (db *DB) ExpireSnapshots() {
-	db.abortHolders()
+	db.abortReadersOverLimit()
 	if db.leases.count.Load() == 0 {
 		return
 	}

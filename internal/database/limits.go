@@ -49,21 +49,22 @@ const (
 	lowSpaceUnflushedBytes = 64 << 20
 	lowSpaceJournalBytes   = 1 << 20
 
-	// heldBackBytesMax is the default of StorageOptions.ReaderJournalBytesMax. That is roughly the
-	// disk space that journals take anyway under a heavy write load. On a full disk, the limit is
-	// divided by lowSpaceHeldBackDivisor.
-	heldBackBytesMax        = 512 << 20
-	lowSpaceHeldBackDivisor = 16
+	// readerJournalBytesDefault is the default of StorageOptions.ReaderJournalBytesMax. That is
+	// roughly the disk space that journals take anyway under a heavy write load. On a full disk,
+	// the limit is divided by lowSpaceReaderJournalDivisor.
+	readerJournalBytesDefault    = 512 << 20
+	lowSpaceReaderJournalDivisor = 16
 
-	// batchesKeptMax is the number of recent batches that BatchStats.Recent lists: a quarter of a
+	// recentBatchesMax is the number of recent batches that BatchStats.Recent lists: a quarter of a
 	// second's worth at the highest rate, at 56 bytes each.
-	batchesKeptMax = 512
+	recentBatchesMax = 512
 
-	// A batch that takes at least stallMin, the time of a hundred commits on an SSD, is a stall.
-	// DB.Stalls lists the stallsMax longest stalls that began within the last stallsKeptFor.
-	stallMin      = 10 * time.Millisecond
-	stallsMax     = 10
-	stallsKeptFor = 10 * time.Minute
+	// A batch that takes at least stallThreshold, the time of a hundred commits on an SSD, is a
+	// stall. DB.Stalls lists the stallsMax longest stalls that began within the last
+	// stallRetention.
+	stallThreshold = 10 * time.Millisecond
+	stallsMax      = 10
+	stallRetention = 10 * time.Minute
 
 	reusedEventsMax = 8192 // the largest capacity of a change event slice that a batch passes on for reuse
 

@@ -12,9 +12,9 @@ import (
 // lease ends, as it does when the memory for page versions runs low (see ExpireSnapshots), the read
 // continues on the newest snapshot. A LongRead is not safe for concurrent use.
 type LongRead struct {
-	db    *DB
-	token string
-	Moves int // how often the read has moved to a newer snapshot
+	db               *DB
+	token            string
+	SnapshotRenewals int // how often the read has moved to a newer snapshot
 }
 
 // BeginLongRead starts a read on the newest committed state. The errors are the same as for
@@ -36,7 +36,7 @@ func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 		return err
 	}
 	l.token = next.Token
-	l.Moves++
+	l.SnapshotRenewals++
 	return l.db.ViewLease(l.token, fn)
 }
 

@@ -16,10 +16,10 @@ import (
 // that are still queued, and then its own. So when Do returns, its changes have been published, and
 // no batch has to wait for a goroutine that has not been scheduled.
 type outbox struct {
-	// publishing serializes publishing, to preserve the order. It is acquired before mu, and only
+	// publishMu serializes publishing, to preserve the order. It is acquired before mu, and only
 	// after the goroutine has passed on the committer role, so waiting for it never delays the next
 	// batch.
-	publishing sync.Mutex
+	publishMu sync.Mutex
 
 	mu        sync.Mutex           // guards the fields below; held only briefly
 	queue     []commitNotification // in commit order
@@ -51,8 +51,8 @@ func (o *outbox) publish(hub *changes.Hub, seq uint64) {
 	if seq == 0 {
 		return
 	}
-	o.publishing.Lock()
-	defer o.publishing.Unlock()
+	o.publishMu.Lock()
+	defer o.publishMu.Unlock()
 	for {
 		notification, ok := o.take(seq)
 		if !ok {

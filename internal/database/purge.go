@@ -29,8 +29,8 @@ func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 func (c *PurgeTombstones) SizeBytes() int { return 0 }
 
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
-// acknowledged. For tombstones it ignores overdue consumers (see Consumer.SetOverdue). It returns
-// the number of document tombstones removed, and stops early if ctx ends.
+// acknowledged. For tombstones it ignores overdue consumers (see Consumer.SetRetentionExceeded). It
+// returns the number of document tombstones removed, and stops early if ctx ends.
 func (db *DB) CleanTombstones(ctx context.Context, maxEtag int64) (removed int, err error) {
 	for {
 		var purgeable bool

@@ -16,7 +16,7 @@ func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 	for {
 		var expired []string
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
-			expired, err = db.store.Receipts().Expired(tx, cmd.now, 1)
+			expired, err = db.store.Receipts().ExpiredWriters(tx, cmd.now, 1)
 			return err
 		}); err != nil || len(expired) == 0 {
 			return removed, err

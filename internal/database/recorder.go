@@ -214,7 +214,7 @@ func wrapDiskFull(err error) error {
 }
 
 // appendRecorded appends the recording entry for a completed command.
-func appendRecorded(dst []byte, p *pending, at time.Time) []byte {
+func appendRecorded(dst []byte, p *pendingCommand, at time.Time) []byte {
 	e := recording.Entry{Tx: uint64(p.tx), At: at, Committed: p.err == nil}
 	if p.err != nil {
 		e.Fault = fault.Of(p.err)

@@ -79,7 +79,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 		must(t, err)
 		result, err := replayed.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
 		must(t, err)
-		if result.Commands == 0 || result.Transactions == 0 || result.Transactions >= result.Commands || result.Skipped == 0 || result.CutShort {
+		if result.Commands == 0 || result.Transactions == 0 || result.Transactions >= result.Commands || result.Skipped == 0 || result.Truncated {
 			t.Errorf("seed %d: Replay = %+v, want a complete recording with merged and skipped commands", seed, result)
 		}
 		got := readModel(t, replayed)
@@ -234,7 +234,7 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	}
 	replayed := openDB(t, memfs.New())
 	result, err := replayed.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
-	if err != nil || !result.CutShort || result.Commands == 0 || result.Commands >= commands {
+	if err != nil || !result.Truncated || result.Commands == 0 || result.Commands >= commands {
 		t.Errorf("Replay = %+v, %v, want a truncated recording with some of the commands", result, err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// refusalValidFor is how long after a refused write CanWrite assumes that later writes are refused
-// too. The time is limited, because a smaller write may still fit.
+// refusalValidFor is how long after a refused write CheckWritable assumes that later writes are
+// refused too. The time is limited, because a smaller write may still fit.
 const refusalValidFor = 10 * time.Second
 
 // refusal records that storage refused the last write, because the disk was full or because readers
@@ -18,11 +18,11 @@ type refusal struct {
 	at  time.Time
 }
 
-// CanWrite returns the reason why writes are currently refused, or nil. For refusalValidFor after a
-// refused write, it returns that write's error. After that it checks whether the cause is gone,
-// without needing another write: it tries to allocate the missing disk space, and checks whether
-// readers of old snapshots still retain much memory.
-func (db *DB) CanWrite() error {
+// CheckWritable returns the reason why writes are currently refused, or nil. For refusalValidFor
+// after a refused write, it returns that write's error. After that it checks whether the cause is
+// gone, without needing another write: it tries to allocate the missing disk space, and checks
+// whether readers of old snapshots still retain much memory.
+func (db *DB) CheckWritable() error {
 	if err := db.env.CanWrite(); err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func (db *DB) CanWrite() error {
 }
 
 // LastRefusal returns the error of the last write if it failed for lack of disk space or memory,
-// and nil otherwise. Unlike CanWrite it does no I/O, and does not know whether space has become
-// available since.
+// and nil otherwise. Unlike CheckWritable it does no I/O, and does not know whether space has
+// become available since.
 func (db *DB) LastRefusal() error {
 	if last := db.lastRefusal.Load(); last != nil {
 		return last.err

@@ -19,7 +19,7 @@ type ReplayResult struct {
 	Commands     int  // the commands that were run
 	Transactions int  // the transactions that they were recorded in, and run in again
 	Skipped      int  // the commands that had been rejected, or whose kind cannot be replayed
-	CutShort     bool // the recording ends in the middle of an entry; all earlier entries were run
+	Truncated    bool // the recording ends in the middle of an entry; all earlier entries were run
 }
 
 // Replay runs the commands of a recording. Commands that shared a transaction share one again.
@@ -42,7 +42,7 @@ func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) 
 		}
 	}
 	if truncated := (*recording.TruncatedError)(nil); errors.As(err, &truncated) {
-		r.result.CutShort, err = true, io.EOF
+		r.result.Truncated, err = true, io.EOF
 	}
 	if errors.Is(err, io.EOF) {
 		err = r.flush(ctx)

@@ -15,8 +15,8 @@ type Replicas interface {
 	RequiresMajority() bool
 	// AwaitMajority returns nil when a majority of the replicas has the writes durably.
 	AwaitMajority(ctx context.Context, w Writes) error
-	// Throttle delays the next batch of a bulk load (see RunLoad) while the majority lags. It fails
-	// only if ctx ends.
+	// Throttle delays the next batch of a bulk load (see RunBulkLoad) while the majority lags. It
+	// fails only if ctx ends.
 	Throttle(ctx context.Context) error
 	// Stage copies an upload to the other replicas before a command attaches it. It is best effort,
 	// and fails only if ctx ends.
@@ -52,14 +52,14 @@ func (db *DB) WithWriteConcern(ctx context.Context, work func(context.Context) e
 	return db.runTracked(ctx, &writeTracker{replicaID: db.id}, work)
 }
 
-// RunLoad is WithWriteConcern for a bulk load: work that writes batch after batch, such as an
+// RunBulkLoad is WithWriteConcern for a bulk load: work that writes batch after batch, such as an
 // import. Regardless of the write concern, each of its commands first waits while the majority
 // lags.
 //
 // A load that finds nothing to do counts as a command that changed nothing, because it may be the
 // retry of a delete by query whose first attempt still lacks a majority.
-func (db *DB) RunLoad(ctx context.Context, work func(context.Context) error) error {
-	t := &writeTracker{replicaID: db.id, isLoad: true}
+func (db *DB) RunBulkLoad(ctx context.Context, work func(context.Context) error) error {
+	t := &writeTracker{replicaID: db.id, isBulkLoad: true}
 	return db.runTracked(ctx, t, func(ctx context.Context) error {
 		if err := work(ctx); err != nil {
 			return err
@@ -106,8 +106,8 @@ type writeTracker struct {
 	// replicaID is the DB.ID of the tracked database. Writes to other databases with the same
 	// context are not tracked.
 	replicaID string
-	// isLoad is set by RunLoad: each command is throttled.
-	isLoad bool
+	// isBulkLoad is set by RunBulkLoad: each command is throttled.
+	isBulkLoad bool
 
 	mu        sync.Mutex // guards the fields below
 	writes    Writes
@@ -140,11 +140,11 @@ func (t *writeTracker) result() (w Writes, ok bool) {
 	return t.writes, t.hasWrites
 }
 
-// throttle delays a command of a bulk load (see RunLoad) while the majority lags. It does nothing
-// for other commands.
+// throttle delays a command of a bulk load (see RunBulkLoad) while the majority lags. It does
+// nothing for other commands.
 func (db *DB) throttle(ctx context.Context) error {
 	t, r := db.trackerFromContext(ctx), db.replicas.Load()
-	if t == nil || !t.isLoad || r == nil {
+	if t == nil || !t.isBulkLoad || r == nil {
 		return nil
 	}
 	return (*r).Throttle(ctx)
@@ -152,7 +152,7 @@ func (db *DB) throttle(ctx context.Context) error {
 
 // describeWrites returns the Writes of one committed command, from the etags that runPending has
 // recorded before and after it.
-func (db *DB) describeWrites(p *pending) Writes {
+func (db *DB) describeWrites(p *pendingCommand) Writes {
 	w := Writes{Etag: p.etagAfter, HasNoOp: p.etagAfter == p.etagBefore}
 	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil && b.Idempotency.Replayed {
 		w.Replayed = changevector.Vector{db.BatchPosition(b)}

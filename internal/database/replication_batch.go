@@ -14,14 +14,14 @@ import (
 // in that replica's feed, in one transaction. Applying the same changes again is harmless.
 //
 // It fails with a *blob.MissingError, and stores nothing, if an attachment's content is neither
-// stored, nor uploaded, nor listed in Lost. That happens if the content was removed after the
-// receiver had checked for it.
+// stored, nor uploaded, nor in LostContents. That happens if the content was removed after
+// the receiver had checked for it.
 type ReplicationBatch struct {
-	Source   string          // the ID of the sending replica; the key under which the position is stored
-	From, To bundle.Position // positions in the sender's change feed; From is the To of the previous batch
-	Items    []bundle.Item
-	Contents bundle.ContentLookup // the attachment contents that were uploaded in advance
-	Lost     map[blob.Hash]bool   // contents that the sender no longer has; the items are stored without them
+	Source       string          // the ID of the sending replica; the key under which the position is stored
+	From, To     bundle.Position // positions in the sender's change feed; From is the To of the previous batch
+	Items        []bundle.Item
+	Contents     bundle.ContentLookup // the attachment contents that were uploaded in advance
+	LostContents map[blob.Hash]bool   // contents that the sender no longer has; the items are stored without them
 
 	// Known is the part of the sender's known vector that this replica also has after the batch;
 	// see AdvanceKnown. Settled is the sender's settled vector; see AdvanceSettled.
@@ -37,8 +37,8 @@ type ReplicationBatch struct {
 
 	Out changevector.Vector // the result: this replica's known vector after the batch
 	// the result: how many of Items this replica already had; External is not counted
-	Repeated      int
-	RepeatedBytes int
+	DuplicateItems int
+	DuplicateBytes int
 }
 
 // allItems returns the items of the batch, whether it is external or not.
@@ -102,14 +102,14 @@ func (b *ReplicationBatch) advanceFurthest(tx *storage.WriteTx, store *bundle.St
 
 // apply stores the items. It holds a reference to each attachment's blob meanwhile, so no item
 // removes a blob that a later item needs. An item that does not advance the last etag has changed
-// nothing, and counts as Repeated.
+// nothing, and counts in DuplicateItems.
 func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
 	retained, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {
 		return err
 	}
 	for _, a := range missing {
-		if !b.Lost[a.Hash] {
+		if !b.LostContents[a.Hash] {
 			return &blob.MissingError{Hash: a.Hash}
 		}
 	}
@@ -122,7 +122,7 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 	if err != nil {
 		return err
 	}
-	b.Repeated, b.RepeatedBytes = 0, 0 // reset the results, because the command may run again
+	b.DuplicateItems, b.DuplicateBytes = 0, 0 // reset the results, because the command may run again
 	for i := range b.Items {
 		if err := store.Apply(tx, &b.Items[i], settled); err != nil {
 			return fmt.Errorf("change %q of another replica: %w", b.Items[i].ID, err)
@@ -132,8 +132,8 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 			return err
 		}
 		if after == before {
-			b.Repeated++
-			b.RepeatedBytes += itemSizeBytes(&b.Items[i])
+			b.DuplicateItems++
+			b.DuplicateBytes += itemSizeBytes(&b.Items[i])
 		}
 		before = after
 	}

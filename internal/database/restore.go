@@ -20,11 +20,11 @@ import (
 type Restore struct {
 	In      bundle.RestoredDocument
 	Compare bool // compare the document with the existing one, and set Found
-	// KeepOthers, together with Compare, protects a stored document that has the same ID but is
-	// probably unrelated to the imported one. The command then fails with a
+	// RejectIDCollisions, together with Compare, protects a stored document that has the same ID
+	// but is probably unrelated to the imported one. The command then fails with a
 	// *docstore.CollectionMismatchError if that document is in another collection, and with a
 	// *docstore.InvalidIDError if its ID differs in case.
-	KeepOthers bool
+	RejectIDCollisions bool
 
 	// the result: the attachments that were omitted because their contents are unavailable
 	Missing []bundle.Attachment
@@ -37,15 +37,15 @@ type ExistingDocument uint8
 
 // The values of ExistingDocument.
 const (
-	FoundNothing   ExistingDocument = iota
-	FoundSame                       // the same document; nothing was written
-	FoundOther                      // another version of the document
-	FoundElsewhere                  // a document in another collection
+	FoundNothing           ExistingDocument = iota
+	FoundSame                               // the same document; nothing was written
+	FoundOtherVersion                       // another version of the document
+	FoundInOtherCollection                  // a document in another collection
 )
 
 // Run implements Command. bundle.Store.Restore writes nothing if the stored document is identical,
 // so an unchanged etag afterwards means FoundSame. A document in conflict has no etag to compare,
-// and stays FoundOther.
+// and stays FoundOtherVersion.
 func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if older, err := c.isOlderHiLo(tx, store); err != nil || older {
 		return err
@@ -54,7 +54,7 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.Missing, err = store.Restore(tx, c.In); err != nil || c.Found != FoundOther || existing.Etag == 0 {
+	if c.Missing, err = store.Restore(tx, c.In); err != nil || c.Found != FoundOtherVersion || existing.Etag == 0 {
 		return err
 	}
 	current, _, err := store.Get(tx, c.In.Put.ID)
@@ -68,7 +68,7 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // their extensions.
 func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
 	existing, err := c.findExisting(tx, store)
-	if c.Found == FoundOther && existing.Etag != 0 && bytes.Equal(existing.Data, c.In.Put.Data) {
+	if c.Found == FoundOtherVersion && existing.Etag != 0 && bytes.Equal(existing.Data, c.In.Put.Data) {
 		c.Found = FoundSame
 	}
 	return err
@@ -82,7 +82,7 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 	}
 	existing, ok, err := store.Get(tx, c.In.Put.ID)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
-		c.Found = FoundOther
+		c.Found = FoundOtherVersion
 		return docstore.Document{}, nil
 	}
 	if err != nil || !ok {
@@ -90,20 +90,20 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 	}
 	importedCollection, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(importedCollection.Str(), docstore.EmptyCollection); {
-	case c.KeepOthers && existing.ID != c.In.Put.ID:
+	case c.RejectIDCollisions && existing.ID != c.In.Put.ID:
 		// The IDs differ only in case. In the source of the import, they may be two different keys.
 		return existing, &docstore.InvalidIDError{
 			ID: c.In.Put.ID, Reason: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
 				" already exists; take the IDs from another field",
 		}
 	case strings.EqualFold(existing.Collection, collection):
-		c.Found = FoundOther
-	case c.KeepOthers && existing.Collection != docstore.EmptyCollection:
+		c.Found = FoundOtherVersion
+	case c.RejectIDCollisions && existing.Collection != docstore.EmptyCollection:
 		return existing, &docstore.CollectionMismatchError{ID: existing.ID, Existing: existing.Collection, Given: collection}
 	case existing.Collection == docstore.EmptyCollection: // the document only gains the collection that it lacked
-		c.Found = FoundOther
+		c.Found = FoundOtherVersion
 	default:
-		c.Found = FoundElsewhere
+		c.Found = FoundInOtherCollection
 	}
 	return existing, nil
 }

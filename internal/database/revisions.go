@@ -18,7 +18,7 @@ type Revert struct {
 // Run reverts the document. It returns an error of kind fault.Invalid if the document has no such
 // revision.
 func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	revision, ok, err := store.RevisionAt(tx, c.ChangeVector)
+	revision, ok, err := store.RevisionByVector(tx, c.ChangeVector)
 	if err != nil {
 		return err
 	}

@@ -49,12 +49,12 @@ type ApplySeriesPolicies struct {
 	ID, Name string
 	Policies *timeseries.Configuration
 	Now      timeseries.Instant
-	More     bool // the result: more work remains
+	HasMore  bool // the result: more work remains
 }
 
 // Run implements Command.
 func (c *ApplySeriesPolicies) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.More, err = store.ApplySeriesPolicies(tx, c.ID, c.Name, c.Policies, c.Now)
+	c.HasMore, err = store.ApplySeriesPolicies(tx, c.ID, c.Name, c.Policies, c.Now)
 	return err
 }
 

@@ -58,7 +58,7 @@ func (db *DB) Stalls() []Stall {
 // backpressure to it. To infer the cause, it compares the I/O of the documents' environment, which
 // is the first of DB.Environments, with the I/O of each index.
 func (db *DB) recordStall(run BatchRun, throttled bool) {
-	if run.Duration < stallMin || !db.stalls.isAmongLongest(run) {
+	if run.Duration < stallThreshold || !db.stalls.isAmongLongest(run) {
 		return
 	}
 	end := run.Start.Add(run.Duration)
@@ -172,5 +172,5 @@ func (l *stallLog) add(s Stall) {
 }
 
 func (l *stallLog) expireLocked(now time.Time) {
-	l.longest = slices.DeleteFunc(l.longest, func(s Stall) bool { return now.Sub(s.Start) > stallsKeptFor })
+	l.longest = slices.DeleteFunc(l.longest, func(s Stall) bool { return now.Sub(s.Start) > stallRetention })
 }

@@ -30,7 +30,7 @@ type Command interface {
 // After that point, Do waits for the outcome. The error is the command's own error, an error of
 // kind fault.Unavailable, a *ClosedError, or an error of the storage commit.
 //
-// If ctx comes from WithWriteConcern or RunLoad, the command is tracked for the write concern.
+// If ctx comes from WithWriteConcern or RunBulkLoad, the command is tracked for the write concern.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
 	if err := db.throttle(ctx); err != nil {
 		return err
@@ -52,9 +52,9 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 		return err
 	}
 	tracker := db.trackerFromContext(ctx)
-	p, ok := db.pendingPool.Get().(*pending)
+	p, ok := db.pendingPool.Get().(*pendingCommand)
 	if !ok {
-		p = &pending{wake: make(chan signal, 1)}
+		p = &pendingCommand{wake: make(chan signal, 1)}
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
 	p.tracked = tracker != nil
@@ -100,8 +100,8 @@ func (db *DB) commitBatch() {
 		db.changes.Publish(batch.events)
 		seq = 0
 	}
-	mayHaveGarbage := db.store.TakeReleased()
-	batch.touched = db.store.TakeTouched(batch.touched[:0])
+	mayHaveGarbage := db.store.TakeGarbageFlag()
+	batch.touchedCollections = db.store.TakeTouchedCollections(batch.touchedCollections[:0])
 	db.queue.handOver()
 	if err == nil {
 		err = commit.Wait()
@@ -110,8 +110,8 @@ func (db *DB) commitBatch() {
 		db.cleaner.wake()
 	}
 	if err == nil {
-		db.indexes.Notify(batch.touched)
-		db.collectionSignals.wake(batch.touched)
+		db.indexes.Notify(batch.touchedCollections)
+		db.collectionSignals.wake(batch.touchedCollections)
 	}
 	db.commitSignal.wake()
 	batch.setOutcomes(err)
@@ -126,7 +126,7 @@ func (db *DB) commitBatch() {
 
 // runPending runs the command of p. If p is tracked for the write concern, runPending also records
 // the last etag before and after the command.
-func (db *DB) runPending(tx *storage.WriteTx, p *pending) (err error) {
+func (db *DB) runPending(tx *storage.WriteTx, p *pendingCommand) (err error) {
 	if !p.tracked {
 		return db.runCommand(tx, p.cmd)
 	}

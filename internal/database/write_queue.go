@@ -17,14 +17,14 @@ const (
 	signalCommit               // the command is first in the queue, and its caller must commit the next batch
 )
 
-// pending is a command in the queue.
-type pending struct {
+// pendingCommand is a command in the queue.
+type pendingCommand struct {
 	cmd  Command
 	err  error
 	tx   storage.TxID // the transaction that the command last ran in
 	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
-	// tracked is set if the caller runs inside WithWriteConcern or RunLoad. The committer then
+	// tracked is set if the caller runs inside WithWriteConcern or RunBulkLoad. The committer then
 	// records the last etag before and after the command, for DB.describeWrites.
 	tracked               bool
 	etagBefore, etagAfter int64
@@ -41,7 +41,7 @@ type writeQueue struct {
 	wakeup chan struct{}
 
 	mu               sync.Mutex // guards the fields below
-	waiting          []*pending
+	waiting          []*pendingCommand
 	hasCommitter     bool // a caller is the committer, or has been signaled to become it
 	growing          bool // the committer is waiting on wakeup
 	unwrittenBatches int  // the number of batches that have run and are not written yet
@@ -56,7 +56,7 @@ func newWriteQueue(name string, bytesMax int) *writeQueue {
 }
 
 // add queues p. It returns true if the caller must commit the next batch.
-func (q *writeQueue) add(p *pending) (isCommitter bool, err error) {
+func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -81,7 +81,7 @@ func (q *writeQueue) add(p *pending) (isCommitter bool, err error) {
 // wait blocks until p has completed (false) or its caller must commit the next batch (true). If ctx
 // ends while p is still queued, wait withdraws it. Once p is in a batch, it can no longer be
 // canceled, so wait waits for its outcome.
-func (q *writeQueue) wait(ctx context.Context, p *pending) (isCommitter bool, err error) {
+func (q *writeQueue) wait(ctx context.Context, p *pendingCommand) (isCommitter bool, err error) {
 	select {
 	case s := <-p.wake:
 		return s == signalCommit, nil
@@ -95,7 +95,7 @@ func (q *writeQueue) wait(ctx context.Context, p *pending) (isCommitter bool, er
 
 // withdraw removes p from the queue. It returns false if p has been taken into a batch, or if it is
 // still queued but a signal in p.wake has already made its caller the committer.
-func (q *writeQueue) withdraw(p *pending) bool {
+func (q *writeQueue) withdraw(p *pendingCommand) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(p.wake) > 0 {

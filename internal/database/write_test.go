@@ -387,7 +387,7 @@ func TestDo_RespectsBatchBytesMax(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for _, b := range db.Batches().Recent {
+	for _, b := range db.BatchStats().Recent {
 		if b.Bytes > o.BatchBytesMax {
 			t.Errorf("a batch has %d bytes of documents, want at most %d", b.Bytes, o.BatchBytesMax)
 		}

@@ -12,12 +12,12 @@ import (
 
 // Database holds everything that a query reads other than its transaction.
 type Database struct {
-	Store   *bundle.Store
-	Scripts *script.Engine        // if nil, queries with JavaScript are rejected
-	Limits  script.Limits         // script limits for one row
-	Values  CompareExchangeValues // nil means there are no values
-	Now     time.Time             // the current time, as scripts see it
-	Index   *Index                // set for plans that need an index; otherwise nil
+	Store           *bundle.Store
+	Scripts         *script.Engine        // if nil, queries with JavaScript are rejected
+	ScriptLimits    script.Limits         // script limits for one row
+	CompareExchange CompareExchangeValues // nil means there are no values
+	Now             time.Time             // the current time, as scripts see it
+	Index           *Index                // set for plans that need an index; otherwise nil
 }
 
 // CompareExchangeValues gives access to the compare-exchange values of a database, which the
@@ -32,13 +32,13 @@ type CompareExchangeValues interface {
 // Row is one row of a result, before the select clause is applied.
 type Row struct {
 	// Document is the matching document. A reduce result is in Data, and sets no other field.
-	Document docstore.Document
-	Indexed  bool         // an index found the row, rather than the document store
-	Stored   StoredFields // the stored fields of the index entry; nil if there are none
-	Scored   bool
-	Score    float64  // the relevance score, if Scored is set
-	Spatial  *Spatial // set if the result is ordered by distance
-	Encoded  []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
+	Document     docstore.Document
+	FoundByIndex bool         // an index found the row, rather than the document store
+	Stored       StoredFields // the stored fields of the index entry; nil if there are none
+	HasScore     bool
+	Score        float64  // the relevance score, if HasScore is set
+	Spatial      *Spatial // set if the result is ordered by distance
+	RawJSON      []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
 	indexRow uint64 // the number of the index entry; see inverted.Hit.Row
 }
@@ -62,9 +62,9 @@ func (r *Row) IsDocument() bool { return r.Document.ID != "" }
 // appendSearchMetadata appends the score and the spatial data as metadata properties, each preceded
 // by a comma.
 func (r *Row) appendSearchMetadata(dst []byte) []byte {
-	if r.Scored && r.Score == 1 { // fast path: the score of every row in a query without full-text search
+	if r.HasScore && r.Score == 1 { // fast path: the score of every row in a query without full-text search
 		dst = append(dst, `,"@index-score":1`...)
-	} else if r.Scored {
+	} else if r.HasScore {
 		dst = strconv.AppendFloat(append(dst, `,"@index-score":`...), r.Score, 'g', -1, 64)
 	}
 	if s := r.Spatial; s != nil {

@@ -35,8 +35,8 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 	if p.volatile { // the same data gives a different result at a different time
 		state.externalVersion = uint64(db.Now.UnixNano())
 	}
-	if p.readsCompareExchange && db.Values != nil {
-		values, err := db.Values.State()
+	if p.readsCompareExchange && db.CompareExchange != nil {
+		values, err := db.CompareExchange.State()
 		if err != nil {
 			return state, err
 		}
@@ -85,7 +85,7 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 		b = strconv.AppendBool(b, index.Stale)
 		b = strconv.AppendBool(b, index.Temporary)
 		b = strconv.AppendBool(b, page.KeepDuplicates)
-		b = strconv.AppendBool(b, page.Entries)
+		b = strconv.AppendBool(b, page.ReturnIndexEntries)
 	}
 	h := fnv.New64a()
 	h.Write(b)

@@ -14,9 +14,9 @@ func (t *translator) facetsFromSetup(f *rql.Facet) (facets []summary) {
 	id, _ := t.evalText(f.Setup)
 	var doc jsondoc.Doc
 	var found bool
-	if t.env.Document != nil && t.err == nil {
+	if t.env.LoadDocument != nil && t.err == nil {
 		var err error
-		if doc, found, err = t.env.Document(id); err != nil {
+		if doc, found, err = t.env.LoadDocument(id); err != nil {
 			t.fail(err)
 		}
 	}

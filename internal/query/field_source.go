@@ -12,11 +12,11 @@ type FieldSource uint8
 
 // Field sources. With a strict source, a missing field is an error rather than null.
 const (
-	FromBoth           FieldSource = iota // the index if it stores the field, otherwise the document
-	FromIndex                             // the index; fields that it does not store are omitted
-	FromIndexStrict                       // the index only
-	FromDocument                          // the document
-	FromDocumentStrict                    // the document only
+	FromIndexOrDocument FieldSource = iota // the index if it stores the field, otherwise the document
+	FromIndex                              // the index; fields that it does not store are omitted
+	FromIndexStrict                        // the index only
+	FromDocument                           // the document
+	FromDocumentStrict                     // the document only
 )
 
 var fieldSources = [...]string{"Default", "FromIndex", "FromIndexOrThrow", "FromDocument", "FromDocumentOrThrow"}
@@ -24,10 +24,11 @@ var fieldSources = [...]string{"Default", "FromIndex", "FromIndexOrThrow", "From
 // String returns the name that clients use.
 func (s FieldSource) String() string { return fieldSources[s] }
 
-// UnmarshalText parses a name as returned by String, ignoring case. An empty name means FromBoth.
+// UnmarshalText parses a name as returned by String, ignoring case. An empty name means
+// FromIndexOrDocument.
 func (s *FieldSource) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
-		*s = FromBoth
+		*s = FromIndexOrDocument
 		return nil
 	}
 	for i, name := range fieldSources {
@@ -60,7 +61,7 @@ func (e *MissingFieldError) Error() string {
 // document, if it selects a stored field. Only then can the rows of one document differ.
 func (r *Result) keepDuplicatesIfStored() error {
 	sel := r.plan.selection
-	if sel == nil || r.page.Fields >= FromDocument {
+	if sel == nil || r.page.FieldSource >= FromDocument {
 		return nil
 	}
 	for i := range sel.columns {
@@ -83,7 +84,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 		dst, ok := p.loaded[f.loadNumber-1].append(dst, f.appendFromDocument)
 		return dst, ok, nil
 	}
-	source := p.r.page.Fields
+	source := p.r.page.FieldSource
 	ok := false
 	if p.row.Stored != nil && source < FromDocument {
 		v, stored, err := p.row.Stored.Field(f.text())
@@ -94,7 +95,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 			dst = v.AppendJSON(dst)
 		}
 	}
-	if fromIndex := p.row.Indexed && (source == FromIndex || source == FromIndexStrict); !ok && !fromIndex {
+	if fromIndex := p.row.FoundByIndex && (source == FromIndex || source == FromIndexStrict); !ok && !fromIndex {
 		dst, ok = f.appendFromDocument(dst, &p.row.Document)
 	}
 	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.isMetadata() {

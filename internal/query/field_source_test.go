@@ -35,7 +35,7 @@ func TestSelect_HonorsFieldSource(t *testing.T) {
 			t.Fatal(err)
 		}
 		page := unlimitedPage
-		if err := page.Fields.UnmarshalText([]byte(source)); err != nil {
+		if err := page.FieldSource.UnmarshalText([]byte(source)); err != nil {
 			t.Fatal(err)
 		}
 		err = d.env.View(func(tx *storage.ReadTx) error {
@@ -47,7 +47,7 @@ func TestSelect_HonorsFieldSource(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				row.Indexed, row.Stored = true, storedFields{stored}
+				row.FoundByIndex, row.Stored = true, storedFields{stored}
 				text, err := r.AppendRow(nil, &row)
 				if err != nil {
 					return err

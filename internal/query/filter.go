@@ -28,7 +28,7 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	f := &filter{scope: condition.Scope{Alias: pl.alias, Params: pl.params.doc}, limit: pl.evalCount(limit, allRows)}
 	f.cond = pl.extractScriptTests(c, f)
 	scope := f.scope
-	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
+	scope.CompileCall = func(t *rql.Test) (condition.CallFunc, error) {
 		if !slices.Contains(f.scriptTests, t) {
 			f.addScriptTest(pl, t, pl.scriptExpression(t.Call))
 		}
@@ -91,7 +91,7 @@ var scriptOperators = [...]string{
 // row of r's projector.
 func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
-	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
+	scope.CompileCall = func(t *rql.Test) (condition.CallFunc, error) {
 		testProgram := f.programs[slices.Index(f.scriptTests, t)]
 		compiled, err := r.db.compile(testProgram)
 		return func(string, jsondoc.Doc) (bool, error) {
@@ -174,16 +174,16 @@ func (r *Result) passesFilter(c *condition.Condition, row *Row) (bool, error) {
 	doc := row.Document.Data
 	if len(r.plan.loads) > 0 {
 		var err error
-		if doc, err = r.withLoaded(row); err != nil {
+		if doc, err = r.documentWithLoads(row); err != nil {
 			return false, err
 		}
 	}
 	return c.Holds(row.Document.ID, doc)
 }
 
-// withLoaded returns the row's document with one extra field for each item of the load clause. The
-// field is named after the alias and holds the loaded documents.
-func (r *Result) withLoaded(row *Row) (jsondoc.Doc, error) {
+// documentWithLoads returns the row's document with one extra field for each item of the load
+// clause. The field is named after the alias and holds the loaded documents.
+func (r *Result) documentWithLoads(row *Row) (jsondoc.Doc, error) {
 	p, doc := &r.projector, row.Document.Data
 	for i := range p.loaded {
 		text, ok := p.loaded[i].append(nil, func(dst []byte, d *docstore.Document) ([]byte, bool) { return d.AppendJSON(dst), true })

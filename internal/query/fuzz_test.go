@@ -42,7 +42,7 @@ func FuzzRows(f *testing.F) {
 			return
 		}
 		db := d.queryDatabase()
-		db.Limits = script.Limits{Time: 100 * time.Millisecond}
+		db.ScriptLimits = script.Limits{Time: 100 * time.Millisecond}
 		err = d.env.View(func(tx *storage.ReadTx) error {
 			r, err := p.Run(context.Background(), tx, db, query.Page{Size: 5})
 			if err != nil {

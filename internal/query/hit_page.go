@@ -63,7 +63,7 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	b.count = 0
 	i := 0
 	loadDocument := r.loadHitDocument
-	if r.db.Index.FindReduceResult == nil && !r.page.Entries {
+	if r.db.Index.FindReduceResult == nil && !r.page.ReturnIndexEntries {
 		b.lookups.Find(b.ids[:count])
 		loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.Get(i) }
 	}
@@ -75,7 +75,7 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 		}
 		b.remaining--
 		r.Skipped = int64(b.duplicates[i] + b.deleted)
-		if err == nil && b.row.Encoded == nil {
+		if err == nil && b.row.RawJSON == nil {
 			err = r.collectExtras(&b.row)
 		}
 		row := b.row

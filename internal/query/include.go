@@ -81,12 +81,12 @@ func (in *includePlan) requireDocument(usesRowDocument bool, at rql.Pos, what st
 
 // includeSet collects what the rows refer to, without duplicates and in order of first appearance.
 type includeSet struct {
-	ids       []string
-	seenIDs   map[string]bool
-	keys      []string // keys of compare-exchange values
-	counters  []IncludedCounters
-	series    []IncludedSeries
-	revisions []IncludedRevision
+	ids                 []string
+	seenIDs             map[string]bool
+	compareExchangeKeys []string // keys of compare-exchange values
+	counters            []IncludedCounters
+	series              []IncludedSeries
+	revisions           []IncludedRevision
 	// counterIndex maps a document ID to its position in counters. hasSeries is the set of the
 	// ranges in series.
 	counterIndex map[string]int
@@ -118,8 +118,8 @@ func (s *includeSet) truncateIDs(n int) {
 
 // addCompareExchangeKey adds the key of a compare-exchange value, unless it is empty.
 func (s *includeSet) addCompareExchangeKey(key string) {
-	if key != "" && !slices.Contains(s.keys, key) {
-		s.keys = append(s.keys, key)
+	if key != "" && !slices.Contains(s.compareExchangeKeys, key) {
+		s.compareExchangeKeys = append(s.compareExchangeKeys, key)
 	}
 }
 
@@ -239,21 +239,21 @@ func (r *Result) IncludedDocuments() ([]docstore.Document, error) {
 // Included holds the included data other than documents. Each list is nil if the query requests
 // nothing of that kind.
 type Included struct {
-	Keys      []string // keys of compare-exchange values
-	Counters  []IncludedCounters
-	Series    []IncludedSeries
-	Revisions []IncludedRevision
+	CompareExchangeKeys []string // keys of compare-exchange values
+	Counters            []IncludedCounters
+	Series              []IncludedSeries
+	Revisions           []IncludedRevision
 }
 
 // Included returns the included data, other than documents, of the rows read so far.
 func (r *Result) Included() Included {
 	includes, s := r.plan.includes, &r.included
-	included := Included{Keys: s.keys, Counters: s.counters, Series: s.series, Revisions: s.revisions}
+	included := Included{CompareExchangeKeys: s.compareExchangeKeys, Counters: s.counters, Series: s.series, Revisions: s.revisions}
 	if includes == nil {
 		return included
 	}
 	if len(includes.compareExchange) > 0 {
-		included.Keys = emptyIfNil(included.Keys)
+		included.CompareExchangeKeys = emptyIfNil(included.CompareExchangeKeys)
 	}
 	if len(includes.counters) > 0 {
 		included.Counters = emptyIfNil(included.Counters)

@@ -259,7 +259,7 @@ func (p *projector) collectRevisions(list []revisionInclude) error {
 			vectors = append(vectors, in.changeVector)
 		}
 		for _, vector := range vectors {
-			doc, ok, err := p.r.store.RevisionAt(p.r.tx, vector)
+			doc, ok, err := p.r.store.RevisionByVector(p.r.tx, vector)
 			if err != nil {
 				return err
 			}

@@ -104,7 +104,7 @@ func TestIncludes_ExtensionsAndCompareExchangeKeys(t *testing.T) {
 	wantIncluded("timeseries('@all_timeseries', last(2))", "", series(at("11:50"), timeseries.InstantMax))
 	wantIncluded("timeseries('HeartRate', last(1, 'Hour'))", "", series(at("11:10"), timeseries.InstantMax))
 	wantIncluded("timeseries('HeartRate', first(3))", "", series(timeseries.InstantMin, at("10:30")))
-	wantIncluded("cmpxchg(Name), cmpxchg(Doctor)", "", query.Included{Keys: []string{"Ann", "people/2"}})
+	wantIncluded("cmpxchg(Name), cmpxchg(Doctor)", "", query.Included{CompareExchangeKeys: []string{"Ann", "people/2"}})
 }
 
 // The etag must cover document extensions, because a document does not change when the value of one

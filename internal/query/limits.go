@@ -17,9 +17,10 @@ const relatedCacheBytesMax = 16 << 20
 // distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
 const distinctMax = 1 << 20
 
-// stepCreditRuns is a query's initial budget of script execution steps, as a multiple of the limit
-// for one run (see Result.runScript). It lets some rows exceed that limit, as long as most do not.
-const stepCreditRuns = 100
+// initialStepBudgetRuns is a query's initial budget of script execution steps, as a multiple of the
+// limit for one run (see Result.runScript). It lets some rows exceed that limit, as long as most do
+// not.
+const initialStepBudgetRuns = 100
 
 // seriesItemsMax limits the time series entries or buckets in one row: about 64 MiB of JSON.
 const seriesItemsMax = 500_000

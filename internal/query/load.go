@@ -124,7 +124,7 @@ func (l *loadItem) forEachID(p *projector, fn func(id jsondoc.Value) bool) {
 // loadRelated returns the document with the given ID, or nil. Consecutive rows often refer to the
 // same documents, so it caches them.
 func (r *Result) loadRelated(id string) (*docstore.Document, error) {
-	if doc, ok := r.related[id]; ok {
+	if doc, ok := r.relatedCache[id]; ok {
 		return doc, nil
 	}
 	doc, ok, err := r.store.Get(r.tx, id)
@@ -138,10 +138,10 @@ func (r *Result) loadRelated(id string) (*docstore.Document, error) {
 	if ok {
 		found = &doc
 	}
-	if r.related == nil || len(r.related) >= relatedCacheMax || r.relatedBytes >= relatedCacheBytesMax {
-		r.related, r.relatedBytes = make(map[string]*docstore.Document), 0
+	if r.relatedCache == nil || len(r.relatedCache) >= relatedCacheMax || r.relatedCacheBytes >= relatedCacheBytesMax {
+		r.relatedCache, r.relatedCacheBytes = make(map[string]*docstore.Document), 0
 	}
-	r.related[id] = found
-	r.relatedBytes += len(doc.Data)
+	r.relatedCache[id] = found
+	r.relatedCacheBytes += len(doc.Data)
 	return found, nil
 }

@@ -15,9 +15,9 @@ type lookup struct {
 	query inverted.Query
 	order []inverted.Order
 	// sorters holds the custom sorters of the inverted.ByKey orderings, by index in lookup.order.
-	sorters      map[int]sorter
-	requirements *index.Requirements // what an auto-index must provide; nil if the query names its index
-	queried      []queriedField      // the fields that the named index must have
+	sorters       map[int]sorter
+	requirements  *index.Requirements // what an auto-index must provide; nil if the query names its index
+	queriedFields []queriedField      // the fields that the named index must have
 	// summaries holds the facets and suggestions of the select clause. If there are any, they are
 	// the only rows of the result, and order does not apply.
 	summaries []summary
@@ -48,7 +48,7 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 	if l.summaries = t.planSummaries(q); l.summaries == nil {
 		l.order, l.sorters = t.translateOrder(q.OrderBy), t.sorters
 	}
-	l.queried = t.queried
+	l.queriedFields = t.queriedFields
 	return l
 }
 
@@ -57,10 +57,10 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 // are collected in queried. Otherwise they are collected in requirements, for an auto-index.
 type translator struct {
 	*planner
-	requirements *index.Requirements
-	queried      []queriedField
-	aliases      groupAliases
-	exact        bool // inside exact(…)
+	requirements  *index.Requirements
+	queriedFields []queriedField
+	aliases       groupAliases
+	exact         bool // inside exact(…)
 	// namesAutoIndex is set if the query names an auto-index that does not group (its name lacks
 	// "ReducedBy"). Such an index has a separate field for each way in which a path is queried.
 	namesAutoIndex bool
@@ -126,7 +126,7 @@ func (t *translator) indexField(p *rql.Path, kind index.FieldKind) string {
 		if t.namesAutoIndex {
 			path = index.RequiredField{Kind: kind, Path: path}.Name()
 		}
-		t.queried = append(t.queried, queriedField{Pos: p.Pos, name: path})
+		t.queriedFields = append(t.queriedFields, queriedField{Pos: p.Pos, name: path})
 		return path
 	case t.isGrouped():
 		return t.groupField(p)

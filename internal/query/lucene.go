@@ -165,7 +165,7 @@ func (p *luceneParser) parseRange(closing string, exclusive bool) inverted.Query
 	if p.unparsed = rest; !ok || !hasTo {
 		p.reject("a range is written [a TO b]")
 	}
-	r := inverted.Range{Field: p.field, LowOpen: exclusive, HighOpen: exclusive}
+	r := inverted.Range{Field: p.field, LowExclusive: exclusive, HighExclusive: exclusive}
 	if low = strings.Trim(low, ` "`); low != noLowerBound {
 		v := stringValue(low)
 		r.Low = &v

@@ -14,12 +14,12 @@ import (
 // MatchBatch builds the items of one subscription batch, each the JSON that a worker receives for
 // one document, and collects their includes. It is not safe for concurrent use.
 type MatchBatch struct {
-	matcher *Matcher
-	r       Result
-	row     Row
-	cond    *condition.Condition
-	ready   bool   // the scripts have been compiled
-	pair    []byte // buffer for the JSON of a pair of revisions
+	matcher         *Matcher
+	r               Result
+	row             Row
+	cond            *condition.Condition
+	scriptsCompiled bool   // the scripts have been compiled
+	pair            []byte // buffer for the JSON of a pair of revisions
 }
 
 // Match is the outcome of matching one document.
@@ -37,7 +37,7 @@ func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *MatchB
 
 // Resume continues the batch in a later snapshot.
 func (b *MatchBatch) Resume(tx storage.Tx) {
-	b.r.tx, b.r.related = tx, nil
+	b.r.tx, b.r.relatedCache = tx, nil
 }
 
 // Append appends the item for doc if doc matches. Errors specific to one document are reported in
@@ -136,7 +136,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 }
 
 func (b *MatchBatch) compileScriptsOnce() (err error) {
-	if b.ready {
+	if b.scriptsCompiled {
 		return nil
 	}
 	if f := b.r.plan.filter; f != nil && b.matcher.cond == nil {
@@ -145,7 +145,7 @@ func (b *MatchBatch) compileScriptsOnce() (err error) {
 	if err == nil {
 		err = b.r.compileSelection()
 	}
-	b.ready = err == nil
+	b.scriptsCompiled = err == nil
 	return err
 }
 

@@ -107,8 +107,8 @@ func (pl *planner) planOrderingKey(text string) (*field, error) {
 // Collection returns the collection as written in the query, or "" for @all_docs.
 func (m *Matcher) Collection() string { return m.plan.collection }
 
-// Revisions reports whether the items are pairs of revisions.
-func (m *Matcher) Revisions() bool { return m.plan.revisions }
+// MatchesRevisions reports whether the items are pairs of revisions.
+func (m *Matcher) MatchesRevisions() bool { return m.plan.revisions }
 
 // HasIncludes reports whether the query has an include clause.
 func (m *Matcher) HasIncludes() bool { return m.plan.includes != nil }
@@ -149,7 +149,7 @@ func (m *Matcher) OrderingKey(doc *docstore.Document) string {
 func isDocumentError(err error) bool {
 	return hasErrorType[*script.ScriptError](err) || hasErrorType[*script.LimitError](err) || hasErrorType[*script.ResultError](err) ||
 		hasErrorType[*script.EngineError](err) ||
-		!hasErrorType[*script.ParseError](err) && !hasErrorType[*ScriptsMissingError](err) && isInvalidOrTooLarge(err)
+		!hasErrorType[*script.ParseError](err) && !hasErrorType[*NoScriptEngineError](err) && isInvalidOrTooLarge(err)
 }
 
 func hasErrorType[E error](err error) bool {

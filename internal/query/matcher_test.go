@@ -371,8 +371,8 @@ func TestMatcher_Revisions(t *testing.T) {
 			}
 			return err
 		})
-		if !m.Revisions() || strings.Join(b.exceptions, "") != "" {
-			t.Errorf("%s: Revisions() = %v with exceptions %q, want true and none", queryTail, m.Revisions(), b.exceptions)
+		if !m.MatchesRevisions() || strings.Join(b.exceptions, "") != "" {
+			t.Errorf("%s: Revisions() = %v with exceptions %q, want true and none", queryTail, m.MatchesRevisions(), b.exceptions)
 		}
 		return b
 	}

@@ -12,11 +12,11 @@ import (
 // maximum number to return, and where to read fields from. A Size of zero returns no rows;
 // math.MaxInt returns all of them.
 type Page struct {
-	Start, Size    int
-	Fields         FieldSource
-	Entries        bool // return the index entry of each match instead of its document
-	KeepDuplicates bool // return every matching index entry of a document, not only the first
-	Documents      bool // return documents even from an index on counters or time series
+	Start, Size        int
+	FieldSource        FieldSource
+	ReturnIndexEntries bool // return the index entry of each match instead of its document
+	KeepDuplicates     bool // return every matching index entry of a document, not only the first
+	ForceDocuments     bool // return documents even from an index on counters or time series
 }
 
 // limitClause is the plan of the limit clause. Clients that write a limit clause also send the same

@@ -52,11 +52,11 @@ func NewPlan(q *rql.Query, params jsondoc.Doc) (*Plan, error) {
 // PlanEnv gives the planner access to data outside the query.
 type PlanEnv struct {
 	// for comparisons with cmpxchg(); nil means there are no values
-	Values   CompareExchangeValues
-	Document func(id string) (jsondoc.Doc, bool, error) // loads facet setup documents; nil means there are none
+	CompareExchange CompareExchangeValues
+	LoadDocument    func(id string) (jsondoc.Doc, bool, error) // loads facet setup documents; nil means there are none
 	// finds sorters for order by custom(…); nil means there are none
-	Sorter func(name string) (code string, ok bool)
-	Now    time.Time // for now() and today()
+	FindSorter func(name string) (code string, ok bool)
+	Now        time.Time // for now() and today()
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.

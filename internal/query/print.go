@@ -133,10 +133,10 @@ func formatRange(r inverted.Range) string {
 		return string(v.Raw())
 	}
 	left, right := "[", "]"
-	if r.LowOpen {
+	if r.LowExclusive {
 		left = "("
 	}
-	if r.HighOpen {
+	if r.HighExclusive {
 		right = ")"
 	}
 	return r.Field + " in " + left + formatBound(r.Low) + ", " + formatBound(r.High) + right

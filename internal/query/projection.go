@@ -25,8 +25,8 @@ type projector struct {
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
 func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
-	if row.Encoded != nil {
-		return append(dst, row.Encoded...), nil
+	if row.RawJSON != nil {
+		return append(dst, row.RawJSON...), nil
 	}
 	sel := r.plan.selection
 	switch {
@@ -77,7 +77,7 @@ func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 		if dst, found, err = c.value.append(dst, p); err != nil {
 			return dst[:start], err
 		}
-		if !found && !sel.isPlainObject && p.row.Indexed && p.r.page.Fields == FromIndex {
+		if !found && !sel.isPlainObject && p.row.FoundByIndex && p.r.page.FieldSource == FromIndex {
 			dst = dst[:start]
 			continue
 		}

@@ -29,10 +29,10 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 	case "counter", "counterRaw":
 		return h.counter(name, idOrKey, stringArgument(args, 1))
 	case "cmpxchg":
-		if r.db.Values == nil {
+		if r.db.CompareExchange == nil {
 			break
 		}
-		doc, ok, err := r.db.Values.CompareExchange(idOrKey)
+		doc, ok, err := r.db.CompareExchange.CompareExchange(idOrKey)
 		if !ok {
 			doc = jsonNull
 		}

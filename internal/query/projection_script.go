@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// ScriptsMissingError reports a query with JavaScript on a database that has no script engine.
-type ScriptsMissingError struct{}
+// NoScriptEngineError reports a query with JavaScript on a database that has no script engine.
+type NoScriptEngineError struct{}
 
-func (e *ScriptsMissingError) Kind() fault.Kind { return fault.Invalid }
+func (e *NoScriptEngineError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *ScriptsMissingError) Error() string {
+func (e *NoScriptEngineError) Error() string {
 	return "the query contains JavaScript, but this database has no script engine"
 }
 
@@ -33,7 +33,7 @@ func (r *Result) compileSelection() (err error) {
 // compile compiles p.tolerant or, if that has a syntax error, p.original; see the type program.
 func (db *Database) compile(p *program) (*script.Program, error) {
 	if db.Scripts == nil {
-		return nil, &ScriptsMissingError{}
+		return nil, &NoScriptEngineError{}
 	}
 	compiled, err := db.Scripts.Compile(p.tolerant.text.String(), script.Function)
 	if _, isParseErr := errors.AsType[*script.ParseError](err); isParseErr {
@@ -67,15 +67,15 @@ func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, 
 }
 
 // runScript runs one script of the query. All runs share a budget of script execution steps, which
-// starts at stepCreditRuns times the per-run limit. Each run adds that limit once more, and may use
-// all steps that earlier runs left over.
+// starts at initialStepBudgetRuns times the per-run limit. Each run adds that limit once more, and
+// may use all steps that earlier runs left over.
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
-	in.Limits = r.db.Limits.WithDefaults()
+	in.Limits = r.db.ScriptLimits.WithDefaults()
 	if in.Background = r.background; in.Background { // in a subscription, each run has only the per-run limit
 		return r.db.Scripts.Run(r.ctx, compiled, in)
 	}
 	r.scriptRuns++
-	in.Limits.Steps = int(min((r.scriptRuns+stepCreditRuns)*int64(in.Limits.Steps)-r.scriptSteps, math.MaxInt32/2))
+	in.Limits.Steps = int(min((r.scriptRuns+initialStepBudgetRuns)*int64(in.Limits.Steps)-r.scriptSteps, math.MaxInt32/2))
 	result, err := r.db.Scripts.Run(r.ctx, compiled, in)
 	r.scriptSteps += int64(result.Steps)
 	return result, err

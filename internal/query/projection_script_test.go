@@ -91,9 +91,10 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 // forever. Steps are the script engine's measure of work: it counts loop tests, backward branches
 // and calls (see script.Limits).
 //
-// The query has three rows. Their shared budget is about a million steps: stepCreditRuns times the
-// limit of 10,000 for one run. That is enough for 200,000 iterations in one row. With 400,000
-// iterations in every row, it runs out in the second row, and with an endless loop in the first.
+// The query has three rows. Their shared budget is about a million steps: initialStepBudgetRuns
+// times the limit of 10,000 for one run. That is enough for 200,000 iterations in one row. With
+// 400,000 iterations in every row, it runs out in the second row, and with an endless loop in the
+// first.
 func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 	d := newShopDatabase(t)
 	wantResult := func(iterations, want string) {

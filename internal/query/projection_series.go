@@ -47,7 +47,7 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 		return append(dst, `{"Count":0,"Results":[]}`...), nil
 	}
 	reader := &seriesReader{r: p.r, plan: s}
-	entries := shiftTimes(reader.filterEntries(view.Range(from, to)), s.offset)
+	entries := shiftTimes(reader.filterEntries(view.Range(from, to)), s.utcOffset)
 	if s.raw {
 		return reader.appendRaw(dst, id, entries)
 	}

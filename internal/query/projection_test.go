@@ -93,9 +93,9 @@ func (d *testDatabase) queryJSON(t testing.TB, text, params string) (rows []stri
 
 func (d *testDatabase) queryDatabase() query.Database {
 	return query.Database{
-		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.clockOffset),
+		Store: d.store, Scripts: d.scripts, CompareExchange: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.clockOffset),
 		// generous, so that only the step limit stops scripts, even on slow machines
-		Limits: script.Limits{Time: time.Minute},
+		ScriptLimits: script.Limits{Time: time.Minute},
 	}
 }
 

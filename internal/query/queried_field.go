@@ -36,7 +36,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		if err != nil {
 			return nil, fmt.Errorf("look up field %s: %w", f.name, err)
 		}
-		if info != nil && info.Options.Indexing == entry.No {
+		if info != nil && info.Options.Indexing == entry.NotIndexed {
 			return nil, &InvalidError{
 				Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name),
 				Hint: "it can be selected, but not searched or ordered by: its Indexing is No",

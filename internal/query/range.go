@@ -25,7 +25,7 @@ func (t *translator) translateBetween(c *rql.Between) inverted.Query {
 // rangeQuery returns a query for the values within b. Both ends must be numbers or both strings,
 // because values of different kinds are not ordered.
 func (t *translator) rangeQuery(field string, b bounds) inverted.Query {
-	r := inverted.Range{Field: field, LowOpen: b.lowExclusive, HighOpen: b.highExclusive}
+	r := inverted.Range{Field: field, LowExclusive: b.lowExclusive, HighExclusive: b.highExclusive}
 	r.Low = t.evalBound(b.low, noLowerBound)
 	r.High = t.evalBound(b.high, noUpperBound)
 	switch {

@@ -4,7 +4,7 @@ package query
 // output of AppendSearchMetadata added to its metadata. If so, the caller may stream a large
 // document itself instead.
 func (r *Result) IsWholeDocument(row *Row) bool {
-	return row.Encoded == nil && r.plan.selection == nil && row.IsDocument()
+	return row.RawJSON == nil && r.plan.selection == nil && row.IsDocument()
 }
 
 // AppendSearchMetadata appends the score and the spatial data as metadata properties, each preceded

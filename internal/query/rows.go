@@ -20,7 +20,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			return
 		}
 		for _, text := range r.summaries {
-			if !yield(Row{Encoded: text}, nil) {
+			if !yield(Row{RawJSON: text}, nil) {
 				return
 			}
 		}

@@ -47,13 +47,13 @@ type Result struct {
 	program   *script.Program // the compiled program of the select clause; nil if there is none
 	projector projector
 	// cache of related documents, by ID as written; nil for a missing document
-	related                 map[string]*docstore.Document
+	relatedCache            map[string]*docstore.Document
 	scriptRuns, scriptSteps int64 // number of script runs so far, and the steps that they used
 	// for a subscription: scripts run at low priority, each with its own step budget
 	background bool
-	// relatedBytes is the total size of the documents in related. It is limited because they may
-	// occupy heap memory, as a decompressed document does.
-	relatedBytes int
+	// relatedCacheBytes is the total size of the documents in relatedCache. It is limited
+	// because they may occupy heap memory, as a decompressed document does.
+	relatedCacheBytes int
 }
 
 // Run counts the matches and prepares the result. page comes from the request; a limit clause in
@@ -70,7 +70,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	}
 	if p.lookup != nil && db.Index != nil {
 		var err error
-		if r.Hints, err = db.Index.checkFields(p.lookup.queried); err != nil {
+		if r.Hints, err = db.Index.checkFields(p.lookup.queriedFields); err != nil {
 			return nil, err
 		}
 		if in := p.includes; in != nil && in.groupErr != nil && db.Index.FindReduceResult != nil {
@@ -94,7 +94,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	if err := r.compileSelection(); err != nil {
 		return nil, err
 	}
-	if err := r.applyFilter(); err != nil || p.totals == nil || page.Entries {
+	if err := r.applyFilter(); err != nil || p.totals == nil || page.ReturnIndexEntries {
 		return r, err
 	}
 	return r, r.computeTotals()

@@ -23,9 +23,9 @@ type Index struct {
 	Stale     bool      // some document changes are not indexed yet
 	Fields    []string  // the fields that entries can have; nil if they can have any field
 
-	// OnExtensions is set for an index on counters or time series, which has many entries per
+	// IndexesExtensions is set for an index on counters or time series, which has many entries per
 	// document. Queries return those entries; see stored_rows.go.
-	OnExtensions bool
+	IndexesExtensions bool
 
 	// FindReduceResult returns the reduce result that a hit refers to; name is the hit's ID. It is
 	// nil unless the index is a map-reduce index.
@@ -161,10 +161,10 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 		return false, r.wrapIndexError(err)
 	}
 	row.Stored = storedFields{r.db.Index.Reader, hit.Row}
-	row.Indexed, row.Scored, row.Score, row.indexRow = true, true, hit.Score, hit.Row
-	if r.page.Entries {
+	row.FoundByIndex, row.HasScore, row.Score, row.indexRow = true, true, hit.Score, hit.Row
+	if r.page.ReturnIndexEntries {
 		// a filter needs the document too
-		if row.Encoded, err = r.indexEntryJSON(hit); err != nil || r.plan.filter == nil {
+		if row.RawJSON, err = r.indexEntryJSON(hit); err != nil || r.plan.filter == nil {
 			return true, err
 		}
 	}

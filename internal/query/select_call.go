@@ -74,10 +74,10 @@ func (pl *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name s
 
 func (c *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 	key := c.key.eval(p)
-	if key == "" || p.r.db.Values == nil {
+	if key == "" || p.r.db.CompareExchange == nil {
 		return dst, false, nil
 	}
-	found, ok, err := p.r.db.Values.CompareExchange(key)
+	found, ok, err := p.r.db.CompareExchange.CompareExchange(key)
 	if err != nil || !ok {
 		return dst, false, err
 	}

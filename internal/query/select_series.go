@@ -24,8 +24,8 @@ type seriesPlan struct {
 	raw       bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
-	groupBy []step
-	offset  timeseries.Instant // UTC offset added to the reported times
+	groupBy   []step
+	utcOffset timeseries.Instant // UTC offset added to the reported times
 }
 
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of
@@ -66,7 +66,7 @@ func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 		s.query.Scale, _ = t.Scale.Float64()
 	}
 	if t.Offset != nil {
-		s.offset = pl.evalUTCOffset(t.Offset)
+		s.utcOffset = pl.evalUTCOffset(t.Offset)
 	}
 	pl.planSeriesGroup(t, s)
 	s.query.Measures = seriesMeasures(t)
@@ -208,7 +208,7 @@ func addSpan(at timeseries.Instant, span rql.Span, forward bool) timeseries.Inst
 	}
 	if frame.Months != 0 {
 		months := max(math.MinInt32, min(math.MaxInt32, frame.Months))
-		at = timeseries.TimeValue{Value: int32(months), Unit: timeseries.Month}.Before(at)
+		at = timeseries.TimeValue{Value: int32(months), Unit: timeseries.UnitMonth}.Before(at)
 	}
 	return max(timeseries.InstantMin, min(timeseries.InstantMax, at-timeseries.Instant(frame.Millis)))
 }

@@ -42,7 +42,7 @@ var csharpClassPattern = regexp.MustCompile(`\bclass\s+\w+\s*:`)
 const sorterHint = "a sorter is a JavaScript function that turns a field value into a sort key, such as size => ['s', 'm', 'l'].indexOf(size)"
 
 // CheckSorter returns an error if code is not a valid sorter: a *SorterCodeError or a
-// *ScriptsMissingError.
+// *NoScriptEngineError.
 func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) error {
 	if csharpClassPattern.MatchString(code) {
 		return &SorterCodeError{name, errors.New("sorters in C# are not supported: " + sorterHint)}
@@ -81,7 +81,7 @@ type compiledSorter struct {
 
 func (s *compiledSorter) compile(prefix, code, suffix string, kind script.Kind) (err error) {
 	if s.engine == nil {
-		return &ScriptsMissingError{}
+		return &NoScriptEngineError{}
 	}
 	s.text.add(prefix)
 	s.text.addScript(&rql.Script{Pos: rql.Pos{Line: 1, Col: 1}, Text: code}, false)
@@ -109,8 +109,8 @@ func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	name, _ := t.evalText(c.Args[1])
 	var code string
 	var ok bool
-	if t.env.Sorter != nil {
-		code, ok = t.env.Sorter(name)
+	if t.env.FindSorter != nil {
+		code, ok = t.env.FindSorter(name)
 	}
 	if !ok {
 		t.fail(&UnknownSorterError{c.Args[1].Position(), name})

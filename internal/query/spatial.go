@@ -48,7 +48,7 @@ func (t *translator) evalCoordinates(args []rql.Value) (latitude, longitude floa
 
 func (t *translator) evalDistanceUnit(optionalArgs []rql.Value) inverted.Unit {
 	if len(optionalArgs) == 0 {
-		return inverted.UnitOfField
+		return inverted.UnitDefault
 	}
 	text, given := t.evalText(optionalArgs[0])
 	switch strings.ToLower(text) {
@@ -60,7 +60,7 @@ func (t *translator) evalDistanceUnit(optionalArgs []rql.Value) inverted.Unit {
 	if given {
 		t.reject(optionalArgs[0].Position(), fmt.Sprintf("unknown unit %q", text), "the units are 'Kilometers' and 'Miles'")
 	}
-	return inverted.UnitOfField
+	return inverted.UnitDefault
 }
 
 // evalWKT reads a shape in WKT (well-known text). A rectangle may also be written as "minX minY

@@ -12,12 +12,12 @@ import (
 // keepsDuplicates reports whether the result has one row per index entry rather than one per
 // document.
 func (r *Result) keepsDuplicates() bool {
-	return r.page.KeepDuplicates || r.db.Index.OnExtensions && !r.page.Documents
+	return r.page.KeepDuplicates || r.db.Index.IndexesExtensions && !r.page.ForceDocuments
 }
 
 // returnsStoredRows reports whether rows are built from the stored fields of the index.
 func (r *Result) returnsStoredRows() bool {
-	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.OnExtensions && !r.page.Documents
+	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.IndexesExtensions && !r.page.ForceDocuments
 }
 
 // appendStoredRow appends the stored fields of a row as a JSON object.

@@ -51,10 +51,10 @@ func (t *translator) planSummaries(q *rql.Query) (summaries []summary) {
 	for _, item := range q.Select.Items {
 		switch v := item.Value.(type) {
 		case *rql.Facet:
-			before := len(t.queried)
+			before := len(t.queriedFields)
 			summaries = append(summaries, t.translateFacet(v, item.Alias)...)
-			for i := range t.queried[before:] {
-				t.queried[before+i].optional = true
+			for i := range t.queriedFields[before:] {
+				t.queriedFields[before+i].optional = true
 			}
 			continue
 		case *rql.Call:

@@ -60,7 +60,7 @@ func (pl *planner) evalText(v rql.Value) (string, bool) {
 	case jsondoc.Number, jsondoc.Bool:
 		return string(value.Raw()), true
 	case jsondoc.Array:
-		return condition.Words(value), true
+		return condition.SearchText(value), true
 	default:
 		return "", false
 	}
@@ -119,10 +119,10 @@ func (pl *planner) evalCall(c *rql.Call) jsondoc.Value {
 	}
 	pl.readsCompareExchange = true
 	key, _ := pl.evalText(c.Args[0])
-	if pl.env.Values == nil || pl.err != nil {
+	if pl.env.CompareExchange == nil || pl.err != nil {
 		return mustParse("null")
 	}
-	doc, ok, err := pl.env.Values.CompareExchange(key)
+	doc, ok, err := pl.env.CompareExchange.CompareExchange(key)
 	if err != nil {
 		pl.fail(fmt.Errorf("read the compare-exchange value %q: %w", key, err))
 	}

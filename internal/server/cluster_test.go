@@ -236,7 +236,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		a.restart()
 		b.restart()
 		wantRefused("Cluster.MaximalAllowedClusterVersion is 1 on node C.")
-		if upgrade := a.Cluster().Upgrade(); upgrade.State != cluster.UpgradeWaiting || upgrade.Nodes[1].Build != "build of b" || upgrade.Nodes[1].Obstacle != "" {
+		if upgrade := a.Cluster().UpgradeStatus(); upgrade.State != cluster.UpgradeWaiting || upgrade.Nodes[1].Build != "build of b" || upgrade.Nodes[1].Obstacle != "" {
 			t.Errorf("Upgrade() with one capped node = %+v, want UpgradeWaiting and no obstacle on node B", upgrade)
 		}
 		_, err := a.Propose(t.Context(), "", state.SetDraining{Tag: "A"})
@@ -244,7 +244,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 
 		c.restart()
 		<-time.After(3 * time.Second)
-		if upgrade := b.Cluster().Upgrade(); upgrade.State != cluster.UpgradeReady || !b.hasEvent(upgrade.Text) || !b.hasLogged(upgrade.Text) {
+		if upgrade := b.Cluster().UpgradeStatus(); upgrade.State != cluster.UpgradeReady || !b.hasEvent(upgrade.Text) || !b.hasLogged(upgrade.Text) {
 			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", upgrade)
 		}
 		c.stop() // C has reported the new version, but must also be reachable
@@ -319,7 +319,7 @@ func TestClusterVersion_RisesOnDemandOnASingleNode(t *testing.T) {
 		_, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"})
 		wantError[*state.VersionError](t, err, fault.Conflict)
 		n.restart()
-		if upgrade := n.Cluster().Upgrade(); upgrade.State != cluster.UpgradeDone || upgrade.ClusterVersion != state.FirstVersion {
+		if upgrade := n.Cluster().UpgradeStatus(); upgrade.State != cluster.UpgradeDone || upgrade.ClusterVersion != state.FirstVersion {
 			t.Errorf("Upgrade() before a command needs the next version = %+v, want UpgradeDone at the first version", upgrade)
 		}
 		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.ObserverVersion {

@@ -58,7 +58,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	r.configMu.Lock()
 	defer r.configMu.Unlock()
 	record, store := r.Latest(), r.DB.Store()
-	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
+	store.SetStoresOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// An invalid property is only logged. The cluster stores records without validating them (see
 	// package dbrecord), so such a property may have been stored by another version of the server,
 	// or as part of a whole record that was not validated before it was proposed.

@@ -26,7 +26,7 @@ func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 		Rand:    s.newRand(),
 
 		MayBeRestored: !r.marker.wasClean,
-		Consumed:      r.consumedEtag.Load,
+		ConsumedEtag:  r.consumedEtag.Load,
 		HasUnverifiableReaders: func() bool {
 			return slices.ContainsFunc(r.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
 		},
@@ -91,5 +91,5 @@ func (r *localReplica) loadConsumedEtag(s *Server) {
 // version.
 func (s *Server) supportsClusterVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
-	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)
+	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsSingleNode() && (limit == 0 || limit >= version)
 }

@@ -89,8 +89,8 @@ func TestServer_FailedRaftLogDoesNotAffectOpenDatabases(t *testing.T) {
 		_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "b"})
 		wantError[*cluster.FailedError](t, err, fault.Unavailable)
 	}
-	if !errors.Is(s.Cluster().Failed(), errDisk) {
-		t.Errorf("Cluster().Failed() = %v, want the injected error", s.Cluster().Failed())
+	if !errors.Is(s.Cluster().LoopError(), errDisk) {
+		t.Errorf("Cluster().Failed() = %v, want the injected error", s.Cluster().LoopError())
 	}
 	if db := mustDatabase(t, s, "a"); db.Failed() != nil {
 		t.Errorf("Failed() of the open database = %v, want nil", db.Failed())

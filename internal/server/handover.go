@@ -115,7 +115,7 @@ func (s *Server) attachmentSource(ctx context.Context, name, id string) (*linked
 func (s *Server) peerReplicas(record *state.Database, tags []string) (members []replication.Member) {
 	for _, tag := range tags {
 		if node, ok := s.cluster.State().Node(tag); ok && tag != s.NodeTag() {
-			members = append(members, replication.Member{Tag: tag, Replica: record.ReplicaID(node)})
+			members = append(members, replication.Member{Tag: tag, ReplicaID: record.ReplicaID(node)})
 		}
 	}
 	return members

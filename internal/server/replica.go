@@ -269,7 +269,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
 		OnCaughtUp: func(from replication.Member) { r.initialSync.add(from.Tag); r.promoteWithoutObserver(s, from) },
 		Pacer:      s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
-		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
+		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.ExclusionError() != nil },
 	})
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
 	r.subscriptions = s.subscriptions.NewReplica(&r.Replica)
@@ -371,7 +371,7 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 		if _, closed := errors.AsType[*cluster.ClosedError](err); closed || ctx.Err() != nil {
 			return nil // the server is stopping; the next start repeats the removal
 		}
-		if fault.Of(err) != fault.Unavailable || s.cluster.Failed() != nil {
+		if fault.Of(err) != fault.Unavailable || s.cluster.LoopError() != nil {
 			return err
 		}
 		select {

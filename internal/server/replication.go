@@ -115,7 +115,7 @@ func (s *Server) Replication(ctx context.Context, name string) ([]replication.Li
 	if r.err != nil {
 		return nil, r.err
 	}
-	if err := r.Links.Measure(); err != nil {
+	if err := r.Links.SampleBacklog(); err != nil {
 		return nil, err
 	}
 	return r.Links.States(), nil

@@ -31,7 +31,7 @@ func (s *Server) openSecurity(ctx context.Context, o Options, peers *security.Pe
 		if err := s.config.CheckPlainHTTPAllowed(); err != nil {
 			return err
 		}
-		if !s.config.Secured() && !s.cluster.IsAlone() && security.HasAuthority(s.cluster.State()) {
+		if !s.config.Secured() && !s.cluster.IsSingleNode() && security.HasAuthority(s.cluster.State()) {
 			return errors.New("this node belongs to a secured cluster, and needs an https address: start it with --secure")
 		}
 	}

@@ -120,8 +120,8 @@ func (s *Server) newServices(o Options) {
 // creates. The handlers of package cluster itself are not included.
 //
 // A node that runs on a copy of another cluster node's data directory is normally refused.
-// FromCopies and ToCopies make an exception, so that such a node can still hand over its writes:
-// this node accepts its changes, and fetches the content of its attachments.
+// AllowFromCopies and AllowToCopies make an exception, so that such a node can still hand over its
+// writes: this node accepts its changes, and fetches the content of its attachments.
 func (s *Server) peerServices() map[string]transport.Service {
 	// The cluster accepts connections before newServices has created s.membership and the other
 	// services. whenReady delays a handler that uses them until they exist.
@@ -135,8 +135,8 @@ func (s *Server) peerServices() map[string]transport.Service {
 		}}
 	}
 	return map[string]transport.Service{
-		replication.ChangesService: {Run: s.receiveChanges, FromCopies: true},
-		replication.ContentService: {Run: s.sendAttachmentContent, ToCopies: true},
+		replication.ChangesService: {Run: s.receiveChanges, AllowFromCopies: true},
+		replication.ContentService: {Run: s.sendAttachmentContent, AllowToCopies: true},
 		replication.StagingService: {Run: s.stageAttachment},
 		positionService:            {Run: s.sendPosition},
 		keyService:                 {Run: s.sendKey},

@@ -19,7 +19,7 @@ func (r *localReplica) newJobs(s *Server) *job.Set {
 		DB:                       r.DB,
 		DatabaseID:               r.Record.ID,
 		Cluster:                  s.cluster,
-		FirstLive:                func() string { return r.firstReachableMember(s.NodeTag()) },
+		FirstLiveNode:            func() string { return r.firstReachableMember(s.NodeTag()) },
 		Keys:                     r.ExternalKeys(),
 		Random:                   s.cryptoRand,
 		ElectionTimeout:          s.config.Cluster.ElectionTimeout,

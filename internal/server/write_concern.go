@@ -38,7 +38,7 @@ func writeQuorum(nodeConfig config.Config, record *state.Database, self string) 
 		tags = slices.Delete(tags, i, i+1)
 		needed--
 	}
-	return replication.Quorum{Tags: tags, Needed: needed, Required: consistency.Majority, Timeout: consistency.WriteTimeout}
+	return replication.Quorum{Tags: tags, AcksNeeded: needed, WaitForMajority: consistency.Majority, Timeout: consistency.WriteTimeout}
 }
 
 // isReplacement reports whether the replica on the node with the given tag is going to replace

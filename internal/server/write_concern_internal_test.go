@@ -17,7 +17,7 @@ func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 		t.Helper()
 		record := &state.Database{Topology: group, Settings: map[string]string{"Consistency.WriteConcern": concern}}
 		q := writeQuorum(config.Defaults(), record, "A")
-		if got := fmt.Sprint(q.Needed, " of ", q.Tags); got != want || q.Required != (concern == "Majority") {
+		if got := fmt.Sprint(q.AcksNeeded, " of ", q.Tags); got != want || q.WaitForMajority != (concern == "Majority") {
 			t.Errorf("%s with %+v: got %s, want %s, with Required set only for Majority", concern, group, got, want)
 		}
 	}

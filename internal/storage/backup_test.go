@@ -46,7 +46,7 @@ type exportedPages struct {
 var pageModes = map[string]func(*storage.Options){
 	"plain":      func(*storage.Options) {},
 	"no mapping": func(o *storage.Options) { o.NoMmap = true },
-	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.Preferred(), 1) },
+	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.PreferredAlgorithm(), 1) },
 }
 
 func newBackupFixture(t *testing.T, seed uint64, disk *memfs.FS, configure func(*storage.Options)) *backupFixture {

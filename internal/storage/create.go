@@ -40,7 +40,7 @@ func (e *Env) create() error {
 	}
 	h := header{version: plainVersion, env: id, commitState: first}
 	if e.opts.Encryption != nil {
-		h.version, h.algorithm = FormatVersion, cmp.Or(e.opts.Encryption.Algorithm, crypt.Preferred())
+		h.version, h.algorithm = FormatVersion, cmp.Or(e.opts.Encryption.Algorithm, crypt.PreferredAlgorithm())
 		e.keyCache = newKeyCache(e.opts.Encryption, h.algorithm, id)
 	}
 	data, err := e.initialPages(&h.commitState)

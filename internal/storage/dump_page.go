@@ -119,7 +119,7 @@ func (h *pageHeader) format(no PageNo) string {
 	addLine("flags", fmt.Sprint(page.Flags(p)))
 	addLine("lower", fmt.Sprint(page.Lower(p)))
 	addLine("upper", fmt.Sprint(page.Upper(p)))
-	addLine("dead", fmt.Sprint(page.Dead(p)))
+	addLine("dead", fmt.Sprint(page.DeadBytes(p)))
 	addLine("overflow", fmt.Sprint(page.OverflowBytes(p)))
 	addLine("transaction", fmt.Sprint(page.Tx(p)))
 	addLine("owner", fmt.Sprint(page.Owner(p)))

@@ -65,7 +65,7 @@ func (e *Env) Export() (*Export, error) {
 
 // Header returns the encoded header to pass to Assembly.Finish.
 func (x *Export) Header() []byte {
-	if mutation.Is(mutation.LateHeader) {
+	if mutation.Is(mutation.ExportCurrentHeader) {
 		return appendSignedHeader(nil, x.env.headers.current(), x.env.keyCache)
 	}
 	return appendSignedHeader(nil, x.header, x.env.keyCache)

@@ -165,7 +165,7 @@ func (e *Env) sync() error {
 		return e.fail(err)
 	}
 	for i := range headerNames { // write both, so that no journal has to be kept for an older header
-		if mutation.Is(mutation.OneHeader) && i > 0 {
+		if mutation.Is(mutation.WriteOnlyOneHeader) && i > 0 {
 			break
 		}
 		if err := e.headers.write(*upTo); err != nil {
@@ -173,7 +173,7 @@ func (e *Env) sync() error {
 		}
 	}
 	first := e.headers.firstJournal()
-	if mutation.Is(mutation.RetireEarly) {
+	if mutation.Is(mutation.RetireJournalEarly) {
 		first++
 	}
 	err := e.holds.retire(first, upTo)

@@ -151,7 +151,7 @@ func (e *Env) loadKeys(h header) error {
 func (e *Env) openCrypto() error {
 	images, err := doublewrite.Open(doublewrite.Options{
 		FS: e.opts.FS, Dir: e.opts.Dir, EnvID: e.id, ReadOnly: e.opts.ReadOnly,
-		NewerFormat: func(found, readable uint32) error {
+		NewerFormatError: func(found, readable uint32) error {
 			return &NewerFormatError{Dir: e.opts.Dir, Part: "page image file", Found: found, Readable: readable}
 		},
 	})

@@ -52,7 +52,7 @@ func (c *pageCrypto) seal(sealed []byte, offset int, b *buffer) {
 
 // writeImages makes the images of the batched pages durable.
 func (c *pageCrypto) writeImages(sealed []byte) error {
-	if len(c.needImages) == 0 || mutation.Is(mutation.SkipImages) {
+	if len(c.needImages) == 0 || mutation.Is(mutation.SkipPageImages) {
 		return nil
 	}
 	return c.images.Write(c.needImages, sealed)

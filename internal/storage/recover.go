@@ -44,28 +44,28 @@ func (e *Env) recover() (err error) {
 		return asCorrupt(err)
 	}
 	if err := r.verify(); err != nil {
-		if end.Ignored == nil {
+		if end.IgnoredErr == nil {
 			return err
 		}
 		e.opts.Logger.Warn("ignored pages that are newer than the journal", "dir", e.opts.Dir, "err", err)
 	}
 	e.counts.recoveredRecords, e.counts.recoveredBytes = int64(end.Records), end.Bytes
 	e.lastOwnerID = recoverOwner
-	if end.Ignored != nil {
-		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
+	if end.IgnoredErr != nil {
+		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.IgnoredErr)
 		// Pages of the ignored transactions may have been flushed. Advance the transaction ID past
 		// these transactions, or checkNotNewer would reject their pages.
-		r.state.tx = max(r.state.tx, TxID(end.TxSeen))
+		r.state.tx = max(r.state.tx, TxID(end.HighestTx))
 	}
 	r.state.end = end.Position
 	r.publish()
 	if e.opts.ReadOnly {
 		return nil
 	}
-	if err := e.holds.load(r.state.tx, e.headers.firstJournal(), end.Ignored != nil); err != nil {
+	if err := e.holds.load(r.state.tx, e.headers.firstJournal(), end.IgnoredErr != nil); err != nil {
 		return err
 	}
-	if e.lastReplayedJournal = end.Journal; end.Ignored != nil {
+	if e.lastReplayedJournal = end.Journal; end.IgnoredErr != nil {
 		e.lastReplayedJournal = 0 // unknown: later journals contain records too, and must not be reused yet
 	}
 	return e.tryInitWritable()
@@ -79,7 +79,7 @@ func (e *Env) journalOptions(id journal.EnvID) journal.Options {
 	return journal.Options{
 		FS: e.opts.FS, Dir: e.opts.journalDir(), Env: id,
 		BytesMin: e.opts.JournalBytesMin, BytesMax: e.opts.JournalBytesMax,
-		CompressAbove: compressAbove, IgnoreInvalid: e.opts.IgnoreInvalidJournal, Cipher: e.recordCipher(),
+		CompressAboveBytes: compressAbove, IgnoreInvalid: e.opts.IgnoreInvalidJournal, Cipher: e.recordCipher(),
 	}
 }
 

@@ -83,10 +83,10 @@ func (w *writer) rollback() {
 // dropCaches drops the free space hints and open structures, which may reflect a state that will
 // never be committed.
 func (w *writer) dropCaches() {
-	if !mutation.Is(mutation.KeepHints) {
+	if !mutation.Is(mutation.KeepRolledBackFreeSpaceHints) {
 		w.hints.Drop()
 	}
-	if mutation.Is(mutation.KeepRolledBack) {
+	if mutation.Is(mutation.KeepCacheAfterRollback) {
 		return
 	}
 	w.catalog, w.handles = nil, nil

@@ -363,7 +363,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 			await(t, "the original has run its expiration job", func() bool {
 				jobs, err := n.Server.Jobs(t.Context(), "Shop")
 				must(t, err)
-				return slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == "Expiration" && !j.Last.Start.IsZero() })
+				return slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == "Expiration" && !j.LastRun.Start.IsZero() })
 			})
 			past := object{"@expires": "2001-01-01T00:00:00.0000000Z"}
 			n.mustRequest("PUT", "/databases/Shop/docs?id=expired", object{"@metadata": past})

@@ -177,7 +177,7 @@ func TestElasticsearch_RejectedDocumentDoesNotFailBatch(t *testing.T) {
 	d := index.newDestination()
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1"), index.change("orders/2", "2", "3")))
 	err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", `"much"`), index.change("orders/2", "4"))
-	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 ||
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.OthersLoaded || len(refused.Changes) != 1 ||
 		!strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
 		t.Errorf("got %v, want only the first document refused, for its Total, and the second one loaded", err)
 	}
@@ -190,7 +190,7 @@ func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 	index := newSearchIndex(t)
 	d := index.newDestination()
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1", "2")))
-	for _, fail := range []func(){func() { index.proxy.SetCut(thirdparty.Cut{After: "external_gte"}) }, func() { index.proxy.SetDown(true); d.Close() }} {
+	for _, fail := range []func(){func() { index.proxy.SetCut(thirdparty.Cut{AfterRequest: "external_gte"}) }, func() { index.proxy.SetDown(true); d.Close() }} {
 		fail()
 		if err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
 			t.Fatalf("got %v, want a retryable error", err)

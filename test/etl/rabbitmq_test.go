@@ -222,12 +222,12 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	for n := range 2500 { // more messages than may wait for publisher confirms at the same time
 		changes = append(changes, routedChange(100+n, exchange, "bad", `{}`))
 	}
-	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
-		t.Errorf("%d changes are refused, and Loaded = %t; want all 2500 unroutable changes and true", len(r.Changes), r.Loaded)
+	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.OthersLoaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
+		t.Errorf("%d changes are refused, and Loaded = %t; want all 2500 unroutable changes and true", len(r.Changes), r.OthersLoaded)
 	}
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(2, exchange, "good", large), routedChange(3, exchange, "good", `{}`)),
-		"allows 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
+		"allows 100000"); r.OthersLoaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("refusal = %+v, want Loaded false and only change 0 refused", r)
 	}
 	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
@@ -247,7 +247,7 @@ func TestRabbitMQ_ResumesAfterLostConfirmsAndOutages(t *testing.T) {
 	name, proxy := newName(), thirdparty.NewProxy(t, address)
 	d := beginDestination(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
-	proxy.SetCut(thirdparty.Cut{After: "lost confirm"})
+	proxy.SetCut(thirdparty.Cut{AfterRequest: "lost confirm"})
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
 	proxy.SetDown(true)
 	_, err := d.Begin(t.Context(), 1)

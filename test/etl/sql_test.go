@@ -155,7 +155,7 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 		owner := db.newOwner(1, o)
 		db.proxy.SetCut(thirdparty.Cut{})
 		must(t, owner.send("0", shopOrderChange(t, "o/1", 0)))
-		turns, _ := db.proxy.SetCut(thirdparty.Cut{After: s.commitMarker})
+		turns, _ := db.proxy.SetCut(thirdparty.Cut{AfterRequest: s.commitMarker})
 		wantRetryable(t, owner.send("1", shopOrderChange(t, "o/1", 1)), "commit")
 		if got := owner.begin(); got != "1" {
 			t.Fatalf("after a commit whose response was lost, the position is %q, want 1", got)
@@ -239,7 +239,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 			t.Helper()
 			err := owner.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), shopOrderChange(t, "o/3", 3))
 			refused, ok := errors.AsType[*load.RefusedError](err)
-			if !ok || !strings.Contains(err.Error(), text) || refused.Loaded {
+			if !ok || !strings.Contains(err.Error(), text) || refused.OthersLoaded {
 				t.Fatalf("%s: got %v, want a refusal with %q", rows, err, text)
 			}
 			if got := slices.Collect(maps.Keys(refused.Changes)); (mustNameDocument || got != nil) && !slices.Equal(got, []int{1}) {
@@ -325,7 +325,7 @@ func TestSQL_SendsAttachments(t *testing.T) {
 		must(t, sendAttachment("", nil))
 		db.wantRows("SELECT length(content) FROM files", "0")
 		must(t, sendAttachment(strings.Repeat("\x00\xff\\\n", 750_000), nil))
-		if err := sendAttachment("x", load.ErrChanged); !errors.Is(err, load.ErrChanged) {
+		if err := sendAttachment("x", load.ErrAttachmentChanged); !errors.Is(err, load.ErrAttachmentChanged) {
 			t.Errorf("Load with a deleted attachment = %v, want ErrChanged", err)
 		}
 		db.wantRows("SELECT id FROM files WHERE content = "+s.byDialect("decode(repeat('00ff5c0a', 750000), 'hex')", "repeat(x'00ff5c0a', 750000)"), "1")

@@ -123,7 +123,7 @@ func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 }
 
 // A bulk load does not wait for replicas that are unreachable, and waits only a limited time for
-// replicas that are stalled: 30 seconds, the loadStallTimeout of package replication. Each case
+// replicas that are stalled: 30 seconds, the bulkLoadStallTimeout of package replication. Each case
 // gives the longest time that the load may take.
 func TestSlowLink_BulkLoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {

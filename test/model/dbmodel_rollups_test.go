@@ -45,7 +45,7 @@ func seriesPolicies() *timeseries.Configuration {
 		if i == 0 {
 			return timeseries.Unlimited()
 		}
-		return timeseries.TimeValue{Value: int32(i / 1000), Unit: timeseries.Second}
+		return timeseries.TimeValue{Value: int32(i / 1000), Unit: timeseries.UnitSecond}
 	}
 	c := &timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{}}
 	for name, list := range levels {
@@ -66,7 +66,7 @@ func (g *generator) rollUp() action {
 	id, _ := g.idAndCollection()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
 	return action{description: fmt.Sprintf("roll up %s of %s at %s", cmd.Name, id, cmd.Now), cmd: cmd, apply: func(m *dbModel) error {
-		if m.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.More {
+		if m.rollUp(strings.ToLower(id), cmd.Name, cmd.Now); cmd.HasMore {
 			return errors.New("ApplySeriesPolicies.More = true, want false")
 		}
 		return nil

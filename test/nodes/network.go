@@ -170,7 +170,7 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 		for buf := make([]byte, 32<<10); ; {
 			size, err := src.Read(buf)
 			f.bytes += size
-			if !n.awaitPassable(caller, &f) || err != nil {
+			if !n.awaitUnblocked(caller, &f) || err != nil {
 				break
 			}
 			if _, err := dst.Write(buf[:size]); err != nil {
@@ -185,8 +185,8 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 	pump(callee, io.MultiReader(&handshake, caller), flow{from: from, to: node, service: hello.Service})
 }
 
-// awaitPassable waits until no cut blocks f, and reports whether its connection is still open.
-func (n *network) awaitPassable(conn net.Conn, f *flow) bool {
+// awaitUnblocked waits until no cut blocks f, and reports whether its connection is still open.
+func (n *network) awaitUnblocked(conn net.Conn, f *flow) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {

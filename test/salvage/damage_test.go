@@ -385,7 +385,7 @@ func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 	got := runSalvage(t, db.Disk)
 	got.wantNothingInvented(t, db)
 	for id, live := range db.Live {
-		if live.First == live.Last && got.deleted[id] != live.JSON {
+		if live.FirstPage == live.LastPage && got.deleted[id] != live.JSON {
 			t.Errorf("%q: got %.100q, want it among the possibly deleted", id, got.deleted[id])
 		}
 	}

@@ -208,7 +208,7 @@ func TestRun_DetectsChangedFiles(t *testing.T) {
 		db.Disk.Corrupt(salvagetest.DataFile, func(b []byte) []byte { return append(b[:len(b)/8], make([]byte, len(b)-len(b)/8)...) })
 	}
 	_, err := salvage.Run(opts)
-	if _, ok := errors.AsType[*salvage.ChangedError](err); !ok || !changed {
+	if _, ok := errors.AsType[*salvage.SourceChangedError](err); !ok || !changed {
 		t.Errorf("got %v, want *ChangedError (the test has changed the file: %v, want true)", err, changed)
 	}
 }

@@ -114,7 +114,7 @@ func (o salvageResult) wantIntactRecovered(t testing.TB, db *salvagetest.Databas
 	t.Helper()
 	for id, live := range db.Live {
 		pagesIntact, got := true, o.documents[id]
-		for no := live.First; no <= live.Last; no++ {
+		for no := live.FirstPage; no <= live.LastPage; no++ {
 			if !corrupted[no] {
 				continue
 			}
@@ -130,7 +130,7 @@ func (o salvageResult) wantIntactRecovered(t testing.TB, db *salvagetest.Databas
 		}
 		intact++
 		if got != live.JSON {
-			t.Errorf("%q, whose pages %d to %d (slot in %d) are intact: got %.100q, want %.100q", id, live.First, live.Last, live.SlotPage, got, live.JSON)
+			t.Errorf("%q, whose pages %d to %d (slot in %d) are intact: got %.100q, want %.100q", id, live.FirstPage, live.LastPage, live.SlotPage, got, live.JSON)
 		}
 	}
 	return intact

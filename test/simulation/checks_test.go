@@ -54,7 +54,7 @@ func (sim *simulation) checkData(size int) *process {
 	sim.checkOwned(db)
 	err := db.View(func(tx *storage.ReadTx) error {
 		sim.checkModel(snapshotReader{db.Store(), tx})
-		for c, err := range db.Store().Feed(tx, 0, bundle.Replicated) {
+		for c, err := range db.Store().Feed(tx, 0, bundle.ReplicatedKinds) {
 			if err != nil {
 				return err
 			}

@@ -42,7 +42,7 @@ func nextOngoingCommand(c *client) state.Command {
 	existingTaskNames, mayDelete := d.TasksUsingConnection(unusableConnection.ConnectionName), c.rand.IntN(3) > 0
 	t := state.OngoingTask{Kind: state.SQLEtlKind, ConnectionString: unusableConnection.ConnectionName, Definition: json.RawMessage(`{"EtlType":"Sql"}`)}
 	if len(existingTaskNames) > 0 {
-		t, _ = d.OngoingByName(existingTaskNames[0])
+		t, _ = d.OngoingTaskByName(existingTaskNames[0])
 	}
 	switch _, exists := d.ConnectionString(unusableConnection.ConnectionName); {
 	case !exists:

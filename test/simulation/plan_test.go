@@ -63,7 +63,7 @@ func newPlan(seed uint64) plan {
 		p.networkFaults = clustertest.Faults{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, ResetsPerMillion: r.IntN(2) * r.IntN(2000)}
 		p.networkFaults.DelayMax = p.networkFaults.DelayMin + time.Duration(1+r.IntN(50))*time.Millisecond
 		if r.IntN(2) == 0 {
-			p.networkFaults.Dropped, p.networkFaults.Duplicated, p.networkFaults.Reordered = r.IntN(50), r.IntN(50), r.IntN(50)
+			p.networkFaults.DropsPerThousand, p.networkFaults.DuplicatesPerThousand, p.networkFaults.ReordersPerThousand = r.IntN(50), r.IntN(50), r.IntN(50)
 		}
 	}
 	totalWeight := 0

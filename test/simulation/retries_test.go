@@ -11,8 +11,8 @@ import (
 
 // retryIncrement sends an increment to the client's node, and then again to a random node, as if
 // the response had been lost. It must be counted once. Both attempts have the same receipt ID. The
-// second also lists the first node's tag in Idempotency.Tried, as a node that may have run the
-// batch already; LastWriter returns that node's own tag.
+// second also lists the first node's tag in Idempotency.AttemptedNodes, as a node that may have run
+// the batch already; LastWriter returns that node's own tag.
 func retryIncrement(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(1+c.rand.IntN(1000))
 	if !c.hasDocument(id) {
@@ -22,7 +22,7 @@ func retryIncrement(c *client) error {
 		return &database.Batch{
 			Commands: []database.Command{&database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: n}}}},
 			Idempotency: &database.Idempotency{
-				ID: receipt.ID{Writer: fmt.Sprint(c.number), Number: 1}, Tried: tried, Respond: func() ([]byte, error) { return []byte("{}"), nil },
+				ID: receipt.ID{Writer: fmt.Sprint(c.number), Number: 1}, AttemptedNodes: tried, BuildResponse: func() ([]byte, error) { return []byte("{}"), nil },
 			},
 		}
 	}

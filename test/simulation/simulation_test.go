@@ -200,7 +200,7 @@ func wantedCoverage() []string {
 	list := append(cluster.CommandTypes(), wantedDecisions()...)
 	list = append(list, restoreStage, rollbackStage, recoveryStage)
 	for k := bundle.Documents; bundle.AllKinds&bundle.NewKinds(k) != 0; k++ {
-		if bundle.Replicated&bundle.NewKinds(k) != 0 {
+		if bundle.ReplicatedKinds&bundle.NewKinds(k) != 0 {
 			list = append(list, kindCoverageName(k))
 		}
 	}

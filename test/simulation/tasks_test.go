@@ -76,7 +76,7 @@ func (sim *simulation) resumeAndCheckTask(size int, name string) string {
 		}
 		owners = append(owners, t.Owner.Tag)
 		jobs, _ := proc.Jobs(sim.t.Context(), dbName)
-		if slices.ContainsFunc(jobs, func(s job.State) bool { return s.Name == name && !s.Next.IsZero() }) {
+		if slices.ContainsFunc(jobs, func(s job.State) bool { return s.Name == name && !s.NextRunAt.IsZero() }) {
 			running = append(running, proc.NodeTag())
 		}
 	}

@@ -181,7 +181,7 @@ func (c *consumer) confirm(versions []deliveredVersion) {
 	defer c.mu.Unlock()
 	for _, v := range versions {
 		d := c.documents[v.id]
-		if c.singleFailure || docstore.Contains(common, v.vector) {
+		if c.singleFailure || docstore.ContainsLocalWrites(common, v.vector) {
 			d.confirmed[v.item], d.newestConfirmed = true, v.vector
 		}
 	}
@@ -247,7 +247,7 @@ func (c *consumer) describeMissed(proc *process, collection string) (problem str
 			}
 		}
 		for _, id := range sortedKeys(c.documents) {
-			if exists, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !exists && !c.documents[id].deleteReceived && !mayVanish(id) {
+			if exists, err := db.Store().Exists(tx, docstore.FoldCase(id)); err != nil || !exists && !c.documents[id].deleteReceived && !mayVanish(id) {
 				return errors.Join(err, fmt.Errorf("the delete of %s was missed", id))
 			}
 		}

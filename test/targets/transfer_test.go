@@ -133,7 +133,7 @@ func TestTargets_AbandonStalledConnection(t *testing.T) {
 		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
 		// The connection stalls in the first response, in the upload, and in the download.
 		for i, c := range []thirdparty.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
-			c.Silently = true
+			c.Blackhole = true
 			p.SetCut(c)
 			runAllOperations(t, s, opts, p.route(dest).Sub(fmt.Sprint(i)), large)
 		}

@@ -53,9 +53,9 @@ func SameReplica(a, b string) bool {
 	return (isEpochID(a) || isEpochID(b)) && a[:replicaPrefixBytes] == b[:replicaPrefixBytes]
 }
 
-// OfReplica returns a new vector with the entries of v that have the given tag and belong to the
-// replica or to one of its epochs.
-func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
+// ReplicaEntries returns a new vector with the entries of v that have the given tag and belong to
+// the replica or to one of its epochs.
+func (v Vector) ReplicaEntries(tag, replicaID string) (entries Vector) {
 	for _, e := range v {
 		if e.Tag == tag && SameReplica(e.DatabaseID, replicaID) {
 			entries = append(entries, e)
@@ -64,8 +64,8 @@ func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
 	return entries
 }
 
-// Latest returns the entry with the highest etag in v.OfReplica(tag, replicaID). If there is none,
-// it returns an entry for replicaID with etag 0.
+// Latest returns the entry with the highest etag in v.ReplicaEntries(tag, replicaID). If there is
+// none, it returns an entry for replicaID with etag 0.
 func (v Vector) Latest(tag, replicaID string) Entry {
 	latest := Entry{Tag: tag, DatabaseID: replicaID}
 	for _, e := range v {
@@ -95,10 +95,10 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower returns v with the replica or epoch of the given entry capped at limit.Etag. The result
+// CapAt returns v with the replica or epoch of the given entry capped at limit.Etag. The result
 // includes no write that v does not include. It may lack other writes of v too, if v implies that
 // epoch without listing it.
-func (v Vector) Lower(limit Entry) Vector {
+func (v Vector) CapAt(limit Entry) Vector {
 	next := limit
 	next.Etag++
 	v = v.Compact()

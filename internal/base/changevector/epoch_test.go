@@ -74,7 +74,7 @@ func TestMerge_WithEpochsIsCommutativeAssociativeAndBounded(t *testing.T) {
 		if !containsVector(merged, a) || !containsVector(merged, b) {
 			t.Fatalf("Merge() = %v, want it to contain both vectors", merged)
 		}
-		if n := len(merged.OfReplica("A", replicaOne)); n > changevector.EpochsMax+1 {
+		if n := len(merged.ReplicaEntries("A", replicaOne)); n > changevector.EpochsMax+1 {
 			t.Fatalf("Merge() = %v with %d entries of one replica, want at most EpochsMax+1", merged, n)
 		}
 		if intersection := changevector.Intersect(a.Compact(), b.Compact()); !containsVector(a, intersection) || !containsVector(b, intersection) {
@@ -100,7 +100,7 @@ func TestLower_ExcludesWritesAfterEachLimit(t *testing.T) {
 		lowered := v
 		for _, e := range excluded {
 			e.Etag--
-			lowered = lowered.Lower(e)
+			lowered = lowered.CapAt(e)
 		}
 		if !containsVector(v, lowered) || slices.ContainsFunc(excluded, lowered.Includes) {
 			t.Fatalf("lowering %v gave %v, want a contained vector that includes none of the excluded entries", v, lowered)

@@ -32,8 +32,8 @@ func (v Value) layout() (t tableLayout) {
 // offset of its count field.
 func (d Doc) tableCount(tableEnd int) (n, off int) {
 	n = int(d[tableEnd-1])
-	if n == countLong {
-		return int(le32(d[tableEnd-countLongBytes:])), tableEnd - countLongBytes
+	if n == longCountMarker {
+		return int(le32(d[tableEnd-longCountBytes:])), tableEnd - longCountBytes
 	}
 	return n, tableEnd - 1
 }

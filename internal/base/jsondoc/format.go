@@ -20,8 +20,8 @@ import "encoding/binary"
 //	prints      n      objects with at most linearFieldsMax fields: the fingerprint of each name
 //	order       n*w    larger objects: field positions sorted bytewise by name and closing quote
 //	start       w      text offset of the entry that holds this array or object
-//	count       1      n, if n < countLong
-//	            5      otherwise n in four bytes, then countLong
+//	count       1      n, if n < longCountMarker
+//	            5      otherwise n in four bytes, then longCountMarker
 //
 // A fingerprint is a one-byte hash of a field's name (see name.go). The positions of an object's
 // fields start at 0.
@@ -43,10 +43,10 @@ const (
 
 	headerFixedBytes = 2 // magic and width code; the text length follows in w bytes
 
-	// countLong, as the last byte of a table, means that the count is in the four bytes before it.
-	// Such a count takes countLongBytes in all.
-	countLong      = 0xFF
-	countLongBytes = 5
+	// longCountMarker, as the last byte of a table, means that the count is in the four bytes
+	// before it. Such a count takes longCountBytes in all.
+	longCountMarker = 0xFF
+	longCountBytes  = 5
 )
 
 // slotFlag returns the bit that marks a slot as referring to a table.

@@ -67,17 +67,17 @@ func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 
 // countBytes returns the encoded size of the entry count n.
 func countBytes(n int) int {
-	if n < countLong {
+	if n < longCountMarker {
 		return 1
 	}
-	return countLongBytes
+	return longCountBytes
 }
 
 func appendCount(dst []byte, n int) []byte {
-	if n < countLong {
+	if n < longCountMarker {
 		return append(dst, byte(n))
 	}
-	return append(appendUint(dst, uint32(n), 4), countLong)
+	return append(appendUint(dst, uint32(n), 4), longCountMarker)
 }
 
 // entryStart returns the offset of an entry in the canonical text, given its element of p.slots. If
@@ -87,8 +87,8 @@ func (p *Parser) entryStart(slotValue uint32) int {
 		return int(slotValue)
 	}
 	end := int(slotValue &^ tableMark)
-	if p.index[end-1] == countLong {
-		return getUint(p.index, end-countLongBytes-p.width, p.width)
+	if p.index[end-1] == longCountMarker {
+		return getUint(p.index, end-longCountBytes-p.width, p.width)
 	}
 	return getUint(p.index, end-1-p.width, p.width)
 }

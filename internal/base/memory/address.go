@@ -53,8 +53,8 @@ func addressLimit(root fs.FS, wordBits int) int64 {
 // readings to Step.
 type AddressMonitor struct{ warned bool }
 
-// Warned reports whether the warning was active after the last reading.
-func (m *AddressMonitor) Warned() bool { return m.warned }
+// IsWarningActive reports whether the warning was active after the last reading.
+func (m *AddressMonitor) IsWarningActive() bool { return m.warned }
 
 // Step processes a reading, and reports whether it starts a new warning. A warning starts at 75%
 // usage, and stays active until usage falls below 65%. A reading with an unknown limit is ignored.

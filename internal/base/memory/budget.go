@@ -17,11 +17,11 @@ func NewBudget(bytes int64) *Budget { return &Budget{limit: bytes} }
 // UsedBytes returns the number of bytes currently reserved.
 func (b *Budget) UsedBytes() int64 { return b.used.Load() }
 
-// Grant reserves memory for one batch, and returns the number of bytes reserved. It takes a quarter
-// of the free budget, to leave most of it for others, but at least minBytes and at most maxBytes.
-// Because of that minimum, the reserved total may exceed the budget. The caller releases the memory
-// by passing a negative number to Add.
-func (b *Budget) Grant(minBytes, maxBytes int) int {
+// Reserve reserves memory for one batch, and returns the number of bytes reserved. It takes a
+// quarter of the free budget, to leave most of it for others, but at least minBytes and at most
+// maxBytes. Because of that minimum, the reserved total may exceed the budget. The caller releases
+// the memory by passing a negative number to Add.
+func (b *Budget) Reserve(minBytes, maxBytes int) int {
 	for {
 		used := b.used.Load()
 		n := min(max((b.limit-used)/4, int64(minBytes)), int64(maxBytes))

@@ -234,7 +234,7 @@ func TestAddressMonitor_WarnsOnceForEachCrossing(t *testing.T) {
 		mark := "."
 		if m.Step(memory.AddressSpace{UsedBytes: percent * gib / 100, LimitBytes: gib}) {
 			mark = "!"
-		} else if m.Warned() {
+		} else if m.IsWarningActive() {
 			mark = "w"
 		}
 		got.WriteString(mark)

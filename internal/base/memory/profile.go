@@ -36,7 +36,7 @@ func newProfile(limitBytes int64, wordBits int) Profile {
 		MaxUnflushedBytes:  clamp(limitBytes/8, 32<<20, 1<<30),
 		PoolBytesMax:       clamp(limitBytes/64, 2<<20, 64<<20),
 		TxPageBytesMax:     clamp(limitBytes/16, 16<<20, 256<<20),
-		RenewSnapshotBytes: pulseBytes(limitBytes),
+		RenewSnapshotBytes: renewSnapshotBytes(limitBytes),
 		BatchBytesMax:      clamp(limitBytes/64, 2<<20, 16<<20),
 		DeliveryBytes:      clamp(limitBytes/16, 8<<20, 1<<30),
 		LowBytes:           low,
@@ -51,9 +51,9 @@ func flushAboveBytes(limitBytes int64) int64 {
 	return max(clamp(limitBytes/32, 4<<20, 64<<20), clamp(limitBytes/64, 0, 256<<20))
 }
 
-// pulseBytes returns Profile.RenewSnapshotBytes, which starts at 16 MiB and doubles as the memory
-// limit passes 1, 4, 16 and 64 GiB.
-func pulseBytes(limitBytes int64) int64 {
+// renewSnapshotBytes returns Profile.RenewSnapshotBytes, which starts at 16 MiB and doubles as the
+// memory limit passes 1, 4, 16 and 64 GiB.
+func renewSnapshotBytes(limitBytes int64) int64 {
 	switch {
 	case limitBytes < 1<<30:
 		return 16 << 20

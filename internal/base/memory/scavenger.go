@@ -13,11 +13,11 @@ import (
 // amount of garbage that is too small to trigger a collection can stay for minutes. An idle process
 // needs neither.
 type Scavenger struct {
-	idleTimeout   time.Duration
-	busyAt        time.Time // when the allocation rate last exceeded idleBytesPerSecond
-	lastStepAt    time.Time
-	lastAllocated uint64 // total bytes allocated as of the last step
-	sinceRelease  uint64 // bytes allocated since memory was last released
+	idleTimeout       time.Duration
+	busyAt            time.Time // when the allocation rate last exceeded idleBytesPerSecond
+	lastStepAt        time.Time
+	lastAllocated     uint64 // total bytes allocated as of the last step
+	bytesSinceRelease uint64 // bytes allocated since memory was last released
 }
 
 // NewScavenger returns a Scavenger that considers the process idle once its allocation rate has
@@ -32,20 +32,20 @@ func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
 	}
 	grown, elapsed := allocated-s.lastAllocated, now.Sub(s.lastStepAt)
 	s.lastAllocated, s.lastStepAt = allocated, now
-	s.sinceRelease += grown
+	s.bytesSinceRelease += grown
 	if float64(grown) > elapsed.Seconds()*idleBytesPerSecond {
 		s.busyAt = now
 	}
-	if s.sinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
+	if s.bytesSinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
 		return false
 	}
-	s.sinceRelease = 0
+	s.bytesSinceRelease = 0
 	return true
 }
 
 // MarkReleased records that the caller has released memory without being asked to by Step, for
 // example because memory was low.
-func (s *Scavenger) MarkReleased() { s.sinceRelease = 0 }
+func (s *Scavenger) MarkReleased() { s.bytesSinceRelease = 0 }
 
 // AllocatedBytes returns the total number of bytes that the process has allocated on the heap since
 // it started.

@@ -54,8 +54,8 @@ func (p Program) Call(ctx context.Context, r Request, outputBytesMax int) ([]byt
 
 // Run runs the program with input on its standard input, and returns its standard output. The
 // caller owns the result, and may clear it to erase a secret. If the output is longer than
-// outputBytesMax, Run fails with the reason TooLong, except that a limit of 0 discards all output.
-// Any error is an *Error.
+// outputBytesMax, Run fails with the reason OutputTooLong, except that a limit of 0 discards all
+// output. Any error is an *Error.
 func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
@@ -73,7 +73,7 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		runErr.Reason = TimedOut
 	case out.overflowed:
-		runErr.Reason = TooLong
+		runErr.Reason = OutputTooLong
 	case err == nil:
 		return out.bytes, nil
 	case isExitError, errors.Is(err, exec.ErrWaitDelay), ctx.Err() != nil:
@@ -91,10 +91,10 @@ type Reason string
 // The reasons for a failure. Failed covers an unsuccessful exit, a canceled context, and children
 // that keep the output pipes open for longer than pipeWait.
 const (
-	CannotStart Reason = "cannot be started"
-	TimedOut    Reason = "timed out"
-	TooLong     Reason = "printed too much"
-	Failed      Reason = "failed"
+	CannotStart   Reason = "cannot be started"
+	TimedOut      Reason = "timed out"
+	OutputTooLong Reason = "printed too much"
+	Failed        Reason = "failed"
 )
 
 // An Error reports a failed run. It contains neither the arguments nor the standard output, which

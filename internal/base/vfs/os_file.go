@@ -13,10 +13,10 @@ import (
 // A WriteThrough file is opened twice. Reads, mappings, size changes and Sync use an ordinary
 // descriptor, because a descriptor for direct I/O would require alignment for reads too.
 type osFile struct {
-	file       *os.File
-	through    *writeThrough // nil unless opened with WriteThrough
-	dirtyBytes atomic.Int64  // bytes written since limitDirty last wrote back
-	readOnce   bool          // opened with ReadOnce
+	file         *os.File
+	writeThrough *writeThrough // nil unless opened with WriteThrough
+	dirtyBytes   atomic.Int64  // bytes written since limitDirty last wrote back
+	readOnce     bool          // opened with ReadOnce
 }
 
 func openOSFile(name string, mode Mode) (*osFile, error) {
@@ -32,7 +32,7 @@ func openOSFile(name string, mode Mode) (*osFile, error) {
 		stopReadAhead(file)
 	}
 	if mode&WriteThrough != 0 {
-		if f.through, err = openWriteThrough(name); err != nil {
+		if f.writeThrough, err = openWriteThrough(name); err != nil {
 			return nil, errors.Join(err, file.Close())
 		}
 	}
@@ -73,9 +73,9 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 	var n int
 	var err error
-	if f.through != nil {
+	if f.writeThrough != nil {
 		AssertAligned(p, off)
-		n, err = f.through.writeAt(p, off)
+		n, err = f.writeThrough.writeAt(p, off)
 		return n, syncError(err)
 	}
 	if n, err = f.file.WriteAt(p, off); err != nil { // retries after short writes and interruptions
@@ -162,8 +162,8 @@ func (f *osFile) Map(length int64) (Mapping, error) {
 
 func (f *osFile) Close() error {
 	err := f.file.Close()
-	if f.through != nil {
-		err = errors.Join(err, f.through.close())
+	if f.writeThrough != nil {
+		err = errors.Join(err, f.writeThrough.close())
 	}
 	return osError(err)
 }

@@ -62,8 +62,9 @@ func (c *memConn) Write(b []byte) (int, error) {
 
 // planWrite decides whether and when b arrives, from the state of the link and the random faults.
 // Writes to a crashed node are lost until it has restarted with a new port; after that they reset
-// the connection, as in TCP. Message faults (see Faults.Dropped) apply only to the connections of
-// the transport's "messages" service, and never to their handshake, which starts with "ROOKERY".
+// the connection, as in TCP. Message faults (see Faults.DropsPerThousand) apply only to the
+// connections of the transport's "messages" service, and never to their handshake, which starts
+// with "ROOKERY".
 func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
 	network := c.network
 	network.mu.Lock()
@@ -108,10 +109,10 @@ func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
 func (c *memConn) applyMessageFaults(p packet) (packets []packet) {
 	chance, faults := c.network.rand.IntN(1000), c.network.faults
 	switch {
-	case chance < faults.Dropped:
-	case chance < faults.Dropped+faults.Duplicated:
+	case chance < faults.DropsPerThousand:
+	case chance < faults.DropsPerThousand+faults.DuplicatesPerThousand:
 		packets = []packet{p, p}
-	case chance < faults.Dropped+faults.Duplicated+faults.Reordered && c.delayed == nil:
+	case chance < faults.DropsPerThousand+faults.DuplicatesPerThousand+faults.ReordersPerThousand && c.delayed == nil:
 		c.delayed = p.bytes
 		return nil
 	default:

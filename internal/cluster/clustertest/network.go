@@ -34,11 +34,11 @@ type Faults struct {
 	DelayMin, DelayMax time.Duration // delays preserve the order of writes, as in TCP
 	// ResetsPerMillion is how many of a million writes reset their connection instead of arriving.
 	ResetsPerMillion int
-	// Dropped, Duplicated and Reordered are how many of a thousand writes of Raft messages are
+	// These fields are how many of a thousand writes of Raft messages are
 	// lost, arrive twice, or arrive after the next write. Raft messages are posted
 	// (transport.Endpoint.Post), which guarantees neither delivery nor order. All other traffic,
 	// such as a request and its response, always arrives as it would over TCP.
-	Dropped, Duplicated, Reordered int
+	DropsPerThousand, DuplicatesPerThousand, ReordersPerThousand int
 }
 
 // Port is a node's attachment to the network. Dial connects to other nodes, and Accept receives

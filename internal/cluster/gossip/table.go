@@ -63,7 +63,7 @@ func (t *Table) Round(now time.Time, payload []byte, members []uint64) []Message
 	invariant.Assert(len(payload) <= PayloadBytesMax, "gossip payload of %d bytes is too large", len(payload))
 	t.members = slices.Clone(members)
 	for id := range t.statuses {
-		if id != t.self && !slices.Contains(members, id) && !mutation.Is(mutation.KeepRemoved) {
+		if id != t.self && !slices.Contains(members, id) && !mutation.Is(mutation.KeepRemovedNodeStatus) {
 			delete(t.statuses, id)
 		}
 	}
@@ -162,11 +162,11 @@ func (t *Table) merge(now time.Time, u update) {
 	switch {
 	case !slices.Contains(t.members, u.id): // the node was removed, or this node has not applied its addition yet
 		return
-	case e != nil && !u.isNewerThan(e.version) && !mutation.Is(mutation.TakeOlder):
+	case e != nil && !u.isNewerThan(e.version) && !mutation.Is(mutation.AcceptOlderStatus):
 		return
 	}
 	age := u.age
-	if mutation.Is(mutation.ForgetAge) {
+	if mutation.Is(mutation.IgnoreStatusAge) {
 		age = 0
 	}
 	t.statuses[u.id] = &entry{version: u.version, at: now.Add(-age), payload: bytes.Clone(u.payload)}
@@ -212,7 +212,7 @@ func (t *Table) missingFromDigest(versions []digestEntry) (list []missingStatus)
 // selectUpdates returns as many updates as fit in a message, starting with the ones on which the
 // peer is furthest behind.
 func (t *Table) selectUpdates(now time.Time, newer []missingStatus) (list []update) {
-	if !mutation.Is(mutation.SendInOrder) {
+	if !mutation.Is(mutation.OmitSameStatuses) {
 		slices.SortStableFunc(newer, func(a, d missingStatus) int { return cmp.Compare(d.gap, a.gap) })
 	}
 	budget := min(messageBytesMax, t.budget/2) // leave half of the budget for digests and for other peers

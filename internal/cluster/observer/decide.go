@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Decide returns the next change for each database group that needs one, up to state.ChangesMax
-// changes. Further changes follow from later calls with the resulting State.
+// Decide returns the next change for each database group that needs one, up to
+// state.RegroupChangesMax changes. Further changes follow from later calls with the resulting
+// State.
 func Decide(v View, o Options) (changes []state.Change) {
 	if v.State.ObserverSuspended() {
 		return nil
@@ -29,7 +30,7 @@ func Decide(v View, o Options) (changes []state.Change) {
 		g := group{View: v, options: o, db: d, topology: &d.Topology, replicaCounts: replicaCounts}
 		if c := g.decide(); c != nil {
 			c.Database, c.Stamp = d.Name, d.Topology.Stamp.Index
-			if changes = append(changes, *c); len(changes) == state.ChangesMax {
+			if changes = append(changes, *c); len(changes) == state.RegroupChangesMax {
 				break
 			}
 		}
@@ -53,7 +54,7 @@ type group struct {
 func (g *group) decide() *state.Change {
 	rules := []func() *state.Change{g.finishReplacement, g.promote}
 	if g.LeaderFor >= g.options.Stabilization {
-		rules = append(rules, g.rescue, g.demote, g.rotate, g.replace)
+		rules = append(rules, g.promoteAsLastResort, g.demote, g.rotate, g.replace)
 	}
 	for _, rule := range rules {
 		if c := rule(); c != nil {
@@ -98,10 +99,10 @@ func (g *group) promote() *state.Change {
 	return nil
 }
 
-// rescue promotes a healthy rehab when all members have been failing for Options.RotateAfter,
-// because stale data serves clients better than none. It prefers the most recently demoted rehab,
-// which lacks the fewest writes.
-func (g *group) rescue() *state.Change {
+// promoteAsLastResort promotes a healthy rehab when all members have been failing for
+// Options.RotateAfter, because stale data serves clients better than none. It prefers the most
+// recently demoted rehab, which lacks the fewest writes.
+func (g *group) promoteAsLastResort() *state.Change {
 	for _, tag := range g.topology.Members {
 		if _, ok := g.failure(tag, g.options.RotateAfter); !ok {
 			return nil

@@ -20,12 +20,13 @@ type FailureDetector struct {
 
 // nodeHistory holds the detector's past observations of one node.
 type nodeHistory struct {
-	graceUntil  time.Time // silence before this time does not count
-	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
-	awaySince   time.Time // when it was marked away
-	silent      bool
-	// failed maps a database name to the time when it began to reject writes; see Sample.Failed.
-	failed map[string]time.Time
+	graceUntil      time.Time // silence before this time does not count
+	responsiveSince time.Time // since when the node has responded without a gap; zero if it is silent
+	awaySince       time.Time // when it was marked away
+	silent          bool
+	// failedSince maps a database name to the time when it began to reject writes; see
+	// Sample.Failed.
+	failedSince map[string]time.Time
 }
 
 // groupStamp records the Raft index of the last change to a group's topology
@@ -58,7 +59,7 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 	for _, node := range s.Nodes {
 		history := f.nodes[node.ID()]
 		if history == nil {
-			history = &nodeHistory{graceUntil: now.Add(f.grace(node.Tag))}
+			history = &nodeHistory{graceUntil: now.Add(f.gracePeriod(node.Tag))}
 		}
 		nodes[node.ID()] = history
 		if !node.IsAway() {
@@ -70,14 +71,14 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 		contactOverdue := now.Sub(lastContact(node.ID())) >= awayAfter
 		switch history.silent = contactOverdue && now.Sub(history.graceUntil) >= awayAfter; {
 		case history.silent:
-			history.steadySince = time.Time{}
-		case !contactOverdue && history.steadySince.IsZero():
-			history.steadySince = now
+			history.responsiveSince = time.Time{}
+		case !contactOverdue && history.responsiveSince.IsZero():
+			history.responsiveSince = now
 		}
 		switch {
 		case history.silent && !node.IsAway():
 			commands = append(commands, state.SetAway{Tag: node.Tag, Away: true})
-		case node.IsAway() && !contactOverdue && now.Sub(history.steadySince) >= max(f.options.Stabilization, awayAfter):
+		case node.IsAway() && !contactOverdue && now.Sub(history.responsiveSince) >= max(f.options.Stabilization, awayAfter):
 			commands = append(commands, state.SetAway{Tag: node.Tag})
 		}
 	}
@@ -85,9 +86,9 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 	return commands
 }
 
-// grace returns how long after now the silence of a node starts to count, for a node that Check
-// sees for the first time. The result may be negative.
-func (f *FailureDetector) grace(tag string) time.Duration {
+// gracePeriod returns how long after now the silence of a node starts to count, for a node that
+// Check sees for the first time. The result may be negative.
+func (f *FailureDetector) gracePeriod(tag string) time.Duration {
 	switch {
 	case f.nodes != nil: // this is not the first check, so the node has just joined, and has to connect first
 		return f.options.ReportAgeMax()
@@ -111,7 +112,7 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 			continue
 		}
 		if report != nil {
-			history.failed = updateFailedSince(report, history.failed, now)
+			history.failedSince = updateFailedSince(report, history.failedSince, now)
 		}
 		if history.awaySince.IsZero() {
 			history.awaySince = node.AwaySince
@@ -119,7 +120,7 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 				history.awaySince = now
 			}
 		}
-		v.Nodes[node.Tag] = Sample{Silent: history.silent, AwaySince: history.awaySince, Report: report, Failed: history.failed}
+		v.Nodes[node.Tag] = Sample{Silent: history.silent, AwaySince: history.awaySince, Report: report, Failed: history.failedSince}
 	}
 	groups := make(map[string]groupStamp, len(f.groups))
 	for d := range s.Databases() {

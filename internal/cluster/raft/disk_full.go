@@ -37,14 +37,14 @@ func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	if !soleVoter && l.IsLeader() {
 		l.announceStepDown(DiskFull)
 	}
-	for _, p := range l.unsaved {
+	for _, p := range l.unsavedProposals {
 		if soleVoter {
 			p.OnAccepted(0, fullErr)
 		} else {
 			p.OnAccepted(p.term, nil)
 		}
 	}
-	l.unsaved, l.confChangeTerm = nil, 0
+	l.unsavedProposals, l.confChangeTerm = nil, 0
 	committed := l.applied
 	if soleVoter {
 		var err error
@@ -131,7 +131,7 @@ func (l *Log) checkDiskFull() error {
 // may use that space for commands that free space, and for the few bytes of the election that must
 // precede them.
 func (l *Log) mayUseReserve() bool {
-	return l.isSoleVoter() && !slices.ContainsFunc(l.unsaved, func(p unsavedProposal) bool { return !p.FreesSpace })
+	return l.isSoleVoter() && !slices.ContainsFunc(l.unsavedProposals, func(p unsavedProposal) bool { return !p.FreesSpace })
 }
 
 // storageOverlay is the store as the library sees it, with a configuration and a commit index that

@@ -142,7 +142,7 @@ func (l *Log) acceptForwarded(msg forwardMessage) uint64 {
 		*receiver = forwardReceiver{term: msg.term, next: map[proposer]uint64{}}
 	}
 	key := proposer{msg.from, msg.session}
-	if msg.seq == receiver.next[key] && l.blocked == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
+	if msg.seq == receiver.next[key] && l.blockedProposal == nil && l.node.Propose(append([]byte(nil), msg.data...)) == nil {
 		receiver.next[key]++
 	}
 	return receiver.next[key]

@@ -72,8 +72,8 @@ type Log struct {
 	checkpointEvery uint64 // entries between snapshots
 	// a proposal that the leader holds back, because it has too many uncommitted entries or is
 	// transferring leadership
-	blocked           *Proposal
-	unsaved           []unsavedProposal // accepted by the library, but not yet in the store
+	blockedProposal   *Proposal
+	unsavedProposals  []unsavedProposal // accepted by the library, but not yet in the store
 	confChangeTerm    uint64            // term of an unapplied configuration change that was proposed here, or 0
 	snapshotsInFlight map[uint64]uint64 // snapshot index, by Raft ID of the receiver
 	forwarder         proposalForwarder
@@ -255,9 +255,9 @@ func (l *Log) propose(p *Proposal) {
 	status := l.node.BasicStatus()
 	switch err := l.node.Propose(p.Data); {
 	case err == nil:
-		l.unsaved = append(l.unsaved, unsavedProposal{p, status.GetTerm()})
+		l.unsavedProposals = append(l.unsavedProposals, unsavedProposal{p, status.GetTerm()})
 	case status.RaftState == raft.StateLeader:
-		l.blocked = p
+		l.blockedProposal = p
 	case !l.forward(p, status):
 		p.OnAccepted(0, &NoLeaderError{})
 	}
@@ -268,7 +268,7 @@ func (l *Log) Fail(err error) { l.err = err }
 
 // HasBlockedProposal reports whether a proposal is held back. If so, Propose must not be called
 // until ProcessReady has been able to append that proposal.
-func (l *Log) HasBlockedProposal() bool { return l.blocked != nil }
+func (l *Log) HasBlockedProposal() bool { return l.blockedProposal != nil }
 
 // ProcessReady does all the work that results from earlier calls: it saves, sends and applies until
 // the library has nothing more to do. Work that fails on a full disk is postponed (disk_full.go).
@@ -286,12 +286,12 @@ func (l *Log) ProcessReady() (err error) {
 			return err
 		}
 		l.reportStatus()
-		if l.blocked == nil {
+		if l.blockedProposal == nil {
 			return nil
 		}
-		p := l.blocked
-		l.blocked = nil
-		if l.propose(p); l.blocked != nil {
+		p := l.blockedProposal
+		l.blockedProposal = nil
+		if l.propose(p); l.blockedProposal != nil {
 			return nil
 		}
 	}
@@ -355,8 +355,8 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 
 // failBlocked fails the proposal that is held back, if any, when Run returns.
 func (l *Log) failBlocked() {
-	if p := l.blocked; p != nil {
-		l.blocked = nil
+	if p := l.blockedProposal; p != nil {
+		l.blockedProposal = nil
 		p.OnAccepted(0, &NoLeaderError{})
 	}
 }

@@ -52,7 +52,7 @@ func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
 			return
 		}
 		l.confChangeTerm = status.GetTerm()
-		l.unsaved = append(l.unsaved, unsavedProposal{p, l.confChangeTerm})
+		l.unsavedProposals = append(l.unsavedProposals, unsavedProposal{p, l.confChangeTerm})
 	}
 }
 
@@ -68,7 +68,7 @@ func (l *Log) TransferLeadership(to uint64) {
 func (l *Log) Campaign() {
 	defer recoverLibraryPanic(&l.err)
 	if !l.IsLeader() {
-		l.expectReason(Requested)
+		l.expectReason(ElectionRequested)
 	}
 	_ = l.node.Campaign() // a node that cannot be elected keeps its role
 }

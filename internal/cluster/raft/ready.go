@@ -87,10 +87,10 @@ func (l *Log) save(ready *raft.Ready) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range l.unsaved {
+	for _, p := range l.unsavedProposals {
 		p.OnAccepted(p.term, nil)
 	}
-	l.unsaved, l.diskFull.err = nil, nil
+	l.unsavedProposals, l.diskFull.err = nil, nil
 	return nil
 }
 

@@ -15,18 +15,18 @@ type Reason string
 const (
 	FirstContact Reason = "FirstContact" // this node has known no leader since it started
 	// the leader did not change: this node was out of contact, and there was no election
-	Reconnected  Reason = "Reconnected"
-	LeaderSilent Reason = "LeaderSilent" // the leader was silent for an election timeout
-	HandOver     Reason = "HandOver"     // the leader transferred leadership, for example before a shutdown
-	Requested    Reason = "Requested"    // an operator started an election on this node
-	DiskHangs    Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
-	DiskFull     Reason = "DiskFull"     // the leader had no disk space for its log
-	// Stalled means that this node was the leader, and its Raft loop was blocked for longer than
-	// the other nodes wait for a heartbeat. A blocked Log cannot report that, so package cluster
-	// does.
-	Stalled    Reason = "Stalled"
-	NoMajority Reason = "NoMajority" // this node was the leader, and lost contact with the majority
-	NewerTerm  Reason = "NewerTerm"  // this node was the leader, and the others have moved to a newer term
+	Reconnected       Reason = "Reconnected"
+	LeaderSilent      Reason = "LeaderSilent" // the leader was silent for an election timeout
+	HandOver          Reason = "HandOver"     // the leader transferred leadership, for example before a shutdown
+	ElectionRequested Reason = "Requested"    // an operator started an election on this node
+	DiskHangs         Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
+	DiskFull          Reason = "DiskFull"     // the leader had no disk space for its log
+	// LoopStalled means that this node was the leader, and its Raft loop was blocked for longer
+	// than the other nodes wait for a heartbeat. A blocked Log cannot report that, so package
+	// cluster does.
+	LoopStalled Reason = "Stalled"
+	NoMajority  Reason = "NoMajority" // this node was the leader, and lost contact with the majority
+	NewerTerm   Reason = "NewerTerm"  // this node was the leader, and the others have moved to a newer term
 )
 
 // announcedReasons lists the reasons that a leader announces to its followers. A stepDownNotice

@@ -14,7 +14,7 @@ type Refusals struct {
 	Recoveries int    // how many times the cluster had been recovered after losing its majority
 	// NewestVersion is the highest cluster version (see version.go in package state) that this
 	// node's build supported when it was refused. Once the node runs a build whose highest version
-	// differs, refusals with the cause RefusedOutdated no longer apply.
+	// differs, refusals with the cause RefusedOutdatedBuild no longer apply.
 	NewestVersion int
 	Peers         []Refusal
 }
@@ -33,11 +33,11 @@ type RefusalCause string
 
 // The causes of refusals.
 const (
-	RefusedCopy     RefusalCause = "Copied"   // the data directory is a copy
-	RefusedRemoved  RefusalCause = "Removed"  // the node was removed from the cluster
-	RefusedBehind   RefusalCause = "Behind"   // the cluster was recovered without the node
-	RefusedOutdated RefusalCause = "Outdated" // the node's build does not support the cluster's current version
-	RefusedOther    RefusalCause = "Other"    // anything else, such as an expired certificate
+	RefusedCopy           RefusalCause = "Copied"   // the data directory is a copy
+	RefusedRemoved        RefusalCause = "Removed"  // the node was removed from the cluster
+	RefusedMissedRecovery RefusalCause = "Behind"   // the cluster was recovered without the node
+	RefusedOutdatedBuild  RefusalCause = "Outdated" // the node's build does not support the cluster's current version
+	RefusedOther          RefusalCause = "Other"    // anything else, such as an expired certificate
 )
 
 // Refusals returns the refusals that SaveRefusals has stored, or the zero value.

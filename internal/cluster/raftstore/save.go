@@ -55,9 +55,9 @@ func (s *Store) Replace(b Batch) error {
 	return nil
 }
 
-// SaveIn is like Save, but writes in the caller's transaction and does not update s. The caller
+// SaveInTx is like Save, but writes in the caller's transaction and does not update s. The caller
 // must reopen the store afterwards.
-func (s *Store) SaveIn(tx *storage.WriteTx, b Batch) error {
+func (s *Store) SaveInTx(tx *storage.WriteTx, b Batch) error {
 	next := *s
 	return next.save(tx, b)
 }
@@ -65,7 +65,7 @@ func (s *Store) SaveIn(tx *storage.WriteTx, b Batch) error {
 // save writes b and updates s. Callers call it on a copy, which they adopt after the commit.
 func (s *Store) save(tx *storage.WriteTx, b Batch) error {
 	if !raft.IsEmptySnap(b.Snapshot) {
-		if err := s.install(tx, b.Snapshot); err != nil {
+		if err := s.installSnapshot(tx, b.Snapshot); err != nil {
 			return fmt.Errorf("install snapshot: %w", err)
 		}
 	}

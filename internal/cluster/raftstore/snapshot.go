@@ -62,9 +62,9 @@ func (s *Store) Checkpoint(index uint64, confState *raftpb.ConfState, data []byt
 	return nil
 }
 
-// install replaces the log and the snapshot with snap, which is from another node or is the initial
-// snapshot of a new node.
-func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
+// installSnapshot replaces the log and the snapshot with snap, which is from another node or is the
+// initial snapshot of a new node.
+func (s *Store) installSnapshot(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
 	lastEntry := entryID{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
 	if storedIndex := s.metadata.GetIndex(); storedIndex != 0 && storedIndex >= lastEntry.index {
 		return raft.ErrSnapOutOfDate

@@ -346,7 +346,7 @@ func (d *Database) withRecord(e Entry, r record) (*Database, error) {
 		return nil, err
 	}
 	next := d.modifiedBy(e)
-	next.Disabled, next.LockMode, next.Settings, next.Client, next.opaque = r.disabled, r.lockMode, r.settings, client, r.opaque
+	next.Disabled, next.LockMode, next.Settings, next.Client, next.opaqueProperties = r.disabled, r.lockMode, r.settings, client, r.opaqueProperties
 	return next, nil
 }
 
@@ -505,14 +505,14 @@ func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome
 		return nil, nil, &InvalidCommandError{Field: "Fields", Reason: err.Error()}
 	}
 	next := d.modifiedBy(e)
-	next.opaque = slices.Clone(d.opaque)
+	next.opaqueProperties = slices.Clone(d.opaqueProperties)
 	for _, p := range properties {
 		if isInterpreted(p.name) {
 			return nil, nil, &InvalidCommandError{Field: p.name, Reason: "has a command of its own, or cannot be changed"}
 		}
-		next.opaque = slices.DeleteFunc(next.opaque, func(old property) bool { return old.name == p.name })
+		next.opaqueProperties = slices.DeleteFunc(next.opaqueProperties, func(old property) bool { return old.name == p.name })
 		if string(p.value) != "null" {
-			next.opaque = append(next.opaque, p)
+			next.opaqueProperties = append(next.opaqueProperties, p)
 		}
 	}
 	return s.withDatabase(next), doneOutcomes(d.Name), nil

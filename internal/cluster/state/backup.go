@@ -18,9 +18,9 @@ const (
 	// ServerWidePrefix is prepended to the name of a server-wide backup in each database that it
 	// applies to. Clients depend on it.
 	ServerWidePrefix = "Server Wide Backup, "
-	// RecordBackups is the record property from which clients read backup schedules. Schedules that
-	// a client puts there are only stored, and never run.
-	RecordBackups = "PeriodicBackups"
+	// BackupsProperty is the record property from which clients read backup schedules. Schedules
+	// that a client puts there are only stored, and never run.
+	BackupsProperty = "PeriodicBackups"
 )
 
 // Backup is a backup schedule. The corresponding Task records whether it is paused, and where it
@@ -63,7 +63,7 @@ func (d *Database) BackupByID(id uint64) (Backup, bool) {
 // WithField returns a copy of d in which the named opaque property of the record is set to value.
 func (d *Database) WithField(name string, value json.RawMessage) *Database {
 	next := *d
-	next.opaque = append(slices.DeleteFunc(slices.Clone(d.opaque), func(p property) bool { return p.name == name }), property{name, value})
+	next.opaqueProperties = append(slices.DeleteFunc(slices.Clone(d.opaqueProperties), func(p property) bool { return p.name == name }), property{name, value})
 	return &next
 }
 

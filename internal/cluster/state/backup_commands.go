@@ -77,7 +77,7 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	d = d.withoutOpaqueTask(RecordBackups, b.Name).modifiedBy(e)
+	d = d.withoutOpaqueTask(BackupsProperty, b.Name).modifiedBy(e)
 	if err := d.changeTask(e, d.setBackup(e, b), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
 		return nil, nil, err
 	}

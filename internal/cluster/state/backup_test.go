@@ -56,7 +56,7 @@ func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	fx.create("a", `{"PeriodicBackups":[{"Name":"Old"},{"Name":"other"}]}`)
 	fx.wantBackups("a", "")
 	id := fx.putBackup("a", newBackup("old")).Index
-	if got := string(fx.database("a").Field(state.RecordBackups)); got != `[{"Name":"other"}]` {
+	if got := string(fx.database("a").Field(state.BackupsProperty)); got != `[{"Name":"other"}]` {
 		t.Errorf("opaque backups in the record = %s, want only the one named other", got)
 	}
 	wantRejected[*state.BackupConflictError](t, fx.putBackup("a", newBackup("OLD")), fault.Conflict)

@@ -68,7 +68,7 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 		return s, doneOutcomes(d.Name), nil
 	}
 	next := d.modifiedBy(e)
-	next.opaque = slices.Clone(d.opaque)
+	next.opaqueProperties = slices.Clone(d.opaqueProperties)
 	next.setObjectProperty(string(cmd.Kind), merged)
 	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }

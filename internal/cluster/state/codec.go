@@ -95,7 +95,7 @@ func AppendState(dst []byte, s *State) []byte {
 	}
 	if s.version > 0 {
 		stored.Version, stored.ClusterVersion = raisedFormatVersion, s.version
-		stored.Reserved = s.reserved
+		stored.Reserved = s.reservations
 	}
 	if s.version >= SubscriptionsVersion {
 		stored.Version = subscriptionsFormatVersion
@@ -112,7 +112,7 @@ func AppendState(dst []byte, s *State) []byte {
 	for d := range s.AllDatabases() {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
-			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: encodeObject(d.opaque),
+			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: encodeObject(d.opaqueProperties),
 			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
 			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
 		})
@@ -155,7 +155,7 @@ func (stored *storedState) toState() (*State, error) {
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client,
 		databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index,
+		reservations: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index,
 		ServerWideBackups:      stored.Backups,
 		ServerWideReplications: stored.Replications,
 	}
@@ -229,7 +229,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings,
-		Client: stored.Client, Tasks: stored.Tasks, opaque: opaque,
+		Client: stored.Client, Tasks: stored.Tasks, opaqueProperties: opaque,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
 	}, nil

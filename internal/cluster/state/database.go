@@ -30,7 +30,7 @@ type Database struct {
 	Ongoing           []OngoingTask
 	ConnectionStrings []ConnectionString // including server-wide ones; sorted by type and name
 
-	opaque []property // the uninterpreted properties of the record, in their original order
+	opaqueProperties []property // the uninterpreted properties of the record, in their original order
 }
 
 // LockMode determines what an attempt to delete a database does.
@@ -106,7 +106,7 @@ func (d *Database) modifiedBy(e Entry) *Database {
 // Field returns the value of an opaque property of the record as it was put, or nil if there is
 // none.
 func (d *Database) Field(name string) []byte {
-	for _, f := range d.opaque {
+	for _, f := range d.opaqueProperties {
 		if f.name == name {
 			return f.value
 		}

@@ -33,7 +33,7 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 		return nil, nil, err
 	}
 	next := d.modifiedBy(e)
-	next.opaque = slices.Clone(d.opaque)
+	next.opaqueProperties = slices.Clone(d.opaqueProperties)
 	changed := false
 	for _, kind := range []struct {
 		propertyName string
@@ -99,8 +99,8 @@ func mergeProperties(existing, put []property, remove []string) (merged []proper
 // setObjectProperty sets the named opaque property to an object with the given properties. d.opaque
 // must not be shared.
 func (d *Database) setObjectProperty(name string, properties []property) {
-	d.opaque = slices.DeleteFunc(d.opaque, func(p property) bool { return p.name == name })
-	d.opaque = append(d.opaque, property{name: name, value: encodeObject(properties)})
+	d.opaqueProperties = slices.DeleteFunc(d.opaqueProperties, func(p property) bool { return p.name == name })
+	d.opaqueProperties = append(d.opaqueProperties, property{name: name, value: encodeObject(properties)})
 }
 
 // updateIndexHistory adds each definition in put to the history of its index, and drops the history

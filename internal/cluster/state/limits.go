@@ -22,12 +22,12 @@ const (
 	// decisionsMax is how many decisions of the observer are kept. They take about 50 KB in each
 	// snapshot.
 	decisionsMax = 256
-	// ChangesMax limits the changes in one Regroup, so that one entry cannot push all earlier
-	// decisions out of the history.
-	ChangesMax = 64
-	// removedMax is how many removed nodes are remembered, so that they can be notified of their
-	// removal.
-	removedMax = 64
+	// RegroupChangesMax limits the changes in one Regroup, so that one entry cannot push all
+	// earlier decisions out of the history.
+	RegroupChangesMax = 64
+	// removedNodesMax is how many removed nodes are remembered, so that they can be notified of
+	// their removal.
+	removedNodesMax = 64
 )
 
 // The limits of subscriptions. All nodes must reject the same commands, so changing a limit needs a
@@ -76,9 +76,9 @@ const (
 // The limits of ongoing tasks and connection strings. All nodes must reject the same commands, so
 // changing a limit needs a new cluster version.
 const (
-	// OngoingMax limits the ongoing tasks of a database, and ConnectionStringsMax its connection
-	// strings. Server-wide ones do not count.
-	OngoingMax           = 256
+	// OngoingTasksMax limits the ongoing tasks of a database, and ConnectionStringsMax its
+	// connection strings. Server-wide ones do not count.
+	OngoingTasksMax      = 256
 	ConnectionStringsMax = 256
 	// ServerWideReplicationsMax is low because a snapshot contains each one once per database.
 	ServerWideReplicationsMax = 32

@@ -182,7 +182,7 @@ func (s *State) removeNode(e Entry, cmd RemoveNode) (*State, []Outcome, error) {
 	next := *s
 	next.Nodes = slices.Delete(slices.Clone(s.Nodes), i, i+1)
 	next.LastTag, next.TopologyEtag = s.lastTag(), e.Index
-	next.Removed = append(slices.Clone(s.Removed[max(0, len(s.Removed)+1-removedMax):]), s.Nodes[i])
+	next.Removed = append(slices.Clone(s.Removed[max(0, len(s.Removed)+1-removedNodesMax):]), s.Nodes[i])
 	result, outcomes := next.withoutReplicas(e, cmd.Tag)
 	return result, outcomes, nil
 }

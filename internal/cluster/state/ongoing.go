@@ -95,18 +95,18 @@ type PastDefinition struct {
 // Task returns the name of the Task that records where t runs.
 func (t OngoingTask) Task() TaskName { return TaskName{Kind: t.Kind, Name: t.Name} }
 
-// OngoingByName returns the ongoing task with the given name, ignoring case.
-func (d *Database) OngoingByName(name string) (OngoingTask, bool) {
+// OngoingTaskByName returns the ongoing task with the given name, ignoring case.
+func (d *Database) OngoingTaskByName(name string) (OngoingTask, bool) {
 	return findFirst(d.Ongoing, func(t OngoingTask) bool { return strings.EqualFold(t.Name, name) })
 }
 
-// OngoingByKey returns the ongoing task with the given Key.
-func (d *Database) OngoingByKey(key uint64) (OngoingTask, bool) {
+// OngoingTaskByKey returns the ongoing task with the given Key.
+func (d *Database) OngoingTaskByKey(key uint64) (OngoingTask, bool) {
 	return findFirst(d.Ongoing, func(t OngoingTask) bool { return t.Key == key })
 }
 
-// OngoingEtag returns the log index of the last change of t or of its connection string.
-func (d *Database) OngoingEtag(t OngoingTask) uint64 {
+// OngoingTaskEtag returns the log index of the last change of t or of its connection string.
+func (d *Database) OngoingTaskEtag(t OngoingTask) uint64 {
 	connection, _ := d.ConnectionString(t.ConnectionString)
 	return max(t.Etag, connection.Etag)
 }

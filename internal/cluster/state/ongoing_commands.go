@@ -67,17 +67,17 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
+	if old, _ := d.OngoingTaskByKey(cmd.Task.Key); old.ServerWide {
 		return nil, nil, &OngoingConflictError{Name: old.Name, Reason: ReasonServerWide}
 	}
-	t, err := prepareOngoing(e, cmd.Task,
-		slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
+	t, err := prepareOngoingTask(e, cmd.Task,
+		slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingTasksMax)
 	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkTaskConnection(t, cmd.Copied)); err != nil {
 		return nil, nil, err
 	}
 	kind, _ := FindOngoingKind(t.Kind)
 	d = d.withoutOpaqueTask(kind.RecordProperty, t.Name).modifiedBy(e)
-	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
+	if err := d.changeTask(e, d.setOngoingTask(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
 		return nil, nil, err
 	}
 	return s.withDatabase(d), doneOutcomes(t.Name), nil
@@ -102,10 +102,10 @@ func (d *Database) checkTaskConnection(t OngoingTask, mayBeMissing bool) error {
 	return nil
 }
 
-// prepareOngoing validates t against the existing tasks, one of which it may replace, and returns
-// it in the form to store. Except for an ETL task, the Etag stays the same if nothing changes, so
-// that the task keeps running.
-func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int) (OngoingTask, error) {
+// prepareOngoingTask validates t against the existing tasks, one of which it may replace, and
+// returns it in the form to store. Except for an ETL task, the Etag stays the same if nothing
+// changes, so that the task keeps running.
+func prepareOngoingTask(e Entry, t OngoingTask, existing []OngoingTask, countMax int) (OngoingTask, error) {
 	if err := t.Check(); err != nil {
 		return t, err
 	}
@@ -175,14 +175,14 @@ func (t *OngoingTask) Definitions() []PastDefinition {
 	return past
 }
 
-// setOngoing stores t in d, which must be a copy from withClonedTasks. It removes the corresponding
-// Task from d and returns it, and the caller must store that Task again. A new or renamed task gets
-// a new Task.Term without a holder, and a renamed task keeps its progress.
-func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
+// setOngoingTask stores t in d, which must be a copy from withClonedTasks. It removes the
+// corresponding Task from d and returns it, and the caller must store that Task again. A new or
+// renamed task gets a new Task.Term without a holder, and a renamed task keeps its progress.
+func (d *Database) setOngoingTask(e Entry, t OngoingTask) Task {
 	var task Task
-	if old, ok := d.OngoingByKey(t.Key); ok {
+	if old, ok := d.OngoingTaskByKey(t.Key); ok {
 		task = d.Task(old.Task())
-		d.removeOngoing(old)
+		d.removeOngoingTask(old)
 	}
 	if task.TaskName != t.Task() {
 		task.TaskName, task.Term, task.Holder, task.Sequence = t.Task(), e.Index, "", 0
@@ -192,8 +192,8 @@ func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
 	return task
 }
 
-// removeOngoing removes t and its task from d, which must be a copy from withClonedTasks.
-func (d *Database) removeOngoing(t OngoingTask) {
+// removeOngoingTask removes t and its task from d, which must be a copy from withClonedTasks.
+func (d *Database) removeOngoingTask(t OngoingTask) {
 	d.Ongoing = slices.DeleteFunc(slices.Clone(d.Ongoing), func(o OngoingTask) bool { return o.Key == t.Key })
 	if i, ok := d.findTask(t.Task()); ok {
 		d.Tasks = slices.Delete(d.Tasks, i, i+1)
@@ -205,14 +205,14 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 	if err != nil {
 		return nil, nil, err
 	}
-	t, ok := d.OngoingByKey(cmd.Key)
+	t, ok := d.OngoingTaskByKey(cmd.Key)
 	switch {
 	case !ok:
 		return nil, nil, &OngoingMissingError{ID: cmd.Key}
 	case t.ServerWide:
 		return nil, nil, &OngoingConflictError{Name: t.Name, Reason: ReasonServerWide}
 	}
-	d.removeOngoing(t)
+	d.removeOngoingTask(t)
 	return s.withDatabase(d.modifiedBy(e)), doneOutcomes(t.Name), nil
 }
 
@@ -220,7 +220,7 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 // apply it to. Clients read from the record whether and where the task runs, so a change of either
 // raises the record's etag.
 func (d *Database) prepareOngoingChange(e Entry, cmd ChangeTask) (*Database, error) {
-	switch t, _ := d.OngoingByName(cmd.Task.Name); {
+	switch t, _ := d.OngoingTaskByName(cmd.Task.Name); {
 	case d.isOrphanTask(cmd.Task):
 		return nil, &OngoingMissingError{TaskName: cmd.Task}
 	case cmd.Paused == nil && cmd.Assign == nil:

@@ -55,7 +55,7 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 		}
 	}
 	var err error
-	r.Task, err = prepareOngoing(e, r.Task, existing, ServerWideReplicationsMax)
+	r.Task, err = prepareOngoingTask(e, r.Task, existing, ServerWideReplicationsMax)
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
@@ -98,23 +98,23 @@ func (d *Database) withReplication(e Entry, serverWide ServerWideReplication) *D
 	t.Name, connection.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
 	t.ConnectionString = connection.ConnectionName
 	next := d.withClonedTasks().modifiedBy(e)
-	if old, ok := d.OngoingByKey(t.Key); ok {
+	if old, ok := d.OngoingTaskByKey(t.Key); ok {
 		next.removeConnection(old.ConnectionString)
 	}
 	next.setConnection(connection)
-	next.addServerWideTask(next.setOngoing(e, t), serverWide.Paused, serverWide.Assign)
+	next.addServerWideTask(next.setOngoingTask(e, t), serverWide.Paused, serverWide.Assign)
 	return next
 }
 
 // withoutReplication returns d without the task and the connection string of the server-wide
 // replication with the given key.
 func (d *Database) withoutReplication(e Entry, key uint64) *Database {
-	t, ok := d.OngoingByKey(key)
+	t, ok := d.OngoingTaskByKey(key)
 	if !ok {
 		return d
 	}
 	next := d.withClonedTasks().modifiedBy(e)
-	next.removeOngoing(t)
+	next.removeOngoingTask(t)
 	next.removeConnection(t.ConnectionString)
 	return next
 }

@@ -104,8 +104,8 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	fx.wantOngoing("a", "")
 }
 
-// Putting a replication task or its connection string again, unchanged, keeps OngoingEtag. A new
-// definition of the connection string raises it.
+// Putting a replication task or its connection string again, unchanged, keeps OngoingTaskEtag. A
+// new definition of the connection string raises it.
 func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	connection := state.ConnectionName{Type: "Raven", Name: "b"}
@@ -113,8 +113,8 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	id := fx.mustApply(putOngoingCmd(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: connection, Definition: json.RawMessage(`{}`)})).Index
 	wantEtag := func(etag uint64) {
 		t.Helper()
-		if d := fx.database("a"); d.OngoingEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
-			t.Errorf("got etag %d and ID %d, want %d and %d", d.OngoingEtag(d.Ongoing[0]), d.Ongoing[0].ID, etag, id)
+		if d := fx.database("a"); d.OngoingTaskEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
+			t.Errorf("got etag %d and ID %d, want %d and %d", d.OngoingTaskEtag(d.Ongoing[0]), d.Ongoing[0].ID, etag, id)
 		}
 	}
 	fx.mustApply(putOngoingCmd(fx.database("a").Ongoing[0]))

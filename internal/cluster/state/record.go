@@ -67,14 +67,14 @@ func isInterpreted(name string) bool {
 
 // record is a parsed database record from a client.
 type record struct {
-	disabled  bool
-	encrypted *bool // nil if the record does not set it
-	lockMode  LockMode
-	settings  map[string]string
-	client    json.RawMessage // nil or a JSON object
-	members   []string        // members of the topology; nil if none are named
-	dynamic   json.RawMessage // raw value of Topology.DynamicNodesDistribution; nil if it is missing
-	opaque    []property
+	disabled         bool
+	encrypted        *bool // nil if the record does not set it
+	lockMode         LockMode
+	settings         map[string]string
+	client           json.RawMessage // nil or a JSON object
+	members          []string        // members of the topology; nil if none are named
+	dynamic          json.RawMessage // raw value of Topology.DynamicNodesDistribution; nil if it is missing
+	opaqueProperties []property
 }
 
 // parseRecord parses a record. text must be empty or a JSON object. A null property counts as
@@ -120,7 +120,7 @@ func (r *record) setProperty(p property) error {
 		return json.Unmarshal(p.value, &r.encrypted)
 	default:
 		if !isInterpreted(p.name) {
-			r.opaque = append(r.opaque, p)
+			r.opaqueProperties = append(r.opaqueProperties, p)
 		}
 	}
 	return nil
@@ -198,7 +198,7 @@ func (d *Database) AppendRecord(dst, indexesJSON []byte) []byte {
 // properties. AppendRecord describes indexesJSON.
 func (d *Database) appendOpaque(dst, indexesJSON []byte) []byte {
 	// The restore properties come last, so they override opaque properties with the same name.
-	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreProperties())
+	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaqueProperties)), slices.Concat(d.opaqueProperties, d.restoreProperties())
 	for _, p := range stored {
 		valuesByName[p.name] = p.value
 	}

@@ -9,7 +9,7 @@ import (
 // change, in the same order. A change has no effect, and its outcome gives the reason, if the
 // leader that decided it has been replaced, the observer is suspended, the topology has changed
 // since the decision, or a precondition does not hold (see allowsChange). Errors:
-// *InvalidCommandError for more than ChangesMax changes.
+// *InvalidCommandError for more than RegroupChangesMax changes.
 type Regroup struct {
 	Term    uint64 // Raft term of the leader that decided the changes
 	Changes []Change
@@ -60,9 +60,9 @@ func (Regroup) Type() string { return "Regroup" }
 func (Regroup) ClusterVersion() int { return ObserverVersion }
 
 func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
-	if len(cmd.Changes) > ChangesMax {
+	if len(cmd.Changes) > RegroupChangesMax {
 		return nil, nil, &InvalidCommandError{
-			Field: "Changes", Reason: fmt.Sprintf("has %d elements, but the limit is %d", len(cmd.Changes), ChangesMax),
+			Field: "Changes", Reason: fmt.Sprintf("has %d elements, but the limit is %d", len(cmd.Changes), RegroupChangesMax),
 		}
 	}
 	next, outcomes := s, make([]Outcome, len(cmd.Changes))

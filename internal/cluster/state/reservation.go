@@ -44,17 +44,17 @@ const reservationsMax = 64
 
 // Reservation returns the reservation for a tag.
 func (s *State) Reservation(tag string) (Reservation, bool) {
-	i := slices.IndexFunc(s.reserved, func(r Reservation) bool { return r.Tag == tag })
+	i := slices.IndexFunc(s.reservations, func(r Reservation) bool { return r.Tag == tag })
 	if i < 0 {
 		return Reservation{}, false
 	}
-	return s.reserved[i], true
+	return s.reservations[i], true
 }
 
 // ReservedTag returns the tag that is reserved for a node that joins from url. It returns "" if
 // there is none, or if the old node still has the tag.
 func (s *State) ReservedTag(url string) string {
-	for _, r := range s.reserved {
+	for _, r := range s.reservations {
 		if _, taken := s.findNode(r.Tag); r.URL == url && url != "" && !taken {
 			return r.Tag
 		}
@@ -82,22 +82,22 @@ func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
 	case !isReserved:
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
-	if len(next.reserved) == reservationsMax {
+	if len(next.reservations) == reservationsMax {
 		return nil, nil, &InvalidCommandError{
 			Field: "Tag", Reason: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax),
 		}
 	}
 	r.URL = cmp.Or(cmd.URL, r.URL)
-	next.reserved = append(next.reserved, r)
+	next.reservations = append(next.reservations, r)
 	return next, doneOutcomes(cmd.Tag), nil
 }
 
 func (s *State) withoutReservation(tag string) *State {
 	next := *s
-	next.reserved = nil
-	for _, r := range s.reserved {
+	next.reservations = nil
+	for _, r := range s.reservations {
 		if r.Tag != tag {
-			next.reserved = append(next.reserved, r)
+			next.reservations = append(next.reservations, r)
 		}
 	}
 	return &next

@@ -43,13 +43,13 @@ type State struct {
 	// ownersIndex lets SameOwnersAs detect that no task has changed its owner. It is at least the
 	// index of the last command that could affect owners, which is any command of this package that
 	// is not about individual tasks. It is not stored.
-	ownersIndex uint64
-	observer    observerState
-	reserved    []Reservation             // tags held for the replacements of nodes; see ReserveTag
-	code        map[CodeKind][]property   // server-wide analyzers and sorters
-	databases   map[string]*Database      // by Key(Name); includes databases that are being deleted
-	security    map[string]*SecurityTable // by kind
-	requests    []appliedRequest          // the last requestsMax applied requests that had an ID, oldest first
+	ownersIndex  uint64
+	observer     observerState
+	reservations []Reservation             // tags held for the replacements of nodes; see ReserveTag
+	code         map[CodeKind][]property   // server-wide analyzers and sorters
+	databases    map[string]*Database      // by Key(Name); includes databases that are being deleted
+	security     map[string]*SecurityTable // by kind
+	requests     []appliedRequest          // the last requestsMax applied requests that had an ID, oldest first
 }
 
 // Node is one server of the cluster.

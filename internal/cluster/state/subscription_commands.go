@@ -178,7 +178,7 @@ func (d *Database) isOrphanTask(name TaskName) bool {
 		return !ok || b.Name != name.Name
 	}
 	if name.IsOngoing() {
-		t, _ := d.OngoingByName(name.Name)
+		t, _ := d.OngoingTaskByName(name.Name)
 		return t.Task() != name
 	}
 	if name.Kind != SubscriptionKind {

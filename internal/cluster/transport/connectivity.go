@@ -28,7 +28,7 @@ func (e *Endpoint) Refusals(afterNumber uint64) []Refusal {
 // peer that disconnected or that refused this node. It also ignores nodes of other clusters,
 // because members dial a joining node shortly before that node learns of its new cluster.
 func (e *Endpoint) recordRefusal(from string, err error) {
-	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.foreign && refused.By == "" {
+	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.fromOtherCluster && refused.By == "" {
 		e.refusals.Add(Refusal{From: from, Reason: refused.Reason})
 	}
 }

@@ -61,10 +61,11 @@ type Options struct {
 type Service struct {
 	// Open allows nodes of other clusters to use the service.
 	Open bool
-	// FromCopies and ToCopies concern nodes that run on a copy of a member's data directory, which
-	// Admit refuses with RefusedError.MayHandOver. FromCopies accepts connections from such a node,
-	// and ToCopies allows this node to dial the service on such a node.
-	FromCopies, ToCopies bool
+	// AllowFromCopies and AllowToCopies concern nodes that run on a copy of a member's data
+	// directory, which Admit refuses with RefusedError.MayHandOver. AllowFromCopies accepts
+	// connections from such a node, and AllowToCopies allows this node to dial the service on such
+	// a node.
+	AllowFromCopies, AllowToCopies bool
 	// Run serves one connection, which is closed when Run returns. ctx is canceled when the
 	// endpoint closes.
 	Run func(ctx context.Context, c *Conn)
@@ -164,7 +165,7 @@ func (e *Endpoint) serve(conn net.Conn) {
 	<-e.handshakes
 	if err != nil {
 		level := slog.LevelWarn
-		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.foreign {
+		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.fromOtherCluster {
 			// Members dial a joining node shortly before it learns of its new cluster. If the
 			// connection is a real mistake, the other side logs a warning.
 			level = slog.LevelInfo
@@ -219,7 +220,7 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 	if refused != nil {
 		resp.Refused = &handshakeRefusal{
 			Reason: refused.Reason, Remedy: refused.Remedy,
-			Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied, Outdated: refused.Outdated,
+			Removed: refused.Removed, Behind: refused.MissedRecovery, Copied: refused.IsDataCopy, Outdated: refused.OutdatedBuild,
 		}
 	} else if req.From.ClusterID == self.ClusterID {
 		e.recordPeerInfo(&req)
@@ -247,7 +248,7 @@ func (e *Endpoint) checkRequest(req *handshakeRequest, self Identity) *RefusedEr
 	if refused := cmp.Or(req.check(self, service.Open), e.compareSettings(req, self)); refused != nil {
 		return refused
 	}
-	return e.admit(req.From, req.Service, service.FromCopies)
+	return e.admit(req.From, req.Service, service.AllowFromCopies)
 }
 
 // admit returns the reason why Options.Admit does not let a node of this cluster use a service, or
@@ -502,7 +503,7 @@ func (e *Endpoint) sendHandshake(
 	if refused := resp.check(self, req.To, address); refused != nil {
 		return resp, refused
 	}
-	if refused := cmp.Or(e.checkIdentity(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
+	if refused := cmp.Or(e.checkIdentity(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].AllowToCopies)); refused != nil {
 		return resp, refused
 	}
 	// Revoked credentials do not block a service with Service.Open set, because the leader uses

@@ -27,21 +27,21 @@ type RefusedError struct {
 	Remedy string // what an operator can do about it; may be empty
 	// Removed reports that the refused node was removed from the cluster.
 	Removed bool
-	// Behind reports that the cluster was recovered from the loss of its majority without the
-	// refused node. That node can rejoin.
-	Behind bool
-	// Copied reports that the refused node has the identity of a member, but not that member's
+	// MissedRecovery reports that the cluster was recovered from the loss of its majority without
+	// the refused node. That node can rejoin.
+	MissedRecovery bool
+	// IsDataCopy reports that the refused node has the identity of a member, but not that member's
 	// latest data, as when it runs on a copy of the member's data directory.
-	Copied bool
-	// MayHandOver reports that a node that is refused as Copied may still send its database writes
-	// to the other replicas; see Service.FromCopies. This field is not sent to the other node.
+	IsDataCopy bool
+	// MayHandOver reports that a node refused with IsDataCopy may still send its database writes
+	// to the other replicas; see Service.AllowFromCopies. This field is not sent to the other node.
 	MayHandOver bool
-	// Outdated reports that the refused node's build is too old to support the cluster's current
-	// version (see Identity.NewestVersion).
-	Outdated bool
+	// OutdatedBuild reports that the refused node's build is too old to support the cluster's
+	// current version (see Identity.NewestVersion).
+	OutdatedBuild bool
 
-	foreign  bool // this node refused a node of another cluster
-	byMember bool // the refusal came from the member that was dialed, not from another server at its address
+	fromOtherCluster bool // this node refused a node of another cluster
+	byMember         bool // the refusal came from the member that was dialed, not from another server at its address
 }
 
 func (e *RefusedError) Kind() fault.Kind { return fault.Forbidden }

@@ -139,7 +139,7 @@ func (req *handshakeRequest) check(self Identity, isOpenService bool) *RefusedEr
 	case req.From.ClusterID != self.ClusterID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", req.From.ClusterID, self.ClusterID),
-			Remedy: "a node of another cluster has to join first", foreign: true,
+			Remedy: "a node of another cluster has to join first", fromOtherCluster: true,
 		}
 	case req.To != 0 && req.To != self.RaftID:
 		return &RefusedError{Reason: fmt.Sprintf("the requested node is not at this address: this is node %s", self.Tag)}
@@ -163,7 +163,7 @@ func (resp *handshakeResponse) check(self Identity, to uint64, address string) *
 		r := resp.Refused
 		return &RefusedError{
 			By: address, Reason: r.Reason, Remedy: r.Remedy,
-			Removed: r.Removed, Behind: r.Behind, Copied: r.Copied, Outdated: r.Outdated,
+			Removed: r.Removed, MissedRecovery: r.Behind, IsDataCopy: r.Copied, OutdatedBuild: r.Outdated,
 			byMember: anonymous || resp.From.ClusterID == self.ClusterID && resp.From.RaftID == to,
 		}
 	case resp.From.Instance == self.Instance:

@@ -14,10 +14,10 @@ import (
 // are purged in steps, each in its own storage transaction, while the Raft loop is idle. Purging a
 // million values in one transaction would delay every other command.
 
-// MarkDropped schedules the values of the database with the given ID for purging, if it has any.
-// index is the log entry that removed the database.
-func (w *Writer) MarkDropped(index uint64, id string) error {
-	w.applied = index
+// MarkDatabaseDropped schedules the values of the database with the given ID for purging, if it has
+// any. index is the log entry that removed the database.
+func (w *Writer) MarkDatabaseDropped(index uint64, id string) error {
+	w.appliedIndex = index
 	counts, err := readCounts(w.tx, id)
 	if err == nil && counts == (valueCounts{}) {
 		hasTransactions, cause := w.hasTransactions(id)
@@ -28,7 +28,7 @@ func (w *Writer) MarkDropped(index uint64, id string) error {
 	if err != nil {
 		return err
 	}
-	w.dropped = true
+	w.hasDroppedDatabases = true
 	return w.put(droppedTree, []byte(id), nil)
 }
 
@@ -46,11 +46,11 @@ func (w *Writer) hasTransactions(id string) (bool, error) {
 	return c.Seek([]byte(id)) && bytes.HasPrefix(c.Key(), []byte(id)), c.Err()
 }
 
-// HasDropped reports whether values of deleted databases may remain.
-func (s *Store) HasDropped() bool { return s.hasDropped }
+// HasDroppedDatabases reports whether values of deleted databases may remain.
+func (s *Store) HasDroppedDatabases() bool { return s.hasDroppedDatabases }
 
-// PurgeStep purges some values of a deleted database. HasDropped reports false once nothing is
-// left.
+// PurgeStep purges some values of a deleted database. HasDroppedDatabases reports false once
+// nothing is left.
 func (s *Store) PurgeStep() error {
 	w, err := s.Begin()
 	if err != nil {
@@ -64,7 +64,7 @@ func (s *Store) PurgeStep() error {
 	if err := s.Commit(w); err != nil {
 		return err
 	}
-	s.hasDropped = more
+	s.hasDroppedDatabases = more
 	return nil
 }
 

@@ -218,9 +218,9 @@ func (s *Store) Install(tx *storage.WriteTx) error {
 func (s *Store) Reload(index uint64) error {
 	return s.env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(droppedTree)
-		s.hasDropped = ok && view.Entries() > 0
+		s.hasDroppedDatabases = ok && view.Entries() > 0
 		s.tracker.reset(index)
-		s.applied, err = readApplied(tx)
+		s.appliedIndex, err = readAppliedIndex(tx)
 		return err
 	})
 }

@@ -59,7 +59,7 @@ func (r *Reader) View(d *state.Database, read func(*View) error) error {
 }
 
 // Index returns the index of the last log entry that was applied to the view's snapshot.
-func (v *View) Index() (uint64, error) { return readApplied(v.tx) }
+func (v *View) Index() (uint64, error) { return readAppliedIndex(v.tx) }
 
 // Get returns the compare-exchange value of key.
 func (v *View) Get(key string) (CompareExchange, bool, error) {

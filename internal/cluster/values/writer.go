@@ -17,12 +17,12 @@ import (
 // index of the last log entry that it applies, so that a replay of the log after a restart skips
 // the entries that are already applied.
 type Store struct {
-	env          *storage.Env
-	exchange     *table.Table // compare-exchange values
-	transactions *table.Table
-	applied      uint64 // index of the last entry that was applied to the store
-	hasDropped   bool   // values of deleted databases may remain
-	tracker      *changeTracker
+	env                 *storage.Env
+	exchange            *table.Table // compare-exchange values
+	transactions        *table.Table
+	appliedIndex        uint64 // index of the last entry that was applied to the store
+	hasDroppedDatabases bool   // values of deleted databases may remain
+	tracker             *changeTracker
 }
 
 // Open opens the store in env, and loads its applied index. The caller keeps ownership of env.
@@ -30,9 +30,9 @@ func Open(env *storage.Env) (*Store, error) {
 	s := &Store{env: env, exchange: newExchangeTable(), transactions: newTransactionTable()}
 	err := env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(droppedTree)
-		s.hasDropped = ok && view.Entries() > 0
-		s.applied, err = readApplied(tx)
-		s.tracker = &changeTracker{baseline: s.applied}
+		s.hasDroppedDatabases = ok && view.Entries() > 0
+		s.appliedIndex, err = readAppliedIndex(tx)
+		s.tracker = &changeTracker{baseline: s.appliedIndex}
 		return err
 	})
 	if err != nil {
@@ -41,8 +41,8 @@ func Open(env *storage.Env) (*Store, error) {
 	return s, nil
 }
 
-// readApplied returns the index of the last entry that was applied to the store.
-func readApplied(tx storage.Tx) (index uint64, err error) {
+// readAppliedIndex returns the index of the last entry that was applied to the store.
+func readAppliedIndex(tx storage.Tx) (index uint64, err error) {
 	b, ok, err := treeValue(tx, valuesTree, []byte(appliedKey))
 	if err == nil && ok {
 		index, _, err = decodeNumber("applied index of values", b)
@@ -50,8 +50,8 @@ func readApplied(tx storage.Tx) (index uint64, err error) {
 	return index, err
 }
 
-// Applied returns the index of the last log entry that was applied to the store.
-func (s *Store) Applied() uint64 { return s.applied }
+// AppliedIndex returns the index of the last log entry that was applied to the store.
+func (s *Store) AppliedIndex() uint64 { return s.appliedIndex }
 
 // Result is the result of applying a Command.
 type Result struct {
@@ -91,15 +91,15 @@ type ExchangeOutcome struct {
 
 // Writer applies a batch of log entries to the store in one storage transaction.
 type Writer struct {
-	tx           *storage.WriteTx
-	exchange     *table.Table
-	transactions *table.Table
-	applied      uint64
-	databaseID   string          // ID of the current entry's database
-	topology     *state.Topology // topology of that database
-	dropped      bool            // MarkDropped has scheduled a database for purging
-	tracker      *changeTracker
-	change       Change // the changes of the current entry so far
+	tx                  *storage.WriteTx
+	exchange            *table.Table
+	transactions        *table.Table
+	appliedIndex        uint64
+	databaseID          string          // ID of the current entry's database
+	topology            *state.Topology // topology of that database
+	hasDroppedDatabases bool            // MarkDatabaseDropped has scheduled a database for purging
+	tracker             *changeTracker
+	change              Change // the changes of the current entry so far
 }
 
 // Begin starts a storage transaction. End it with Store.Commit or Writer.Rollback.
@@ -108,19 +108,19 @@ func (s *Store) Begin() (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("begin a write of values: %w", err)
 	}
-	return &Writer{tx: tx, exchange: s.exchange, transactions: s.transactions, applied: s.applied, tracker: s.tracker}, nil
+	return &Writer{tx: tx, exchange: s.exchange, transactions: s.transactions, appliedIndex: s.appliedIndex, tracker: s.tracker}, nil
 }
 
 // Commit makes w's changes durable, together with its applied index.
 func (s *Store) Commit(w *Writer) error {
-	if err := w.put(valuesTree, []byte(appliedKey), encodeNumber(w.applied)); err != nil {
+	if err := w.put(valuesTree, []byte(appliedKey), encodeNumber(w.appliedIndex)); err != nil {
 		w.tx.Rollback()
 		return err
 	}
 	if err := w.tx.Commit(); err != nil {
 		return fmt.Errorf("commit values: %w", err)
 	}
-	s.applied, s.hasDropped = w.applied, s.hasDropped || w.dropped
+	s.appliedIndex, s.hasDroppedDatabases = w.appliedIndex, s.hasDroppedDatabases || w.hasDroppedDatabases
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (w *Writer) Rollback() { w.tx.Rollback() }
 // case it returns that outcome. A rejection is returned in Result.Err. The error is a storage
 // error, after which the caller must roll back.
 func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, error) {
-	w.applied = e.Index
+	w.appliedIndex = e.Index
 	previous, ok, err := findRequest(w.tx, e.RequestID)
 	if err != nil || ok {
 		return previous, w.completeRetry(s, cmd, &previous, err)
@@ -326,7 +326,7 @@ func (w *Writer) putExchange(spelledKey string, index uint64, c PutCompareExchan
 // database as changed in the tracker, and deletes the expiration entry of old, if it has one. key
 // is the storage key of the value.
 func (w *Writer) prepareExchangeChange(key []byte, old CompareExchange) error {
-	w.tracker.markChanged(w.databaseID, w.applied)
+	w.tracker.markChanged(w.databaseID, w.appliedIndex)
 	if old.Expires.IsZero() {
 		return nil
 	}

@@ -35,7 +35,7 @@ func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, e
 	}
 	doc, ok, err := s.getUnconflicted(tx, id)
 	if ok {
-		s.MarkTouched(doc.Collection)
+		s.MarkCollectionTouched(doc.Collection)
 		s.recordCounterChanges(&doc, outcomes)
 	}
 	return changed, err

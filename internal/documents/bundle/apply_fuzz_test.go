@@ -96,7 +96,7 @@ func FuzzApplySeries(f *testing.F) {
 			wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplySegment(tx, data) })
 			return
 		}
-		data := row.Append(nil, seriesrow.DeletedKind, first, second, third, fourth, fifth)
+		data := row.Append(nil, seriesrow.DeletedRangeKind, first, second, third, fourth, fifth)
 		wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyDeletedRange(tx, data) })
 	})
 }

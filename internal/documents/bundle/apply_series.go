@@ -27,7 +27,7 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, data []byte) (changed bool, er
 // ApplyDeletedRange applies a time series range that another replica has deleted. Entries written
 // to the range after that delete are kept. It otherwise behaves like ApplyCounters.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed bool, err error) {
-	r, err := decodeRemoteRow("deleted ranges", data, seriesrow.DeletedProblem)
+	r, err := decodeRemoteRow("deleted ranges", data, seriesrow.DeletedRangeProblem)
 	if err != nil {
 		return false, err
 	}
@@ -61,7 +61,7 @@ func (s *Store) applySeries(
 		}
 	}
 	if exists {
-		s.MarkTouched(doc.Collection)
+		s.MarkCollectionTouched(doc.Collection)
 		s.RecordChange(seriesEvent(&doc, out, event, timeRange))
 	}
 	return true, nil

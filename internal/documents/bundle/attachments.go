@@ -221,7 +221,7 @@ func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, 
 // change vector. The name is case-insensitive. The attachments of a revision have no change vectors
 // of their own, so the result has the revision's.
 func (s *Store) RevisionAttachment(tx storage.Tx, documentID, name, changeVector string) (Attachment, bool, error) {
-	revision, ok, err := s.RevisionAt(tx, changeVector)
+	revision, ok, err := s.RevisionByVector(tx, changeVector)
 	if err != nil || !ok || !equalFolded(revision.ID, documentID) {
 		return Attachment{}, false, err
 	}

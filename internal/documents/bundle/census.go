@@ -27,7 +27,7 @@ type Census struct {
 // vector, and its time is one tick (100 ns) after the document's.
 func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
-	if err != nil || mutation.Is(mutation.ReturnDeleted) {
+	if err != nil || mutation.Is(mutation.KeepDeletedOnStaleReplica) {
 		return 0, err
 	}
 	for _, d := range outdated {
@@ -59,7 +59,7 @@ func (s *Store) dropSettledCounters(tx *storage.WriteTx, key []byte, settled cha
 			return err
 		}
 		vector, err := changevector.Parse(c.ChangeVector)
-		if err != nil || !docstore.Contains(settled, vector) {
+		if err != nil || !docstore.ContainsLocalWrites(settled, vector) {
 			return err
 		}
 	}

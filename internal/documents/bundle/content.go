@@ -64,10 +64,10 @@ func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 // Blobs returns the blob store, for reading contents and cleaning up garbage.
 func (s *Store) Blobs() *blob.Store { return s.blobs }
 
-// TakeReleased reports whether a write since the last call may have left garbage for
+// TakeGarbageFlag reports whether a write since the last call may have left garbage for
 // blob.Store.Clean, for example by releasing the last reference to a blob. It resets that flag.
 // Only the writer may call it.
-func (s *Store) TakeReleased() bool {
+func (s *Store) TakeGarbageFlag() bool {
 	released := s.mayHaveGarbage
 	s.mayHaveGarbage = false
 	return released

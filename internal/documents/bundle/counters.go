@@ -57,7 +57,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 			result.Previous, result.ChangeVector = result.ChangeVector, doc.ChangeVector
 		}
 	}
-	s.MarkTouched(doc.Collection)
+	s.MarkCollectionTouched(doc.Collection)
 	s.recordCounterChanges(&doc, result.Outcomes)
 	return result, nil
 }

@@ -53,5 +53,5 @@ func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.Vi
 // SeriesWrittenBefore reports whether a time series has a segment that was last written before the
 // given etag.
 func (s *Store) SeriesWrittenBefore(tx storage.Tx, id, name string, etag int64) (bool, error) {
-	return s.series.WrittenBefore(tx, foldID(id), name, etag)
+	return s.series.HasSegmentWrittenBefore(tx, foldID(id), name, etag)
 }

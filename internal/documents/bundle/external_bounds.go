@@ -68,12 +68,13 @@ func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) 
 }
 
 // applyWriteBounds returns the items of batch that may be stored. If an item names a write beyond
-// the bounds, it returns an *AheadError, unless batch.TrimUnknown allows it to trim the item's
-// change vectors. An item with no write left after trimming is dropped. If the write that was
-// trimmed off arrives later after all, it conflicts with the item, and loses because it is older.
+// the bounds, it returns an *UnknownWriteError, unless batch.TrimUnknown allows it to trim the
+// item's change vectors. An item with no write left after trimming is dropped. If the write that
+// was trimmed off arrives later after all, it conflicts with the item, and loses because it is
+// older.
 func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
 	known, err := s.KnownVector(tx)
-	if err != nil || mutation.Is(mutation.TrustForeign) {
+	if err != nil || mutation.Is(mutation.TrustForeignVectors) {
 		return batch.Items, err
 	}
 	authored, err := s.AuthoredVector(tx)
@@ -110,23 +111,23 @@ func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]Validat
 			// cause an error even with TrimUnknown. The exception is a counter group that names an
 			// unknown write of this replica, which is certainly forged. With TrimUnknown, it
 			// matches no case of this switch, and is dropped.
-			return nil, &AheadError{ID: item.DocumentID, Entry: item.writes[i]}
+			return nil, &UnknownWriteError{ID: item.DocumentID, Entry: item.writes[i]}
 		}
 	}
 	return accepted, nil
 }
 
-// AheadError reports an external change whose change vector names a write of this group that this
-// replica lacks. ID is the ID of the change's document, and Entry is the entry of its change vector
-// that names the write.
-type AheadError struct {
+// UnknownWriteError reports an external change whose change vector names a write of this group that
+// this replica lacks. ID is the ID of the change's document, and Entry is the entry of its change
+// vector that names the write.
+type UnknownWriteError struct {
 	ID    string
 	Entry changevector.Entry
 }
 
-func (e *AheadError) Kind() fault.Kind { return fault.Invalid }
+func (e *UnknownWriteError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *AheadError) Error() string {
+func (e *UnknownWriteError) Error() string {
 	return fmt.Sprintf("the change of %q claims to contain write %d of this database's replica %s, which this node does not have: "+
 		"if that replica is down, replication continues when it returns or is removed", e.ID, e.Entry.Etag, e.Entry.DatabaseID)
 }

@@ -23,8 +23,8 @@ type ExternalBatch struct {
 	// replica are checked in that way even if Peers is nil.
 	Peers []string
 	// TrimUnknown makes Receive remove such unknown writes from the change vectors, instead of
-	// failing with an *AheadError. The caller sets it after it has waited in vain for the writes to
-	// arrive.
+	// failing with an *UnknownWriteError. The caller sets it after it has waited in vain for the
+	// writes to arrive.
 	TrimUnknown bool
 	// DeliveredEtag applies if replication also runs in the opposite direction. It is the etag up
 	// to which the sender has received this replica's changes; see docstore.Sender.
@@ -36,9 +36,9 @@ type ExternalBatch struct {
 // entry to replicate and track the row. The sender's own entries never become part of this
 // replica's known vector.
 //
-// It returns an *AheadError if the batch names an unknown write of this group, and an error of kind
-// fault.TooLarge if the change vector of a row would name too many replicas. After an error, the
-// caller must roll back tx.
+// It returns an *UnknownWriteError if the batch names an unknown write of this group, and an error
+// of kind fault.TooLarge if the change vector of a row would name too many replicas. After an
+// error, the caller must roll back tx.
 func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	startEtag, err := s.LastEtag(tx)
 	if err != nil {

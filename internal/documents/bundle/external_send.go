@@ -20,8 +20,8 @@ import (
 // it (changevector.HolderTag). This file prepares outgoing changes; external_receive.go stores
 // incoming ones.
 
-// External is the set of kinds that are replicated to other groups.
-const External = Replicated &^ (1 << Receipts)
+// ExternalKinds is the set of kinds that are replicated to other groups.
+const ExternalKinds = ReplicatedKinds &^ (1 << Receipts)
 
 // rowDocumentID returns the ID of the document that a row belongs to. Counter and time series rows
 // have the ID only in lower case; other rows have it in its stored casing.
@@ -141,7 +141,7 @@ func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item
 	version := stored.Version()
 	fingerprint := versionFingerprint(version, c.Kind, &c.Row)
 	holders := matchingHolders(stored, fingerprint)
-	if c.Kind == Revisions && c.IsLate() || mutation.Is(mutation.Echo) {
+	if c.Kind == Revisions && c.IsLate() || mutation.Is(mutation.EchoToSourceGroup) {
 		holders = nil // a group that holds a version may not have kept a revision of it
 	}
 	receiverHasIt := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })

@@ -52,7 +52,7 @@ var ticksMax = docrow.TimeToTicks(time.Date(9000, time.January, 1, 0, 0, 0, 0, t
 func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err error) {
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
 	vi.isCleanup = item.Flags&docrow.Cleanup != 0
-	if External&(1<<item.Kind) == 0 {
+	if ExternalKinds&(1<<item.Kind) == 0 {
 		return vi, false, InvalidItem("items of its kind are not replicated between clusters")
 	}
 	if vi.vector, err = vi.parseVector(item.ChangeVector); err != nil {
@@ -246,7 +246,7 @@ func isJSONKind(text []byte, kind, elementKind jsondoc.Kind) bool {
 // range. It sets vi.DocumentID from the row.
 func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err error) {
 	problem := map[Kind]func(*row.Row) string{
-		Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem,
+		Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedRangeProblem,
 	}[vi.Kind]
 	r, err := decodeRemoteRow("counters or time series", vi.Row, problem)
 	if err != nil {

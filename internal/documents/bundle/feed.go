@@ -125,7 +125,7 @@ type feedSource struct {
 // open positions a source at the first new row of each table. It omits tables without new rows.
 func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
 	for kind, readRows := range rowsByKind {
-		if kinds&(1<<kind) == 0 || mutation.Is(mutation.SkipTable) && Kind(kind) == Counters {
+		if kinds&(1<<kind) == 0 || mutation.Is(mutation.OmitTableFromFeed) && Kind(kind) == Counters {
 			continue
 		}
 		source := &m.sources[m.count]

@@ -98,8 +98,8 @@ func newOriginModel(t *testing.T, seed uint64) *originModel {
 		r := &modelReplica{history: history{map[int]bool{}, map[int]bool{}}}
 		r.now = time.Unix(1e9+m.rng.Int64N(600), 0) // the clocks differ by up to ten minutes
 		r.replica = newReplicaWithClock(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
-		r.store.SetGrouped(true)
-		r.store.SetOrigins(true)
+		r.store.SetHasOtherReplicas(true)
+		r.store.SetStoresOrigins(true)
 		r.store.SetKeptConflicts(&docstore.KeptConflicts{All: m.keepConflicts})
 		r.put(t, "content")
 		r.update(t, func(tx *storage.WriteTx) error { return attachContent(tx, r.store, "content", "content") })

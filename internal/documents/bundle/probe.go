@@ -62,7 +62,7 @@ func (s *Store) FindMissing(tx storage.Tx, p Probe) (missing Probe, err error) {
 		if err != nil {
 			return Probe{}, err
 		}
-		if probe.Missing, err = s.series.View(tx, probe.Document, probe.Name).Missing(segment); err != nil {
+		if probe.Missing, err = s.series.View(tx, probe.Document, probe.Name).MissingBitmap(segment); err != nil {
 			return Probe{}, err
 		}
 		if probe.Missing != nil {
@@ -93,7 +93,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 			return err
 		}
 		if exists {
-			s.MarkTouched(doc.Collection)
+			s.MarkCollectionTouched(doc.Collection)
 		}
 	}
 	for _, probe := range missing.Segments {
@@ -127,7 +127,7 @@ func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.Segm
 	if err != nil || !exists {
 		return err
 	}
-	s.MarkTouched(doc.Collection)
+	s.MarkCollectionTouched(doc.Collection)
 	s.RecordChange(seriesEvent(&doc, out, changes.Delete, SeriesRange{From: segment.Start(), To: segment.End()}))
 	return nil
 }

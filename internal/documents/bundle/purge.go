@@ -31,7 +31,7 @@ func (s *Store) HasPurgeable(tx storage.Tx, limits PurgeLimits) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if has, err := s.series.HasPurgeable(tx, limits.Ranges, canPurge); err != nil || has {
+	if has, err := s.series.HasPurgeableRanges(tx, limits.Ranges, canPurge); err != nil || has {
 		return has, err
 	}
 	if has, err := s.HasPurgeableRemovals(tx, limits.Ranges, canPurge); err != nil || has {

@@ -36,7 +36,7 @@ func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 // when a document is deleted, Few keeps two, and all others keep every revision.
 func enableRevisions(replicas []*replica) {
 	for _, r := range replicas {
-		r.store.SetGrouped(true)
+		r.store.SetHasOtherReplicas(true)
 		r.store.SetRevisionPolicies(&docstore.RevisionPolicies{
 			Default: &docstore.RevisionPolicy{}, Collections: map[string]docstore.RevisionPolicy{"purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))}},
 		})

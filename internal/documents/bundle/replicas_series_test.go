@@ -334,7 +334,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 
 func (r *replica) setGrouped(grouped bool) {
 	r.grouped = grouped
-	r.store.SetGrouped(grouped)
+	r.store.SetHasOtherReplicas(grouped)
 }
 
 // Extensions that arrive while a document is in conflict become visible once the conflict is

@@ -132,7 +132,7 @@ type encodedItem []byte
 func (r *replica) feed(t rapid.TB, after int64) (items []encodedItem) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
-		for c, err := range r.store.Feed(tx, after, bundle.Replicated) {
+		for c, err := range r.store.Feed(tx, after, bundle.ReplicatedKinds) {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -56,9 +56,9 @@ func (item *Item) DropOrigin() {
 	}
 }
 
-// Replicated is the set of kinds that replicas send to each other. Attachments are sent with their
-// documents.
-const Replicated = AllKinds &^ (1 << Attachments)
+// ReplicatedKinds is the set of kinds that replicas send to each other. Attachments are sent with
+// their documents.
+const ReplicatedKinds = AllKinds &^ (1 << Attachments)
 
 // MakeItem converts a change into the item that other replicas receive. ok is false for changes
 // that are not sent: attachments, which are part of their document's item, and the output documents
@@ -79,12 +79,12 @@ func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error
 		item.ID, item.ChangeVector, item.Row = r.Writer, r.Position, r.AppendOutcome(nil)
 		return item, err == nil, err
 	case RemovedRevisions:
-		r, err := docstore.RemovedRevisionOfRow(&c.Row)
+		r, err := docstore.DecodeRemovedRevision(&c.Row)
 		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TimeToTicks(r.At), r.Collection, r.Scope
 		return item, err == nil, err
 	default:
 	}
-	d, err := s.ChangeFeed().DocumentOfRow(tx, &c.Row)
+	d, err := s.ChangeFeed().DecodeRow(tx, &c.Row)
 	if err != nil || d.Flags&docstore.FromIndex != 0 && c.Kind != Revisions {
 		return item, false, err
 	}
@@ -160,7 +160,7 @@ func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 		return item, nil, InvalidItem("it is empty")
 	}
 	item.Kind, src = Kind(src[0]), src[1:]
-	if item.Kind >= kindCount || Replicated&(1<<item.Kind) == 0 {
+	if item.Kind >= kindCount || ReplicatedKinds&(1<<item.Kind) == 0 {
 		return item, nil, InvalidItem("its kind is %d", item.Kind)
 	}
 	var fields [7][]byte
@@ -278,7 +278,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 // applyDocument applies a document, a tombstone or a conflicting version, together with its
 // attachments.
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
-	in := docstore.Incoming{
+	in := docstore.IncomingVersion{
 		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks), Flags: item.Flags,
 		Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
 		Origin: item.Origin,
@@ -317,7 +317,7 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 // because the losing version may be kept as a revision. It takes one more reference for each
 // attachment of the result, which the stored attachment then owns.
 func (s *Store) applyWithAttachments(
-	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
+	tx *storage.WriteTx, item *Item, in docstore.IncomingVersion, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
 	var remote attachmentSet
 	if remote.list, _, err = s.addAvailableContentRefs(tx, item.Attachments, nil); err != nil {

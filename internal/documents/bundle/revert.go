@@ -173,7 +173,7 @@ func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, er
 	if err != nil || exists && !doc.LastModified.After(at) {
 		return false, err
 	}
-	state, found, err := s.StateAt(tx, id, at)
+	state, found, err := s.RevisionAsOf(tx, id, at)
 	if err != nil {
 		return false, err
 	}

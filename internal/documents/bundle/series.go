@@ -170,7 +170,7 @@ func (w *seriesWrite) delete(r SeriesRange) {
 // need.
 func (w *seriesWrite) appendChecked(entries []timeseries.Entry) {
 	if w.err == nil && timeseries.IsRollup(w.seriesID.Name) {
-		w.err = timeseries.CheckRolledUp(entries)
+		w.err = timeseries.CheckRollupEntries(entries)
 	}
 	w.append(entries)
 }
@@ -208,7 +208,7 @@ func (w *seriesWrite) finishStep(out seriesstore.WriteResult, err error, event c
 	w.vector = out.Vector
 	out.Name = w.seriesID.Name
 	w.store.RecordChange(seriesEvent(&w.document, out, event, r))
-	w.store.MarkTouched(w.document.Collection)
+	w.store.MarkCollectionTouched(w.document.Collection)
 }
 
 // seriesEvent returns the change event for a write to the range r. An unbounded end of r becomes

@@ -56,7 +56,7 @@ func (s *Store) ApplySeriesPolicies(
 		seriesID := seriesstore.SeriesID{Document: foldID(doc.ID), Name: name}
 		result, err = s.series.ApplyPolicy(tx, seriesID, policies, now)
 		if result.Rollup.Changed || result.Retention.Changed {
-			s.MarkTouched(doc.Collection)
+			s.MarkCollectionTouched(doc.Collection)
 		}
 		namesChanged = namesChanged || result.Rollup.Created || result.Rollup.Removed || result.Retention.Removed
 		if result.Rollup.Changed {
@@ -65,7 +65,7 @@ func (s *Store) ApplySeriesPolicies(
 			})
 		}
 		rule, _ := policies.Rule(name)
-		name, more = rule.Target, result.More
+		name, more = rule.Target, result.HasMoreWork
 	}
 	if err != nil || !namesChanged {
 		return more, err

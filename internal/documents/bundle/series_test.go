@@ -175,7 +175,7 @@ func (m *seriesModel) checkRevision(t *rapid.T, id, vector string) {
 		}
 	}
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
-		doc, ok, err := m.store.RevisionAt(tx, vector)
+		doc, ok, err := m.store.RevisionByVector(tx, vector)
 		must(t, err)
 		text := "{" + strings.Join(want, ",") + "}"
 		if len(want) == 0 {

@@ -23,7 +23,7 @@ type Store struct {
 	series           *seriesstore.Store
 	blobs            *blob.Store
 	attachments      *attachment.Store
-	mayHaveGarbage   bool // a write may have left unreferenced chunks in blobs; see TakeReleased
+	mayHaveGarbage   bool // a write may have left unreferenced chunks in blobs; see TakeGarbageFlag
 	counters         *counter.Store
 	receipts         *receipt.Store
 	now              func() time.Time

@@ -62,17 +62,17 @@ func lookupExtensionCommand(command string) (WatchKind, paramShape, bool) {
 	case "watch-counter":
 		return NamedCounter, nameParam, true
 	case "watch-document-counters":
-		return CountersOfDocument, documentParam, true
+		return DocumentCounters, documentParam, true
 	case "watch-document-counter":
-		return CounterOfDocument, documentAndNameParams, true
+		return NamedDocumentCounter, documentAndNameParams, true
 	case "watch-all-timeseries":
 		return AllTimeSeries, noParam, true
 	case "watch-timeseries":
 		return NamedTimeSeries, nameParam, true
 	case "watch-all-document-timeseries":
-		return TimeSeriesOfDocument, documentParam, true
+		return DocumentTimeSeries, documentParam, true
 	case "watch-document-timeseries":
-		return NamedTimeSeriesOfDocument, documentAndNameParams, true
+		return NamedDocumentTimeSeries, documentAndNameParams, true
 	}
 	return 0, 0, false
 }

@@ -72,13 +72,13 @@ func matches(w changes.Watch, c changes.Change) bool {
 	case changes.Counter:
 		return w.Kind == changes.AllCounters ||
 			w.Kind == changes.NamedCounter && strings.EqualFold(w.Name, c.Name) ||
-			w.Kind == changes.CountersOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) ||
-			w.Kind == changes.CounterOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
+			w.Kind == changes.DocumentCounters && strings.EqualFold(w.DocumentID, c.DocumentID) ||
+			w.Kind == changes.NamedDocumentCounter && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
 	case changes.TimeSeries:
 		return w.Kind == changes.AllTimeSeries ||
 			w.Kind == changes.NamedTimeSeries && strings.EqualFold(w.Name, c.Name) ||
-			w.Kind == changes.TimeSeriesOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) ||
-			w.Kind == changes.NamedTimeSeriesOfDocument && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
+			w.Kind == changes.DocumentTimeSeries && strings.EqualFold(w.DocumentID, c.DocumentID) ||
+			w.Kind == changes.NamedDocumentTimeSeries && strings.EqualFold(w.DocumentID, c.DocumentID) && strings.EqualFold(w.Name, c.Name)
 	case changes.Index:
 		return w.Kind == changes.AllIndexes || w.Kind == changes.SingleIndex && strings.EqualFold(w.Name, c.Name)
 	case changes.Operation:
@@ -100,8 +100,8 @@ var (
 			changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix,
 			changes.DocumentsInCollection, changes.CachedResponses,
 		},
-		{changes.AllCounters, changes.NamedCounter, changes.CountersOfDocument, changes.CounterOfDocument},
-		{changes.AllTimeSeries, changes.NamedTimeSeries, changes.TimeSeriesOfDocument, changes.NamedTimeSeriesOfDocument},
+		{changes.AllCounters, changes.NamedCounter, changes.DocumentCounters, changes.NamedDocumentCounter},
+		{changes.AllTimeSeries, changes.NamedTimeSeries, changes.DocumentTimeSeries, changes.NamedDocumentTimeSeries},
 		{changes.AllIndexes, changes.SingleIndex, changes.Topology, changes.CachedResponses},
 		{changes.AllOperations, changes.SingleOperation},
 	}
@@ -130,8 +130,8 @@ func drawChange(t *rapid.T, family int) changes.Change {
 // normalizeWatch clears the names that the kind of w does not use, as ParseCommand would.
 func normalizeWatch(w changes.Watch) changes.Watch {
 	switch w.Kind {
-	case changes.CounterOfDocument, changes.NamedTimeSeriesOfDocument:
-	case changes.CountersOfDocument, changes.TimeSeriesOfDocument:
+	case changes.NamedDocumentCounter, changes.NamedDocumentTimeSeries:
+	case changes.DocumentCounters, changes.DocumentTimeSeries:
 		w.Name = ""
 	case changes.AllDocuments, changes.AllIndexes, changes.AllOperations, changes.AllCounters, changes.AllTimeSeries, changes.Topology, changes.CachedResponses:
 		w.Name, w.DocumentID = "", ""
@@ -322,11 +322,11 @@ func TestHub_NamesAreCaseInsensitive(t *testing.T) {
 	wantDelivered(changes.Watch{Kind: changes.DocumentsInCollection, Name: "uSERS"}, doc)
 	counter := changes.Counter{Name: "Likes", DocumentID: "Users/1"}
 	wantDelivered(changes.Watch{Kind: changes.NamedCounter, Name: "lIKES"}, counter)
-	wantDelivered(changes.Watch{Kind: changes.CountersOfDocument, DocumentID: "uSERS/1"}, counter)
-	wantDelivered(changes.Watch{Kind: changes.CounterOfDocument, DocumentID: "uSERS/1", Name: "lIKES"}, counter)
+	wantDelivered(changes.Watch{Kind: changes.DocumentCounters, DocumentID: "uSERS/1"}, counter)
+	wantDelivered(changes.Watch{Kind: changes.NamedDocumentCounter, DocumentID: "uSERS/1", Name: "lIKES"}, counter)
 	series := changes.TimeSeries{Name: "Pulse", DocumentID: "Users/1"}
 	wantDelivered(changes.Watch{Kind: changes.NamedTimeSeries, Name: "pULSE"}, series)
-	wantDelivered(changes.Watch{Kind: changes.TimeSeriesOfDocument, DocumentID: "uSERS/1"}, series)
-	wantDelivered(changes.Watch{Kind: changes.NamedTimeSeriesOfDocument, DocumentID: "uSERS/1", Name: "pULSE"}, series)
+	wantDelivered(changes.Watch{Kind: changes.DocumentTimeSeries, DocumentID: "uSERS/1"}, series)
+	wantDelivered(changes.Watch{Kind: changes.NamedDocumentTimeSeries, DocumentID: "uSERS/1", Name: "pULSE"}, series)
 	wantDelivered(changes.Watch{Kind: changes.SingleIndex, Name: "uSERS/ByName"}, changes.Index{Name: "Users/bYnAME"})
 }

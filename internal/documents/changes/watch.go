@@ -25,13 +25,13 @@ const (
 	AllOperations
 	SingleOperation
 	AllCounters
-	NamedCounter       // the counter named by Watch.Name, in any document
-	CountersOfDocument // any counter of the document Watch.DocumentID
-	CounterOfDocument  // the counter named by Watch.Name, in the document Watch.DocumentID
+	NamedCounter         // the counter named by Watch.Name, in any document
+	DocumentCounters     // any counter of the document Watch.DocumentID
+	NamedDocumentCounter // the counter named by Watch.Name, in the document Watch.DocumentID
 	AllTimeSeries
 	NamedTimeSeries
-	TimeSeriesOfDocument
-	NamedTimeSeriesOfDocument
+	DocumentTimeSeries
+	NamedDocumentTimeSeries
 	Topology        // the nodes that hold the database; accepted, but no Change matches it
 	CachedResponses // anything that may change a response; reported as CacheInvalidation
 
@@ -102,11 +102,11 @@ func (ws *watchSet) match(s *subject) bool {
 		return ws.counts[AllDocuments] > 0 || ws.has(SingleDocument, s.document, "") || ws.has(DocumentsInCollection, s.collection, "") ||
 			ws.matchesPrefix(s.document)
 	case counters:
-		return ws.counts[AllCounters] > 0 || ws.has(NamedCounter, s.name, "") || ws.has(CountersOfDocument, "", s.document) ||
-			ws.has(CounterOfDocument, s.name, s.document)
+		return ws.counts[AllCounters] > 0 || ws.has(NamedCounter, s.name, "") || ws.has(DocumentCounters, "", s.document) ||
+			ws.has(NamedDocumentCounter, s.name, s.document)
 	case timeSeries:
-		return ws.counts[AllTimeSeries] > 0 || ws.has(NamedTimeSeries, s.name, "") || ws.has(TimeSeriesOfDocument, "", s.document) ||
-			ws.has(NamedTimeSeriesOfDocument, s.name, s.document)
+		return ws.counts[AllTimeSeries] > 0 || ws.has(NamedTimeSeries, s.name, "") || ws.has(DocumentTimeSeries, "", s.document) ||
+			ws.has(NamedDocumentTimeSeries, s.name, s.document)
 	case indexes:
 		return ws.counts[AllIndexes] > 0 || ws.has(SingleIndex, s.name, "")
 	case operations:

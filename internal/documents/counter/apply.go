@@ -174,7 +174,7 @@ func (m *groupMerge) put(firstName, encodedCounters []byte) error {
 	}
 	w := &m.write
 	w.version.etag = etag
-	if mutation.Is(mutation.AddEntry) {
+	if mutation.Is(mutation.AddVectorEntryOnMerge) {
 		if w.version.vector, err = changevector.AppendMerged(nil, w.version.vector, ownVector); err != nil {
 			return err
 		}

@@ -20,8 +20,8 @@ import (
 // replica picks the same winner, and stores it under the merged change vector without adding an
 // entry of its own.
 
-// Incoming is a document or a tombstone from another replica.
-type Incoming struct {
+// IncomingVersion is a document or a tombstone from another replica.
+type IncomingVersion struct {
 	ID                string
 	ChangeVector      string
 	At                time.Time
@@ -64,7 +64,7 @@ const verbApply = "Apply"
 //
 // The errors are the same as for Put. Errors that reject the document are returned before anything
 // is written.
-func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyResult, error) {
+func (s *Store) Apply(tx *storage.WriteTx, in IncomingVersion, settled changevector.Vector) (ApplyResult, error) {
 	w, vector, mergedVersions := s.startApply(tx, &in)
 	decision := w.decide(in, vector, settled)
 	switch {
@@ -109,7 +109,7 @@ type ApplyPlan struct {
 }
 
 // PlanApply returns what Apply would do, without writing anything.
-func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (ApplyPlan, error) {
+func (s *Store) PlanApply(tx *storage.WriteTx, in IncomingVersion, settled changevector.Vector) (ApplyPlan, error) {
 	w, vector, mergedVersions := s.startApply(tx, &in)
 	decision := w.decide(in, vector, settled)
 	if mergedVersions && decision.result == ApplyStored {
@@ -122,7 +122,7 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector
 
 // startApply validates the incoming version and loads the stored document. If mergedVersions is
 // true, *in has been replaced by the result of mergeSupersededVersions.
-func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, mergedVersions bool) {
+func (s *Store) startApply(tx *storage.WriteTx, in *IncomingVersion) (w *write, vector changevector.Vector, mergedVersions bool) {
 	w, vector = s.validateAndLoad(tx, in)
 	if *in, mergedVersions = w.mergeSupersededVersions(*in, vector); mergedVersions {
 		w, vector = s.validateAndLoad(tx, in)
@@ -130,7 +130,7 @@ func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector 
 	return w, vector, mergedVersions
 }
 
-func (s *Store) validateAndLoad(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
+func (s *Store) validateAndLoad(tx *storage.WriteTx, in *IncomingVersion) (*write, changevector.Vector) {
 	w := s.startWrite(tx, verbApply, Any())
 	if in.Data != nil {
 		w.parseInput(Put{ID: in.ID, Data: in.Data})
@@ -166,7 +166,7 @@ type applyDecision struct {
 }
 
 // decide compares the incoming version with the local state, and decides without writing anything.
-func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decision applyDecision) {
+func (w *write) decide(in IncomingVersion, vector, settled changevector.Vector) (decision applyDecision) {
 	if w.err != nil {
 		return decision
 	}
@@ -194,7 +194,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decisi
 		return applyDecision{result: ApplyMerged, addsConflict: true, localVector: decision.localVector}
 	case w.conflicted, in.External && order == changevector.Conflict && w.isRecreatedBySender(in.Sender, vector, decision.localVector):
 		return storeIncoming
-	case !w.exists && (!w.wasDeleted || !in.External && Contains(settled, decision.localVector)):
+	case !w.exists && (!w.wasDeleted || !in.External && ContainsLocalWrites(settled, decision.localVector)):
 		// Nothing is stored, or only a settled tombstone, which other replicas may have purged.
 		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.External || err != nil {
 			w.err = err
@@ -217,9 +217,9 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decisi
 }
 
 // rankVersions picks the winner between the incoming version and the concurrent local one.
-func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision applyDecision) applyDecision {
+func (w *write) rankVersions(in IncomingVersion, vector changevector.Vector, decision applyDecision) applyDecision {
 	decision.result, decision.vector = ApplyMerged, mergeStates(vector, decision.localVector)
-	stored := Incoming{
+	stored := IncomingVersion{
 		ID: w.id, ChangeVector: string(w.oldVector), Origin: w.oldOrigin,
 		At: ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 	}
@@ -241,14 +241,15 @@ func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision a
 	return decision
 }
 
-// Contains reports whether the known vector includes v.Local(), the entries made in this group.
-func Contains(known, v changevector.Vector) bool {
+// ContainsLocalWrites reports whether the known vector includes v.Local(), the entries made in this
+// group.
+func ContainsLocalWrites(known, v changevector.Vector) bool {
 	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
 // applyAsConflict adds the incoming version as a conflict, to be resolved later.
-func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
+func (w *write) applyAsConflict(in IncomingVersion) (ApplyResult, error) {
 	s, tx := w.store, w.tx
 	if err := w.finish(); err != nil {
 		return ApplySkipped, err
@@ -298,7 +299,7 @@ func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachmen
 
 // merge sets the winner's change vector, time and origin, and saves the loser as a revision. A
 // winner over a delete is saved too if the delete has removed some of the winner's attachments.
-func (w *write) merge(in Incoming, decision *applyDecision) {
+func (w *write) merge(in IncomingVersion, decision *applyDecision) {
 	w.isMerged = true
 	w.vector = decision.vector.AppendText(w.vector[:0])
 	ticks, origin := mergeRanks(&decision.local, &decision.remote)
@@ -389,7 +390,7 @@ const HasExtensions = docrow.HasExtensions
 
 // applyRemote replaces the local state with the incoming version. The write's change vector and
 // time must be set.
-func (w *write) applyRemote(in Incoming) {
+func (w *write) applyRemote(in IncomingVersion) {
 	if in.Data == nil {
 		w.applyTombstone(in.Collection)
 		return
@@ -442,7 +443,7 @@ func (w *write) applyTombstone(collection string) {
 
 // keepLocal stores the local document or tombstone again, under the change vector that is set in w.
 // sameContent is true if the incoming version is identical except for its extensions.
-func (w *write) keepLocal(in Incoming, sameContent bool) {
+func (w *write) keepLocal(in IncomingVersion, sameContent bool) {
 	if w.wasDeleted {
 		w.applyTombstone(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))
 		return

@@ -41,7 +41,7 @@ func newReplicas(t *testing.T, n int) []*replica {
 		r.Store = docstore.New(docstore.Options{
 			NodeTag: string(rune('A' + i)), DatabaseID: r.id, Now: func() time.Time { return r.now }, Rand: rand.New(rand.NewPCG(1, uint64(i))),
 		})
-		r.SetGrouped(true)
+		r.SetHasOtherReplicas(true)
 		list[i] = r
 	}
 	return list
@@ -49,7 +49,7 @@ func newReplicas(t *testing.T, n int) []*replica {
 
 // batch holds the changes that one replica sends to another.
 type batch struct {
-	rows    []docstore.Incoming
+	rows    []docstore.IncomingVersion
 	upto    int64               // the sender's etag after these rows
 	known   changevector.Vector // the sender's known vector, if the batch has all remaining rows
 	settled changevector.Vector // the sender's settled vector
@@ -63,7 +63,7 @@ func (r *replica) readBatch(t *testing.T, receiver *replica, after int64, limit 
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
 		type row struct {
 			etag int64
-			in   docstore.Incoming
+			in   docstore.IncomingVersion
 		}
 		var rows []row
 		for d, err := range r.Since(tx, after, 0) {
@@ -71,18 +71,18 @@ func (r *replica) readBatch(t *testing.T, receiver *replica, after int64, limit 
 				return err
 			}
 			rows = append(rows, row{
-				d.Etag, docstore.Incoming{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Flags: d.Flags, Data: bytes.Clone(d.Data)},
+				d.Etag, docstore.IncomingVersion{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Flags: d.Flags, Data: bytes.Clone(d.Data)},
 			})
 		}
 		for tombstone, err := range r.Tombstones(tx, after) {
 			if err != nil {
 				return err
 			}
-			rows = append(rows, row{tombstone.Etag, docstore.Incoming{ID: tombstone.ID, ChangeVector: tombstone.ChangeVector, At: tombstone.DeletedAt, Collection: tombstone.Collection}})
+			rows = append(rows, row{tombstone.Etag, docstore.IncomingVersion{ID: tombstone.ID, ChangeVector: tombstone.ChangeVector, At: tombstone.DeletedAt, Collection: tombstone.Collection}})
 		}
 		slices.SortFunc(rows, func(a, b row) int { return int(a.etag - b.etag) })
 		for _, x := range rows[:min(len(rows), limit)] {
-			if b.upto = x.etag; !docstore.Contains(receiver.advertised, parseVector(t, x.in.ChangeVector)) {
+			if b.upto = x.etag; !docstore.ContainsLocalWrites(receiver.advertised, parseVector(t, x.in.ChangeVector)) {
 				b.rows = append(b.rows, x.in)
 			}
 		}
@@ -184,7 +184,7 @@ func wantStillDeleted(t *testing.T, r *replica, deleteVectors map[string][]chang
 				return err
 			}
 			for _, v := range deleteVectors[d.ID] {
-				if docstore.Contains(v, parseVector(t, d.ChangeVector)) {
+				if docstore.ContainsLocalWrites(v, parseVector(t, d.ChangeVector)) {
 					t.Errorf("%s exists at version %s, want it to stay deleted by %s", d.ID, d.ChangeVector, v)
 				}
 			}

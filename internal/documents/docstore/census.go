@@ -98,8 +98,8 @@ func (s *Store) FindOutdated(
 		}
 		ticks := int64(binary.BigEndian.Uint64(row.Field(fieldTime)))
 		origin := effectiveOrigin(docrow.ReadOrigin(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
-		deleted := !listed && Contains(settled, localOrigin(origin, vector))
-		if deleted || listed && Contains(settled, vector) && isRecreated(vector, vectors[i], known) {
+		deleted := !listed && ContainsLocalWrites(settled, localOrigin(origin, vector))
+		if deleted || listed && ContainsLocalWrites(settled, vector) && isRecreated(vector, vectors[i], known) {
 			outdated = append(outdated, OutdatedDocument{
 				ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)),
 				LastModified: ticksToTime(origin.Ticks), Vector: vector, Recreated: listed,
@@ -115,7 +115,7 @@ func (s *Store) FindOutdated(
 // the other replica would then not send its document to replace the deleted local one.
 func isRecreated(localVector changevector.Vector, remoteVector string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(remoteVector)
-	if err != nil || Contains(known, vector) {
+	if err != nil || ContainsLocalWrites(known, vector) {
 		return false
 	}
 	order, _ := changevector.CompareStates(vector, localVector)

@@ -20,10 +20,10 @@ import (
 // vector, and has the time of the transaction. It is therefore identical on all replicas, and
 // causes no conflict when they replicate it. For the exceptions, see stampClusterTxVector.
 type ClusterTx struct {
-	Index int64     // the transaction's index in the Raft log
-	ID    string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
-	Nth   int       // the document's zero-based position in the transaction, below ClusterTxWritesMax
-	At    time.Time // when the transaction was proposed
+	Index   int64     // the transaction's index in the Raft log
+	ID      string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
+	Ordinal int       // the document's zero-based position in the transaction, below ClusterTxWritesMax
+	At      time.Time // when the transaction was proposed
 
 	// Base is the change vector of the document, or of its tombstone, on the node that proposed the
 	// transaction. It is empty if that node had neither, and nil if it was not recorded. It may
@@ -33,8 +33,8 @@ type ClusterTx struct {
 
 // The tags of a cluster-wide transaction's entries in change vectors. The etag of ClusterTxTag is
 // the log index. OrderTag distinguishes the documents of one transaction, because revisions are
-// looked up by change vector. Its etag is Index*ClusterTxWritesMax + Nth, and the first document
-// has no such entry.
+// looked up by change vector. Its etag is Index*ClusterTxWritesMax + Ordinal, and the first
+// document has no such entry.
 const (
 	ClusterTxTag = changevector.RaftTag
 	OrderTag     = changevector.TransactionTag
@@ -67,7 +67,7 @@ func (w *write) stampClusterTxVector() {
 // rolled back with its files, so that Raft indexes are reused. Only the epoch in that entry then
 // shows other databases that a write is new (docs/internals/adr/0106).
 func (s *Store) addsEntryToClusterTx() bool {
-	return s.external.Load() && !s.grouped.Load()
+	return s.hasExternalPeers.Load() && !s.hasOtherReplicas.Load()
 }
 
 // HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That

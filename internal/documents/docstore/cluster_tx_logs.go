@@ -87,7 +87,7 @@ func (s *Store) ClusterTxBase(tx storage.Tx, p ClusterTxProposal) (changevector.
 // that this log lacks. That is the case if the database replicates externally, if it was restored
 // from a backup, or if this replica has ever started an epoch, and so may have been rolled back.
 func (s *Store) mayHaveOtherHistory(tx storage.Tx, clusterTxID string) (bool, error) {
-	if s.external.Load() || s.WriterID() != s.databaseID {
+	if s.hasExternalPeers.Load() || s.WriterID() != s.databaseID {
 		return true, nil
 	}
 	st, err := readState(tx)
@@ -111,8 +111,8 @@ func (c *ClusterTx) commonEntries() changevector.Vector {
 		v = otherLogEntries(base, c.ID)
 	}
 	v = v.With(ClusterTxTag, c.Index, c.ID)
-	if c.Nth > 0 {
-		v = v.With(OrderTag, c.Index*ClusterTxWritesMax+int64(c.Nth), c.ID)
+	if c.Ordinal > 0 {
+		v = v.With(OrderTag, c.Index*ClusterTxWritesMax+int64(c.Ordinal), c.ID)
 	}
 	return v
 }

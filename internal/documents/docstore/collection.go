@@ -110,9 +110,9 @@ func appendCollectionName(dst []byte, tx storage.Tx, key, defaultName []byte) ([
 	return append(dst, defaultName...), nil
 }
 
-// addCollectionCounts adds delta to the counts of a collection, and marks it for TakeTouched. When
-// a collection becomes empty, its record is deleted, and with it the casing of its name. key
-// includes the trailing zero byte.
+// addCollectionCounts adds delta to the counts of a collection, and marks it for
+// TakeTouchedCollections. When a collection becomes empty, its record is deleted, and with it the
+// casing of its name. key includes the trailing zero byte.
 func (w *write) addCollectionCounts(key []byte, delta counts) error {
 	tree, err := w.tx.WriteTree(collectionsTree)
 	if err != nil {

@@ -15,10 +15,10 @@ import (
 // and stores. Other bodies are compressed only if they are long, with a fast method that needs no
 // dictionary.
 
-// TakeSession returns the compression session that tx used, or nil if it used none. The caller
-// calls it after tx has ended, and must end the session, which lets dictionary training learn from
-// the documents.
-func (s *Store) TakeSession(tx *storage.WriteTx) *compression.Session {
+// TakeCompressionSession returns the compression session that tx used, or nil if it used none. The
+// caller calls it after tx has ended, and must end the session, which lets dictionary training
+// learn from the documents.
+func (s *Store) TakeCompressionSession(tx *storage.WriteTx) *compression.Session {
 	if s.session == nil || s.sessionTx != tx {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (w *write) compressionSession() *compression.Session {
 	s := w.store
 	if s.session == nil || s.sessionTx != w.tx {
 		if s.session != nil {
-			s.session.Discard() // TakeSession never took this session, so its transaction was rolled back
+			s.session.Discard() // TakeCompressionSession never took this session, so its transaction was rolled back
 		}
 		s.session, s.sessionTx = s.compression.Begin(w.tx), w.tx
 	}

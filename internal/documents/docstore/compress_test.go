@@ -69,7 +69,7 @@ func (f *fixture) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 		lastTx = tx
 		return fn(tx)
 	})
-	if session := f.store.TakeSession(lastTx); session != nil {
+	if session := f.store.TakeCompressionSession(lastTx); session != nil {
 		session.Committed()
 	}
 }

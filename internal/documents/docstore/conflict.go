@@ -273,7 +273,7 @@ func (w *write) resolveConflict() {
 		if found == nil || w.err != nil {
 			break
 		}
-		if !policy.Disabled && !found.Deleted && !mutation.Is(mutation.ForgetVersion) {
+		if !policy.Disabled && !found.Deleted && !mutation.Is(mutation.SkipConflictRevisions) {
 			w.saveVersion(found)
 		}
 		w.dropVersion(etagKey(nil, found.Etag))

@@ -32,7 +32,7 @@ func (s *Store) DocumentsInConflict(tx storage.Tx, after string) iter.Seq2[[]Ver
 				yield(nil, err)
 				return
 			}
-			if len(versions) > 0 && string(Folded(versions[0].ID)) != string(Folded(v.ID)) {
+			if len(versions) > 0 && string(FoldCase(versions[0].ID)) != string(FoldCase(v.ID)) {
 				if !yield(versions, nil) {
 					return
 				}
@@ -75,7 +75,7 @@ func (s *Store) ByID(tx storage.Tx, after string) iter.Seq2[Document, error] {
 		defer stop()
 		version, err, more := next()
 		for d, docErr := range documents {
-			for ; more && err == nil && docErr == nil && string(Folded(version.ID)) < string(Folded(d.ID)); version, err, more = next() {
+			for ; more && err == nil && docErr == nil && string(FoldCase(version.ID)) < string(FoldCase(d.ID)); version, err, more = next() {
 				if !yield(version, nil) {
 					return
 				}

@@ -9,17 +9,17 @@ import (
 
 // candidate is a conflicting version with its parsed change vector.
 type candidate struct {
-	Incoming
+	IncomingVersion
 	vector changevector.Vector
 }
 
-func (c *candidate) rank() rank { return newRank(&c.Incoming, collectionKey(c.Collection)) }
+func (c *candidate) rank() rank { return newRank(&c.IncomingVersion, collectionKey(c.Collection)) }
 
 // mergeSupersededVersions merges the incoming version with each stored conflicting version if
 // either supersedes the other (see rank.supersedes). Resolving the conflict then cannot pick a body
 // that a user has already replaced. The result's change vector includes the vectors of the merged
 // versions, so storing it replaces them. The bool reports whether any were merged.
-func (w *write) mergeSupersededVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
+func (w *write) mergeSupersededVersions(in IncomingVersion, vector changevector.Vector) (IncomingVersion, bool) {
 	if w.err != nil || !w.conflicted {
 		return in, false
 	}
@@ -27,7 +27,7 @@ func (w *write) mergeSupersededVersions(in Incoming, vector changevector.Vector)
 	if slices.ContainsFunc(stored, func(c candidate) bool { return includesWrites(c.vector, vector) }) {
 		return in, false
 	}
-	result := candidate{Incoming: in, vector: vector}
+	result := candidate{IncomingVersion: in, vector: vector}
 	if in.Data != nil {
 		result.Collection = string(w.input.collectionName())
 	}
@@ -38,7 +38,7 @@ func (w *write) mergeSupersededVersions(in Incoming, vector changevector.Vector)
 			i = -1 // the merged vector may supersede a version that was examined before
 		}
 	}
-	return result.Incoming, merged
+	return result.IncomingVersion, merged
 }
 
 // candidates returns copies of the stored conflicting versions.
@@ -47,7 +47,7 @@ func (w *write) candidates() (list []candidate) {
 		if w.err = err; err != nil {
 			return nil
 		}
-		c := candidate{Incoming: Incoming{
+		c := candidate{IncomingVersion: IncomingVersion{
 			ID: v.ID, ChangeVector: v.ChangeVector, At: v.LastModified, Origin: v.Origin,
 			Flags: v.Flags &^ Conflicted, Collection: v.Collection,
 		}}

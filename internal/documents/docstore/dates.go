@@ -85,7 +85,7 @@ func moveDates(tx *storage.WriteTx, key []byte, from, to dates) error {
 			continue
 		}
 		tree, err := tx.WriteTree(schedules[i].tree)
-		if err == nil && from[i] != 0 && !mutation.Is(mutation.KeepOldDate) {
+		if err == nil && from[i] != 0 && !mutation.Is(mutation.KeepOldExpiration) {
 			_, err = tree.Delete(dateKey(from[i], key))
 		}
 		if err == nil && to[i] != 0 {

@@ -110,7 +110,7 @@ func (s *Store) WrittenVector(tx storage.Tx) (changevector.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return changevector.Merge(written.OfReplica(s.tag, id), last), nil
+	return changevector.Merge(written.ReplicaEntries(s.tag, id), last), nil
 }
 
 // withoutOwnWrites returns v, another replica's known vector, without the entry of this replica's
@@ -167,11 +167,11 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(truncateVector(origin, end), origin) != changevector.Equal {
 		w.origin.Vector = string(w.vector) // the origin is among the truncated writes, so it is reissued too
 	}
-	w.keepLocal(Incoming{MergedAttachments: w.extensions.Attachments}, false)
+	w.keepLocal(IncomingVersion{MergedAttachments: w.extensions.Attachments}, false)
 	return w.finishApply(w.wasDeleted)
 }
 
 // truncateVector returns v without the writes that the epoch end.DatabaseID made after end.Etag.
 func truncateVector(v changevector.Vector, end changevector.Entry) changevector.Vector {
-	return slices.DeleteFunc(v.Lower(end), func(e changevector.Entry) bool { return e.Etag == 0 })
+	return slices.DeleteFunc(v.CapAt(end), func(e changevector.Entry) bool { return e.Etag == 0 })
 }

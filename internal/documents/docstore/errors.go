@@ -122,14 +122,14 @@ func (e *MissingDocumentError) Error() string {
 	return fmt.Sprintf("Document %s does not exist: %s", e.ID, e.Reason)
 }
 
-// UnsavedError reports a request to create a revision of a document that does not exist. Nothing
-// was written.
-type UnsavedError struct{ ID string }
+// MissingRevisionSourceError reports a request to create a revision of a document that does not
+// exist. Nothing was written.
+type MissingRevisionSourceError struct{ ID string }
 
-func (e *UnsavedError) Kind() fault.Kind { return fault.Invalid }
+func (e *MissingRevisionSourceError) Kind() fault.Kind { return fault.Invalid }
 
 // Error uses the wording that RavenDB clients recognize.
-func (e *UnsavedError) Error() string {
+func (e *MissingRevisionSourceError) Error() string {
 	return fmt.Sprintf("Can't force revision creation - the document was not saved on the server yet: %s", e.ID)
 }
 

@@ -67,7 +67,7 @@ func (w *write) requireDocument(reason string) {
 // requireRevisionSource fails the write if there is no document to make a revision of.
 func (w *write) requireRevisionSource() {
 	if w.err == nil && !w.exists && !w.conflicted {
-		w.err = &UnsavedError{ID: w.id}
+		w.err = &MissingRevisionSourceError{ID: w.id}
 	}
 }
 

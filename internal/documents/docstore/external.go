@@ -18,13 +18,13 @@ import (
 // version of a change vector is its writes, in a form that is the same in every group
 // (Vector.Version).
 
-// SetExternal sets whether the database replicates with databases outside its group. Writes then
-// leave what replication needs, such as removal records, as they do for other replicas.
-func (s *Store) SetExternal(external bool) { s.external.Store(external) }
+// SetHasExternalPeers sets whether the database replicates with databases outside its group. Writes
+// then leave what replication needs, such as removal records, as they do for other replicas.
+func (s *Store) SetHasExternalPeers(external bool) { s.hasExternalPeers.Store(external) }
 
 // hasPeers reports whether other replicas or external databases receive this store's writes and
 // accept writes of their own.
-func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
+func (s *Store) hasPeers() bool { return s.hasOtherReplicas.Load() || s.hasExternalPeers.Load() }
 
 // isKnownExternalVersion reports whether this replica already has, or once had, a version from
 // outside the group.

@@ -42,9 +42,9 @@ func (f ChangeFeed) RemovedRevisionRows(tx storage.Tx, after int64) (table.Seque
 	return f.store.removalRecords.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// DocumentOfRow decodes the row of a document, tombstone, revision or conflicting version. The body
+// DecodeRow decodes the row of a document, tombstone, revision or conflicting version. The body
 // is decompressed if necessary, and may otherwise point into a page.
-func (f ChangeFeed) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, error) {
+func (f ChangeFeed) DecodeRow(tx storage.Tx, row *table.Row) (Document, error) {
 	if row.Kind() == tombstoneKind {
 		t, err := f.store.decodeTombstone(row)
 		return Document{

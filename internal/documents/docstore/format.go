@@ -119,7 +119,7 @@ func newConflictsTable() *table.Table {
 
 func newRemovalRecordsTable() *table.Table {
 	return table.New(table.Schema{
-		Name: removalRecordsTable, Kind: docrow.RemovedKind, Fields: documentFields,
+		Name: removalRecordsTable, Kind: docrow.RemovalRecordKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true}},
 	})

@@ -73,7 +73,7 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Reason: "there are no numbers left"}
 	}
-	if err := a.putIssued(tx, h, used+1, used+size); err != nil {
+	if err := a.putIssuedRange(tx, h, used+1, used+size); err != nil {
 		return HiLoRange{}, err
 	}
 	return HiLoRange{Low: used + 1, High: used + size, Size: size, At: now}, nil
@@ -92,7 +92,7 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, lastUsed, rangeHi
 	if err != nil || !h.exists {
 		return err
 	}
-	issued, err := loadIssued(tx, h.id)
+	issued, err := loadIssuedRange(tx, h.id)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, lastUsed, rangeHi
 	if replicated, err := a.isReplicated(tx); err != nil || replicated {
 		return err
 	}
-	return a.putIssued(tx, h, lastUsed+1, lastUsed) // records an empty range, so a repeat does nothing
+	return a.putIssuedRange(tx, h, lastUsed+1, lastUsed) // records an empty range, so a repeat does nothing
 }
 
 // Raise adopts the Max of another group's HiLo document if it is higher than the local one. It
@@ -127,7 +127,7 @@ func (a HiLoAllocator) lowerBound(tx storage.Tx, h hiLoDocument) (int64, error) 
 	if err != nil || !replicated || !h.exists {
 		return 0, err
 	}
-	issued, err := loadIssued(tx, h.id)
+	issued, err := loadIssuedRange(tx, h.id)
 	return issued.high, err
 }
 
@@ -149,17 +149,17 @@ type issuedRange struct {
 // issuedRangeBytes is the size of a stored issuedRange: its three fields, big-endian.
 const issuedRangeBytes = 3 * 8
 
-// issuedKey returns the key of the issuedRange for the HiLo document with that ID.
-func issuedKey(id string) []byte { return append([]byte("hilo\x00"), Folded(id)...) }
+// issuedRangeKey returns the key of the issuedRange for the HiLo document with that ID.
+func issuedRangeKey(id string) []byte { return append([]byte("hilo\x00"), FoldCase(id)...) }
 
-// loadIssued returns this replica's last range for the given HiLo document, or the zero range if
-// none.
-func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
+// loadIssuedRange returns this replica's last range for the given HiLo document, or the zero range
+// if none.
+func loadIssuedRange(tx storage.Tx, id string) (issuedRange, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
 		return issuedRange{}, nil
 	}
-	key := issuedKey(id)
+	key := issuedRangeKey(id)
 	value, ok, err := tree.Get(key)
 	if err != nil || !ok {
 		return issuedRange{}, err
@@ -175,8 +175,9 @@ func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 	}, nil
 }
 
-// putIssued stores high in the HiLo document, and records the range as this replica's last one.
-func (a HiLoAllocator) putIssued(tx *storage.WriteTx, h hiLoDocument, low, high int64) error {
+// putIssuedRange stores high in the HiLo document, and records the range as this replica's last
+// one.
+func (a HiLoAllocator) putIssuedRange(tx *storage.WriteTx, h hiLoDocument, low, high int64) error {
 	if err := a.put(tx, h, high); err != nil {
 		return err
 	}
@@ -192,7 +193,7 @@ func (a HiLoAllocator) putIssued(tx *storage.WriteTx, h hiLoDocument, low, high 
 	for _, n := range [...]int64{low, high, d.Etag} {
 		value = binary.BigEndian.AppendUint64(value, uint64(n))
 	}
-	return tree.Put(issuedKey(h.id), value)
+	return tree.Put(issuedRangeKey(h.id), value)
 }
 
 // nextHiLoSize returns the size of the next range. Within the limits, it doubles the size for a

@@ -173,8 +173,8 @@ func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 // another node ("former group").
 func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 	for name, replicate := range map[string]func(*fixture){
-		"group":    func(f *fixture) { f.store.SetGrouped(true) },
-		"external": func(f *fixture) { f.store.SetExternal(true) },
+		"group":    func(f *fixture) { f.store.SetHasOtherReplicas(true) },
+		"external": func(f *fixture) { f.store.SetHasExternalPeers(true) },
 		"former group": func(f *fixture) {
 			other := changevector.Vector{{Tag: "Z", Etag: 1, DatabaseID: strings.Repeat("z", 22)}}
 			f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.AdvanceKnown(tx, other) })

@@ -106,6 +106,6 @@ func appendGUID(dst []byte, r *rand.Rand) []byte {
 // appendFolded appends s in the lower-case form in which IDs and collection names are compared.
 func appendFolded[S string | []byte](dst []byte, s S) []byte { return docrow.AppendFolded(dst, s) }
 
-// Folded returns an ID or a collection name in the lower-case form in which they are compared.
+// FoldCase returns an ID or a collection name in the lower-case form in which they are compared.
 // ExtensionStore identifies documents by this form.
-func Folded(id string) []byte { return appendFolded(nil, id) }
+func FoldCase(id string) []byte { return appendFolded(nil, id) }

@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DeleteOutput deletes a document that an index has written, and reports whether it did. The
+// DeleteIndexOutput deletes a document that an index has written, and reports whether it did. The
 // tombstone is not replicated, because each replica's index deletes its own output. A user's
 // document is deleted too, but only if it is in outputCollection, to which the index writes.
-func (s *Store) DeleteOutput(tx *storage.WriteTx, id, outputCollection string) (Tombstone, bool, error) {
+func (s *Store) DeleteIndexOutput(tx *storage.WriteTx, id, outputCollection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	switch {
 	case w.exists && w.wasIndexOutput:

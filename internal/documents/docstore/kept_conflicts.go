@@ -24,7 +24,7 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 
 // keepsConflict reports whether two concurrent versions are both kept as a conflict. Cluster-wide
 // transactions and HiLo documents have their own order, so they are always resolved automatically.
-func (w *write) keepsConflict(in Incoming, decision *applyDecision) bool {
+func (w *write) keepsConflict(in IncomingVersion, decision *applyDecision) bool {
 	k := w.store.keptConflicts.Load()
 	if k == nil || decision.sameContent || decision.local.deleted && decision.remote.deleted || decision.local.clusterTx != decision.remote.clusterTx ||
 		decision.local.hiLo+decision.remote.hiLo > 0 || decision.areBookkeeping() {

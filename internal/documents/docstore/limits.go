@@ -39,7 +39,7 @@ const (
 	// buffers, needed for huge documents, are released.
 	scratchBytesMax = 1 << 20
 
-	// touchedMax limits the collections that TakeTouched lists. Writing to more at once wakes the
-	// readers of all collections.
+	// touchedMax limits the collections that TakeTouchedCollections lists. Writing to more at once
+	// wakes the readers of all collections.
 	touchedMax = 32
 )

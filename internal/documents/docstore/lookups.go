@@ -43,7 +43,7 @@ func (l *Lookups) Find(ids []string) {
 // Get is like Store.Get for the ID at index i. A compressed body is decompressed only now.
 func (l *Lookups) Get(i int) (Document, bool, error) {
 	var row table.Row
-	if !l.store.documents.Found(&l.rows, i, &row) {
+	if !l.store.documents.LookupResult(&l.rows, i, &row) {
 		return l.store.Get(l.tx, l.ids[i])
 	}
 	d, err := l.store.decodeDocument(l.tx, &row, l.ids[i])

@@ -35,9 +35,9 @@ const (
 	userTicks       = 100
 )
 
-// SetOrigins sets whether writes store origins. Builds before cluster version 6 cannot read rows
-// that have one.
-func (s *Store) SetOrigins(enabled bool) { s.storesOrigins.Store(enabled) }
+// SetStoresOrigins sets whether writes store origins. Builds before cluster version 6 cannot read
+// rows that have one.
+func (s *Store) SetStoresOrigins(enabled bool) { s.storesOrigins.Store(enabled) }
 
 // StoresOrigins reports whether writes store origins.
 func (s *Store) StoresOrigins() bool { return s.storesOrigins.Load() }

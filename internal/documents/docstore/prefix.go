@@ -24,7 +24,7 @@ type PrefixQuery struct {
 // first error.
 func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error] {
 	prefix := appendFolded(nil, q.Prefix)
-	matches, exclude := wildcard.Parse(string(Folded(q.Matches))), wildcard.Parse(string(Folded(q.Exclude)))
+	matches, exclude := wildcard.Parse(string(FoldCase(q.Matches))), wildcard.Parse(string(FoldCase(q.Exclude)))
 	return func(yield func(Document, error) bool) {
 		skipped, yielded := 0, 0
 		for row, err := range s.documents.Ascend(tx, "", q.startKey(prefix)) {

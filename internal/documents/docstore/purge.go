@@ -153,13 +153,13 @@ func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
 // PurgeFilter returns a function that reports whether a tombstone, or another record of a deletion,
 // may be purged, given its change vector. With other replicas, the vector must be settled.
 func (s *Store) PurgeFilter(tx storage.Tx) (func(vector []byte) (bool, error), error) {
-	if !s.grouped.Load() {
+	if !s.hasOtherReplicas.Load() {
 		return func([]byte) (bool, error) { return true, nil }, nil
 	}
 	settled, err := s.SettledVector(tx)
 	return func(text []byte) (bool, error) {
 		vector, err := changevector.Parse(string(text))
-		return err == nil && Contains(settled, vector), err
+		return err == nil && ContainsLocalWrites(settled, vector), err
 	}, err
 }
 

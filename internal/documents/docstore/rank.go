@@ -27,7 +27,7 @@ type rank struct {
 }
 
 // newRank returns the rank of a version, without the fields that depend on the other version.
-func newRank(in *Incoming, collectionKey []byte) rank {
+func newRank(in *IncomingVersion, collectionKey []byte) rank {
 	return rank{
 		hiLo:       hiLoMaxIssued(in.ID, in.Data),
 		origin:     effectiveOrigin(in.Origin, in.ChangeVector, timeToTicks(in.At)),

@@ -78,11 +78,11 @@ func (s *Store) Newest(tx storage.Tx) iter.Seq2[Document, error] { return s.Newe
 // documents takes a few milliseconds. The sequence ends at the first error.
 func (s *Store) NewestSkipping(tx storage.Tx, collection string, skip int) iter.Seq2[Document, error] {
 	if collection == "" {
-		return s.decodeDocuments(tx, s.documents.DescendPast(tx, etagIndex, nil, skip))
+		return s.decodeDocuments(tx, s.documents.DescendWithOffset(tx, etagIndex, nil, skip))
 	}
 	key := collectionKey(collection)
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	return s.decodeDocuments(tx, takeWhileInCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
+	return s.decodeDocuments(tx, takeWhileInCollection(s.documents.DescendWithOffset(tx, collectionIndex, last, skip), key))
 }
 
 // InCollection yields the documents of a collection that were written after afterEtag, oldest

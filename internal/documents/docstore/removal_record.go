@@ -206,8 +206,8 @@ func (w *write) findRevisionInScope(scope *removalScope) (found table.Row, ok bo
 	return found, false, nil
 }
 
-// RemovedRevisionOfRow decodes a row from RemovedRevisionRows.
-func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
+// DecodeRemovedRevision decodes a row from RemovedRevisionRows.
+func DecodeRemovedRevision(row *table.Row) (RemovedRevision, error) {
 	if reason := docrow.LengthProblem(row); reason != "" {
 		return RemovedRevision{}, corruptRow(removalRecordsTable, row, reason)
 	}
@@ -289,7 +289,7 @@ func (c *checker) checkRemovals() {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
-		r, err := RemovedRevisionOfRow(&row)
+		r, err := DecodeRemovedRevision(&row)
 		var scope removalScope
 		if err == nil {
 			scope, err = decodeRemovalScope(r.Scope)

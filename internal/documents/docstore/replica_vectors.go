@@ -63,7 +63,7 @@ func loadVector(tx storage.Tx, key []byte) (changevector.Vector, error) {
 // isKnown reports whether this replica has, or once had, all writes in v.
 func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
 	known, err := s.KnownVector(tx)
-	return err == nil && Contains(known, v), err
+	return err == nil && ContainsLocalWrites(known, v), err
 }
 
 // AdvanceKnown records that this replica has all writes in v. The known vector never decreases.

@@ -34,10 +34,10 @@ func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, ch
 	return w.finishPut()
 }
 
-// StateAt returns the revision that shows a document as it was at the given time: the newest one
-// that is not later. If the older revisions were removed, it returns the oldest remaining one. It
-// returns false if the document has no revisions, or was created later.
-func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
+// RevisionAsOf returns the revision that shows a document as it was at the given time: the newest
+// one that is not later. If the older revisions were removed, it returns the oldest remaining one.
+// It returns false if the document has no revisions, or was created later.
+func (s *Store) RevisionAsOf(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
 	d, ok, err := s.RevisionBefore(tx, id, at)
 	if err != nil || ok {
 		return d, ok, err

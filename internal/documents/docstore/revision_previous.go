@@ -89,7 +89,7 @@ func (s *Store) findRevision(tx storage.Tx, lowerID, vector []byte) (found *tabl
 			return &row, true, nil
 		}
 	}
-	if s.external.Load() || changevector.IsReceived(vector) {
+	if s.hasExternalPeers.Load() || changevector.IsReceived(vector) {
 		return s.findRevisionByVersion(tx, lowerID, vector)
 	}
 	return nil, false, nil

@@ -50,8 +50,8 @@ func (s *Store) RevisionStats(tx storage.Tx, collection string) (count, sizeByte
 	return int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:])), nil
 }
 
-// RevisionAt returns the revision with the given change vector.
-func (s *Store) RevisionAt(tx storage.Tx, changeVector string) (Document, bool, error) {
+// RevisionByVector returns the revision with the given change vector.
+func (s *Store) RevisionByVector(tx storage.Tx, changeVector string) (Document, bool, error) {
 	vector := []byte(changeVector)
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
 		if err != nil {

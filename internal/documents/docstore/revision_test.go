@@ -112,7 +112,7 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	d := m.documents[id]
 	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: saveBefore})
 	if saveBefore && d.id == "" {
-		if !errors.As(err, new(*docstore.UnsavedError)) {
+		if !errors.As(err, new(*docstore.MissingRevisionSourceError)) {
 			t.Fatalf("Put with SaveBefore of a missing document = %v, want an *UnsavedError", err)
 		}
 		return
@@ -239,7 +239,7 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 		}
 	}
 	for _, r := range m.revisions {
-		if d, ok, err := m.store.RevisionAt(tx, r.vector); !ok || err != nil || d.ID != r.id {
+		if d, ok, err := m.store.RevisionByVector(tx, r.vector); !ok || err != nil || d.ID != r.id {
 			t.Fatalf("RevisionAt(%s) = %+v, %v, %v, want the model's revision", r.vector, d, ok, err)
 		}
 	}

@@ -23,9 +23,9 @@ type StepKind uint8
 const (
 	StepWritten StepKind = iota // the row is the document, or a revision
 	StepDeleted                 // the row is its tombstone
-	// StepLeft means that the document moved to another collection. The row is its document or
+	// StepMovedOut means that the document moved to another collection. The row is its document or
 	// tombstone there; there is no row if the document is in conflict.
-	StepLeft
+	StepMovedOut
 	// StepInConflict means that the row is one of the document's conflicting versions. Only
 	// ConflictStep returns this kind.
 	StepInConflict
@@ -36,7 +36,7 @@ type Step struct {
 	Kind StepKind
 	Etag int64
 
-	id     string // the document ID of a StepLeft, which may have no row
+	id     string // the document ID of a StepMovedOut, which may have no row
 	row    table.Row
 	hasRow bool
 }
@@ -178,7 +178,7 @@ func (f ChangeFeed) DocumentStep(tx storage.Tx, collection, id string) (step Ste
 	if inCollectionNow := found && bytes.Equal(step.field(fieldCollectionKey), wantKey); err != nil || inCollectionNow || collection == "" {
 		return step, found && err == nil, err
 	}
-	step.Kind, step.id = StepLeft, id
+	step.Kind, step.id = StepMovedOut, id
 	if step.Etag, err = loadInt64(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
 		return step, step.Etag != 0, err
 	}
@@ -240,9 +240,9 @@ func (f ChangeFeed) RevisionStep(tx storage.Tx, id string, etag int64, changeVec
 	return step, ok && err == nil, err
 }
 
-// DocumentOfStep decodes a step. Only a StepWritten has a body, which may point into a page. A step
+// DecodeStep decodes a step. Only a StepWritten has a body, which may point into a page. A step
 // without a row gets a change vector made up from its etag and this replica's ID.
-func (f ChangeFeed) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
+func (f ChangeFeed) DecodeStep(tx storage.Tx, step *Step) (Document, error) {
 	switch {
 	case step.Kind == StepWritten:
 		return f.store.decodeDocument(tx, &step.row, "")

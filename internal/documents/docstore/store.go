@@ -50,9 +50,9 @@ type Store struct {
 	extensionStore      ExtensionStore
 	compression         *compression.Service // nil if no dictionaries are used
 	compressionPolicy   atomic.Pointer[CompressionPolicy]
-	grouped             atomic.Bool // see SetGrouped
-	external            atomic.Bool // see SetExternal
-	storesOrigins       atomic.Bool // see SetOrigins
+	hasOtherReplicas    atomic.Bool // see SetHasOtherReplicas
+	hasExternalPeers    atomic.Bool // see SetHasExternalPeers
+	storesOrigins       atomic.Bool // see SetStoresOrigins
 	atCommandStart      bool        // see BeginCommand; used only by the writer
 	touched             touchedSet
 	session             *compression.Session // the writer's most recent compression session; may be nil
@@ -89,5 +89,5 @@ func (s *Store) takeBeginsFlag() Flags {
 	return docrow.BeginsCommand
 }
 
-// SetGrouped sets whether other replicas of the database also accept writes.
-func (s *Store) SetGrouped(grouped bool) { s.grouped.Store(grouped) }
+// SetHasOtherReplicas sets whether other replicas of the database also accept writes.
+func (s *Store) SetHasOtherReplicas(grouped bool) { s.hasOtherReplicas.Store(grouped) }

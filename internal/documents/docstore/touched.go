@@ -25,17 +25,17 @@ func (t *touchedSet) add(key []byte) {
 	}
 }
 
-// MarkTouched makes TakeTouched report a collection, because an extension of one of its documents
-// was written. Only the writer may call it.
-func (s *Store) MarkTouched(collection string) {
+// MarkCollectionTouched makes TakeTouchedCollections report a collection, because an extension of
+// one of its documents was written. Only the writer may call it.
+func (s *Store) MarkCollectionTouched(collection string) {
 	var buf [128]byte // longer names are allocated on the heap
 	s.touched.add(append(appendFolded(buf[:0], collection), 0))
 }
 
-// TakeTouched appends to dst the lower-case names of the collections written to since the last
-// call, including by transactions that were rolled back. If there were too many, it appends the
-// empty name, which means all collections. Only the writer may call it.
-func (s *Store) TakeTouched(dst []string) []string {
+// TakeTouchedCollections appends to dst the lower-case names of the collections written to since
+// the last call, including by transactions that were rolled back. If there were too many, it
+// appends the empty name, which means all collections. Only the writer may call it.
+func (s *Store) TakeTouchedCollections(dst []string) []string {
 	dst = append(dst, s.touched.names...)
 	if len(s.touched.names) > 0 {
 		s.touched.previousFirst = s.touched.names[0]

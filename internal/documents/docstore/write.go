@@ -15,8 +15,8 @@ type Put struct {
 	// into a page of the transaction.
 	Data jsondoc.Doc
 	// SaveBefore saves the existing document as a revision before the write, regardless of the
-	// policy. If the document does not exist, Put returns an *UnsavedError, except in a
-	// cluster-wide transaction.
+	// policy. If the document does not exist, Put returns an *MissingRevisionSourceError, except in
+	// a cluster-wide transaction.
 	SaveBefore bool
 	// SkipUnchanged makes the write a no-op if the stored document has the same body: it gets no
 	// new etag, change vector or revision.
@@ -43,8 +43,8 @@ type Put struct {
 // the store's next write.
 //
 // These errors reject the document before anything is written: *InvalidIDError, *IdentityIDError,
-// *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError and the size error
-// of a table. After any other error, the caller must roll back tx.
+// *InvalidDocumentError, *ConflictError, *MissingRevisionSourceError, *CollectionMismatchError and
+// the size error of a table. After any other error, the caller must roll back tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
 	w.clusterTx, w.automatic = in.ClusterTx, in.Automatic
@@ -126,8 +126,8 @@ const verbSave = "SaveRevision"
 // change vector and time, if it lacks the HasRevisions flag, or if its current revision was
 // explicitly removed and so cannot come back under the same change vector.
 //
-// If the document does not exist, it returns an *UnsavedError and writes nothing. After any other
-// error, the caller must roll back tx.
+// If the document does not exist, it returns an *MissingRevisionSourceError and writes nothing.
+// After any other error, the caller must roll back tx.
 func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved bool, err error) {
 	w := s.startWrite(tx, verbSave, Any())
 	w.setID(id)

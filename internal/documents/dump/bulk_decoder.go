@@ -23,7 +23,7 @@ func (d *bulkDecoder) consume(keep bool) ([]byte, error) {
 		return nil, err
 	}
 	action, _ := jsondoc.Parse(line) // invalid JSON yields no verb
-	verb, target := foreign.BulkAction(action.Root())
+	verb, target := foreign.ParseBulkAction(action.Root())
 	switch verb {
 	case "":
 		return nil, &badItemError{&ShapeError{Msg: `an action such as {"index":{"_id":"1"}} was expected`}}

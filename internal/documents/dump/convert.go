@@ -53,7 +53,7 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 		return &badItemError{&ShapeError{Msg: errorReason(err)}}
 	}
 	item.Doc, item.Skipped, item.Attachments = d.Doc, d.Doc == nil, d.Attachments
-	item.ForeignID, item.LocalID = d.ID != "", d.ID != "" && !d.Unique
+	item.ForeignID, item.LocalID = d.ID != "", d.ID != "" && !d.GloballyUniqueID
 	return nil
 }
 
@@ -80,7 +80,7 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 	}
 	switch origin := r.report.Origin; {
 	case origin == MongoDB:
-		if r.parse(foreign.FromShell(body)) == nil {
+		if r.parse(foreign.ShellToExtendedJSON(body)) == nil {
 			return nil
 		}
 	case r.wrapping == noWrapping && bytes.Contains(body, []byte(`\\"`)) && isJSON(removeWrapping(copyText, body)):
@@ -148,11 +148,12 @@ func (h *formatHints) observeBadItem(item *Item, err error) {
 }
 
 // warnings appends the hints to list. items is the number of items read so far. The hint about the
-// first document is added only if that document is the only item, or if h.firstShape.Certain is
-// set, because a list inside one of several documents is ordinary data.
+// first document is added only if that document is the only item, or if
+// h.firstShape.AppliesToMultiDocFile is set, because a list inside one of several documents is
+// ordinary data.
 func (h *formatHints) warnings(list []string, items int64) []string {
 	var log foreign.Log
-	if h.firstShape.What != "" && (h.firstShape.Certain || items == 1) {
+	if h.firstShape.What != "" && (h.firstShape.AppliesToMultiDocFile || items == 1) {
 		log.Add(h.firstShape.Finding)
 	}
 	if h.maybeDoubled && !h.notDoubled {

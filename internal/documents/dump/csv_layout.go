@@ -215,7 +215,7 @@ func mostFrequentDelimiter(b []byte) byte {
 }
 
 // valueKinds are the kinds of cells that rarely occur in a header.
-const valueKinds = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Booleans | cell.Dates | cell.Structure | cell.Null
+const valueKinds = cell.JSONNumbers | cell.FormattedNumbers | cell.LeadingZero | cell.Booleans | cell.Dates | cell.JSONContainer | cell.Null
 
 // findHeader returns the index of the header row. That is the first row, unless the file starts
 // with a few sparse rows, such as a title, followed by a full row of words. A later row is taken as
@@ -285,10 +285,10 @@ func firstRowLooksLikeData(shapes []rowShape) (likely, certain bool) {
 	for _, s := range shapes[1:] {
 		below.add(s)
 	}
-	const numbers = cell.JSONNumbers | cell.Formatted | cell.LeadingZero
+	const numbers = cell.JSONNumbers | cell.FormattedNumbers | cell.LeadingZero
 	classes := []cell.Kinds{numbers, cell.Booleans | cell.LetterT | cell.LetterF, cell.Dates}
 	for i, kind := range shapes[0].kinds[:min(len(shapes[0].kinds), len(below.columns))] {
-		class := slices.IndexFunc(classes, (below.columns[i] &^ cell.Null).Within)
+		class := slices.IndexFunc(classes, (below.columns[i] &^ cell.Null).IsSubsetOf)
 		switch {
 		case kind == 0 || kind == cell.Null || class < 0:
 		case !kind.Has(classes[class]):

@@ -125,7 +125,7 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 		// would gain nothing: its only effect would be that a cell with the word null becomes a
 		// string.
 		described.Type = Text
-	case described.Type == AutoType && stats.kinds&^noValue != 0:
+	case described.Type == AutoType && stats.kinds&^noValueKinds != 0:
 		described.Reason = "its first rows are empty"
 	case described.Type == Text && !c.isIDOrCollection:
 		described.Reason = textReason(c)
@@ -142,11 +142,11 @@ func mixedType(stats *columnStats) ColumnType {
 		switch {
 		case e.kind == cell.Null:
 			continue
-		case e.kind.Within(cell.JSONNumbers | cell.Code):
+		case e.kind.IsSubsetOf(cell.JSONNumbers | cell.Code):
 			typ = Number
 		case e.kind == cell.Boolean:
 			typ = Boolean
-		case e.kind.Within(cell.Structure | cell.EmptyBraces):
+		case e.kind.IsSubsetOf(cell.JSONContainer | cell.EmptyBraces):
 			typ = JSON
 		}
 		if common != AutoType && common != typ {
@@ -158,23 +158,23 @@ func mixedType(stats *columnStats) ColumnType {
 }
 
 // numberLike are the kinds of cells that a user may expect to become numbers.
-const numberLike = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Code | cell.NotANumber
+const numberLike = cell.JSONNumbers | cell.FormattedNumbers | cell.LeadingZero | cell.Code | cell.NotANumber
 
 // textReason explains why a column is text even though some of its cells look like numbers. It
 // returns "" if none do.
 func textReason(c *column) string {
-	kinds := c.sampleKinds &^ noValue
+	kinds := c.sampleKinds &^ noValueKinds
 	reasons := []struct {
 		kinds       cell.Kinds
 		explanation string
 	}{
 		{cell.LeadingZero, "has a leading zero"},
 		{cell.Quoted, "is in quotes"},
-		{^(numberLike | noValue), "is not a number"},
+		{^(numberLike | noValueKinds), "is not a number"},
 		{cell.Code, "is a code, judging by the column name"},
 		{cell.LongDigits, "has more than 15 digits, which many clients would round"},
 		{cell.Exponent, "may be a code"},
-		{cell.Formatted, "is not a plain number"},
+		{cell.FormattedNumbers, "is not a plain number"},
 	}
 	for _, r := range reasons {
 		if e, ok := c.stats.example(r.kinds & kinds); ok && kinds.Has(numberLike) {
@@ -201,7 +201,7 @@ func (d *csvDecoder) columnNote(c *column) string {
 	}
 	switch conv := c.conversion; {
 	case conv.typ == Number && conv.decimal == ',' && d.opts.Decimal == 0:
-		notes = append(notes, converted(cell.Formatted|cell.PointOrGroup, "were read with a decimal comma"))
+		notes = append(notes, converted(cell.FormattedNumbers|cell.PointOrGroup, "were read with a decimal comma"))
 	case conv.typ == Date:
 		notes = append(notes, converted(cell.Dates&^cell.ISODate, "were converted to ISO 8601"))
 	case c.givenType != AutoType:
@@ -209,10 +209,10 @@ func (d *csvDecoder) columnNote(c *column) string {
 		notes = append(notes, converted(cell.SheetBoolean|cell.LetterT|cell.LetterF, "were converted to booleans"))
 	case conv.typ == List:
 		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
-	case conv.typ == Text && c.sampleKinds&^noValue == cell.Bytea:
+	case conv.typ == Text && c.sampleKinds&^noValueKinds == cell.Bytea:
 		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
 	case conv.typ == Text && !c.isIDOrCollection && c.sampleKinds.Has(cell.JSONNumbers|cell.Code) &&
-		(c.sampleKinds &^ noValue).Within(numberLike&^cell.Formatted):
+		(c.sampleKinds &^ noValueKinds).IsSubsetOf(numberLike&^cell.FormattedNumbers):
 		notes = append(notes, "imported as text, because "+textReason(c))
 	}
 	return strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; ")
@@ -269,15 +269,15 @@ func isSerialDates(c *column) bool {
 // another type, or "".
 func (d *csvDecoder) textColumnWarning(c *column) string {
 	stats := &c.stats
-	kinds := stats.kinds &^ (noValue | cell.Quoted)
+	kinds := stats.kinds &^ (noValueKinds | cell.Quoted)
 	first, _ := stats.example(kinds)
 	quoted := stats.kinds.Has(cell.Quoted)
 	asText := func(e cellExample, remedy string) string {
 		return fmt.Sprintf("values such as %s were imported as text (%d); %s", quote(e.text), e.count, remedy)
 	}
 	switch {
-	case kinds.Has(cell.Formatted) && kinds.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.conversion.typ == Text || d.opts.Decimal == 0):
-		e, _ := stats.example(cell.Formatted)
+	case kinds.Has(cell.FormattedNumbers) && kinds.IsSubsetOf(numberLike&^(cell.LeadingZero|cell.Code)) && (c.conversion.typ == Text || d.opts.Decimal == 0):
+		e, _ := stats.example(cell.FormattedNumbers)
 		if c.conversion.typ == Text {
 			e.count = first.count
 		}
@@ -289,14 +289,14 @@ func (d *csvDecoder) textColumnWarning(c *column) string {
 		e, _ := stats.example(cell.LeadingZero)
 		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
 	case d.layout.exact:
-	case d.layout.quotesAll && quoted && kinds.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
+	case d.layout.quotesAll && quoted && kinds.IsSubsetOf(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
 		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
-	case kinds.Within(cell.Dates) && kinds.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
+	case kinds.IsSubsetOf(cell.Dates) && kinds.Has(cell.DayFirst|cell.MonthFirst|cell.AmbiguousDate):
 		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+suggestDateOrder(kinds))
-	case kinds.Within(cell.Dates) && kinds != cell.ISODate:
+	case kinds.IsSubsetOf(cell.Dates) && kinds != cell.ISODate:
 		return asText(first, "to convert them to ISO 8601, set the column's type to date")
 	case c.conversion.typ == Mixed || quoted:
-	case kinds.Within(cell.LetterT | cell.LetterF):
+	case kinds.IsSubsetOf(cell.LetterT | cell.LetterF):
 		return asText(first, "if they are booleans, set the column's type to boolean")
 	default:
 		return strayCellsWarning(stats)
@@ -324,9 +324,9 @@ func strayCellsWarning(stats *columnStats) string {
 	for _, class := range []struct {
 		kinds cell.Kinds
 		name  ColumnType
-	}{{cell.Integer | cell.Fraction | cell.PointOrGroup | cell.Formatted, Number}, {cell.Booleans, Boolean}} {
+	}{{cell.Integer | cell.Fraction | cell.PointOrGroup | cell.FormattedNumbers, Number}, {cell.Booleans, Boolean}} {
 		majority, _ := stats.example(class.kinds)
-		stray, _ := stats.example(^(class.kinds | noValue))
+		stray, _ := stats.example(^(class.kinds | noValueKinds))
 		if stray.count > 0 && majority.count >= stray.count && !stats.kinds.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
 			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that "+
 				"there is no value, set the null marker to it; otherwise correct the cell, or set the column's "+

@@ -16,8 +16,8 @@ type conversion struct {
 	elements cell.Kinds // for List: the kind of the elements
 }
 
-// noValue are the kinds of cells that reveal nothing about a column's type.
-const noValue = cell.Null | cell.Blank
+// noValueKinds are the kinds of cells that reveal nothing about a column's type.
+const noValueKinds = cell.Null | cell.Blank
 
 // findTypes infers the type of each column from the sample. If the sample reaches the end of the
 // file, it also detects a last row of totals, which is then skipped. It returns an *OptionError if
@@ -65,7 +65,7 @@ func (d *csvDecoder) findTypes() error {
 		if c.conversion = d.chooseConversion(c, c.sampleKinds); c.givenType != Date || c.conversion.order != 0 {
 			continue
 		}
-		if e, ok := c.stats.example(cell.EitherFirst); ok {
+		if e, ok := c.stats.example(cell.AmbiguousDate); ok {
 			return &OptionError{
 				Option: "DateOrder", Msg: fmt.Sprintf("column %s: %s may begin with the day or with the month (set the date order to dmy or mdy)",
 					quote(c.header), e),
@@ -98,7 +98,7 @@ func (d *csvDecoder) sampleRow(r *row) {
 		c.sampleKinds |= kind
 		c.stats.recordKind(kind, text, r.line)
 		c.stats.addDistinctCell(text)
-		if !quoted && !kind.Within(cell.JSONNumbers|cell.Code|cell.Boolean|cell.Null|cell.Structure|cell.EmptyBraces) {
+		if !quoted && !kind.IsSubsetOf(cell.JSONNumbers|cell.Code|cell.Boolean|cell.Null|cell.JSONContainer|cell.EmptyBraces) {
 			d.layout.quotesStrings = false
 		}
 	}
@@ -112,8 +112,8 @@ func (d *csvDecoder) findConventions() {
 	layout.postgres = d.opts.Origin == PostgreSQL || d.copyEscapes
 	var orders cell.Kinds
 	for _, c := range d.columns {
-		k := c.sampleKinds &^ noValue
-		if (k &^ cell.Quoted).Within(cell.JSONNumbers | cell.Formatted | cell.NotANumber) {
+		k := c.sampleKinds &^ noValueKinds
+		if (k &^ cell.Quoted).IsSubsetOf(cell.JSONNumbers | cell.FormattedNumbers | cell.NotANumber) {
 			comma, point = comma || k.Has(cell.CommaFraction), point || k.Has(cell.Fraction|cell.CommaGroups)
 		}
 		if c.givenType == Date {
@@ -132,7 +132,7 @@ func (d *csvDecoder) findConventions() {
 // (some with PostgreSQL's zone offset), or of arrays in braces (some with several elements).
 func looksLikePostgres(k cell.Kinds) bool {
 	return k == cell.LetterT|cell.LetterF || k == cell.Bytea ||
-		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.MultiElement) && k.Within(cell.Arrays|cell.EmptyBraces)
+		k.Has(cell.PostgresTime) && k.IsSubsetOf(postgresTimes) || k.Has(cell.MultiElement) && k.IsSubsetOf(cell.Arrays|cell.EmptyBraces)
 }
 
 // postgresTimes are the kinds of cells that PostgreSQL writes for dates and times.
@@ -140,7 +140,7 @@ const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.Inf
 
 // chooseConversion returns the conversion for column c, given that its cells have the kinds k.
 func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
-	k &^= noValue
+	k &^= noValueKinds
 	conv := conversion{typ: c.givenType, order: d.layout.dateOrder, elements: cell.ElementKind(k)}
 	switch {
 	case c.givenType == Number:
@@ -161,7 +161,7 @@ func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 // areDates reports whether cells of these kinds are dates in the order that the user has set, and
 // are not all in ISO 8601 already.
 func (d *csvDecoder) areDates(k cell.Kinds) bool {
-	return k != cell.ISODate && k.Within(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.layout.dateOrder)
+	return k != cell.ISODate && k.IsSubsetOf(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.layout.dateOrder)
 }
 
 // inferType returns the type that fits all cells of the kinds k and, for numbers, their decimal
@@ -178,22 +178,22 @@ func (d *csvDecoder) inferType(k cell.Kinds) (_ ColumnType, decimal byte) {
 	switch {
 	case k == 0:
 		return AutoType, 0
-	case k.Within(numbers) && (k != cell.NotANumber || postgres):
+	case k.IsSubsetOf(numbers) && (k != cell.NotANumber || postgres):
 		return Number, decimal
-	case k.Within(cell.Booleans), postgres && k.Within(cell.LetterT|cell.LetterF):
+	case k.IsSubsetOf(cell.Booleans), postgres && k.IsSubsetOf(cell.LetterT|cell.LetterF):
 		return Boolean, 0
-	case k == cell.ISODate, postgres && k.Within(postgresTimes) && k != cell.InfiniteTime:
+	case k == cell.ISODate, postgres && k.IsSubsetOf(postgresTimes) && k != cell.InfiniteTime:
 		return Date, 0
-	case bracesMeanArray && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
+	case bracesMeanArray && k.IsSubsetOf(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
 		return List, 0
-	case k.Has(jsonOnlyKinds) && k != cell.JSONString && k.Within(jsonOnlyKinds|cell.JSONNumbers|cell.Boolean):
+	case k.Has(jsonOnlyKinds) && k != cell.JSONString && k.IsSubsetOf(jsonOnlyKinds|cell.JSONNumbers|cell.Boolean):
 		return JSON, 0
 	}
 	return Text, 0
 }
 
 // jsonOnlyKinds are the kinds of cells that can only be JSON.
-const jsonOnlyKinds = cell.Structure | cell.EmptyBraces | cell.JSONString
+const jsonOnlyKinds = cell.JSONContainer | cell.EmptyBraces | cell.JSONString
 
 // numberKinds returns the decimal separator for a column without a given type, and the kinds that
 // are numbers under that separator. Decimal commas are detected only in semicolon-separated files,

@@ -73,7 +73,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 	kind, text := d.classify(c, raw, quoted)
 	c.stats.countCell(kind, raw, d.row.line)
 	conv := c.conversion
-	if c.givenType == AutoType && kind&^(c.sampleKinds|noValue) != 0 && conv.typ != Text {
+	if c.givenType == AutoType && kind&^(c.sampleKinds|noValueKinds) != 0 && conv.typ != Text {
 		conv = d.lateConversion(c, kind, raw)
 	}
 	switch {
@@ -259,9 +259,9 @@ const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonOnlyKinds
 func mismatchReason(conv conversion, kind cell.Kinds) string {
 	const remedy = " (correct the cell, change the column's type, or set the null marker if it means that there is no value)"
 	switch {
-	case conv.typ == Number && conv.decimal == 0 && kind.Has(cell.Formatted):
+	case conv.typ == Number && conv.decimal == 0 && kind.Has(cell.FormattedNumbers):
 		return "can be read as two different numbers (set the decimal separator)"
-	case conv.typ == Number && kind.Has(cell.Formatted|cell.JSONNumbers):
+	case conv.typ == Number && kind.Has(cell.FormattedNumbers|cell.JSONNumbers):
 		return fmt.Sprintf("is not a number with the decimal separator %q (correct the cell, or set the decimal separator)",
 			string(conv.decimal))
 	case conv.typ == Number:

@@ -127,7 +127,7 @@ func (d *dumpDecoder) enterMember(at Position, name string) (found bool, err err
 	if name == buildVersionMember {
 		return false, d.readVersion()
 	}
-	kind, known := kindOfMember([]byte(name))
+	kind, known := memberKind([]byte(name))
 	if !known && d.raven != nil && d.text.buffered()[0] == '[' { // read its items, so that they can be counted
 		d.raven.member, d.kind, d.state = name, Unknown, atFirstItem
 		d.text.advance(1)
@@ -195,7 +195,7 @@ func (d *dumpDecoder) readNull(member string) error {
 
 func (d *dumpDecoder) recordUnknown(m UnknownMember) {
 	d.report.UnknownCount++
-	if len(d.report.Unknown) < UnknownMembersKept {
+	if len(d.report.Unknown) < ReportedUnknownMembersMax {
 		d.report.Unknown = append(d.report.Unknown, m)
 	}
 }

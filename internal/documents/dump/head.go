@@ -68,7 +68,7 @@ func sampleObjects(b []byte) (sample []jsondoc.Value) {
 		}
 		doc, err := jsondoc.Parse(value)
 		if err != nil {
-			doc, err = jsondoc.Parse(foreign.FromShell(value))
+			doc, err = jsondoc.Parse(foreign.ShellToExtendedJSON(value))
 		}
 		if err == nil {
 			sample = append(sample, doc.Root())

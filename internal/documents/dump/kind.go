@@ -72,8 +72,8 @@ func (k Kind) Member() string {
 	return ""
 }
 
-// kindOfMember is the inverse of Member.
-func kindOfMember(name []byte) (Kind, bool) {
+// memberKind is the inverse of Member.
+func memberKind(name []byte) (Kind, bool) {
 	for k := range Unknown {
 		if len(name) > 0 && string(name) == k.Member() {
 			return k, true

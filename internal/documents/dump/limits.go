@@ -13,12 +13,12 @@ const (
 	// ColumnsMax limits the columns of a CSV file. With more, rows of mostly empty cells become
 	// larger than the documents.
 	ColumnsMax = 4096
-	// BadItemsKept limits the errors of bad items that a report keeps. Further ones are only
+	// ReportedBadItemsMax limits the errors of bad items that a report keeps. Further ones are only
 	// counted.
-	BadItemsKept = 1000
-	// UnknownMembersKept limits the names of a dump's unknown members that a report keeps. Further
-	// ones are only counted. It also limits Options.Unknown.
-	UnknownMembersKept = 100
+	ReportedBadItemsMax = 1000
+	// ReportedUnknownMembersMax limits the names of a dump's unknown members that a report keeps.
+	// Further ones are only counted. It also limits Options.Unknown.
+	ReportedUnknownMembersMax = 100
 	// OptionsBytesMax limits the JSON text of Options, which may contain scripts.
 	OptionsBytesMax = 4 << 20
 

@@ -119,7 +119,7 @@ func (o *Options) set(name string, v jsondoc.Value) error {
 	case "MaxReadOpsPerSecond":
 		o.MaxReadOpsPerSecond = value.count()
 	default:
-		if len(o.Unknown) < UnknownMembersKept {
+		if len(o.Unknown) < ReportedUnknownMembersMax {
 			o.Unknown = append(o.Unknown, name)
 		}
 	}

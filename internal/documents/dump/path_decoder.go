@@ -179,7 +179,7 @@ func (d *pathDecoder) recordSkipped(name string) {
 		d.skipped = append(d.skipped, name)
 	}
 	if !slices.Contains(d.expectedMembers, name) {
-		d.log.CountNamed(foreign.Finding{What: "properties outside of " + quote(d.givenPath) + " skipped"}, name)
+		d.log.CountWithExample(foreign.Finding{What: "properties outside of " + quote(d.givenPath) + " skipped"}, name)
 	}
 }
 

@@ -59,7 +59,7 @@ func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob
 	if err != nil {
 		return "", 0, 0, false
 	}
-	hash, size, hasBlob = foreign.RavenBlob(doc.Root())
+	hash, size, hasBlob = foreign.RavenBlobSize(doc.Root())
 	return hash, size, len(item), hasBlob
 }
 

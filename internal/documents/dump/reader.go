@@ -73,7 +73,7 @@ type Report struct {
 	Skipped [kindCount]int64 // items of unselected kinds, and items skipped by SkipTo, by kind
 	// Bad counts the bad items, whether their errors were collected or returned.
 	Bad    int64
-	Errors []*ItemError // the first BadItemsKept collected errors
+	Errors []*ItemError // the first ReportedBadItemsMax collected errors
 
 	// Origin is the origin as detected or given. Unless it was given, it is AnyOrigin for Rookery's
 	// own dumps, and for CSV that does not look like PostgreSQL's.
@@ -82,7 +82,7 @@ type Report struct {
 	Warnings []string // results that the user may not want, each with the option that changes it
 
 	BuildVersion int64           // a dump's BuildVersion; 0 until it has been read
-	Unknown      []UnknownMember // a dump's first UnknownMembersKept unknown members
+	Unknown      []UnknownMember // a dump's first ReportedUnknownMembersMax unknown members
 	// UnknownCount is the number of a dump's unknown members, including any that Unknown omits.
 	UnknownCount  int64
 	MembersInFile []string // names of a dump's known members, in file order
@@ -224,7 +224,7 @@ func (r *Reader) collectBadItem(bad *ItemError) bool {
 	if r.report.Bad > int64(r.opts.BadMax) {
 		return false
 	}
-	if len(r.report.Errors) < BadItemsKept {
+	if len(r.report.Errors) < ReportedBadItemsMax {
 		r.report.Errors = append(r.report.Errors, bad)
 	}
 	return true

@@ -52,8 +52,8 @@ func (r *Reader) chooseJSONDecoder() decoder {
 			opts.Path = "hits.hits"
 			return r.chooseJSONDecoder()
 		}
-		action, _ := jsondoc.Parse(first) // for invalid JSON, BulkAction below finds no action
-		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
+		action, _ := jsondoc.Parse(first) // for invalid JSON, ParseBulkAction below finds no action
+		if verb, _ := foreign.ParseBulkAction(action.Root()); verb != "" {
 			return &bulkDecoder{linesDecoder{text: w, itemBytesMax: opts.ItemBytesMax}}
 		}
 	}
@@ -91,7 +91,7 @@ func (r *Reader) recognize() {
 		dialect = foreign.Plain
 	}
 	if dialect != nil {
-		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
+		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, IDPaths: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	}
 	r.hints.pathGiven = r.opts.Path != ""
 	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == noWrapping
@@ -101,11 +101,11 @@ func (r *Reader) recognize() {
 // for JSON documents. It returns nil unless the user has set ReadOptions.Keys or the origin
 // PostgreSQL. An origin detected from the cells is not enough, because it is only a guess.
 func (r *Reader) csvConverter() *foreign.Converter {
-	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
+	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, IDPaths: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	switch {
 	case r.report.Origin == PostgreSQL:
 		c.Dialect = foreign.Postgres
-	case len(c.Keys) == 0:
+	case len(c.IDPaths) == 0:
 		return nil
 	}
 	return c

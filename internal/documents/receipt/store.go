@@ -43,9 +43,10 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Expired returns up to limit writers whose receipts are older than Retention. It scans in etag
-// order, which is normally the order in time, and stops at the first receipt that has not expired.
-func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []string, err error) {
+// ExpiredWriters returns up to limit writers whose receipts are older than Retention. It scans in
+// etag order, which is normally the order in time, and stops at the first receipt that has not
+// expired.
+func (s *Store) ExpiredWriters(tx storage.Tx, now time.Time, limit int) (writers []string, err error) {
 	cutoff := now.Add(-Retention).Unix()
 	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
 		if err != nil {
@@ -69,9 +70,9 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []stri
 	return writers, nil
 }
 
-// Expire deletes the receipts that Expired selects, and returns their number.
+// Expire deletes the receipts that ExpiredWriters selects, and returns their number.
 func (s *Store) Expire(tx *storage.WriteTx, now time.Time, limit int) (int, error) {
-	writers, err := s.Expired(tx, now, limit)
+	writers, err := s.ExpiredWriters(tx, now, limit)
 	for _, writer := range writers {
 		if _, err := s.rows.Delete(tx, []byte(writer)); err != nil {
 			return 0, err

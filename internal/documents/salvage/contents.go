@@ -31,9 +31,9 @@ type contentIndex struct {
 // content describes an attachment's blob whose chunks were found without a gap.
 type content struct {
 	hash blobrow.Hash
-	// number is the stream number in the keys of the chunks. It is 0 for the empty content.
-	number    uint64
-	sizeBytes int64
+	// streamNumber is the stream number in the keys of the chunks. It is 0 for the empty content.
+	streamNumber uint64
+	sizeBytes    int64
 	// wantedBy holds the output files whose documents or revisions refer to the content.
 	wantedBy outputSet
 }
@@ -52,7 +52,7 @@ func (c *contentIndex) hashAll() error {
 	hash := sha256.New()
 	chunkCount := uint64(0) // chunks read of the current content, or missingChunk after a gap
 	finishContent := func() {
-		if current.number == 0 || chunkCount == missingChunk {
+		if current.streamNumber == 0 || chunkCount == missingChunk {
 			return
 		}
 		if len(c.contents) >= contentsMax {
@@ -67,9 +67,9 @@ func (c *contentIndex) hashAll() error {
 		if ref.samePart(&last) {
 			return nil // an older version of the previous chunk
 		}
-		if last = *ref; ref.object.Lo != current.number {
+		if last = *ref; ref.object.Lo != current.streamNumber {
 			finishContent()
-			current, chunkCount = content{number: ref.object.Lo}, 0
+			current, chunkCount = content{streamNumber: ref.object.Lo}, 0
 			hash.Reset()
 		}
 		if ref.part != chunkCount {
@@ -128,9 +128,9 @@ func (c *contentIndex) markWanted(d *docrow.Document, out outputSet) (lost []att
 // write writes each content to the outputs that need it. It consumes c.contents, so it must be the
 // last call on c.
 func (c *contentIndex) write(outputs map[outputSet]*output) error {
-	slices.SortFunc(c.contents, func(a, b content) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(c.contents, func(a, b content) int { return cmp.Compare(a.streamNumber, b.streamNumber) })
 	w := contentWriter{outputs: outputs, dir: c.finder.dir}
-	if len(c.contents) > 0 && c.contents[0].number == 0 {
+	if len(c.contents) > 0 && c.contents[0].streamNumber == 0 {
 		if err := w.begin(&c.contents[0]); err != nil {
 			return err
 		}
@@ -142,10 +142,10 @@ func (c *contentIndex) write(outputs map[outputSet]*output) error {
 			return nil
 		}
 		last = *ref
-		for len(c.contents) > 0 && c.contents[0].number < ref.object.Lo {
+		for len(c.contents) > 0 && c.contents[0].streamNumber < ref.object.Lo {
 			c.contents = c.contents[1:]
 		}
-		if len(c.contents) == 0 || c.contents[0].number != ref.object.Lo || c.contents[0].wantedBy == 0 {
+		if len(c.contents) == 0 || c.contents[0].streamNumber != ref.object.Lo || c.contents[0].wantedBy == 0 {
 			return nil
 		}
 		r, err := c.finder.readRow(ref)

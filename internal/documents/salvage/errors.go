@@ -35,21 +35,21 @@ func (*OutputError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *OutputError) Error() string { return fmt.Sprintf("output directory %s: %s", e.Dir, e.Reason) }
 
-// ChangedError reports that the source files changed between two reads.
-type ChangedError struct{ Dir string }
+// SourceChangedError reports that the source files changed between two reads.
+type SourceChangedError struct{ Dir string }
 
-func (*ChangedError) Kind() fault.Kind { return fault.Conflict }
+func (*SourceChangedError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *ChangedError) Error() string {
+func (e *SourceChangedError) Error() string {
 	return fmt.Sprintf("%s changed while it was being read: stop the process that writes to it, or read a copy", e.Dir)
 }
 
 // KeyError reports a missing key for an encrypted environment, a key for an unencrypted one, or a
 // key that decrypts none of the pages.
 type KeyError struct {
-	Dir    string
-	Reason string
-	Plain  bool // the environment is not encrypted, and can be salvaged without the key
+	Dir          string
+	Reason       string
+	NotEncrypted bool // the environment is not encrypted, and can be salvaged without the key
 }
 
 func (*KeyError) Kind() fault.Kind { return fault.Forbidden }

@@ -53,7 +53,7 @@ func (e *exporter) writeDocuments() error {
 		return err
 	}
 	if s.ordinal != e.salvager.rowCount {
-		return &ChangedError{Dir: e.salvager.opts.Dir}
+		return &SourceChangedError{Dir: e.salvager.opts.Dir}
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (e *exporter) selectOutput(disp disposition) *output {
 func (e *exporter) writeRow(f foundRow) error {
 	sa := e.salvager
 	if f.ordinal >= sa.rowCount {
-		return &ChangedError{Dir: sa.opts.Dir}
+		return &SourceChangedError{Dir: sa.opts.Dir}
 	}
 	out := e.selectOutput(sa.dispositions.get(f.ordinal))
 	if out == nil {
@@ -87,7 +87,7 @@ func (e *exporter) writeRow(f foundRow) error {
 		return nil
 	}
 	if f.row.Kind() == docrow.TombstoneKind {
-		return &ChangedError{Dir: sa.opts.Dir}
+		return &SourceChangedError{Dir: sa.opts.Dir}
 	}
 	d := docrow.Decode(f.row)
 	if sa.dispositions.get(f.ordinal) == inConflict {

@@ -330,7 +330,7 @@ func (e *extensionWriter) endSeries(o *owner) error {
 	}
 	w := o.currentSeries
 	o.currentSeries = nil
-	if err := w.end(); err != nil || !w.written {
+	if err := w.finish(); err != nil || !w.written {
 		return err
 	}
 	o.out.series++

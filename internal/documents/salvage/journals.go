@@ -121,8 +121,8 @@ func (sa *salvager) applyRecord(ref recordRef, afterTx uint64) error {
 type gap struct{ first, last uint64 }
 
 // reportGaps reports the missing transactions that come after the header's transaction or, without
-// a header, after fileTx, the newest transaction in the data file. Earlier gaps are normal, because
-// journal files are recycled.
+// a header, after newestFileTx, the newest transaction in the data file. Earlier gaps are normal,
+// because journal files are recycled.
 func (sa *salvager) reportGaps(fileTx uint64) {
 	coveredTx := fileTx
 	if sa.header != nil {

@@ -15,13 +15,13 @@ import (
 // object, such as "Docs":[…], as a gzip stream, and is kept in a temporary file until the output is
 // assembled. Each part has a goroutine that compresses its blocks; finish stops that goroutine.
 type outputPart struct {
-	fs    vfs.FS
-	name  string
-	block []byte      // the block being filled
-	full  chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
-	empty chan []byte // blocks back from the compressor; capacity 4 holds all blocks
-	done  chan error  // the compressor's result; capacity 1
-	items int64
+	fs         vfs.FS
+	name       string
+	block      []byte      // the block being filled
+	fullBlocks chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
+	freeBlocks chan []byte // blocks back from the compressor; capacity 4 holds all blocks
+	done       chan error  // the compressor's result; capacity 1
+	items      int64
 	// size of the items' JSON text, before compression
 	textBytes int64
 
@@ -42,13 +42,13 @@ func createPart(fsys vfs.FS, name string, kind dump.Kind) (*outputPart, error) {
 	}
 	p := &outputPart{
 		fs: fsys, name: name, file: file,
-		full: make(chan []byte, 2), empty: make(chan []byte, 4), done: make(chan error, 1),
+		fullBlocks: make(chan []byte, 2), freeBlocks: make(chan []byte, 4), done: make(chan error, 1),
 	}
-	for range cap(p.empty) {
-		p.empty <- nil
+	for range cap(p.freeBlocks) {
+		p.freeBlocks <- nil
 	}
 	go func() { p.done <- p.compress() }()
-	p.block = append(<-p.empty, ",\n\""+kind.Member()+`":[`...)
+	p.block = append(<-p.freeBlocks, ",\n\""+kind.Member()+`":[`...)
 	return p, nil
 }
 
@@ -63,25 +63,25 @@ func (p *outputPart) add(appendJSON func(dst []byte) []byte) {
 	p.items++
 	p.textBytes += int64(len(p.block) - before)
 	if len(p.block) >= dumpBlockBytes {
-		p.full <- p.block
-		p.block = <-p.empty
+		p.fullBlocks <- p.block
+		p.block = <-p.freeBlocks
 	}
 }
 
-// compress compresses blocks until p.full is closed. After an error it discards the remaining
+// compress compresses blocks until p.fullBlocks is closed. After an error it discards the remaining
 // blocks.
 func (p *outputPart) compress() error {
 	// gzip writes only a few hundred bytes at a time
 	file := bufio.NewWriterSize(&appender{file: p.file, end: &p.fileBytes}, fileBlockBytes)
 	zip, err := gzip.NewWriterLevel(file, gzip.BestSpeed)
-	for block := range p.full {
+	for block := range p.fullBlocks {
 		if err == nil {
 			_, err = zip.Write(block)
 		}
 		if cap(block) > 4*dumpBlockBytes {
 			block = nil // release the memory of a huge item
 		}
-		p.empty <- block[:0]
+		p.freeBlocks <- block[:0]
 	}
 	if err != nil {
 		return err
@@ -96,8 +96,8 @@ func (p *outputPart) compress() error {
 func (p *outputPart) finish() error {
 	p.finished = true
 	p.block = append(p.block, "\n]"...)
-	p.full <- p.block
-	close(p.full)
+	p.fullBlocks <- p.block
+	close(p.fullBlocks)
 	return <-p.done
 }
 

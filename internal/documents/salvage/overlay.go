@@ -28,7 +28,7 @@ type overlay struct {
 	memoryBytes    int64 // bytes of pages in memory
 	memoryBytesMax int64 // when memoryBytes exceeds this, all pages are spilled to temp
 	temp           tempFile
-	order          []page.No // sorted keys of versions; set by finish
+	sortedPages    []page.No // sorted keys of versions; set by finish
 }
 
 // baseFunc fills dst with the page or run with the given number from the data file, and reports
@@ -189,7 +189,7 @@ func (o *overlay) finish() {
 		o.release(&v.current)
 		v.current, v.lastVerified = v.lastVerified, pageContent{}
 	}
-	o.order = slices.Sorted(maps.Keys(o.versions))
+	o.sortedPages = slices.Sorted(maps.Keys(o.versions))
 }
 
 // load returns the verified plaintext of the page or run with the given number, or nil if there is
@@ -209,9 +209,9 @@ func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	return b, o.temp.read(b, v.current.off)
 }
 
-// lastChange returns pageVersion.tx for the page with the given number, whether or not that version
-// could be verified. It returns 0 if the page is not in the overlay.
-func (o *overlay) lastChange(no page.No) uint64 {
+// lastChangeTx returns pageVersion.tx for the page with the given number, whether or not that
+// version could be verified. It returns 0 if the page is not in the overlay.
+func (o *overlay) lastChangeTx(no page.No) uint64 {
 	if v := o.versions[no]; v != nil {
 		return v.tx
 	}
@@ -221,11 +221,11 @@ func (o *overlay) lastChange(no page.No) uint64 {
 // firstPageFrom returns the lowest page number in the overlay that is not less than the given one.
 // It returns false if there is none.
 func (o *overlay) firstPageFrom(no page.No) (page.No, bool) {
-	i, _ := slices.BinarySearch(o.order, no)
-	if i == len(o.order) {
+	i, _ := slices.BinarySearch(o.sortedPages, no)
+	if i == len(o.sortedPages) {
 		return 0, false
 	}
-	return o.order[i], true
+	return o.sortedPages[i], true
 }
 
 // end returns the page number after the last page in the overlay.

@@ -36,8 +36,9 @@ type sectionInfo struct {
 	no page.No // page number of the header
 	// size of the section, including the header page
 	pages page.No
-	// initialized is the number of data pages after the header that the section has used so far.
-	initialized page.No
+	// initializedPages is the number of data pages after the header that the section has used so
+	// far.
+	initializedPages page.No
 	// the transaction that wrote the header
 	tx uint64
 }
@@ -63,7 +64,7 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 	case page.SectionHeader:
 		pages, initialized, err := section.ReadHeader(data, no)
 		if err == nil && t.classify(no, data) != unused {
-			t.section = sectionInfo{no: no, pages: page.No(pages), initialized: page.No(initialized), tx: page.Tx(data)}
+			t.section = sectionInfo{no: no, pages: page.No(pages), initializedPages: page.No(initialized), tx: page.Tx(data)}
 		}
 	default: // describes no other pages
 	}
@@ -88,7 +89,7 @@ func (t *usageTracker) classify(no page.No, data []byte) pageUsage {
 		return unused
 	}
 	if s := t.section; s.no < no && no < s.no+s.pages && tx <= s.tx {
-		if no > s.no+s.initialized || data != nil && (page.KindOf(data) != page.SectionData || page.Owner(data) != uint64(s.no)) {
+		if no > s.no+s.initializedPages || data != nil && (page.KindOf(data) != page.SectionData || page.Owner(data) != uint64(s.no)) {
 			return unused
 		}
 	}

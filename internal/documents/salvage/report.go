@@ -95,7 +95,7 @@ func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 
 // addOtherKind counts a row that is neither a document nor a tombstone.
 func (r *RowReport) addOtherKind(kind uint8, bytes int) {
-	if kind == docrow.RemovedKind || kind == receiptKind {
+	if kind == docrow.RemovalRecordKind || kind == receiptKind {
 		return // the rows for removed revisions and for receipts are bookkeeping, and hold no user data
 	}
 	list, name := &r.Extensions, ""

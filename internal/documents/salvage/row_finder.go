@@ -26,7 +26,7 @@ func (sa *salvager) newFinder() *rowFinder {
 }
 
 // readRow returns the row that ref refers to, which is valid until the next call. It returns a
-// *ChangedError if the row is no longer there.
+// *SourceChangedError if the row is no longer there.
 func (f *rowFinder) readRow(ref *rowRef) (*row.Row, error) {
 	s := f.scan
 	data, err := s.overlay.load(ref.page, &s.overlayFrame)
@@ -48,7 +48,7 @@ func (f *rowFinder) readRow(ref *rowRef) (*row.Row, error) {
 			return &f.current, nil
 		}
 	}
-	return nil, &ChangedError{Dir: f.dir}
+	return nil, &SourceChangedError{Dir: f.dir}
 }
 
 // findInPage searches a page or overflow run, including the remains of deleted rows, for the row

@@ -147,7 +147,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		ref.object, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
 		ref.part = uint64(key.At - timeseries.InstantMin)
 		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), usage)
-	case seriesrow.DeletedKind:
+	case seriesrow.DeletedRangeKind:
 		document, _, ok := decodeDeletedRange(r)
 		if !ok {
 			return "it is not a valid deleted range of a time series", nil
@@ -190,7 +190,7 @@ func countersOwner(r *row.Row) (document []byte, ok bool) {
 // segmentOwner returns the lowercase ID of the document that a segment belongs to, and the
 // segment's key.
 func segmentOwner(r *row.Row) (document string, key timeseries.Key, ok bool) {
-	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldEtag)) != 8 {
+	if r.Fields() != seriesrow.FieldCount || len(r.Field(seriesrow.FieldEtag)) != 8 {
 		return "", key, false
 	}
 	document, _, ok = seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
@@ -200,7 +200,7 @@ func segmentOwner(r *row.Row) (document string, key timeseries.Key, ok bool) {
 
 // decodeDeletedRange returns the deleted range in a row, and the lowercase ID of its document.
 func decodeDeletedRange(r *row.Row) (document string, deleted item.DeletedRange, ok bool) {
-	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldDeletedEtag)) != 8 {
+	if r.Fields() != seriesrow.FieldCount || len(r.Field(seriesrow.FieldDeletedEtag)) != 8 {
 		return "", deleted, false
 	}
 	document, deleted.Name, ok = seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))

@@ -27,7 +27,7 @@ const (
 // together with a report.
 //
 // Damage is not an error, and is described in the report. Run returns a *NothingFoundError,
-// *BusyError, *OutputError, *ChangedError or *KeyError, an error from o.Encryption, or a file
+// *BusyError, *OutputError, *SourceChangedError or *KeyError, an error from o.Encryption, or a file
 // system error if it cannot write.
 func Run(o Options) (_ *Report, err error) {
 	o = o.withDefaults()
@@ -185,7 +185,7 @@ func (sa *salvager) initDecryption() (err error) {
 	encrypted := sa.opts.Encryption != nil
 	if sa.header != nil && sa.header.encrypted != encrypted {
 		if encrypted {
-			return &KeyError{Dir: sa.opts.Dir, Reason: "the database is not encrypted: remove the key", Plain: true}
+			return &KeyError{Dir: sa.opts.Dir, Reason: "the database is not encrypted: remove the key", NotEncrypted: true}
 		}
 		return &KeyError{Dir: sa.opts.Dir, Reason: "the database is encrypted: provide its key"}
 	}
@@ -242,7 +242,7 @@ func (sa *salvager) firstPass() error {
 			Dir: sa.opts.Dir, Reason: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost",
 		}
 	}
-	sa.reportGaps(s.fileTx)
+	sa.reportGaps(s.newestFileTx)
 	sa.reportLostTail(s.newestTx)
 	sa.report.Pages.Total = int64(max(s.nextPage, sa.overlay.end()))
 	if sa.data != nil {

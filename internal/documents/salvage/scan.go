@@ -34,10 +34,10 @@ type scan struct {
 	position page.No // the position that is being visited
 	tx       uint64  // transaction of the page at that position
 	// ordinal is the number of rows that were passed to onRow so far.
-	ordinal   int64
-	overflows *overflowTracker
-	newestTx  uint64 // the newest transaction of any page in use
-	fileTx    uint64 // the newest transaction of any valid page in the data file
+	ordinal      int64
+	overflows    *overflowTracker
+	newestTx     uint64 // the newest transaction of any page in use
+	newestFileTx uint64 // the newest transaction of any valid page in the data file
 	// runEnd is the number of the page after the last overflow run that was read. Until the scan
 	// reaches it, each position is inside that run, unless the overlay has a page for the position.
 	runEnd page.No
@@ -105,7 +105,7 @@ func (s *scan) visit(no page.No) error {
 	}
 	useStored := readErr == nil
 	if useStored {
-		s.fileTx = max(s.fileTx, page.Tx(stored))
+		s.newestFileTx = max(s.newestFileTx, page.Tx(stored))
 	}
 	if data == nil || useStored && page.Tx(stored) >= page.Tx(data) {
 		if data = stored; !useStored {
@@ -115,7 +115,7 @@ func (s *scan) visit(no page.No) error {
 		useStored = false
 	}
 	staleImage := imageTx > 0 && useStored && imageTx <= s.syncedTx
-	return s.handleValid(no, data, staleImage || !useStored && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
+	return s.handleValid(no, data, staleImage || !useStored && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChangeTx(no))
 }
 
 // visitInsideRun handles a position inside a run that was already read. If the run came from the
@@ -251,7 +251,7 @@ func (s *scan) isOverwritten(no page.No, run []byte) bool {
 	inner, ok := s.overlay.firstPageFrom(no + 1)
 	end := no + page.No(len(run)/page.SizeBytes)
 	for ; ok && inner < end; inner, ok = s.overlay.firstPageFrom(inner + 1) {
-		if s.overlay.lastChange(inner) > page.Tx(run) {
+		if s.overlay.lastChangeTx(inner) > page.Tx(run) {
 			return true
 		}
 	}

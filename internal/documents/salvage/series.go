@@ -99,8 +99,8 @@ func (w *seriesWriter) resolvePending() error {
 	return nil
 }
 
-// end writes all remaining entries.
-func (w *seriesWriter) end() error {
+// finish writes all remaining entries.
+func (w *seriesWriter) finish() error {
 	if err := w.resolvePending(); err != nil {
 		return err
 	}

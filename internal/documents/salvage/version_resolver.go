@@ -116,7 +116,7 @@ func (r *versionResolver) spill() error {
 func (r *versionResolver) resolve(rowCount int64) (dispositions, error) {
 	result := newDispositions(rowCount)
 	if r.spilledRows == 0 {
-		decide(r.rows, result)
+		assignDispositions(r.rows, result)
 		return result, nil
 	}
 	if err := r.spill(); err != nil {
@@ -128,7 +128,7 @@ func (r *versionResolver) resolve(rowCount int64) (dispositions, error) {
 		if err := r.loadPartition(part, parts); err != nil {
 			return nil, err
 		}
-		decide(r.rows, result)
+		assignDispositions(r.rows, result)
 	}
 	return result, nil
 }
@@ -154,8 +154,8 @@ func (r *versionResolver) loadPartition(part, parts uint64) error {
 	return nil
 }
 
-// decide sorts rows, and sets their dispositions in result.
-func decide(rows []versionEntry, result dispositions) {
+// assignDispositions sorts rows, and sets their dispositions in result.
+func assignDispositions(rows []versionEntry, result dispositions) {
 	slices.SortFunc(rows, func(a, b versionEntry) int {
 		return cmp.Or(
 			cmp.Compare(a.id.Hi, b.id.Hi), cmp.Compare(a.id.Lo, b.id.Lo), cmp.Compare(b.etag, a.etag),
@@ -168,19 +168,20 @@ func decide(rows []versionEntry, result dispositions) {
 		for n < len(rows) && rows[n].id == rows[0].id {
 			n++
 		}
-		decideID(rows[:n], result)
+		assignDocumentDispositions(rows[:n], result)
 		rows = rows[n:]
 	}
 }
 
-// decideID sets the dispositions for the rows of one ID, which are sorted newest first.
-func decideID(rows []versionEntry, result dispositions) {
+// assignDocumentDispositions sets the dispositions for the rows of one ID, which are sorted newest
+// first.
+func assignDocumentDispositions(rows []versionEntry, result dispositions) {
 	sawTombstone := false         // a newer tombstone was seen
 	chosePossiblyDeleted := false // a possibly deleted version was chosen; each ID has at most one
 	for i, e := range rows {
 		switch {
 		case e.bits&(conflictBit|unusedBit) == conflictBit && !sawTombstone:
-			decideConflict(rows[i:], result)
+			assignConflictDispositions(rows[i:], result)
 			return
 		case e.bits&conflictBit != 0 && e.bits&tombstoneBit != 0:
 		case e.bits&tombstoneBit != 0:
@@ -200,10 +201,10 @@ func decideID(rows []versionEntry, result dispositions) {
 	}
 }
 
-// decideConflict sets the dispositions for the versions of a document in conflict, which are sorted
-// newest first. As in docstore.MainVersion, the version that is written as the document is the one
-// that lists extensions, or else the oldest one that is not a deletion.
-func decideConflict(rows []versionEntry, result dispositions) {
+// assignConflictDispositions sets the dispositions for the versions of a document in conflict,
+// which are sorted newest first. As in docstore.MainVersion, the version that is written as the
+// document is the one that lists extensions, or else the oldest one that is not a deletion.
+func assignConflictDispositions(rows []versionEntry, result dispositions) {
 	var versions []versionEntry
 	main := -1
 	for _, e := range rows {

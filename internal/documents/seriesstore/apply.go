@@ -39,7 +39,7 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	if _, exists, err := s.Record(tx, id.Document, name); err != nil || !exists && !incoming.HasLive() {
 		return WriteResult{Name: name}, err // a series without live entries has no segments
 	}
-	first, last := incoming.Keys(kind)
+	first, last := incoming.KeyRange(kind)
 	touched := span{from: first.At, to: last.At}
 	w := s.resetWriter(tx, id)
 	if key, old, err := w.AtOrBefore(first); err != nil {
@@ -115,15 +115,15 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last times
 }
 
 // ApplyDeletedRange applies a deleted range from another replica. The row must have passed
-// seriesrow.DeletedProblem. The range is also stored, because entries in it may still arrive from a
-// third replica.
+// seriesrow.DeletedRangeProblem. The range is also stored, because entries in it may still arrive
+// from a third replica.
 //
 // If a stored range already covers the incoming one, only their change vectors are merged. If the
 // incoming range is also from another cluster, nothing is written, for the same reason as in
 // ApplySegment.
 //
 // The stored range gets a new etag, but no local write is added to its change vector. The branch
-// for mutation.AddEntry, which adds one, is a deliberate bug for mutation testing.
+// for mutation.AddVectorEntryOnMerge, which adds one, is a deliberate bug for mutation testing.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
@@ -167,7 +167,7 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 	if err != nil {
 		return result, err
 	}
-	if tombstone.etag = encodeEtag(etag); mutation.Is(mutation.AddEntry) {
+	if tombstone.etag = encodeEtag(etag); mutation.Is(mutation.AddVectorEntryOnMerge) {
 		tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, localVector)
 		if err != nil {
 			return result, err

@@ -28,7 +28,7 @@ func (t *rangeTombstone) covers(o *rangeTombstone) bool {
 // addTombstone stores a range that was deleted on this replica. The new range replaces any
 // tombstones that it covers among the series' newest rangesMergedMax. The range does not affect
 // entries that are written afterwards, because they have a later round.
-func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp Stamp) error {
+func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp StampFunc) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
 		return err
@@ -95,9 +95,9 @@ func decodeDeletedSpan(row *table.Row) (span, error) {
 // tombstoneKey is the primary key of a deleted range.
 type tombstoneKey struct{ seriesKey, etag []byte }
 
-// listPurgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and
-// whose change vector canPurge accepts.
-func (s *Store) listPurgeable(
+// listPurgeableRanges returns up to limit of the oldest deleted ranges whose etag is at most upTo
+// and whose change vector canPurge accepts.
+func (s *Store) listPurgeableRanges(
 	tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error),
 ) (list []tombstoneKey, err error) {
 	for row, err := range s.deletedRanges.Ascend(tx, etagIndex, encodeEtag(0)) {
@@ -119,9 +119,9 @@ func (s *Store) listPurgeable(
 	return list, nil
 }
 
-// HasPurgeable reports whether PurgeRanges would remove anything.
-func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []byte) (bool, error)) (bool, error) {
-	list, err := s.listPurgeable(tx, upTo, 1, canPurge)
+// HasPurgeableRanges reports whether PurgeRanges would remove anything.
+func (s *Store) HasPurgeableRanges(tx storage.Tx, upTo int64, canPurge func(vector []byte) (bool, error)) (bool, error) {
+	list, err := s.listPurgeableRanges(tx, upTo, 1, canPurge)
 	return len(list) > 0, err
 }
 
@@ -129,7 +129,7 @@ func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []b
 // canPurge accepts. It returns the number removed. If a series has no deleted ranges left,
 // PurgeRanges also removes the round from the note of that series; see purgeRound.
 func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
-	list, err := s.listPurgeable(tx, upTo, limit, canPurge)
+	list, err := s.listPurgeableRanges(tx, upTo, limit, canPurge)
 	if err != nil {
 		return 0, err
 	}

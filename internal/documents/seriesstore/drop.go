@@ -12,7 +12,7 @@ import (
 // range that spans the current entries, so that other replicas learn which entries were deleted
 // with the document. These ranges outlive the document, as its tombstone does, and get their etags
 // from stamp.
-func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
+func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp StampFunc) error {
 	var records []Record // collected first, because the tree must not change during iteration
 	for r, err := range s.Records(tx, document) {
 		if err != nil {

@@ -44,7 +44,7 @@ const (
 
 func newSegmentsTable() *table.Table {
 	return table.New(table.Schema{
-		Name: segmentsTable, Kind: seriesrow.SegmentKind, Fields: seriesrow.Fields,
+		Name: segmentsTable, Kind: seriesrow.SegmentKind, Fields: seriesrow.FieldCount,
 		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldKey}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{seriesrow.FieldEtag}, Uint64: true}},
 	})
@@ -52,7 +52,7 @@ func newSegmentsTable() *table.Table {
 
 func newDeletedTable() *table.Table {
 	return table.New(table.Schema{
-		Name: deletedTable, Kind: seriesrow.DeletedKind, Fields: seriesrow.Fields,
+		Name: deletedTable, Kind: seriesrow.DeletedRangeKind, Fields: seriesrow.FieldCount,
 		Primary: table.Index{Name: "key", Fields: []int{seriesrow.FieldSeriesKey, seriesrow.FieldDeletedEtag}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{seriesrow.FieldDeletedEtag}, Uint64: true}},
 	})

@@ -37,9 +37,9 @@ func (r *Record) pendingRollup(rule timeseries.Rule) span {
 
 // PolicyResult describes what ApplyPolicy did.
 type PolicyResult struct {
-	Rollup    WriteResult // the change to the target series of the rollup
-	Retention WriteResult // the change to the series itself
-	More      bool        // work remains that did not fit into this transaction, so call ApplyPolicy again
+	Rollup      WriteResult // the change to the target series of the rollup
+	Retention   WriteResult // the change to the series itself
+	HasMoreWork bool        // work remains that did not fit into this transaction, so call ApplyPolicy again
 }
 
 // ApplyPolicy rolls up a series into the series of the next policy, if config has one, and then
@@ -69,7 +69,7 @@ func (s *Store) ApplyPolicy(
 		if err := s.putRecord(tx, seriesKey, &r); err != nil {
 			return result, err
 		}
-		if result.More = r.needsRollup(rule, now); result.More {
+		if result.HasMoreWork = r.needsRollup(rule, now); result.HasMoreWork {
 			return result, nil
 		}
 	}
@@ -80,7 +80,7 @@ func (s *Store) ApplyPolicy(
 		return result, err
 	}
 	if cutoff := rule.Cutoff(now); r.Start < cutoff {
-		result.Retention, result.More, err = s.removeBefore(tx, id, cutoff)
+		result.Retention, result.HasMoreWork, err = s.removeBefore(tx, id, cutoff)
 	}
 	return result, err
 }
@@ -126,7 +126,7 @@ func (s *Store) removeBefore(tx *storage.WriteTx, id SeriesID, cutoff timeseries
 	result, err := s.applyChange(tx, id, span{from: timeseries.InstantMin, to: end - 1}, modeRetention,
 		func(series *timeseries.Series) (timeseries.Change, error) {
 			change, err := series.Remove(timeseries.InstantMin, end-1)
-			if err == nil && change.Segments > 0 {
+			if err == nil && change.SegmentsChanged > 0 {
 				err = s.writer.rewriteFirst()
 			}
 			return change, err

@@ -17,7 +17,7 @@ type SegmentProbe struct {
 	Document []byte // lowercase ID
 	Name     string // in lowercase
 	Segment  []byte
-	Missing  []byte `json:",omitempty"` // set in the response; see timeseries.View.Missing
+	Missing  []byte `json:",omitempty"` // set in the response; see timeseries.View.MissingBitmap
 }
 
 // SettledSegments reads up to segmentsMax segments, starting at the given row key, and returns the
@@ -51,7 +51,7 @@ func (s *Store) SettledSegments(
 		local := vector.Local()
 		order := changevector.Compare(local, settledVector)
 		isSettled := len(local) > 0 && (order == changevector.Before || order == changevector.Equal)
-		if isSettled && segment.Live() > 0 {
+		if isSettled && segment.LiveEntries() > 0 {
 			document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
 			probes = append(probes, SegmentProbe{Document: []byte(document), Name: name, Segment: bytes.Clone(data)})
 		}
@@ -73,7 +73,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeserie
 	return s.applyChange(tx, id, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
 		s.writer.remoteVector = []byte{} // empty but not nil, so that Put adds no local write to the change vectors
 		change, err := series.RemoveMissing(probed, bitmap)
-		if err == nil && change.Segments > 0 {
+		if err == nil && change.SegmentsChanged > 0 {
 			err = s.writer.rewriteAround(touched)
 		}
 		return change, err

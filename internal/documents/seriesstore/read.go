@@ -124,8 +124,9 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] 
 	}
 }
 
-// WrittenBefore reports whether a series has a segment that was last written before an etag.
-func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
+// HasSegmentWrittenBefore reports whether a series has a segment that was last written before an
+// etag.
+func (s *Store) HasSegmentWrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
 	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendSeriesKey(nil, document, name)) {
 		var info SegmentInfo
 		if err == nil {

@@ -13,14 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Stamp allocates the database's next etag for a row, and returns it with the change vector of that
-// write. The vector is valid until the next call.
-type Stamp func(tx *storage.WriteTx) (etag int64, vector []byte, err error)
+// StampFunc allocates the database's next etag for a row, and returns it with the change vector of
+// that write. The vector is valid until the next call.
+type StampFunc func(tx *storage.WriteTx) (etag int64, vector []byte, err error)
 
 // Store stores the time series of one database. It caches no data, and holds only scratch buffers.
 type Store struct {
 	segments, deletedRanges *table.Table
-	stamp                   Stamp
+	stamp                   StampFunc
 	writer                  segmentWriter // reused by the environment's single writer
 	// series holds a reusable timeseries.Series over writer for each timeseries.Kind.
 	series    [2]*timeseries.Series
@@ -28,7 +28,7 @@ type Store struct {
 }
 
 // New returns a store whose rows get their etags from stamp.
-func New(stamp Stamp) *Store {
+func New(stamp StampFunc) *Store {
 	s := &Store{segments: newSegmentsTable(), deletedRanges: newDeletedTable(), stamp: stamp}
 	s.writer.store = s
 	for _, kind := range [...]timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
@@ -166,7 +166,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, affectedSpan span,
 		return WriteResult{}, err
 	}
 	change, err := fn(series)
-	if err != nil || change.Segments == 0 {
+	if err != nil || change.SegmentsChanged == 0 {
 		return WriteResult{Name: r.Name}, err
 	}
 	liveAfter, err := countLiveTimes(series.View, kind, affectedSpan)
@@ -174,7 +174,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, affectedSpan span,
 		return WriteResult{}, err
 	}
 	if kind == timeseries.Plain {
-		liveAfter = change.Live
+		liveAfter = change.LiveDelta
 	}
 	r.Entries += liveAfter - liveBefore
 	if !mode.keepsRollups() {
@@ -252,8 +252,8 @@ func (r *Record) updateBounds(v timeseries.View, affectedSpan span, mode writeMo
 	return nil
 }
 
-// putRecord stores the record of a series. The branch for mutation.StaleRecord, which skips the
-// write for a long series, is a deliberate bug for mutation testing.
+// putRecord stores the record of a series. The branch for mutation.KeepStaleSeriesSummary, which
+// skips the write for a long series, is a deliberate bug for mutation testing.
 func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) error {
 	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.ruleFingerprint != 0 || !r.changedSinceRollup.empty()),
 		"series %q has %d entries", seriesKey, r.Entries)
@@ -261,7 +261,7 @@ func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) erro
 	if err != nil {
 		return err
 	}
-	if mutation.Is(mutation.StaleRecord) && r.Entries > 99 {
+	if mutation.Is(mutation.KeepStaleSeriesSummary) && r.Entries > 99 {
 		return nil
 	}
 	s.recordBuf = r.append(s.recordBuf[:0])
@@ -295,14 +295,14 @@ type segmentWriter struct {
 
 // Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's
 // vector and either remoteVector or, if that is nil, the vector of this local write.
-// (mutation.AddEntry is a deliberate bug for mutation testing, with which Put ignores
+// (mutation.AddVectorEntryOnMerge is a deliberate bug for mutation testing, with which Put ignores
 // remoteVector.)
 func (w *segmentWriter) Put(key timeseries.Key, segment []byte) error {
 	etag, vector, err := w.store.stamp(w.writeTx)
 	if err != nil {
 		return err
 	}
-	if w.remoteVector != nil && !mutation.Is(mutation.AddEntry) {
+	if w.remoteVector != nil && !mutation.Is(mutation.AddVectorEntryOnMerge) {
 		vector = w.remoteVector
 	}
 	rowKey := w.rowKey(key)

@@ -93,7 +93,7 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 			yield(Bucket{}, err)
 			return
 		}
-		frame := openFrame{query: q}
+		frame := frameAccumulator{query: q}
 		for s, err := range samples {
 			if err == nil && frame.endsBefore(s.At) && !frame.flush(yield) {
 				return
@@ -114,8 +114,8 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 	return fillGaps(buckets, q)
 }
 
-// openFrame accumulates the samples of the current frame.
-type openFrame struct {
+// frameAccumulator accumulates the samples of the current frame.
+type frameAccumulator struct {
 	query  Query
 	from   Instant
 	to     Instant // without frames, the time of the last sample
@@ -123,11 +123,11 @@ type openFrame struct {
 }
 
 // endsBefore reports whether a frame is open, and the given time is past its end.
-func (f *openFrame) endsBefore(at Instant) bool {
+func (f *frameAccumulator) endsBefore(at Instant) bool {
 	return len(f.groups) > 0 && f.query.Frame != (Frame{}) && at >= f.to
 }
 
-func (f *openFrame) add(s Sample) error {
+func (f *frameAccumulator) add(s Sample) error {
 	if len(f.groups) == 0 {
 		f.begin(s.At)
 	}
@@ -149,7 +149,7 @@ func (f *openFrame) add(s Sample) error {
 	return g.add(s, f.query)
 }
 
-func (f *openFrame) begin(at Instant) {
+func (f *frameAccumulator) begin(at Instant) {
 	f.groups = map[string]*group{}
 	f.from = at
 	if f.query.Frame != (Frame{}) {
@@ -160,7 +160,7 @@ func (f *openFrame) begin(at Instant) {
 
 // flush yields a bucket for each group of the frame, and resets the frame. It returns false if the
 // consumer has stopped.
-func (f *openFrame) flush(yield func(Bucket, error) bool) bool {
+func (f *frameAccumulator) flush(yield func(Bucket, error) bool) bool {
 	for _, key := range slices.Sorted(maps.Keys(f.groups)) {
 		g := f.groups[key]
 		b := Bucket{From: f.from, To: f.to, Key: key, Entries: g.entries, Results: g.results(f.query.Measures)}

@@ -48,7 +48,7 @@ func (b *Builder) Len() int { return b.header.entries }
 
 // SizeBytes returns the current encoded size of the segment.
 func (b *Builder) SizeBytes() int {
-	return b.header.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
+	return b.header.sizeBytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
 }
 
 // Append adds e, which must have passed Entry.check and must sort after all previous entries. It
@@ -173,12 +173,12 @@ func (b *Builder) writeRound(round uint32) {
 // writeShape writes the entry's shape, which is its number of values and its tag index, or a single
 // zero bit if both equal the previous entry's.
 func (b *Builder) writeShape(values, tag int) {
-	if values == b.header.lastValues && tag == b.header.lastTag {
+	if values == b.header.lastValueCount && tag == b.header.lastTag {
 		b.bits.write(0, 1)
 		return
 	}
 	b.bits.write(1<<(shapeBits-1)|uint64(values)<<shapeTagBits|uint64(tag), shapeBits)
-	b.header.lastValues, b.header.lastTag = values, tag
+	b.header.lastValueCount, b.header.lastTag = values, tag
 }
 
 // writeTime encodes the entry's step, which is the time since the previous entry, as its difference

@@ -67,7 +67,7 @@ func ParseConfiguration(text []byte) (*Configuration, error) {
 // IsIdle reports whether the policies require no work for any series.
 func (c *Configuration) IsIdle() bool {
 	for _, collection := range c.Collections {
-		if !collection.Disabled && (len(collection.Policies) > 0 || collection.RawPolicy.RetentionTime.Unit != None) {
+		if !collection.Disabled && (len(collection.Policies) > 0 || collection.RawPolicy.RetentionTime.Unit != UnitNone) {
 			return false
 		}
 	}

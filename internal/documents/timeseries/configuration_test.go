@@ -13,11 +13,11 @@ import (
 )
 
 func seconds(n int32) timeseries.TimeValue {
-	return timeseries.TimeValue{Value: n, Unit: timeseries.Second}
+	return timeseries.TimeValue{Value: n, Unit: timeseries.UnitSecond}
 }
 func days(n int32) timeseries.TimeValue { return seconds(n * 86400) }
 func months(n int32) timeseries.TimeValue {
-	return timeseries.TimeValue{Value: n, Unit: timeseries.Month}
+	return timeseries.TimeValue{Value: n, Unit: timeseries.UnitMonth}
 }
 
 // policy returns a policy with the given retention time and aggregation time.
@@ -159,15 +159,15 @@ func TestConfiguration_WritesListsNotNull(t *testing.T) {
 
 func TestConfiguration_ReplacesValueNamesOnlyWithUpdate(t *testing.T) {
 	var c timeseries.Configuration
-	must(t, c.NameValues("Users", "HR", []string{"bpm"}, false))
-	if err := c.NameValues("users", "hr", []string{"x"}, false); err == nil {
+	must(t, c.SetValueNames("Users", "HR", []string{"bpm"}, false))
+	if err := c.SetValueNames("users", "hr", []string{"x"}, false); err == nil {
 		t.Error("NameValues() replaced existing names without update, want an error")
 	}
-	must(t, c.NameValues("users", "hr", []string{"x", "y"}, true))
+	must(t, c.SetValueNames("users", "hr", []string{"x", "y"}, true))
 	if diff := cmp.Diff(map[string]map[string][]string{"Users": {"HR": {"x", "y"}}}, c.NamedValues); diff != "" {
 		t.Error(diff)
 	}
-	if c.NameValues("A", "b", make([]string, 33), false) == nil || c.NameValues("A", "c", []string{""}, false) == nil {
+	if c.SetValueNames("A", "b", make([]string, 33), false) == nil || c.SetValueNames("A", "c", []string{""}, false) == nil {
 		t.Error("NameValues() accepted 33 names or an empty name, want an error for each")
 	}
 }
@@ -239,7 +239,7 @@ func TestInterval_RoundTripsJSONAndUnitParsesNames(t *testing.T) {
 		}
 	}
 	var u timeseries.Unit
-	if u.UnmarshalText([]byte("Week")) == nil || u.UnmarshalText([]byte("month")) != nil || u != timeseries.Month {
+	if u.UnmarshalText([]byte("Week")) == nil || u.UnmarshalText([]byte("month")) != nil || u != timeseries.UnitMonth {
 		t.Error("Unit.UnmarshalText must reject Week and accept month")
 	}
 }

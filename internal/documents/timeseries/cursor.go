@@ -182,7 +182,7 @@ func (c *Cursor) readDecimal(state *columnState) {
 // finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
 	h := c.segment.header
-	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tagIndex != h.lastTag ||
+	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValueCount || c.tagIndex != h.lastTag ||
 		c.entry.Round != h.lastRound || c.bits.off != h.streamBits {
 		c.fail("the end of the stream does not match the header")
 	}

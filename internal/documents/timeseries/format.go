@@ -129,20 +129,20 @@ var timeBits = [4]int{7, 12, 20, 32}
 var unitBits = [1 << unitClassBits]int{5, 8, 12, 18}
 
 // header is the decoded header of a segment. The table at the top of this file describes its
-// fields. In particular, lastValues is the number of values in the last entry, and lastTag is the
-// 1-based index of that entry's tag.
+// fields. In particular, lastValueCount is the number of values in the last entry, and lastTag is
+// the 1-based index of that entry's tag.
 type header struct {
 	columnCount, entries, live int
 	start                      Instant
 	span, step                 int64
-	lastValues, lastTag        int
+	lastValueCount, lastTag    int
 	tagCount, streamBits       int
 	hasRounds                  bool // the segment has version 2
 	lastRound, maxRound        uint32
 }
 
-// bytes returns the encoded size of the header.
-func (h header) bytes() int {
+// sizeBytes returns the encoded size of the header.
+func (h header) sizeBytes() int {
 	if h.hasRounds {
 		return roundsHeaderBytes
 	}
@@ -162,7 +162,7 @@ func appendHeader(dst []byte, h header) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(h.start))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.span))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.step))
-	dst = append(dst, byte(h.lastValues), byte(h.lastTag), byte(h.tagCount))
+	dst = append(dst, byte(h.lastValueCount), byte(h.lastTag), byte(h.tagCount))
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.streamBits))
 	if h.hasRounds {
 		dst = binary.LittleEndian.AppendUint32(dst, h.lastRound)
@@ -182,7 +182,7 @@ func decodeHeader(src []byte) (header, error) {
 		entries:     int(binary.LittleEndian.Uint16(src[entriesOff:])), live: int(binary.LittleEndian.Uint16(src[liveOff:])),
 		start: Instant(binary.LittleEndian.Uint64(src[startOff:])),
 		span:  int64(binary.LittleEndian.Uint32(src[spanOff:])), step: int64(binary.LittleEndian.Uint32(src[stepOff:])),
-		lastValues: int(src[lastValuesOff]), lastTag: int(src[lastTagOff]),
+		lastValueCount: int(src[lastValuesOff]), lastTag: int(src[lastTagOff]),
 		tagCount: int(src[tagsOff]), streamBits: int(binary.LittleEndian.Uint16(src[bitsOff:])),
 		hasRounds: src[versionOff] == roundsVersion,
 	}
@@ -211,7 +211,7 @@ func decodeHeader(src []byte) (header, error) {
 		return header{}, &CorruptError{Off: stepOff, Reason: "step longer than the span"}
 	case h.tagCount > TagsMax:
 		return header{}, &CorruptError{Off: tagsOff, Reason: "invalid number of tags"}
-	case h.lastValues > h.columnCount:
+	case h.lastValueCount > h.columnCount:
 		return header{}, &CorruptError{Off: lastValuesOff, Reason: "last entry with more values than columns"}
 	case h.lastTag > h.tagCount:
 		return header{}, &CorruptError{Off: lastTagOff, Reason: "last entry with an unknown tag"}

@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// Incoming is a segment from another replica, in which the entries that this replica has deleted
-// are marked as dead. Only Incoming.entries holds the marks: the embedded Segment is unchanged.
-type Incoming struct {
+// IncomingSegment is a segment from another replica, in which the entries that this replica has
+// deleted are marked as dead. Only IncomingSegment.entries holds the marks: the embedded Segment is
+// unchanged.
+type IncomingSegment struct {
 	Segment
 	key     Key     // key of the first entry
 	entries []Entry // all entries, with the deleted ones marked as dead; nil if no entry had to be marked
@@ -16,9 +17,9 @@ type Incoming struct {
 
 // OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
 // reports whether a live entry was deleted on this replica. The error is a *CorruptError.
-func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (Incoming, error) {
+func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (IncomingSegment, error) {
 	segment, err := Open(data)
-	in := Incoming{Segment: segment, key: key}
+	in := IncomingSegment{Segment: segment, key: key}
 	if err != nil || isDeleted == nil {
 		return in, err
 	}
@@ -33,15 +34,15 @@ func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (
 }
 
 // HasLive reports whether any entry is still live.
-func (in *Incoming) HasLive() bool {
+func (in *IncomingSegment) HasLive() bool {
 	if in.entries == nil {
-		return in.Live() > 0
+		return in.LiveEntries() > 0
 	}
 	return countLive(in.entries) > 0
 }
 
-// Keys returns the keys of the first and the last entry.
-func (in *Incoming) Keys(kind Kind) (first, last Key) {
+// KeyRange returns the keys of the first and the last entry.
+func (in *IncomingSegment) KeyRange(kind Kind) (first, last Key) {
 	return in.key, foundSegment{segment: in.Segment}.lastKey(kind)
 }
 
@@ -51,8 +52,8 @@ func (in *Incoming) Keys(kind Kind) (first, last Key) {
 //     written.
 //   - The incoming segment is stored unchanged if it ends before the next local segment starts, and
 //     either extends the local segment with the same key or overlaps no local segment.
-func (s *Series) MergeIncoming(incoming *Incoming) (Change, error) {
-	first, last := incoming.Keys(s.kind)
+func (s *Series) MergeIncoming(incoming *IncomingSegment) (Change, error) {
+	first, last := incoming.KeyRange(s.kind)
 	target, err := seekSegment(s.store, first)
 	if err != nil {
 		return Change{}, err
@@ -79,9 +80,9 @@ func (s *Series) MergeIncoming(incoming *Incoming) (Change, error) {
 		}
 		return s.Merge(entries)
 	}
-	change := Change{Live: incoming.Live(), Segments: 1}
+	change := Change{LiveDelta: incoming.LiveEntries(), SegmentsChanged: 1}
 	if target.ok && target.key == first {
-		change.Live -= target.segment.Live()
+		change.LiveDelta -= target.segment.LiveEntries()
 	}
 	return change, s.store.Put(first, incoming.data)
 }
@@ -106,7 +107,7 @@ func (s Segment) extends(old Segment) bool {
 		}
 	}
 	tags := func(s Segment) []byte {
-		return s.data[s.header.bytes()+s.header.columnCount*columnBytes : len(s.data)-len(s.stream)]
+		return s.data[s.header.sizeBytes()+s.header.columnCount*columnBytes : len(s.data)-len(s.stream)]
 	}
 	fullBytes, restBits := old.header.streamBits/8, old.header.streamBits%8
 	if !bytes.HasPrefix(tags(s), tags(old)) || !bytes.Equal(old.stream[:fullBytes], s.stream[:fullBytes]) {

@@ -45,10 +45,10 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 			mustRapid(t, err)
 			merged, err := timeseries.NewSeries(viaMergeSegment, timeseries.Plain).MergeSegment(r.data)
 			mustRapid(t, err)
-			if got.Live != merged.Live || (got.Segments > 0) != (merged.Segments > 0) {
+			if got.LiveDelta != merged.LiveDelta || (got.SegmentsChanged > 0) != (merged.SegmentsChanged > 0) {
 				t.Fatalf("MergeIncoming() = %+v, want the same effect as MergeSegment() = %+v", got, merged)
 			}
-			if got.Segments == 1 {
+			if got.SegmentsChanged == 1 {
 				singleSegmentWrites++
 			}
 		}

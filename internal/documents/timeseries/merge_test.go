@@ -290,7 +290,7 @@ func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	}
 	change, err := s.Delete(start, start)
 	must(t, err)
-	if st, err := s.Stats(); change.Live != -60 || st.Entries != 0 || err != nil {
+	if st, err := s.Stats(); change.LiveDelta != -60 || st.Entries != 0 || err != nil {
 		t.Errorf("Delete() = %+v, then Stats() = %+v, %v; want Live -60 and no entries", change, st, err)
 	}
 }

@@ -2,16 +2,16 @@ package timeseries
 
 import "slices"
 
-// Missing returns a bitmap of the live entries in another replica's segment that this series lacks,
-// or nil if it lacks none. Entry i of the segment is bit i%8 of byte i/8.
+// MissingBitmap returns a bitmap of the live entries in another replica's segment that this series
+// lacks, or nil if it lacks none. Entry i of the segment is bit i%8 of byte i/8.
 //
 // An entry counts as present if this series has a live entry with the same key, and merging the two
 // would leave the local entry unchanged.
 //
-// Missing and RemoveMissing let a reconnected replica find the deletions it missed. That replica
-// sends segments that this replica must once have had, so any entry that is missing here has been
-// deleted. See bundle.Probe.
-func (v View) Missing(other Segment) ([]byte, error) {
+// MissingBitmap and RemoveMissing let a reconnected replica find the deletions it missed. That
+// replica sends segments that this replica must once have had, so any entry that is missing here
+// has been deleted. See bundle.Probe.
+func (v View) MissingBitmap(other Segment) ([]byte, error) {
 	entries, err := other.decode()
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (k Kind) supersedes(a, b Entry) bool {
 
 // RemoveMissing removes the entries that another replica lacks, and leaves no dead entries in their
 // place. It takes the copy of a local segment that was sent to the other replica, and the bitmap
-// that Missing returned there. An entry that has changed since the copy was made is kept.
+// that MissingBitmap returned there. An entry that has changed since the copy was made is kept.
 func (s *Series) RemoveMissing(sent Segment, bitmap []byte) (Change, error) {
 	entries, err := sent.decode()
 	if err != nil {

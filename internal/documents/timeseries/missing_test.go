@@ -47,7 +47,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 				return !slices.Contains(inSource, slot) && !slices.Contains(later, slot)
 			})
 			for _, probe := range probes {
-				missing, err := timeseries.NewView(source, kind).Missing(probe)
+				missing, err := timeseries.NewView(source, kind).MissingBitmap(probe)
 				mustRapid(t, err)
 				_, err = timeseries.NewSeries(replica, kind).RemoveMissing(probe, missing)
 				mustRapid(t, err)

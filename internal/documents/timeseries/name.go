@@ -26,10 +26,10 @@ func CheckWritable(name string) error {
 	return CheckName(policy)
 }
 
-// CheckRolledUp complements CheckWritable: it validates the entries that a client writes under the
-// name of a rollup series. It returns an *InvalidError unless the number of values in each entry is
-// a multiple of six (see rollupFields).
-func CheckRolledUp(entries []Entry) error {
+// CheckRollupEntries complements CheckWritable: it validates the entries that a client writes under
+// the name of a rollup series. It returns an *InvalidError unless the number of values in each
+// entry is a multiple of six (see rollupFields).
+func CheckRollupEntries(entries []Entry) error {
 	for _, e := range entries {
 		if len(e.Values)%rollupFields != 0 {
 			return invalidf("an entry of a rolled up series has %d values, expected six for each original one: first, last, min, max, sum and count",

@@ -42,7 +42,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	if nextPolicy < len(c.Policies) {
 		rule.Target, rule.Frame = RollupName(name, c.Policies[nextPolicy].Name), c.Policies[nextPolicy].AggregationTime.Frame()
 	}
-	if rule.Target == "" && rule.Retention.Unit == None {
+	if rule.Target == "" && rule.Retention.Unit == UnitNone {
 		return Rule{}, false
 	}
 	return rule, true
@@ -67,7 +67,7 @@ func (r Rule) Fingerprint() uint32 {
 // rolled up earlier. This matters, for example, for a retention of 30 days with monthly rollups, in
 // a month of 31 days.
 func (r Rule) Cutoff(now Instant) Instant {
-	if r.Retention.Unit == None {
+	if r.Retention.Unit == UnitNone {
 		return InstantMin
 	}
 	cutoff := r.Retention.Before(now)
@@ -171,10 +171,10 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 
 // removeExistingFrames removes from batch the frames in [from, until) that target already has.
 // Retention may have removed source entries of these frames, so the existing rollups must not be
-// overwritten. (mutation.RollUpRest is a deliberate bug for mutation testing, which overwrites
-// them.)
+// overwritten. (mutation.RollUpPartialBucket is a deliberate bug for mutation testing, which
+// overwrites them.)
 func removeExistingFrames(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
-	if from >= until || mutation.Is(mutation.RollUpRest) {
+	if from >= until || mutation.Is(mutation.RollUpPartialBucket) {
 		return batch, nil
 	}
 	existing := map[Instant]bool{}

@@ -15,7 +15,7 @@ func Open(data []byte) (Segment, error) {
 	if err != nil {
 		return Segment{}, err
 	}
-	off := h.bytes() + h.columnCount*columnBytes
+	off := h.sizeBytes() + h.columnCount*columnBytes
 	for range h.tagCount {
 		if off >= len(data) || data[off] == 0 {
 			return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "tag"}
@@ -37,8 +37,8 @@ func (s Segment) End() Instant { return s.header.end() }
 // Entries returns the number of entries, including dead ones: 1 to EntriesMax.
 func (s Segment) Entries() int { return s.header.entries }
 
-// Live returns the number of entries that are not dead.
-func (s Segment) Live() int { return s.header.live }
+// LiveEntries returns the number of entries that are not dead.
+func (s Segment) LiveEntries() int { return s.header.live }
 
 // MaxRound returns the highest round of the segment's entries.
 func (s Segment) MaxRound() uint32 { return s.header.maxRound }
@@ -53,7 +53,7 @@ func (s Segment) Columns() Columns {
 }
 
 func (s Segment) column(i int) (Column, window) {
-	return decodeColumn(s.data[s.header.bytes()+i*columnBytes:])
+	return decodeColumn(s.data[s.header.sizeBytes()+i*columnBytes:])
 }
 
 // tags returns the segment's tag list, or nil if it is empty.
@@ -62,7 +62,7 @@ func (s Segment) tags() []string {
 		return nil
 	}
 	list := make([]string, s.header.tagCount)
-	off := s.header.bytes() + s.header.columnCount*columnBytes
+	off := s.header.sizeBytes() + s.header.columnCount*columnBytes
 	for i := range list {
 		size := int(s.data[off])
 		list[i] = string(s.data[off+1:][:size])
@@ -125,7 +125,7 @@ func (s Segment) check(visit func(Entry) error) error {
 	}
 	for i, want := range columns {
 		if got, w := s.column(i); !got.equal(want) || w != c.columns[i].window {
-			return &CorruptError{Off: s.header.bytes() + i*columnBytes, Reason: "the column summary does not match the stream"}
+			return &CorruptError{Off: s.header.sizeBytes() + i*columnBytes, Reason: "the column summary does not match the stream"}
 		}
 	}
 	return nil

@@ -126,8 +126,8 @@ func TestSegment_KeepsDifferentShapes(t *testing.T) {
 	data := buildSegment(t, want...)
 	wantEntries(t, readSegment(t, data), want)
 	s, _ := timeseries.Open(data)
-	if s.Entries() != 7 || s.Live() != 5 || s.Start() != start || s.End() != start+math.MaxInt32 {
-		t.Errorf("segment has %d entries, %d live, from %v to %v; want 7, 5, from start to start+MaxInt32", s.Entries(), s.Live(), s.Start(), s.End())
+	if s.Entries() != 7 || s.LiveEntries() != 5 || s.Start() != start || s.End() != start+math.MaxInt32 {
+		t.Errorf("segment has %d entries, %d live, from %v to %v; want 7, 5, from start to start+MaxInt32", s.Entries(), s.LiveEntries(), s.Start(), s.End())
 	}
 	if got, want := s.Columns()[0], (timeseries.Column{First: 1, Last: 4, Min: 0, Max: 4, Sum: 7, Count: 5}); got != want {
 		t.Errorf("column 0: %+v, want %+v", got, want)

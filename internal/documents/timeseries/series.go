@@ -27,16 +27,16 @@ func NewSeries(store Store, kind Kind) *Series {
 
 // Change describes the effect of a call.
 type Change struct {
-	Live     int // net change in the number of live entries
-	Segments int // number of segments written or removed; 0 if nothing has changed
+	LiveDelta       int // net change in the number of live entries
+	SegmentsChanged int // number of segments written or removed; 0 if nothing has changed
 	// MaxRound is set only by Delete. It is the highest round among the entries in the deleted
 	// range, including entries that were already dead.
 	MaxRound uint32
 }
 
 func (c *Change) add(o Change) {
-	c.Live += o.Live
-	c.Segments += o.Segments
+	c.LiveDelta += o.LiveDelta
+	c.SegmentsChanged += o.SegmentsChanged
 	c.MaxRound = max(c.MaxRound, o.MaxRound)
 }
 
@@ -49,10 +49,11 @@ func lastWins(_, next Entry) Entry { return next }
 
 // overwrite combines a local write with the stored entry: the write wins. If it would lose a merge
 // against the entry that it replaces, it gets the next round, so that it wins on every replica.
-// (mutation.KeepRound is a deliberate bug for mutation testing, which omits that increment.)
+// (mutation.SkipRoundIncrement is a deliberate bug for mutation testing, which omits that
+// increment.)
 func overwrite(old, next Entry) Entry {
 	next.Round = max(next.Round, old.Round)
-	if !next.Equal(old) && winner(old, next).Equal(old) && !mutation.Is(mutation.KeepRound) {
+	if !next.Equal(old) && winner(old, next).Equal(old) && !mutation.Is(mutation.SkipRoundIncrement) {
 		next.Round++
 	}
 	return next
@@ -276,16 +277,16 @@ func (s *Series) appendToSegment(target foundSegment, batch []Entry) (Change, er
 				if err := s.put(key); err != nil {
 					return change, err
 				}
-				change.Segments++
+				change.SegmentsChanged++
 			}
 			b.Reset()
 			key = s.kind.key(e)
 			b.Append(e)
 		}
 		hasUnwritten = true
-		change.Live += oneIfLive(e)
+		change.LiveDelta += oneIfLive(e)
 	}
-	change.Segments++
+	change.SegmentsChanged++
 	return change, s.put(key)
 }
 
@@ -321,11 +322,11 @@ func (s *Series) replace(key Key, old, entries []Entry) (Change, error) {
 		if err := s.store.Delete(key); err != nil {
 			return change, err
 		}
-		change.Segments++
+		change.SegmentsChanged++
 	}
-	change.Live = countLive(entries) - countLive(old)
+	change.LiveDelta = countLive(entries) - countLive(old)
 	n, err := s.writeSplit(entries)
-	change.Segments += n
+	change.SegmentsChanged += n
 	return change, err
 }
 

@@ -75,7 +75,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			before := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
 			updateModel()
 			after := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
-			if err != nil || c.Live != after-before {
+			if err != nil || c.LiveDelta != after-before {
 				t.Fatalf("got change %+v, want Live = %d and no error (error: %v)", c, after-before, err)
 			}
 		}
@@ -153,7 +153,7 @@ func TestSeries_AppendInOrderWritesOneSegmentPerCall(t *testing.T) {
 		before := store.puts
 		c, err := s.Append([]timeseries.Entry{{At: start + second*timeseries.Instant(i), Values: []float64{float64(60 + i*i%31)}}})
 		must(t, err)
-		if store.puts != before+1 || c.Live != 1 {
+		if store.puts != before+1 || c.LiveDelta != 1 {
 			t.Fatalf("entry %d: %d puts and change %+v, want 1 put and Live 1", i, store.puts-before, c)
 		}
 	}

@@ -11,11 +11,11 @@ import (
 // Unit is the unit of a TimeValue.
 type Unit uint8
 
-// The units. None means unlimited, and is used for retention.
+// The units. UnitNone means unlimited, and is used for retention.
 const (
-	None Unit = iota
-	Second
-	Month
+	UnitNone Unit = iota
+	UnitSecond
+	UnitMonth
 )
 
 var unitNames = [...]string{"None", "Second", "Month"}
@@ -43,11 +43,11 @@ type TimeValue struct {
 }
 
 // Unlimited returns the unlimited duration.
-func Unlimited() TimeValue { return TimeValue{Value: math.MaxInt32, Unit: None} }
+func Unlimited() TimeValue { return TimeValue{Value: math.MaxInt32, Unit: UnitNone} }
 
 // Frame returns the Frame of length v, which must not be unlimited.
 func (v TimeValue) Frame() Frame {
-	if v.Unit == Month {
+	if v.Unit == UnitMonth {
 		return Frame{Months: int(v.Value)}
 	}
 	return Frame{Millis: int64(v.Value) * millisPerSecond}
@@ -57,9 +57,9 @@ func (v TimeValue) Frame() Frame {
 // months. If the resulting month lacks the day, its last day is used.
 func (v TimeValue) Before(at Instant) Instant {
 	switch v.Unit {
-	case Second:
+	case UnitSecond:
 		return max(InstantMin, at-Instant(int64(v.Value)*millisPerSecond))
-	case Month:
+	case UnitMonth:
 		return max(InstantMin, monthsBefore(at, int(v.Value)))
 	default:
 		return InstantMin
@@ -78,9 +78,9 @@ func monthsBefore(at Instant, months int) Instant {
 // is in months, whose length varies.
 func (v TimeValue) bounds() (minSeconds, maxSeconds int64) {
 	switch v.Unit {
-	case Second:
+	case UnitSecond:
 		return int64(v.Value), int64(v.Value)
-	case Month:
+	case UnitMonth:
 		years, months := int64(v.Value/monthsPerYear), int64(v.Value%monthsPerYear)
 		return (years*365 + months*28) * secondsPerDay, (years*366 + months*31) * secondsPerDay
 	default:
@@ -92,7 +92,7 @@ func (v TimeValue) bounds() (minSeconds, maxSeconds int64) {
 // *InvalidError if one value is in months, the other is in seconds, and their bounds overlap, as
 // for one month and 30 days.
 func (v TimeValue) compare(o TimeValue) (int, error) {
-	if v.Unit == o.Unit && v.Unit != None {
+	if v.Unit == o.Unit && v.Unit != UnitNone {
 		return cmp.Compare(v.Value, o.Value), nil
 	}
 	minSeconds, maxSeconds := v.bounds()
@@ -116,7 +116,7 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 // opposite case, a retention in months and a frame in seconds, has no such allowance: if their
 // bounds overlap, coversFrame returns the error of compare, as clients expect.
 func (v TimeValue) coversFrame(frame TimeValue) (bool, error) {
-	if v.Unit == Second && frame.Unit == Month {
+	if v.Unit == UnitSecond && frame.Unit == UnitMonth {
 		minSeconds, _ := frame.bounds()
 		return int64(v.Value) >= minSeconds, nil
 	}
@@ -133,9 +133,9 @@ func (v TimeValue) incomparableError(o TimeValue) error {
 // unit, so 60 seconds is "60 seconds", and 61 is "1 minute 1 second".
 func (v TimeValue) String() string {
 	switch v.Unit {
-	case Second:
+	case UnitSecond:
 		return secondsInWords(int64(v.Value))
-	case Month:
+	case UnitMonth:
 		return joinWords(countInWords(int64(v.Value/monthsPerYear), "year"), countInWords(int64(v.Value%monthsPerYear), "month"))
 	default:
 		return "unlimited"

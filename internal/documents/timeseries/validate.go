@@ -58,14 +58,14 @@ func (p Policy) check() error {
 	if strings.EqualFold(p.Name, RawPolicyName) {
 		return invalidf("the name '%s' is reserved for the raw policy", p.Name)
 	}
-	if p.AggregationTime.Unit == None || p.AggregationTime.Value <= 0 {
+	if p.AggregationTime.Unit == UnitNone || p.AggregationTime.Value <= 0 {
 		return invalidf("the aggregation time of the policy '%s' must be greater than zero", p.Name)
 	}
 	return checkRetention(p.Name, p.RetentionTime)
 }
 
 func checkRetention(policy string, v TimeValue) error {
-	if v.Unit != None && v.Value <= 0 {
+	if v.Unit != UnitNone && v.Value <= 0 {
 		return invalidf("the retention time of the policy '%s' must be greater than zero", policy)
 	}
 	return nil
@@ -117,7 +117,7 @@ func checkDivides(short, long Policy) error {
 		return invalidf("the policies '%s' and '%s' have the same aggregation time, %s", short.Name, long.Name, a)
 	case a.Unit == b.Unit && b.Value%a.Value == 0:
 		return nil
-	case a.Unit == Second && b.Unit == Month && secondsPerDay%a.Value == 0:
+	case a.Unit == UnitSecond && b.Unit == UnitMonth && secondsPerDay%a.Value == 0:
 		return nil // a month consists of whole days
 	case a.Unit != b.Unit:
 		return b.incomparableError(a)
@@ -142,9 +142,9 @@ func (c *Configuration) checkValueNames() error {
 	return nil
 }
 
-// NameValues sets the names of a series' values. It refuses to replace existing names unless update
-// is set.
-func (c *Configuration) NameValues(collection, series string, values []string, update bool) error {
+// SetValueNames sets the names of a series' values. It refuses to replace existing names unless
+// update is set.
+func (c *Configuration) SetValueNames(collection, series string, values []string, update bool) error {
 	if c.NamedValues == nil {
 		c.NamedValues = map[string]map[string][]string{}
 	}

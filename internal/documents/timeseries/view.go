@@ -88,7 +88,7 @@ func (v View) skipSegments(from, to Instant, skip int) (Instant, int, error) {
 // countLiveInRange counts the live entries between from and to, inclusive.
 func (s Segment) countLiveInRange(from, to Instant) (int, error) {
 	if s.Start() >= from && s.End() <= to {
-		return s.Live(), nil
+		return s.LiveEntries(), nil
 	}
 	n := 0
 	c := s.Cursor()
@@ -223,12 +223,12 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	var at Instant
 	remaining := max(n, 1)
 	f, err := openFoundSegment(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
-	if f.ok && remaining == 1 && f.segment.header.lastValues > 0 {
+	if f.ok && remaining == 1 && f.segment.header.lastValueCount > 0 {
 		return f.segment.End(), true, nil // the common case: only the last entry is wanted, and it is live
 	}
 	for err == nil && f.ok && remaining > 0 {
-		if v.kind == Plain && f.segment.Live() < remaining && f.segment.Live() == f.segment.Entries() {
-			at, remaining = f.segment.Start(), remaining-f.segment.Live()
+		if v.kind == Plain && f.segment.LiveEntries() < remaining && f.segment.LiveEntries() == f.segment.Entries() {
+			at, remaining = f.segment.Start(), remaining-f.segment.LiveEntries()
 		} else if at, remaining, err = v.countBackward(f.segment, at, remaining, remaining == max(n, 1)); err != nil {
 			break
 		}
@@ -270,8 +270,8 @@ func (v View) Stats() (Stats, error) {
 			return Stats{}, err
 		}
 		s := f.segment
-		if v.kind == Plain && s.Live() == s.Entries() {
-			st.add(s.Start(), s.End(), s.Live())
+		if v.kind == Plain && s.LiveEntries() == s.Entries() {
+			st.add(s.Start(), s.End(), s.LiveEntries())
 			continue
 		}
 		c := s.Cursor()

@@ -14,9 +14,10 @@ type Condition struct{ predicate predicate }
 type Scope struct {
 	Alias  string      // the document's alias in the from clause; empty if there is none
 	Params jsondoc.Doc // an object with the values of the query parameters, or nil
-	// Call compiles a condition that calls a declared function, which is a JavaScript function that
-	// the query defines with "declare function". If Call is nil, such conditions are rejected.
-	Call func(*rql.Test) (CallFunc, error)
+	// CompileCall compiles a condition that calls a declared function, which is a JavaScript
+	// function that the query defines with "declare function". If CompileCall is nil, such
+	// conditions are rejected.
+	CompileCall func(*rql.Test) (CallFunc, error)
 	// OnPath, if not nil, is called for each path that the condition reads.
 	OnPath func(*rql.Path)
 }
@@ -26,7 +27,7 @@ type CallFunc func(id string, doc jsondoc.Doc) (bool, error)
 
 // New compiles c. A nil c matches every document.
 //
-// The error is an *InvalidError, a *ParameterError, or an error from scope.Call.
+// The error is an *InvalidError, a *ParameterError, or an error from scope.CompileCall.
 func New(c rql.Condition, scope Scope) (*Condition, error) {
 	b := builder{scope: scope}
 	pred := b.condition(c)
@@ -130,10 +131,10 @@ func (b *builder) exactCondition(c *rql.Exact) predicate {
 // call returns the predicate for a condition that consists of a call of a declared function, as in
 // "filter isLate(o)". Once a call has failed for a document, no further function is called for it.
 func (b *builder) call(c *rql.Test) predicate {
-	if b.scope.Call == nil {
+	if b.scope.CompileCall == nil {
 		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
 	}
-	call, err := b.scope.Call(c)
+	call, err := b.scope.CompileCall(c)
 	b.fail(err)
 	return func(ec *evalContext) bool {
 		if ec.err != nil {

@@ -188,7 +188,7 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 		call := func(*rql.Test) (condition.CallFunc, error) {
 			return func(string, jsondoc.Doc) (bool, error) { return result, callErr }, nil
 		}
-		c, err := condition.New(q.Where, condition.Scope{Alias: "o", Call: call})
+		c, err := condition.New(q.Where, condition.Scope{Alias: "o", CompileCall: call})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -47,10 +47,10 @@ func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 	return mustParse(strconv.AppendFloat(nil, f, 'g', -1, 64))
 }
 
-// Words returns the text that the RQL functions search(…) and fuzzy(…) look for when their argument
-// is v. A string, number or boolean gives its text, and an array gives the texts of its items,
-// separated by spaces. Null and objects give no text.
-func Words(v jsondoc.Value) string {
+// SearchText returns the text that the RQL functions search(…) and fuzzy(…) look for when their
+// argument is v. A string, number or boolean gives its text, and an array gives the texts of its
+// items, separated by spaces. Null and objects give no text.
+func SearchText(v jsondoc.Value) string {
 	var texts []string
 	for _, item := range appendFlattened(nil, v) {
 		switch item.Kind() {

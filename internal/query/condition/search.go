@@ -14,7 +14,7 @@ import (
 // words or, with the operator "and", all of them.
 func (b *builder) search(c *rql.Search) predicate {
 	f := b.field(c.Field)
-	words := text.Default().Search(Words(b.value(c.Terms)))
+	words := text.Default().Search(SearchText(b.value(c.Terms)))
 	predicates := make([]predicate, len(words))
 	for i, w := range words {
 		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(v), w) })
@@ -81,7 +81,7 @@ func hasPhrase(tokens []token, phrase []text.Term) bool {
 func (b *builder) proximity(c *rql.Proximity) predicate {
 	f := b.field(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
-	words := Words(b.value(c.Term.Terms))
+	words := SearchText(b.value(c.Term.Terms))
 	if strings.Contains(words, "*") {
 		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
@@ -124,7 +124,7 @@ func minSlop(tokens []token, wanted map[string]bool) (slop int, ok bool) {
 // to the argument.
 func (b *builder) fuzzy(c *rql.Fuzzy) predicate {
 	f := b.operand(c.Term.Left)
-	want := []byte(foldCase(Words(b.value(c.Term.Right)), f.mode))
+	want := []byte(foldCase(SearchText(b.value(c.Term.Right)), f.mode))
 	b.check(CheckLength(c.Term.Right, string(want), "fuzzy", FuzzyBytesMax))
 	similarityMin := b.number(c.Factor, 0, 1, "the similarity")
 	return f.matching(func(v jsondoc.Value) bool {

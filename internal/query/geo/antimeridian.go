@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// OnGlobe returns s as it is interpreted on the Earth. A segment that spans more than 180 degrees
-// of longitude takes the shorter route, across the antimeridian, and a part that crosses the
-// antimeridian is split into parts on both sides. Rings around a pole are left unchanged.
-func (s *Shape) OnGlobe() *Shape {
+// SplitAtAntimeridian returns s as it is interpreted on the Earth. A segment that spans more than
+// 180 degrees of longitude takes the shorter route, across the antimeridian, and a part that
+// crosses the antimeridian is split into parts on both sides. Rings around a pole are left
+// unchanged.
+func (s *Shape) SplitAtAntimeridian() *Shape {
 	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := unwrapLongitudes(p.points); return crosses }) {
 		return s // the common case
 	}
@@ -18,7 +19,7 @@ func (s *Shape) OnGlobe() *Shape {
 		switch {
 		case !crosses:
 			out.parts = append(out.parts, p)
-		case p.area:
+		case p.isPolygon:
 			out.parts = append(out.parts, splitPolygon(path, p.holes)...)
 		default:
 			out.parts = append(out.parts, splitLine(path)...)
@@ -78,7 +79,7 @@ func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
 	}
 	for _, degrees := range [...]float64{-360, 0, 360} {
 		if inside := clipRing(shiftLongitudes(ring, degrees)); inside != nil {
-			parts = append(parts, part{points: inside, area: true, holes: clippedHoles})
+			parts = append(parts, part{points: inside, isPolygon: true, holes: clippedHoles})
 		}
 	}
 	return parts
@@ -141,5 +142,5 @@ func (s Space) BoundingShape(shape *Shape) *Shape {
 
 // part returns b as a polygon.
 func (b Box) part() part {
-	return part{area: true, points: []Point{{b.MinX, b.MinY}, {b.MaxX, b.MinY}, {b.MaxX, b.MaxY}, {b.MinX, b.MaxY}, {b.MinX, b.MinY}}}
+	return part{isPolygon: true, points: []Point{{b.MinX, b.MinY}, {b.MaxX, b.MinY}, {b.MaxX, b.MaxY}, {b.MinX, b.MaxY}, {b.MinX, b.MinY}}}
 }

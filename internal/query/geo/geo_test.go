@@ -89,7 +89,7 @@ func TestSpace_Relations(t *testing.T) {
 func TestShape_OnGlobe(t *testing.T) {
 	wantRelations := func(a, b string, wantWithin, wantIntersects bool) {
 		t.Helper()
-		x, y := parse(t, a).OnGlobe(), parse(t, b).OnGlobe()
+		x, y := parse(t, a).SplitAtAntimeridian(), parse(t, b).SplitAtAntimeridian()
 		if got := (geo.Space{}).Within(x, y); got != wantWithin {
 			t.Errorf("Within(%s, %s) = %t, want the opposite", a, b, got)
 		}
@@ -114,7 +114,7 @@ func TestShape_OnGlobe(t *testing.T) {
 	wantRelations("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true)
 	wantRelations("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	wantRelations("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
-	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
+	if got := parse(t, fiji).SplitAtAntimeridian().Center(); got != (geo.Point{X: 180, Y: -15}) {
 		t.Errorf("Center() = %v, want {180 -15}", got)
 	}
 }
@@ -150,19 +150,19 @@ func TestGrid_CoversTheShape(t *testing.T) {
 		radius := math.Pow(10, rapid.Float64Range(-3, 4).Draw(t, "log10 of radius"))
 		circle := geo.Circle(center, radius)
 		boxes := geo.Space{}.Boxes(circle)
-		cells := geo.Earth().Cover(boxes)
+		cells := geo.EarthGrid().Cover(boxes)
 		angle := rapid.Float64Range(0, 2*math.Pi).Draw(t, "angle")
 		distance := rapid.Float64Range(0, 1).Draw(t, "fraction of radius") * radius / 111.19
 		p := geo.Point{X: center.X + distance*math.Cos(angle)/math.Cos(center.Y*math.Pi/180), Y: center.Y + distance*math.Sin(angle)}
 		if p.X = math.Mod(p.X+540, 360) - 180; p.Y < -90 || p.Y > 90 || !(geo.Space{}).Within(geo.PointShape(p), circle) {
 			t.Skip("not in the circle")
 		}
-		leaf := geo.Earth().At(p)
+		leaf := geo.EarthGrid().LeafCellAt(p)
 		if !slices.ContainsFunc(cells, func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() }) {
 			t.Fatalf("%v is %f km from the center %v, want it in a cell from Cover(%v)", p, (geo.Space{}).Distance(p, center), center, boxes)
 		}
 		if !slices.ContainsFunc(boxes, func(b geo.Box) bool {
-			return slices.ContainsFunc(geo.Earth().CellsAround(b), func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() })
+			return slices.ContainsFunc(geo.EarthGrid().CellsAround(b), func(c geo.Cell) bool { return c.First <= leaf && leaf <= c.Last() })
 		}) {
 			t.Fatalf("%v is in no cell from CellsAround", p)
 		}
@@ -181,10 +181,10 @@ func FuzzParse(f *testing.F) {
 		if s, err := geo.Parse(text); err == nil {
 			for _, space := range []geo.Space{{}, {Plane: true}} {
 				space.Within(s, house)
-				space.Intersects(s.OnGlobe(), house)
-				s.OnGlobe().Center()
+				space.Intersects(s.SplitAtAntimeridian(), house)
+				s.SplitAtAntimeridian().Center()
 				space.Intersects(house, s)
-				geo.Earth().Cover(space.Boxes(s))
+				geo.EarthGrid().Cover(space.Boxes(s))
 			}
 		}
 	})

@@ -14,8 +14,8 @@ const gridBits = 31
 // box is clamped to its border.
 type Grid struct{ Box Box }
 
-// Earth returns the grid of all longitudes and latitudes.
-func Earth() Grid { return Grid{Box{-180, -90, 180, 90}} }
+// EarthGrid returns the grid of all longitudes and latitudes.
+func EarthGrid() Grid { return Grid{Box{-180, -90, 180, 90}} }
 
 // Cell is a grid cell at any level.
 type Cell struct {
@@ -31,9 +31,9 @@ func (c Cell) Parent(level int) Cell {
 	return Cell{c.First &^ (1<<(2*(gridBits-level)) - 1), level}
 }
 
-// At returns the number of the leaf cell that contains p. The number is a Morton code, which
-// interleaves the bits of both coordinates (Morton, 1966).
-func (g Grid) At(p Point) uint64 {
+// LeafCellAt returns the number of the leaf cell that contains p. The number is a Morton code,
+// which interleaves the bits of both coordinates (Morton, 1966).
+func (g Grid) LeafCellAt(p Point) uint64 {
 	return spreadBits(cellIndex(p.X, g.Box.MinX, g.Box.MaxX))<<1 | spreadBits(cellIndex(p.Y, g.Box.MinY, g.Box.MaxY))
 }
 
@@ -67,20 +67,20 @@ func (g Grid) CellsAround(b Box) []Cell {
 	}
 	var cells []Cell
 	for _, corner := range []Point{low, {high.X, low.Y}, {low.X, high.Y}, high} {
-		if c := (Cell{g.At(corner), gridBits}).Parent(level); !slices.Contains(cells, c) {
+		if c := (Cell{g.LeafCellAt(corner), gridBits}).Parent(level); !slices.Contains(cells, c) {
 			cells = append(cells, c)
 		}
 	}
 	return cells
 }
 
-// coverMax is the number of cells at which Cover stops subdividing. More cells cover less area
+// coverCellsMax is the number of cells at which Cover stops subdividing. More cells cover less area
 // outside the shape, but each costs a range scan.
-const coverMax = 24
+const coverCellsMax = 24
 
 // Cover returns disjoint cells that together cover all boxes, sorted by number. Starting with the
 // whole grid, it subdivides the cells that overlap a box without being inside one, until none is
-// left or there are coverMax cells.
+// left or there are coverCellsMax cells.
 //
 // The boxes are first expanded by epsilon, because the spatial relations treat a point within that
 // distance of a border as being on the border.
@@ -98,7 +98,7 @@ func (g Grid) Cover(boxes []Box) []Cell {
 	}
 	var done, queue []square
 	queue = append(queue, square{})
-	for len(queue) > 0 && len(queue)+len(done) < coverMax {
+	for len(queue) > 0 && len(queue)+len(done) < coverCellsMax {
 		s := queue[0] // the traversal is breadth first, so this is the largest remaining cell
 		queue = queue[1:]
 		half := uint64(1) << (gridBits - s.Level - 1)

@@ -24,7 +24,7 @@ func (s Space) Intersects(a, b *Shape) bool {
 func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
 	for i := range shape.parts {
 		p := &shape.parts[i]
-		if p.circle && s.Distance(pt, p.points[0]) <= p.radius || !p.circle && p.contains(pt) {
+		if p.isCircle && s.Distance(pt, p.points[0]) <= p.radius || !p.isCircle && p.contains(pt) {
 			return true
 		}
 	}
@@ -33,13 +33,13 @@ func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
 
 func (s Space) partWithin(p, q *part) bool {
 	switch {
-	case p.circle && q.circle:
+	case p.isCircle && q.isCircle:
 		return s.Distance(p.points[0], q.points[0])+p.radius <= q.radius
-	case q.circle:
+	case q.isCircle:
 		return !slices.ContainsFunc(p.points, func(pt Point) bool { return s.Distance(pt, q.points[0]) > q.radius })
-	case p.circle:
-		return q.area && q.contains(p.points[0]) && s.distanceToBoundary(p.points[0], q) >= p.radius
-	case !q.area && p.area:
+	case p.isCircle:
+		return q.isPolygon && q.contains(p.points[0]) && s.distanceToBoundary(p.points[0], q) >= p.radius
+	case !q.isPolygon && p.isPolygon:
 		return false
 	}
 	if slices.ContainsFunc(p.points, func(pt Point) bool { return !q.contains(pt) }) {
@@ -59,17 +59,17 @@ func (s Space) partWithin(p, q *part) bool {
 		}
 	}
 	// If p covers a hole of q, p is not within q.
-	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.area && p.contains(hole[0]) && !isOnPath(hole[0], p.points) })
+	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.isPolygon && p.contains(hole[0]) && !isOnPath(hole[0], p.points) })
 }
 
 func (s Space) partsIntersect(p, q *part) bool {
-	if q.circle && !p.circle {
+	if q.isCircle && !p.isCircle {
 		p, q = q, p
 	}
 	switch {
-	case p.circle && q.circle:
+	case p.isCircle && q.isCircle:
 		return s.Distance(p.points[0], q.points[0]) <= p.radius+q.radius
-	case p.circle:
+	case p.isCircle:
 		return q.contains(p.points[0]) || s.distanceToBoundary(p.points[0], q) <= p.radius
 	}
 	if p.contains(q.points[0]) || q.contains(p.points[0]) {
@@ -93,7 +93,7 @@ func (p *part) contains(pt Point) bool {
 	if isOnPath(pt, p.points) {
 		return true
 	}
-	if !p.area || !isInRing(pt, p.points) {
+	if !p.isPolygon || !isInRing(pt, p.points) {
 		return false
 	}
 	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isInRing(pt, hole) && !isOnPath(pt, hole) })

@@ -14,17 +14,17 @@ type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 // Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
 	parts               []part
-	crossesAntimeridian bool // OnGlobe has split a part at the antimeridian
+	crossesAntimeridian bool // SplitAtAntimeridian has split a part at the antimeridian
 }
 
 // part is one element of a Shape: a circle, or a path through points.
 type part struct {
-	points []Point
-	area   bool      // the path is a closed ring, and its interior belongs to the part
-	holes  [][]Point // rings whose interior does not belong to the part
+	points    []Point
+	isPolygon bool      // the path is a closed ring, and its interior belongs to the part
+	holes     [][]Point // rings whose interior does not belong to the part
 
-	circle bool // the part is a circle, and points holds only its center
-	radius float64
+	isCircle bool // the part is a circle, and points holds only its center
+	radius   float64
 }
 
 // PointShape returns a shape that consists of one point.
@@ -33,12 +33,12 @@ func PointShape(p Point) *Shape { return &Shape{parts: []part{{points: []Point{p
 // Circle returns the set of points within radius of center. The radius is in kilometers on the
 // Earth, and in the plane's units otherwise.
 func Circle(center Point, radius float64) *Shape {
-	return &Shape{parts: []part{{points: []Point{center}, circle: true, radius: radius}}}
+	return &Shape{parts: []part{{points: []Point{center}, isCircle: true, radius: radius}}}
 }
 
 // Point returns the point of s, if s is a single point.
 func (s *Shape) Point() (p Point, ok bool) {
-	if len(s.parts) != 1 || len(s.parts[0].points) != 1 || s.parts[0].circle {
+	if len(s.parts) != 1 || len(s.parts[0].points) != 1 || s.parts[0].isCircle {
 		return p, false
 	}
 	return s.parts[0].points[0], true
@@ -119,7 +119,7 @@ func (s Space) Boxes(shape *Shape) []Box {
 	var boxes []Box
 	for i := range shape.parts {
 		p := &shape.parts[i]
-		if p.circle {
+		if p.isCircle {
 			boxes = append(boxes, s.circleBoxes(p.points[0], p.radius)...)
 			continue
 		}

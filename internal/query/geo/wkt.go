@@ -177,7 +177,7 @@ func (p *parser) polygon() part {
 	if p.err != nil {
 		return part{}
 	}
-	return part{points: rings[0], area: true, holes: rings[1:]}
+	return part{points: rings[0], isPolygon: true, holes: rings[1:]}
 }
 
 func (p *parser) envelope() part {
@@ -191,7 +191,7 @@ func (p *parser) envelope() part {
 	p.expect(')')
 	minX, maxX, maxY, minY := n[0], n[1], n[2], n[3]
 	box := Box{minX, minY, maxX, maxY}.part()
-	if minX < maxX { // add midpoints, so that OnGlobe does not treat a wide box as crossing the antimeridian
+	if minX < maxX { // add midpoints, so that SplitAtAntimeridian does not treat a wide box as crossing the antimeridian
 		middle := (minX + maxX) / 2
 		box.points = slices.Insert(box.points, 3, Point{middle, maxY})
 		box.points = slices.Insert(box.points, 1, Point{middle, minY})
@@ -213,5 +213,5 @@ func (p *parser) circle() part {
 		p.fail("a radius must not be negative")
 	}
 	p.expect(')')
-	return part{points: []Point{center}, circle: true, radius: radius}
+	return part{points: []Point{center}, isCircle: true, radius: radius}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
-// Presence returns the tracker of which fields occur in documents. Fields that no document has are
-// kept out of auto-indexes; see docs/internals/adr/0092-absent-fields.md.
-func (s *Set) Presence() *schema.Presence { return s.presence }
+// FieldPresence returns the tracker of which fields occur in documents. Fields that no document has
+// are kept out of auto-indexes; see docs/internals/adr/0092-absent-fields.md.
+func (s *Set) FieldPresence() *schema.Presence { return s.fieldPresence }
 
 // EachPath calls fn with each document path in the requirements, possibly more than once. It skips
 // metadata paths, because the server adds metadata that stored documents do not have.
@@ -30,8 +30,8 @@ func (r *Requirements) EachPath(fn func(path string)) {
 	}
 }
 
-// Without returns the requirements without the fields that use any of the paths.
-func (r Requirements) Without(paths []string) Requirements {
+// WithoutPaths returns the requirements without the fields that use any of the paths.
+func (r Requirements) WithoutPaths(paths []string) Requirements {
 	r.Fields = slices.DeleteFunc(slices.Clone(r.Fields), func(f RequiredField) bool {
 		return slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
 	})

@@ -106,7 +106,7 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range list {
-		current := s.desired[foldName(d.Name)].static
+		current := s.desiredSpecs[foldName(d.Name)].static
 		switch {
 		case current == nil:
 		case current.Equal(d), current.LockMode == LockIgnore, current.LockMode == LockError && current.SameEntries(d):
@@ -127,7 +127,7 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 func (s *Set) DesiredDefinition(name string) (*Definition, *AutoDefinition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sp, ok := s.desired[foldName(name)]
+	sp, ok := s.desiredSpecs[foldName(name)]
 	if !ok {
 		return nil, nil, &MissingError{Name: name}
 	}
@@ -175,9 +175,9 @@ func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) er
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.assemblyError()
 	}
-	// Set.compile rejects some definitions if Values or OutputWriter is nil, but never calls their
-	// methods, so empty stubs are enough.
-	s := &Set{opts: Options{Scripts: scripts, Values: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
+	// Set.compile rejects some definitions if CompareExchange or OutputWriter is nil, but never
+	// calls their methods, so empty stubs are enough.
+	s := &Set{opts: Options{Scripts: scripts, CompareExchange: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
 	s.list.Store(&indexList{})
 	_ = s.SetAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
 	p, err := s.compile(s.resolveSpec(d))

@@ -27,7 +27,7 @@ func TestPriority_HighPriorityIndexBuildsFirst(t *testing.T) {
 	normal, err := db.indexes.Index("Second")
 	must(t, err)
 	must(t, high.Wait(t.Context()))
-	if normal.Built() {
+	if normal.InitialBuildDone() {
 		t.Error("the normal-priority index caught up before the high-priority one")
 	}
 }
@@ -73,7 +73,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 }
 
 // listedNames returns the names in list, and checks that Stats and Definition agree on each.
-func listedNames(t *testing.T, list []index.Listed) (names []string) {
+func listedNames(t *testing.T, list []index.ListedIndex) (names []string) {
 	t.Helper()
 	for _, x := range list {
 		st, err := x.Stats()

@@ -116,12 +116,12 @@ func (analyzers customAnalyzers) resolve(sp spec) spec {
 func (s *Set) retainDeletedAnalyzers(open []*Index) {
 	for _, x := range open {
 		current := x.spec.Load()
-		sp, ok := s.desired[foldName(x.Name())]
+		sp, ok := s.desiredSpecs[foldName(x.Name())]
 		if !ok || sp.static == nil || current.static == nil || sp.hasAllAnalyzers() || !current.hasAllAnalyzers() {
 			continue
 		}
 		if sp.analyzers = current.analyzers; x.matchesSpec(sp) {
-			s.desired[foldName(x.Name())] = sp
+			s.desiredSpecs[foldName(x.Name())] = sp
 		}
 	}
 }

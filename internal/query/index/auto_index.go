@@ -132,9 +132,9 @@ func (r Requirements) sameGranularity(other Requirements) bool {
 	return foldName(r.Collection) == foldName(other.Collection) && slices.Equal(r.GroupBy, other.GroupBy)
 }
 
-// Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
-// req, or "" if it can.
-func (a *AutoDefinition) Mismatch(req Requirements) (reason string) {
+// MismatchReason returns a human-readable reason why the index cannot serve a query with the
+// requirements req, or "" if it can.
+func (a *AutoDefinition) MismatchReason(req Requirements) (reason string) {
 	req = req.canonical()
 	switch {
 	case foldName(a.Requirements.Collection) != foldName(req.Collection):
@@ -188,9 +188,9 @@ func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefin
 
 // supersededBy reports whether other is a different index that serves every query that a serves.
 func (a *AutoDefinition) supersededBy(other *AutoDefinition) bool {
-	if foldName(a.Name) == foldName(other.Name) || other.Mismatch(a.Requirements) != "" {
+	if foldName(a.Name) == foldName(other.Name) || other.MismatchReason(a.Requirements) != "" {
 		return false
 	}
 	// of two equivalent indexes, the first by name stays
-	return a.Mismatch(other.Requirements) != "" || other.Name < a.Name
+	return a.MismatchReason(other.Requirements) != "" || other.Name < a.Name
 }

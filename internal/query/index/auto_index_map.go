@@ -120,7 +120,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			values = m.emptyArray[:]
 		}
 		for _, name := range f.names {
-			fields = append(fields, entry.Field{Name: name, Value: values[0], More: values[1:], Spatial: f.kind == WKT})
+			fields = append(fields, entry.Field{Name: name, Value: values[0], ExtraValues: values[1:], Spatial: f.kind == WKT})
 		}
 	}
 	m.entries[0].Fields = fields

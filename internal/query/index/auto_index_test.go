@@ -50,7 +50,7 @@ func TestAutoDefinition_Mismatch(t *testing.T) {
 	existing := newAutoDefinition(Requirements{Collection: "Orders", Fields: []RequiredField{{Path: "Company"}, {Kind: Search, Path: "Notes"}}})
 	wantMismatch := func(want string, req Requirements) {
 		t.Helper()
-		if got := existing.Mismatch(req); got != want {
+		if got := existing.MismatchReason(req); got != want {
 			t.Errorf("Mismatch() = %q, want %q", got, want)
 		}
 	}
@@ -95,7 +95,7 @@ func TestAutoDefinition_MergeServesEarlierQueries(t *testing.T) {
 			a := mergeAutoDefinitions(req, existing)
 			existing, served = append(existing, a), append(served, req)
 			for _, old := range served {
-				if reason := a.Mismatch(old); reason != "" && old.canonical().sameGranularity(a.Requirements) {
+				if reason := a.MismatchReason(old); reason != "" && old.canonical().sameGranularity(a.Requirements) {
 					t.Fatalf("%s does not serve %+v: %s", a.Name, old, reason)
 				}
 			}
@@ -119,8 +119,8 @@ func TestAutoDefinition_MergeIsBounded(t *testing.T) {
 	for i := range 3 * autoIndexFieldsMax {
 		req := Requirements{Collection: "Orders", Fields: []RequiredField{{Path: fmt.Sprintf("Attributes.k%03d", i)}}}
 		a := mergeAutoDefinitions(req, existing)
-		if len(a.Requirements.Fields) > autoIndexFieldsMax || a.Mismatch(req) != "" {
-			t.Fatalf("merged index has %d fields, want at most autoIndexFieldsMax and no mismatch; mismatch: %s", len(a.Requirements.Fields), a.Mismatch(req))
+		if len(a.Requirements.Fields) > autoIndexFieldsMax || a.MismatchReason(req) != "" {
+			t.Fatalf("merged index has %d fields, want at most autoIndexFieldsMax and no mismatch; mismatch: %s", len(a.Requirements.Fields), a.MismatchReason(req))
 		}
 		existing = append(slices.DeleteFunc(existing, func(old *AutoDefinition) bool { return old.supersededBy(a) }), a)
 	}
@@ -166,7 +166,7 @@ func TestAutoDefinition_KeepsSumOfFieldNamedCount(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if reason := parsed.Mismatch(req); reason != "" {
+		if reason := parsed.MismatchReason(req); reason != "" {
 			t.Fatalf("the stored index with %d fields does not cover its query: %s", len(req.Fields), reason)
 		}
 	}

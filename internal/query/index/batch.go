@@ -24,7 +24,7 @@ type batch struct {
 	timer stepTimer
 	stats BatchStats
 
-	next         progress // replaces x.progress once the batch has committed
+	nextProgress progress // replaces x.progress once the batch has committed
 	snapshotEtag int64    // etag of the last write in the snapshot
 	indexedEtag  int64    // all changes up to this etag are indexed; 0 if unknown
 	changed      bool     // there is something to commit
@@ -46,10 +46,10 @@ type batch struct {
 	// the Raft index of the last indexed compare-exchange change, which the batch commits to
 	// metaTree; see compare_exchange.go
 	storedExchangeIndex uint64
-	// indexedExchange is a Raft index up to which all compare-exchange changes are indexed or
+	// indexedExchangeIndex is a Raft index up to which all compare-exchange changes are indexed or
 	// irrelevant. Unlike storedExchangeIndex, it is not stored, and it also advances if no value
 	// has changed.
-	indexedExchange uint64
+	indexedExchangeIndex uint64
 }
 
 func (x *Index) newBatch() *batch {
@@ -65,7 +65,7 @@ func (b *batch) run(ctx context.Context) (more bool, err error) {
 	}
 	b.x.publishBatch(b)
 	more, err = b.x.writePendingOutput(ctx)
-	b.timer.lap(StepStore)
+	b.timer.lap(StepWriteOutput)
 	return more, err
 }
 
@@ -80,20 +80,20 @@ func (b *batch) indexChanges(ctx context.Context) error {
 
 // finalStats returns the statistics of the finished batch.
 func (b *batch) finalStats(err error) *BatchStats {
-	b.stats.Ended, b.stats.Steps = b.timer.last, b.timer.steps
+	b.stats.Ended, b.stats.StepDurations = b.timer.last, b.timer.steps
 	if err != nil {
-		b.stats.End, b.stats.Err = EndError, err
+		b.stats.EndReason, b.stats.Err = EndError, err
 	}
 	return &b.stats
 }
 
-// withSnapshots starts b.next as a copy of the index's progress, and runs fn with one snapshot each
-// of the index, the compare-exchange values and the documents. fn receives the snapshot of the
-// documents. The index's mapContext is valid while fn runs.
+// withSnapshots starts b.nextProgress as a copy of the index's progress, and runs fn with one
+// snapshot each of the index, the compare-exchange values and the documents. fn receives the
+// snapshot of the documents. The index's mapContext is valid while fn runs.
 func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 	x := b.x
-	b.next = *x.progress
-	b.next.cursors = slices.Clone(x.progress.cursors)
+	b.nextProgress = *x.progress
+	b.nextProgress.cursors = slices.Clone(x.progress.cursors)
 	return x.env.View(func(indexTx *storage.ReadTx) error {
 		b.indexTx = indexTx
 		return b.withCompareExchange(func() error {
@@ -114,7 +114,7 @@ func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	for i := range x.program.sources {
-		b.next.ensureCursor(x.program.sources[i].Collection, false)
+		b.nextProgress.ensureCursor(x.program.sources[i].Collection, false)
 	}
 	if err := b.loadRemap(); err != nil {
 		return err
@@ -124,8 +124,8 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 		run  func(context.Context, *storage.ReadTx) error
 	}{
 		{StepRemove, b.processTombstones},
-		{StepRefer, b.findChangedReferences},
-		{StepRefer, b.findChangedCompareExchange},
+		{StepReferences, b.findChangedReferences},
+		{StepReferences, b.findChangedCompareExchange},
 		{StepMap, b.processRemaps},
 		{StepMap, b.mapChangedExtensions},
 		{StepMap, b.mapChangedDocuments},
@@ -141,8 +141,8 @@ func (b *batch) processChanges(ctx context.Context, tx *storage.ReadTx) error {
 
 // processTombstones removes the entries of documents that have left their collections.
 func (b *batch) processTombstones(ctx context.Context, tx *storage.ReadTx) error {
-	for i := range b.next.cursors {
-		c := &b.next.cursors[i]
+	for i := range b.nextProgress.cursors {
+		c := &b.nextProgress.cursors[i]
 		if c.referenced {
 			continue
 		}
@@ -193,7 +193,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 	store, sources := b.x.set.store, b.x.program.sources
 	b.timer.readStart = b.timer.last
 	for i, source := range sources {
-		lastEtag := b.next.ensureCursor(source.Collection, false).documentEtag
+		lastEtag := b.nextProgress.ensureCursor(source.Collection, false).documentEtag
 		documents := store.Since(tx, lastEtag, 0)
 		if source.Collection != "" {
 			documents = store.InCollection(tx, source.Collection, lastEtag)
@@ -209,7 +209,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 			if err != nil {
 				return err
 			}
-			b.next.ensureCursor(source.Collection, false).documentEtag = d.Etag
+			b.nextProgress.ensureCursor(source.Collection, false).documentEtag = d.Etag
 			if b.countItemAndCheckFull(ctx) {
 				if !b.hasPendingRemaps() {
 					b.indexedEtag = b.minIndexedEtag(sources[i:])
@@ -227,7 +227,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 func (b *batch) minIndexedEtag(remaining []*source) int64 {
 	etag := b.snapshotEtag
 	for _, source := range remaining {
-		etag = min(etag, b.next.ensureCursor(source.Collection, false).documentEtag)
+		etag = min(etag, b.nextProgress.ensureCursor(source.Collection, false).documentEtag)
 	}
 	return etag
 }
@@ -241,7 +241,7 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	case ctx.Err() != nil:
 		end = EndClose
 	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax:
-		end = EndBytes
+		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because
 		// a map may take a second per document. This also starts timing the next read; see
@@ -250,10 +250,10 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 		// never stop after the first item, so that a batch makes progress however slow the machine
 		// is
 		if b.itemCount > 1 && b.timer.readStart.Sub(b.stats.Started) > batchTimeMax {
-			end = EndTime
+			end = EndTimeLimit
 		}
 	}
-	b.stats.End, b.full = end, end != EndDone
+	b.stats.EndReason, b.full = end, end != EndDone
 	return b.full
 }
 
@@ -300,7 +300,7 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 		return ctx.Err()
 	}
 	b.changed = true
-	b.next.maps.attempts++
+	b.nextProgress.maps.attempts++
 	b.stats.Mapped++
 	item.ID = refs.id
 	produced := 0
@@ -324,10 +324,10 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 // recordFailure records an indexing error for a document or a group.
 func (b *batch) recordFailure(id, action string, err error) {
 	if action == actionReduce {
-		b.next.groups.failures++
+		b.nextProgress.groups.failures++
 		b.stats.FailedGroups++
 	} else {
-		b.next.maps.failures++
+		b.nextProgress.maps.failures++
 		b.stats.Failed++
 	}
 	if len(b.failures) == storedFailuresMax {
@@ -345,10 +345,10 @@ func (b *batch) commit(ctx context.Context) error {
 	defer b.pipeline.rollback()
 	x := b.x
 	if !b.changed && b.pipeline.tx == nil && b.storedExchangeIndex == x.storedExchangeIndex &&
-		b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
+		b.nextProgress.extensionEtag == x.progress.extensionEtag && slices.Equal(b.nextProgress.cursors, x.progress.cursors) {
 		return nil
 	}
-	b.next.indexedAt = b.timer.last.UTC()
+	b.nextProgress.indexedAt = b.timer.last.UTC()
 	b.stats.Bytes = int64(b.pipeline.bytes + x.sink.bytes())
 	tx, err := b.pipeline.transaction(x.env)
 	if err != nil {
@@ -361,7 +361,7 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
 	}
-	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.references),
+	if err := errors.Join(putProgress(tx, &b.nextProgress), putFailures(tx, b.failures), putLinks(tx, b.references),
 		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.storedExchangeIndex)); err != nil {
 		return err
 	}

@@ -12,21 +12,21 @@ import (
 // marks the index as built if the batch has caught up, and puts the index into the Error state if
 // too many documents or groups have failed.
 func (x *Index) publishBatch(b *batch) {
-	mapped := b.next.maps.attempts - x.progress.maps.attempts
-	x.set.mapped.Add(mapped)
+	mapped := b.nextProgress.maps.attempts - x.progress.maps.attempts
+	x.set.mappedCount.Add(mapped)
 	x.storedExchangeIndex = b.storedExchangeIndex
-	rateErr := x.checkErrorRate(&b.next, !b.full)
+	rateErr := x.checkErrorRate(&b.nextProgress, !b.full)
 	justBuilt := false
 	x.updateStatus(func(s *indexStatus) {
-		x.progress, x.inBatch = &b.next, false
+		x.progress, x.inBatch = &b.nextProgress, false
 		s.indexedEtag = max(s.indexedEtag, b.indexedEtag)
 		if !b.full {
-			s.indexedExchange = b.indexedExchange
+			s.indexedExchangeIndex = b.indexedExchangeIndex
 		}
 		s.speed.add(b.timer.last, mapped, b.timer.last.Sub(b.stats.Started))
-		justBuilt = !b.full && !s.built
+		justBuilt = !b.full && !s.initialBuildDone
 		if justBuilt {
-			s.built, s.builtAt = true, x.set.opts.Now()
+			s.initialBuildDone, s.builtAt = true, x.set.opts.Now()
 		}
 		if rateErr != nil {
 			s.err = rateErr

@@ -76,9 +76,9 @@ func (b *batch) withCompareExchange(fn func() error) error {
 		return fn()
 	}
 	started := false
-	err := x.set.opts.Values.View(func(v CompareExchangeSnapshot) error {
-		started, x.mapCtx.exchange = true, v
-		defer func() { x.mapCtx.exchange = nil }()
+	err := x.set.opts.CompareExchange.View(func(v CompareExchangeSnapshot) error {
+		started, x.mapCtx.compareExchange = true, v
+		defer func() { x.mapCtx.compareExchange = nil }()
 		return fn()
 	})
 	if err != nil && !started {
@@ -93,7 +93,7 @@ func (b *batch) withCompareExchange(fn func() error) error {
 // the two cannot be compared, and every value counts as changed.
 func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadTx) error {
 	b.storedExchangeIndex = b.x.storedExchangeIndex
-	snapshot := b.x.mapCtx.exchange
+	snapshot := b.x.mapCtx.compareExchange
 	if snapshot == nil {
 		return nil
 	}
@@ -102,8 +102,8 @@ func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadT
 		return err
 	}
 	lastIndexed := b.x.storedExchangeIndex
-	b.indexedExchange = current
-	if lastIndexed <= current && b.x.set.opts.Values.LastChange() <= lastIndexed {
+	b.indexedExchangeIndex = current
+	if lastIndexed <= current && b.x.set.opts.CompareExchange.LastChange() <= lastIndexed {
 		return nil
 	}
 	b.storedExchangeIndex = current
@@ -134,7 +134,7 @@ func (b *batch) findChangedCompareExchange(ctx context.Context, _ *storage.ReadT
 // CompareExchange returns the value for key and records the read as a reference.
 func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
-	case c.exchange == nil: // readsCompareExchange found no mention in the code of the definition
+	case c.compareExchange == nil: // readsCompareExchange found no mention in the code of the definition
 		return jsondoc.Value{}, false, errors.New("a definition that reads compare-exchange values must " +
 			"mention cmpxchg or LoadCompareExchangeValue by name")
 	case key == "":
@@ -143,7 +143,7 @@ func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 		return jsondoc.Value{}, false, fmt.Errorf("%.40q is not a valid compare-exchange key: a key has at most %d bytes and no zero bytes",
 			key, exchangeKeyBytesMax)
 	}
-	object, _, found, err := c.exchange.Get(key)
+	object, _, found, err := c.compareExchange.Get(key)
 	if err != nil {
 		return jsondoc.Value{}, false, c.recordError(err)
 	}

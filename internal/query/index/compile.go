@@ -33,7 +33,7 @@ func (s *Set) compile(sp spec) (*program, error) {
 // *DefinitionError, a *linq.CompileError or a *jsmap.CompileError.
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
-	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.Values == nil {
+	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.CompareExchange == nil {
 		return &DefinitionError{Name: d.Name, Reason: "compare-exchange values are not available here"}
 	}
 	comp, err := s.selectCompiler(d)
@@ -85,7 +85,7 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 	if err := s.checkOutput(p, d); err != nil {
 		return err
 	}
-	p.output = d.OutputReduceToCollection
+	p.outputCollection = d.OutputReduceToCollection
 	return p.resolveFieldOptions(sp)
 }
 

@@ -31,8 +31,8 @@ type directory struct {
 // environment under a valid name.
 const removedSuffix = ".removed"
 
-// readableBytesMax is the maximum length of the readable part of a directory name.
-const readableBytesMax = 40
+// readableNameBytesMax is the maximum length of the readable part of a directory name.
+const readableNameBytesMax = 40
 
 // shortHash returns a hash of text as 16 hexadecimal digits.
 func shortHash(text string) string {
@@ -59,7 +59,7 @@ func readableName(name string) string {
 		}
 		return '-'
 	}, foldName(name))
-	return name[:min(len(name), readableBytesMax)]
+	return name[:min(len(name), readableNameBytesMax)]
 }
 
 // parseDirectory parses the name of an index directory.

@@ -19,13 +19,13 @@ import (
 type DryRun struct {
 	*Snapshot
 
-	Documents  int       // number of documents mapped
-	End        EndReason // EndDone, or the limit that stopped the mapping: EndTime or EndBytes
-	FieldNames []string  // the fields that entries can have
-	Mapped     []MappedDocument
-	Reduced    [][]byte // reduce results as JSON
-	AllReduced bool     // false if Reduced was cut off at dryRunBytesMax
-	Failures   []Failure
+	Documents             int       // number of documents mapped
+	EndReason             EndReason // EndDone, or the limit that stopped the mapping: EndTimeLimit or EndMemoryLimit
+	FieldNames            []string  // the fields that entries can have
+	MapResults            []MappedDocument
+	ReduceResults         [][]byte // reduce results as JSON
+	ReduceResultsComplete bool     // false if ReduceResults was cut off at dryRunBytesMax
+	Failures              []Failure
 }
 
 // MappedDocument holds the map output for one document, or for its extension items.
@@ -100,7 +100,7 @@ func (r *dryRunner) run(ctx context.Context, sample Sample) error {
 }
 
 // mapSample maps the documents of the sample. Reaching the time or size limit is not an error: it
-// stops the mapping and is recorded in r.End.
+// stops the mapping and is recorded in r.EndReason.
 func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sample) error {
 	documents := r.firstDocuments(tx, sample.Count)
 	if sample.IDs != nil {
@@ -120,11 +120,11 @@ func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 		}
 		if ctx.Err() != nil {
 			r.batch.recordFailure(d.ID, actionMap, &DryRunTimeoutError{Step: StepMap, Limit: r.batch.x.set.opts.DryRunTimeMax})
-			r.End = EndTime
+			r.EndReason = EndTimeLimit
 			return nil
 		}
 		if r.Documents++; r.bytes > dryRunBytesMax {
-			r.End = EndBytes
+			r.EndReason = EndMemoryLimit
 			return nil
 		}
 	}
@@ -179,10 +179,10 @@ func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[do
 
 // collect records the map output for a document or one of its extension items.
 func (r *dryRunner) collect(id string, entries []entry.Entry) {
-	if n := len(r.Mapped); n == 0 || r.Mapped[n-1].ID != id {
-		r.Mapped = append(r.Mapped, MappedDocument{ID: id})
+	if n := len(r.MapResults); n == 0 || r.MapResults[n-1].ID != id {
+		r.MapResults = append(r.MapResults, MappedDocument{ID: id})
 	}
-	mapped := &r.Mapped[len(r.Mapped)-1]
+	mapped := &r.MapResults[len(r.MapResults)-1]
 	for i := range entries {
 		text := appendEntryJSON(nil, &entries[i])
 		mapped.Entries = append(mapped.Entries, text)
@@ -198,12 +198,12 @@ func appendEntryJSON(dst []byte, e *entry.Entry) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(jsondoc.AppendString(dst, f.Name), ':')
-		if len(f.More) == 0 {
+		if len(f.ExtraValues) == 0 {
 			dst = f.Value.AppendJSON(dst)
 			continue
 		}
 		dst = f.Value.AppendJSON(append(dst, '['))
-		for _, v := range f.More {
+		for _, v := range f.ExtraValues {
 			dst = v.AppendJSON(append(dst, ','))
 		}
 		dst = append(dst, ']')
@@ -213,7 +213,7 @@ func appendEntryJSON(dst []byte, e *entry.Entry) []byte {
 
 // readResults reads the reduce results, up to dryRunBytesMax.
 func (r *dryRunner) readResults() error {
-	r.AllReduced = true
+	r.ReduceResultsComplete = true
 	if !r.IsMapReduce() {
 		return nil
 	}
@@ -223,11 +223,11 @@ func (r *dryRunner) readResults() error {
 			return err
 		}
 		if bytes += len(c.Result); bytes > dryRunBytesMax {
-			r.AllReduced = false
+			r.ReduceResultsComplete = false
 			return nil
 		}
 		if c.Result != nil {
-			r.Reduced = append(r.Reduced, c.Result.AppendJSON(nil))
+			r.ReduceResults = append(r.ReduceResults, c.Result.AppendJSON(nil))
 		}
 	}
 	return nil

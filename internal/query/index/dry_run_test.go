@@ -29,13 +29,13 @@ func parseDefinition(t testing.TB, text string) *index.Definition {
 func (db *testDatabase) dryRunLines(d *index.Definition, sample index.Sample) (lines []string) {
 	db.t.Helper()
 	must(db.t, db.indexes.DryRun(db.t.Context(), d, sample, func(run *index.DryRun) error {
-		lines = append(lines, fmt.Sprintf("%d %s", run.Documents, run.End))
-		for _, m := range run.Mapped {
+		lines = append(lines, fmt.Sprintf("%d %s", run.Documents, run.EndReason))
+		for _, m := range run.MapResults {
 			for _, row := range m.Entries {
 				lines = append(lines, m.ID+" "+string(row))
 			}
 		}
-		for _, row := range run.Reduced {
+		for _, row := range run.ReduceResults {
 			lines = append(lines, string(row))
 		}
 		for _, f := range run.Failures {
@@ -76,8 +76,8 @@ func TestDryRun_EnforcesTimeLimit(t *testing.T) {
 	}
 	err := db.indexes.DryRun(t.Context(), parseDefinition(t,
 		`{"Name":"A","Maps":["map('Orders', o => { for (let i = 0; i < 1e6; i++) ; return { N: o.N } })"]}`), index.Sample{Count: 10}, func(run *index.DryRun) error {
-		if run.End != index.EndTime || run.Documents == 3 {
-			t.Errorf("dry run mapped %d documents and ended with %s, want fewer than 3 and EndTime", run.Documents, run.End)
+		if run.EndReason != index.EndTimeLimit || run.Documents == 3 {
+			t.Errorf("dry run mapped %d documents and ended with %s, want fewer than 3 and EndTime", run.Documents, run.EndReason)
 		}
 		return nil
 	})
@@ -99,7 +99,7 @@ func TestDryRun_AbortsSlowReduce(t *testing.T) {
 	slow := parseDefinition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
 	err := db.indexes.DryRun(t.Context(), slow, index.Sample{Count: 100}, func(run *index.DryRun) error {
-		if run.End != index.EndTime { // on a busy machine, the maps may already hit the limit
+		if run.EndReason != index.EndTimeLimit { // on a busy machine, the maps may already hit the limit
 			t.Errorf("dry run succeeded with %d mapped documents, want it to hit the time limit", run.Documents)
 		}
 		return nil
@@ -134,7 +134,7 @@ func TestDryRun_EnforcesSizeLimit(t *testing.T) {
 	db.put("Orders", map[string]string{"o/1": fmt.Sprintf(`{"Text":%q}`, strings.Repeat("x", 3<<20)), "o/2": `{"Text":"y"}`})
 	lines := db.dryRunLines(parseDefinition(t, `{"Name":"A","Maps":["from o in docs.Orders select new { o.Text }"],"Fields":{"Text":{"Indexing":"No"}}}`),
 		index.Sample{IDs: []string{"o/1", "o/2"}})
-	// "1 Bytes" means that one document was mapped and the run ended with EndBytes.
+	// "1 Bytes" means that one document was mapped and the run ended with EndMemoryLimit.
 	if lines[0] != "1 Bytes" || len(lines) != 2 {
 		t.Errorf("got %d lines starting with %s, want 2 lines starting with 1 Bytes", len(lines), lines[0])
 	}

@@ -63,7 +63,7 @@ func putItemChanges(tx *storage.WriteTx, changes []itemChange) error {
 // makeItemKey returns the item key of a counter, or the key prefix of a series. document must be a
 // lowercase ID.
 func makeItemKey(document, name string) string {
-	return document + "\x00" + string(docstore.Folded(name)) + "\x00"
+	return document + "\x00" + string(docstore.FoldCase(name)) + "\x00"
 }
 
 // splitItemKey splits an item key into its components.
@@ -104,7 +104,7 @@ func (b *batch) forEachIndexedItem(prefix, startKey string, yield func(itemKey s
 // removeExtensionItems removes the entries of all extension items of a document. id is
 // case-insensitive.
 func (b *batch) removeExtensionItems(id string) error {
-	document := string(docstore.Folded(id))
+	document := string(docstore.FoldCase(id))
 	if err := b.removeItemsByPrefix(document + "\x00"); err != nil {
 		return err
 	}
@@ -161,30 +161,30 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	case kind == entry.Documents:
 		return nil
 	case len(b.x.progress.cursors) == 0:
-		b.next.extensionEtag = b.snapshotEtag
+		b.nextProgress.extensionEtag = b.snapshotEtag
 		return nil
 	case kind == entry.Counters:
-		for c, err := range store.CountersSince(tx, b.next.extensionEtag) {
+		for c, err := range store.CountersSince(tx, b.nextProgress.extensionEtag) {
 			if err == nil {
 				err = b.mapDocumentCounters(ctx, c.Document)
 			}
 			if err != nil {
 				return err
 			}
-			if b.next.extensionEtag = c.Etag; b.countItemAndCheckFull(ctx) {
+			if b.nextProgress.extensionEtag = c.Etag; b.countItemAndCheckFull(ctx) {
 				return nil
 			}
 		}
 		return nil
 	}
-	for s, err := range store.SegmentsSince(tx, b.next.extensionEtag) {
+	for s, err := range store.SegmentsSince(tx, b.nextProgress.extensionEtag) {
 		if err == nil {
 			err = b.mapWrittenSegment(ctx, makeItemKey(s.Document, s.Name), s.Key)
 		}
 		if err != nil {
 			return err
 		}
-		if b.next.extensionEtag = s.Etag; b.countItemAndCheckFull(ctx) {
+		if b.nextProgress.extensionEtag = s.Etag; b.countItemAndCheckFull(ctx) {
 			return nil
 		}
 	}
@@ -194,7 +194,7 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 // mapDocumentExtensions brings the extension items of a written document up to date. The document
 // may be new or recreated.
 func (b *batch) mapDocumentExtensions(ctx context.Context, d docstore.Document) error {
-	document := string(docstore.Folded(d.ID))
+	document := string(docstore.FoldCase(d.ID))
 	if b.x.program.kind == entry.Counters {
 		return b.mapDocumentCounters(ctx, document)
 	}
@@ -237,7 +237,7 @@ func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 	if err != nil || !ok {
 		return err
 	}
-	piece, ok, err := s.view.Piece(segmentKey)
+	piece, ok, err := s.view.SegmentRange(segmentKey)
 	if err != nil || !ok {
 		return err
 	}

@@ -38,9 +38,9 @@ const defaultUnits = "Kilometers"
 // Values of SpatialOptions.MaxTreeLevel. The first two are the defaults of the strategies
 // GeohashPrefixTree and QuadPrefixTree, which give cells of a few meters.
 const (
-	geohashLevel = 9
-	quadLevel    = 23
-	levelMax     = 50 // highest MaxTreeLevel accepted; its cells are smaller than an atom
+	defaultGeohashLevel = 9
+	defaultQuadLevel    = 23
+	levelMax            = 50 // highest MaxTreeLevel accepted; its cells are smaller than an atom
 )
 
 // canonical returns the options in a form in which equivalent options are equal: default values are
@@ -78,9 +78,9 @@ func (s *SpatialOptions) level() int {
 	case s.MaxTreeLevel > 0:
 		return s.MaxTreeLevel
 	case s.Strategy == "QuadPrefixTree":
-		return quadLevel
+		return defaultQuadLevel
 	default:
-		return geohashLevel
+		return defaultGeohashLevel
 	}
 }
 
@@ -98,7 +98,7 @@ func (o FieldOptions) entryOptions() (e entry.Options, reason string) {
 	case "Exact":
 		e.Indexing = entry.Exact
 	case "No":
-		e.Indexing = entry.No
+		e.Indexing = entry.NotIndexed
 	default:
 		return e, fmt.Sprintf("Indexing is %q; it can be Default, Search, Exact, No or Highlighting", o.Indexing)
 	}

@@ -25,13 +25,13 @@ func (s *Set) Find(req Requirements) (x *Index, missing *AutoDefinition) {
 	return nil, mergeAutoDefinitions(req, others)
 }
 
-// Covering is like Find for callers that do not create indexes. It returns nil if no index
+// FindCovering is like Find for callers that do not create indexes. It returns nil if no index
 // qualifies.
-func (s *Set) Covering(req Requirements) *Index { return findCovering(s.list.Load().all, req) }
+func (s *Set) FindCovering(req Requirements) *Index { return findCovering(s.list.Load().all, req) }
 
 func findCovering(indexes []*Index, req Requirements) (best *Index) {
 	for _, x := range indexes {
-		if a := x.sharedAutoDefinition(); a != nil && a.Mismatch(req) == "" && (best == nil || compareSuitability(x, best) > 0) {
+		if a := x.sharedAutoDefinition(); a != nil && a.MismatchReason(req) == "" && (best == nil || compareSuitability(x, best) > 0) {
 			best = x
 		}
 	}
@@ -47,7 +47,7 @@ func compareSuitability(a, b *Index) int {
 		switch {
 		case status.err != nil:
 			return 0
-		case !status.built:
+		case !status.initialBuildDone:
 			return 1
 		}
 		return 2
@@ -62,14 +62,14 @@ type Explanation struct{ Index, Reason string }
 // Explain reports, for each auto-index of the collection, why it is or is not chosen for a query
 // with the requirements req.
 func (s *Set) Explain(req Requirements) []Explanation {
-	chosen := s.Covering(req)
+	chosen := s.FindCovering(req)
 	list := []Explanation{}
 	for _, x := range s.list.Load().all {
 		a := x.sharedAutoDefinition()
 		if a == nil || foldName(a.Requirements.Collection) != foldName(req.Collection) {
 			continue
 		}
-		reason := a.Mismatch(req)
+		reason := a.MismatchReason(req)
 		switch {
 		case x == chosen:
 			reason = "it covers the query"

@@ -22,10 +22,10 @@ type BatchStats struct {
 
 	FailedGroups int64 // groups whose reduce or output document failed
 
-	// Steps holds the time spent in each Step.
-	Steps [StepCount]time.Duration
-	End   EndReason
-	Err   error // set for EndError
+	// StepDurations holds the time spent in each Step.
+	StepDurations [StepCount]time.Duration
+	EndReason     EndReason
+	Err           error // set for EndError
 }
 
 // Step is a phase of a batch.
@@ -33,14 +33,14 @@ type Step uint8
 
 // The steps of a batch, in order. StepCount is their number.
 const (
-	StepRemove Step = iota // process tombstones
-	StepRefer              // find changed documents and compare-exchange values that maps have loaded
-	StepRead               // read documents; the time is estimated from a sample of the reads
+	StepRemove     Step = iota // process tombstones
+	StepReferences             // find changed documents and compare-exchange values that maps have loaded
+	StepRead                   // read documents; the time is estimated from a sample of the reads
 	StepMap
 	StepReduce
-	StepWrite  // write entries to the trees
-	StepCommit // commit and sync
-	StepStore  // write output documents
+	StepWrite       // write entries to the trees
+	StepCommit      // commit and sync
+	StepWriteOutput // write output documents
 	StepCount
 )
 
@@ -53,10 +53,10 @@ type EndReason uint8
 
 // Reasons why a batch ends.
 const (
-	EndDone  EndReason = iota // all changes are indexed
-	EndBytes                  // the entries reached the memory limit
-	EndTime                   // the time limit for holding one snapshot was reached
-	EndClose                  // the index is closing
+	EndDone        EndReason = iota // all changes are indexed
+	EndMemoryLimit                  // the entries reached the memory limit
+	EndTimeLimit                    // the time limit for holding one snapshot was reached
+	EndClose                        // the index is closing
 	EndError
 )
 
@@ -95,7 +95,7 @@ func (h *history) seal() {
 // merge adds the statistics of the next batch to b, and reports whether it did. It does so only if
 // both ended with EndDone and together span at most mergedDurationMax.
 func (b *BatchStats) merge(next *BatchStats) bool {
-	if b.End != EndDone || next.End != EndDone || next.Ended.Sub(b.Started) > mergedDurationMax {
+	if b.EndReason != EndDone || next.EndReason != EndDone || next.Ended.Sub(b.Started) > mergedDurationMax {
 		return false
 	}
 	b.Ended = next.Ended
@@ -103,8 +103,8 @@ func (b *BatchStats) merge(next *BatchStats) bool {
 	b.Mapped, b.Failed, b.Removed = b.Mapped+next.Mapped, b.Failed+next.Failed, b.Removed+next.Removed
 	b.Entries, b.Groups, b.Bytes = b.Entries+next.Entries, b.Groups+next.Groups, b.Bytes+next.Bytes
 	b.FailedGroups += next.FailedGroups
-	for i := range b.Steps {
-		b.Steps[i] += next.Steps[i]
+	for i := range b.StepDurations {
+		b.StepDurations[i] += next.StepDurations[i]
 	}
 	return true
 }

@@ -40,11 +40,11 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 		t.Helper()
 		b := list[i]
 		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d entries, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
-		if got != want || b.Batches != 1 || b.End != index.EndDone {
-			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s in 1 batch, ended by Done", i, got, b.Batches, b.End, want)
+		if got != want || b.Batches != 1 || b.EndReason != index.EndDone {
+			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s in 1 batch, ended by Done", i, got, b.Batches, b.EndReason, want)
 		}
 		var sum time.Duration
-		for step, elapsed := range b.Steps {
+		for step, elapsed := range b.StepDurations {
 			if sum += elapsed; elapsed == 0 && index.Step(step) != index.StepRead {
 				t.Errorf("batch %d: no time recorded for step %s", i, index.Step(step))
 			}
@@ -109,7 +109,7 @@ func TestHistory_SlowMapsHitTimeLimit(t *testing.T) {
 	must(t, x.Wait(t.Context()))
 	x.Pause()
 	list, _ := x.Batches(0, 100, nil)
-	if len(list) < 5 || list[0].End != index.EndTime {
-		t.Errorf("got %d batches, the first with end reason %s; want at least 5, the first with EndTime", len(list), list[0].End)
+	if len(list) < 5 || list[0].EndReason != index.EndTimeLimit {
+		t.Errorf("got %d batches, the first with end reason %s; want at least 5, the first with EndTime", len(list), list[0].EndReason)
 	}
 }

@@ -69,23 +69,23 @@ type Index struct {
 type indexStatus struct {
 	// indexedEtag is an etag up to which all document changes are visible to readers.
 	indexedEtag int64
-	// indexedExchange is the corresponding Raft index for compare-exchange values.
-	indexedExchange uint64
-	built           bool // the index has caught up at least once
-	builtAt         time.Time
-	paused          bool
-	err             error // why the loop stopped permanently; nil while it runs and after a normal close
-	closed          bool
-	speed           mapRate
+	// indexedExchangeIndex is the corresponding Raft index for compare-exchange values.
+	indexedExchangeIndex uint64
+	initialBuildDone     bool // the index has caught up at least once
+	builtAt              time.Time
+	paused               bool
+	err                  error // why the loop stopped permanently; nil while it runs and after a normal close
+	closed               bool
+	speed                mapRate
 }
 
 // Name returns the name in the index's definition.
 func (x *Index) Name() string { return x.spec.Load().name() }
 
-// Built reports whether the index has caught up with the documents at least once.
-func (x *Index) Built() bool {
+// InitialBuildDone reports whether the index has caught up with the documents at least once.
+func (x *Index) InitialBuildDone() bool {
 	status, _ := x.currentStatus()
-	return status.built
+	return status.initialBuildDone
 }
 
 // wake wakes the indexing loop.

@@ -45,10 +45,10 @@ const (
 	// field names keep querying new ones.
 	autoIndexFieldsMax = 128
 
-	// provisionalMax limits the provisional indexes of a database, and droppedMax limits the
-	// remembered names of dropped ones.
-	provisionalMax = 16
-	droppedMax     = 1024
+	// provisionalMax limits the provisional indexes of a database, and droppedProvisionalMax limits
+	// the remembered names of dropped ones.
+	provisionalMax        = 16
+	droppedProvisionalMax = 1024
 
 	// retainedBytesMax limits the buffer that a mapContext retains from one document to the next.
 	retainedBytesMax = 1 << 20
@@ -70,16 +70,16 @@ const (
 	failurePercentMax = 15
 	failureSampleMin  = 100
 
-	// retryMin and retryMax are the initial and the maximum backoff after a temporary error, as
-	// when the disk is full, or an old reader retains too many pages in memory.
-	retryMin = time.Second
-	retryMax = 10 * time.Second
+	// retryBackoffMin and retryBackoffMax are the initial and the maximum backoff after a temporary
+	// error, as when the disk is full, or an old reader retains too many pages in memory.
+	retryBackoffMin = time.Second
+	retryBackoffMax = 10 * time.Second
 
 	// An auto-index becomes idle when another index is queried at least idleAfter after its own
-	// last query, and is deleted when that gap reaches deletedAfter; see Index.idleDuration.
+	// last query, and is deleted when that gap reaches deleteUnusedAfter; see Index.idleDuration.
 	// supersededGrace is how long an auto-index is kept after another index serves all of its
 	// queries. Clients depend on these durations.
-	idleAfter       = 30 * time.Minute
-	deletedAfter    = 72 * time.Hour
-	supersededGrace = 15 * time.Second
+	idleAfter         = 30 * time.Minute
+	deleteUnusedAfter = 72 * time.Hour
+	supersededGrace   = 15 * time.Second
 )

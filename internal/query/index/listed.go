@@ -7,27 +7,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Listed is an index together with the unique name that it had when the list was taken. The name of
-// a replacement starts with ReplacementPrefix. The Index loses that prefix when it is swapped in,
-// which may happen while the caller is using the list, but the Listed keeps it.
-type Listed struct {
+// ListedIndex is an index together with the unique name that it had when the list was taken. The
+// name of a replacement starts with ReplacementPrefix. The Index loses that prefix when it is
+// swapped in, which may happen while the caller is using the list, but the ListedIndex keeps it.
+type ListedIndex struct {
 	*Index
 	name string
 }
 
 // All returns all indexes sorted by name, including replacements.
-func (s *Set) All() []Listed { return s.list.Load().listed }
+func (s *Set) All() []ListedIndex { return s.list.Load().listed }
 
 // ByNames returns the indexes with the given case-insensitive names, or all indexes if names is
 // empty. The error is a *MissingError.
-func (s *Set) ByNames(names []string) ([]Listed, error) {
+func (s *Set) ByNames(names []string) ([]ListedIndex, error) {
 	l := s.list.Load()
 	if len(names) == 0 {
 		return l.listed, nil
 	}
-	list := make([]Listed, 0, len(names))
+	list := make([]ListedIndex, 0, len(names))
 	for _, name := range names {
-		i := slices.IndexFunc(l.listed, func(x Listed) bool { return foldName(x.name) == foldName(name) })
+		i := slices.IndexFunc(l.listed, func(x ListedIndex) bool { return foldName(x.name) == foldName(name) })
 		if i < 0 {
 			return nil, &MissingError{Name: name}
 		}
@@ -38,7 +38,7 @@ func (s *Set) ByNames(names []string) ([]Listed, error) {
 
 // Definition returns the definition of the index under its listed name. The caller must not modify
 // it.
-func (x Listed) Definition() *Definition {
+func (x ListedIndex) Definition() *Definition {
 	d := x.Index.Definition()
 	d.Name = x.name
 	return d
@@ -46,17 +46,17 @@ func (x Listed) Definition() *Definition {
 
 // Environment returns the listed name of the index, the name of its directory, and its storage
 // environment, for inspection. env is nil if it could not be opened.
-func (x Listed) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
+func (x ListedIndex) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
 // Stats is like Index.Stats with the listed name.
-func (x Listed) Stats() (Stats, error) { return x.withListedName(x.stats(false)) }
+func (x ListedIndex) Stats() (Stats, error) { return x.withListedName(x.stats(false)) }
 
 // DetailedStats is like Index.DetailedStats with the listed name.
-func (x Listed) DetailedStats() (Stats, error) { return x.withListedName(x.stats(true)) }
+func (x ListedIndex) DetailedStats() (Stats, error) { return x.withListedName(x.stats(true)) }
 
 // withListedName sets the listed name in st. It suppresses the error of an index that was removed
 // after it was listed.
-func (x Listed) withListedName(st Stats, err error) (Stats, error) {
+func (x ListedIndex) withListedName(st Stats, err error) (Stats, error) {
 	st.Name = x.name
 
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {
@@ -67,7 +67,7 @@ func (x Listed) withListedName(st Stats, err error) (Stats, error) {
 
 // Failures returns the most recent indexing errors, oldest first. It returns none, and no error,
 // for an index that was removed after it was listed.
-func (x Listed) Failures() ([]Failure, error) {
+func (x ListedIndex) Failures() ([]Failure, error) {
 	list, err := x.Index.Failures()
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {
 		return nil, nil

@@ -20,11 +20,11 @@ type mapContext struct {
 	tx       storage.Tx
 	document docstore.Document // the document that is being mapped, or that owns the extension item being mapped
 
-	exchange CompareExchangeSnapshot // nil if no map reads compare-exchange values
+	compareExchange CompareExchangeSnapshot // nil if no map reads compare-exchange values
 
 	// reports whether a collection derives from the index's output; nil if there is no output
-	produces      func(collection string) bool
-	producesCache map[string]bool // results of produces in the current batch
+	producesCollection func(collection string) bool
+	producesCache      map[string]bool // results of producesCollection in the current batch
 
 	loaded []reference // the references that the maps of the current item have loaded, without duplicates
 	// err is the first error that is not specific to the item, such as a failed read. It ends the
@@ -73,7 +73,7 @@ func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 			collection)
 	}
 	if id != "" {
-		c.addReference(reference{id: string(docstore.Folded(id)), collection: foldName(collection)})
+		c.addReference(reference{id: string(docstore.FoldCase(id)), collection: foldName(collection)})
 	}
 	return c.Peek(id, collection)
 }
@@ -156,15 +156,15 @@ func (c *mapContext) Attachment(id, name string) (content []byte, found bool, er
 	return content, err == nil, c.recordError(err)
 }
 
-// isOwnOutput reports whether a collection derives from the index's output. It calls c.produces at
-// most once per collection and batch.
+// isOwnOutput reports whether a collection derives from the index's output. It calls
+// c.producesCollection at most once per collection and batch.
 func (c *mapContext) isOwnOutput(collection string) bool {
-	if c.produces == nil {
+	if c.producesCollection == nil {
 		return false
 	}
 	own, known := c.producesCache[collection]
 	if !known {
-		own = c.produces(collection)
+		own = c.producesCollection(collection)
 		if c.producesCache == nil {
 			c.producesCache = map[string]bool{}
 		}

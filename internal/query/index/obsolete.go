@@ -4,12 +4,12 @@ import (
 	"time"
 )
 
-// Obsolete returns the auto-indexes that are no longer needed: another index has served all of
-// their queries for a while, or they have not been queried for a long time although other indexes
-// have. Their definitions are in the database record, so the caller must propose their removal to
-// the cluster. The caller should call Obsolete again after the returned duration, or earlier if
-// BuiltSignal fires.
-func (s *Set) Obsolete() (names []string, next time.Duration) {
+// ObsoleteAutoIndexes returns the auto-indexes that are no longer needed: another index has served
+// all of their queries for a while, or they have not been queried for a long time although other
+// indexes have. Their definitions are in the database record, so the caller must propose their
+// removal to the cluster. The caller should call ObsoleteAutoIndexes again after the returned
+// duration, or earlier if BuiltSignal fires.
+func (s *Set) ObsoleteAutoIndexes() (names []string, next time.Duration) {
 	next = idleAfter
 	now := s.opts.Now()
 	indexes := s.list.Load().all
@@ -18,7 +18,7 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 		if a == nil || x.isReplacement.Load() {
 			continue
 		}
-		if x.idleDuration() >= deletedAfter {
+		if x.idleDuration() >= deleteUnusedAfter {
 			names = append(names, a.Name)
 			continue
 		}
@@ -42,7 +42,7 @@ func (x *Index) supersededSince(indexes []*Index) (since time.Time, ok bool) {
 		if wider == nil || other == x || other.IsTemporary() || other.isReplacement.Load() || !a.supersededBy(wider) {
 			continue
 		}
-		if status, _ := other.currentStatus(); status.built && status.err == nil && (!ok || status.builtAt.Before(since)) {
+		if status, _ := other.currentStatus(); status.initialBuildDone && status.err == nil && (!ok || status.builtAt.Before(since)) {
 			since, ok = status.builtAt, true
 		}
 	}

@@ -33,13 +33,14 @@ func (s *Set) storageOptions(dir string) storage.Options {
 	}
 }
 
-// errMismatch reports that the index in a directory does not match the documents of this database.
-var errMismatch = errors.New("the index was built from different documents")
+// errDatabaseMismatch reports that the index in a directory does not match the documents of this
+// database.
+var errDatabaseMismatch = errors.New("the index was built from different documents")
 
 // openIndex opens the index in dir with the spec sp, and starts its loop. The caller passes a zero
 // sp for an index that is about to be replaced; its spec is then read from the directory. If the
-// index in dir does not match the documents (errMismatch), openIndex deletes it and starts with an
-// empty one.
+// index in dir does not match the documents (errDatabaseMismatch), openIndex deletes it and starts
+// with an empty one.
 //
 // If opening fails, openIndex still returns an Index, which reports the error to every query. It
 // also logs the error, unless the error is transient and the previous attempt to open dir failed
@@ -51,7 +52,7 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 	}
 	x.openedAt, x.paused = s.opts.Now().UnixNano(), s.paused.Load()
 	err := s.openEnvironment(x, sp, s.storageOptions(dir))
-	if errors.Is(err, errMismatch) {
+	if errors.Is(err, errDatabaseMismatch) {
 		s.opts.Logger.Info("index belongs to other data, rebuilding it", "index", sp.name())
 		s.removeDirectory(dir)
 		err = s.openEnvironment(x, sp, s.storageOptions(dir))
@@ -98,8 +99,8 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 		return err
 	}
 	x.mapCtx.store = s.store
-	if x.program.output != "" {
-		x.mapCtx.produces = x.producesCollection
+	if x.program.outputCollection != "" {
+		x.mapCtx.producesCollection = x.producesCollection
 	}
 	return x.resetSink()
 }
@@ -114,7 +115,7 @@ func (x *Index) loadOrInit(sp spec) error {
 		}
 		initialized = true
 		if string(database) != x.set.opts.DatabaseID {
-			return errMismatch
+			return errDatabaseMismatch
 		}
 		return x.loadState(tx, sp)
 	})
@@ -169,19 +170,20 @@ func firstError(err, fallback error) error {
 	return fallback
 }
 
-// checkConsistency returns errMismatch if the index is ahead of the documents, or is so far behind
-// that tombstones it needs have been purged. The latter happens if older index files were restored.
+// checkConsistency returns errDatabaseMismatch if the index is ahead of the documents, or is so far
+// behind that tombstones it needs have been purged. The latter happens if older index files were
+// restored.
 func (x *Index) checkConsistency() error {
 	store := x.set.store
 	return x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
 		if err != nil || x.progress.extensionEtag > last {
-			return firstError(err, errMismatch)
+			return firstError(err, errDatabaseMismatch)
 		}
 		for _, c := range x.progress.cursors {
 			purged, err := store.CollectionPurgedEtag(tx, c.collection)
 			if err != nil || max(c.documentEtag, c.tombstoneEtag) > last || c.tombstoneEtag < purged {
-				return firstError(err, errMismatch)
+				return firstError(err, errDatabaseMismatch)
 			}
 		}
 		return nil

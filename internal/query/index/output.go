@@ -108,7 +108,7 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 // writePendingOutput writes one batch of pending output documents or, if none are pending, calls
 // removeLeftoverOutput. It reports whether more work may remain.
 func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
-	if x.program.output == "" || x.isReplacement.Load() {
+	if x.program.outputCollection == "" || x.isReplacement.Load() {
 		return false, nil
 	}
 	docs, err := x.nextPendingOutput()
@@ -150,7 +150,7 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 			doc := OutputDocument{ID: string(cursor.Key())}
 			var err error
 			if group, ok := reduce.ParseGroupID(string(cursor.Value())); ok {
-				doc.Collection = x.program.output
+				doc.Collection = x.program.outputCollection
 				doc.Data, err = x.buildOutputDocument(results, group)
 			} else {
 				if pattern := x.program.outputRefs; pattern != nil {
@@ -176,14 +176,14 @@ func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (
 		return nil, err
 	}
 	text := result.AppendJSON(nil)
-	return finishOutputDocument(text[:len(text)-1], x.program.output)
+	return finishOutputDocument(text[:len(text)-1], x.program.outputCollection)
 }
 
 // removeLeftoverOutput deletes one batch of leftovers from the output collections: documents
 // written by previous indexes but not produced by this one. Once it finds none, it records
 // outputCleanedKey and does nothing from then on.
 func (x *Index) removeLeftoverOutput(ctx context.Context) (more bool, err error) {
-	if x.outputCleaned || !x.Built() {
+	if x.outputCleaned || !x.InitialBuildDone() {
 		return false, nil
 	}
 	var leftovers []OutputDocument
@@ -193,7 +193,7 @@ func (x *Index) removeLeftoverOutput(ctx context.Context) (more bool, err error)
 			return err
 		}
 		outputs, _ := tx.Tree(outputTree)
-		leftovers, err = x.findLeftoverOutput(x.program.output, func(id string) (bool, error) {
+		leftovers, err = x.findLeftoverOutput(x.program.outputCollection, func(id string) (bool, error) {
 			_, known, err := outputs.Get([]byte(foldName(id)))
 			return known, err
 		})
@@ -274,7 +274,7 @@ func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 		return nil
 	}
 	for _, x := range s.list.Load().all {
-		if foldName(x.Name()) == foldName(d.Name) && foldName(x.program.output) == foldName(d.OutputReduceToCollection) {
+		if foldName(x.Name()) == foldName(d.Name) && foldName(x.program.outputCollection) == foldName(d.OutputReduceToCollection) {
 			return nil
 		}
 	}
@@ -306,10 +306,10 @@ func (s *Set) findDependencyPath(p *program, d *Definition, collection string, p
 	}
 	for _, x := range s.list.Load().all {
 		visited := slices.ContainsFunc(prefix, func(s dependencyEdge) bool { return s.index == x.Name() })
-		if x.program.output == "" || visited || foldName(x.Name()) == foldName(d.Name) || !x.program.reads(collection) {
+		if x.program.outputCollection == "" || visited || foldName(x.Name()) == foldName(d.Name) || !x.program.reads(collection) {
 			continue
 		}
-		if path := s.findDependencyPath(p, d, x.program.output, append(prefix, dependencyEdge{collection, x.Name()})); path != nil {
+		if path := s.findDependencyPath(p, d, x.program.outputCollection, append(prefix, dependencyEdge{collection, x.Name()})); path != nil {
 			return path
 		}
 	}
@@ -320,7 +320,7 @@ func (s *Set) findDependencyPath(p *program, d *Definition, collection string, p
 // directly or through other indexes. collection must be lowercase. An empty name means any
 // collection, for which the result is always true.
 func (x *Index) producesCollection(collection string) bool {
-	reached := []string{foldName(x.program.output)}
+	reached := []string{foldName(x.program.outputCollection)}
 	if pattern := x.program.outputRefs; pattern != nil {
 		reached = append(reached, foldName(pattern.collection))
 	}
@@ -329,7 +329,7 @@ func (x *Index) producesCollection(collection string) bool {
 			return true
 		}
 		for _, other := range x.set.list.Load().all {
-			output := foldName(other.program.output)
+			output := foldName(other.program.outputCollection)
 			if output != "" && !slices.Contains(reached, output) && other.program.reads(reached[i]) {
 				reached = append(reached, output)
 			}

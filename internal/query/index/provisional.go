@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Provisional returns the provisional index for req, and creates it if necessary. Such an index is
-// needed only because a query uses a field that no document has, which is probably a typo. This
-// happens if the query groups by or sums that field, or uses no other field and its collection has
-// no auto-index; see docs/internals/adr/0092-absent-fields.md.
+// EnsureProvisional returns the provisional index for req, and creates it if necessary. Such an
+// index is needed only because a query uses a field that no document has, which is probably a typo.
+// This happens if the query groups by or sums that field, or uses no other field and its collection
+// has no auto-index; see docs/internals/adr/0092-absent-fields.md.
 //
 // The index exists only on this node, Find ignores it, and DropUnusedProvisional removes it.
-// Provisional returns nil if there are too many such indexes.
-func (s *Set) Provisional(req Requirements) (*Index, error) {
+// EnsureProvisional returns nil if there are too many such indexes.
+func (s *Set) EnsureProvisional(req Requirements) (*Index, error) {
 	a := newAutoDefinition(req)
 	a.Requirements.Collection = foldName(a.Requirements.Collection)
 	// The name includes a hash of the requirements. Index names are case-insensitive and field
@@ -31,14 +31,14 @@ func (s *Set) Provisional(req Requirements) (*Index, error) {
 	if s.closed {
 		return nil, &RemovedError{Name: a.Name}
 	}
-	if _, ok := s.desired[name]; !ok {
+	if _, ok := s.desiredSpecs[name]; !ok {
 		desired := s.provisionalSpecsLocked()
 		if len(desired) == provisionalMax {
 			return nil, nil
 		}
 		desired[name] = s.analyzers.resolve(spec{automatic: a, provisional: true})
-		maps.Copy(desired, s.desired)
-		s.desired = desired
+		maps.Copy(desired, s.desiredSpecs)
+		s.desiredSpecs = desired
 	}
 	err := s.reconcileLocked()
 	return s.list.Load().byName[name], err
@@ -47,7 +47,7 @@ func (s *Set) Provisional(req Requirements) (*Index, error) {
 // provisionalSpecsLocked returns the desired provisional indexes, by name.
 func (s *Set) provisionalSpecsLocked() map[string]spec {
 	specs := map[string]spec{}
-	for name, sp := range s.desired {
+	for name, sp := range s.desiredSpecs {
 		if sp.provisional {
 			specs[name] = sp
 		}
@@ -57,18 +57,18 @@ func (s *Set) provisionalSpecsLocked() map[string]spec {
 
 // DropUnusedProvisional removes the provisional indexes that have not been queried for idleAfter.
 // If an index was dropped before and has been needed again, its query comes from an application and
-// not from a typo, so the index is kept for deletedAfter, like any other auto-index.
+// not from a typo, so the index is kept for deleteUnusedAfter, like any other auto-index.
 func (s *Set) DropUnusedProvisional() error {
 	now := s.opts.Now().UnixNano()
 	return s.dropProvisionalIf(func(x *Index, name string) bool {
 		unused := time.Duration(now - max(x.queriedAt.Load(), x.openedAt))
-		if unused < idleAfter || s.dropped[name] && unused < deletedAfter {
+		if unused < idleAfter || s.droppedProvisional[name] && unused < deleteUnusedAfter {
 			return false
 		}
-		if s.dropped == nil || len(s.dropped) == droppedMax {
-			s.dropped = map[string]bool{}
+		if s.droppedProvisional == nil || len(s.droppedProvisional) == droppedProvisionalMax {
+			s.droppedProvisional = map[string]bool{}
 		}
-		s.dropped[name] = true
+		s.droppedProvisional[name] = true
 		return true
 	})
 }
@@ -87,16 +87,16 @@ func (s *Set) DeleteProvisional(name string) (deleted bool, err error) {
 func (s *Set) dropProvisionalIf(shouldDrop func(x *Index, name string) bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	desired := maps.Clone(s.desired)
+	desired := maps.Clone(s.desiredSpecs)
 	for name := range s.provisionalSpecsLocked() {
 		if x := s.list.Load().byName[name]; x != nil && shouldDrop(x, name) {
 			delete(desired, name)
 		}
 	}
-	if len(desired) == len(s.desired) {
+	if len(desired) == len(s.desiredSpecs) {
 		return nil
 	}
-	s.desired = desired
+	s.desiredSpecs = desired
 	return s.reconcileLocked()
 }
 

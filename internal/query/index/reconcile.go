@@ -26,7 +26,7 @@ func (s *Set) ApplyDefinitions(static, automatic []byte) error {
 		desired[name] = s.analyzers.resolve(sp)
 	}
 	maps.Copy(desired, s.provisionalSpecsLocked())
-	s.desired = desired
+	s.desiredSpecs = desired
 	return errors.Join(err, s.reconcileLocked())
 }
 
@@ -70,7 +70,7 @@ func parseSpecs(static, automatic []byte) (map[string]spec, error) {
 	return specs, errs
 }
 
-// reconcileLocked opens, replaces and removes indexes until they match s.desired.
+// reconcileLocked opens, replaces and removes indexes until they match s.desiredSpecs.
 func (s *Set) reconcileLocked() error {
 	indexes := slices.Clone(s.list.Load().all)
 	if !s.opened {
@@ -83,14 +83,14 @@ func (s *Set) reconcileLocked() error {
 	s.retainDeletedAnalyzers(indexes)
 	var kept, removed []*Index
 	for _, x := range indexes {
-		sp, ok := s.desired[foldName(x.Name())]
+		sp, ok := s.desiredSpecs[foldName(x.Name())]
 		if !ok || x.isReplacement.Load() && !x.matchesSpec(sp) {
 			removed = append(removed, x)
 			continue
 		}
 		kept = append(kept, x)
 	}
-	for name, sp := range s.desired {
+	for name, sp := range s.desiredSpecs {
 		kept = s.ensureIndex(kept, name, sp)
 	}
 	s.publishList(kept)
@@ -188,7 +188,7 @@ func (s *Set) openExisting() ([]*Index, error) {
 		s.lastGeneration = max(s.lastGeneration, d.generation)
 	}
 	var indexes []*Index
-	for name, sp := range s.desired {
+	for name, sp := range s.desiredSpecs {
 		nameHash := shortHash(name)
 		indexes = append(indexes, s.openVersions(sp, byName[nameHash])...)
 		delete(byName, nameHash)
@@ -212,7 +212,7 @@ func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 		case current == nil && d.fingerprintHash == shortHash(sp.fingerprint()):
 			current = s.openIndex(sp, d.name)
 		case old == nil:
-			old = s.openOld(d)
+			old = s.openOutdated(d)
 		default:
 			s.removeDirectory(d.name)
 		}
@@ -223,9 +223,9 @@ func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 	return slices.DeleteFunc([]*Index{current, old}, func(x *Index) bool { return x == nil })
 }
 
-// openOld opens an outdated index with its stored definition. If the index is unusable, openOld
-// deletes it and returns nil.
-func (s *Set) openOld(d directory) *Index {
+// openOutdated opens an outdated index with its stored definition. If the index is unusable,
+// openOutdated deletes it and returns nil.
+func (s *Set) openOutdated(d directory) *Index {
 	x := s.openIndex(spec{}, d.name)
 	if x.isOpenDeferred() { // keep the files for the next attempt
 		x.close()
@@ -269,7 +269,7 @@ func (s *Set) swapReadyReplacementsLocked() {
 			continue
 		}
 		status, _ := x.currentStatus()
-		if old := s.list.Load().byName[foldName(x.Name())]; status.built && status.err == nil || old == nil || old.hasFailed() {
+		if old := s.list.Load().byName[foldName(x.Name())]; status.initialBuildDone && status.err == nil || old == nil || old.hasFailed() {
 			indexes = s.replaceLocked(indexes, x)
 		}
 	}

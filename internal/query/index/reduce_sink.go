@@ -14,14 +14,14 @@ import (
 // reduceSink is the sink of a map-reduce index. The entries that queries search are the reduce
 // results. Each is indexed under its reduce.GroupID, as a string, in place of a document ID.
 type reduceSink struct {
-	groups     groupWriter
-	results    *inverted.Writer
-	aliases    map[string][]string
-	output     string // the output collection; see output.go
-	outputRefs *outputRefPattern
-	pending    []pendingOutput
-	names      []string // field names of the previous result, which the next one usually shares
-	entries    [1]entry.Entry
+	groups           groupWriter
+	results          *inverted.Writer
+	aliases          map[string][]string
+	outputCollection string // the output collection; see output.go
+	outputRefs       *outputRefPattern
+	pending          []pendingOutput
+	names            []string // field names of the previous result, which the next one usually shares
+	entries          [1]entry.Entry
 }
 
 // groupWriter adds the map results of documents to their groups. It is one of the writers of
@@ -56,11 +56,11 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 	fail := func(err error) { b.recordFailure("", actionReduce, err) }
 	err := s.groups.Flush(ctx, tx, func(c reduce.Change) error {
 		b.stats.Groups++
-		b.next.groups.attempts++
+		b.nextProgress.groups.attempts++
 		if c.Err != nil {
 			fail(c.Err)
 		}
-		if s.output != "" {
+		if s.outputCollection != "" {
 			s.pending = append(s.pending, s.buildPendingOutput(&c, fail))
 		}
 		if c.Result == nil {
@@ -90,7 +90,7 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 // buildPendingOutput returns the output document for a changed group. It calls fail if the ID of
 // the reference document cannot be computed.
 func (s *reduceSink) buildPendingOutput(c *reduce.Change, fail func(error)) pendingOutput {
-	d := newPendingOutput(s.output, c)
+	d := newPendingOutput(s.outputCollection, c)
 	if s.outputRefs != nil && d.hasResult {
 		var err error
 		if d.refID, err = s.outputRefs.documentID(c.Result); err != nil {
@@ -129,13 +129,13 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 	p.options, p.aliases = autoFieldOptions(req), map[string][]string{}
 	m := &autoReduceMap{collection: req.Collection}
 	for _, k := range req.GroupBy {
-		def.Keys = append(def.Keys, reduce.Key{Name: k.Name(), Path: k.Path, Whole: k.Array})
+		def.Keys = append(def.Keys, reduce.Key{Name: k.Name(), Path: k.Path, WholeArray: k.Array})
 		m.add(k.Name(), k.Path)
 	}
 	for _, f := range req.Fields {
 		switch f.Kind {
 		case Count:
-			def.Count = f.Name()
+			def.CountField = f.Name()
 		case Sum:
 			def.Sums = append(def.Sums, reduce.Sum{Name: f.Name(), Path: f.Path})
 			fallthrough
@@ -151,7 +151,7 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 	p.fields = m.names
 	p.add(m)
 	if req.needsRows() {
-		def := reduce.Aggregates{Keys: def.Keys, Count: def.Count, Fields: aggregates}
+		def := reduce.Aggregates{Keys: def.Keys, CountField: def.CountField, Fields: aggregates}
 		p.newGroupWriter = func() groupWriter { return aggregatesGroupWriter{reduce.NewAggregatesWriter(def)} }
 		return
 	}

@@ -42,13 +42,13 @@ func (b *batch) recordReferences(refs itemReferences) {
 	}
 	x.hasReferences = true
 	x.wakeOnAnyWrite.Store(true)
-	refs.id, refs.loaded = string(docstore.Folded(refs.id)), slices.Clone(refs.loaded)
+	refs.id, refs.loaded = string(docstore.FoldCase(refs.id)), slices.Clone(refs.loaded)
 	b.references = append(b.references, refs)
 	for _, r := range refs.loaded {
 		// The cursor of a newly referenced collection starts at the batch's snapshot: the map
 		// loaded the document from that snapshot, so only later changes matter.
-		if !r.isCompareExchange() && !b.next.follows(r.collection, true) {
-			c := b.next.ensureCursor(r.collection, true)
+		if !r.isCompareExchange() && !b.nextProgress.follows(r.collection, true) {
+			c := b.nextProgress.ensureCursor(r.collection, true)
 			c.documentEtag, c.tombstoneEtag = b.snapshotEtag, b.snapshotEtag
 		}
 	}
@@ -128,8 +128,8 @@ func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) e
 		return nil
 	}
 	store := x.set.store
-	for i := range b.next.cursors {
-		c := &b.next.cursors[i]
+	for i := range b.nextProgress.cursors {
+		c := &b.nextProgress.cursors[i]
 		if !c.referenced {
 			continue
 		}
@@ -165,7 +165,7 @@ func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) e
 
 // scheduleReferrers schedules the referrers of a document for remapping, if it has any.
 func (b *batch) scheduleReferrers(id string) error {
-	referenced := string(docstore.Folded(id))
+	referenced := string(docstore.FoldCase(id))
 	next, err := nextReferrer(b.indexTx, referenced, "")
 	if next != "" {
 		b.setRemap(referenced, "")

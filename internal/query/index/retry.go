@@ -11,7 +11,7 @@ import (
 
 // A full disk or a shortage of file descriptors never stops an index permanently. The maintenance
 // goroutine retries an index that could not be opened, and an index that could not write retries by
-// itself. Both back off exponentially, up to retryMax.
+// itself. Both back off exponentially, up to retryBackoffMax.
 
 // isOpenDeferred reports whether opening the index failed with a transient error.
 func (x *Index) isOpenDeferred() bool { return x.env == nil && vfs.IsTransient(x.openError) }
@@ -74,19 +74,19 @@ func (s *Set) runMaintenance() {
 
 // nextBackoff returns the wait before the next retry, given the previous wait.
 func nextBackoff(previous time.Duration) time.Duration {
-	return retry.Backoff{Min: retryMin, Max: retryMax}.Next(previous)
+	return retry.Backoff{Min: retryBackoffMin, Max: retryBackoffMax}.Next(previous)
 }
 
 // waitToRetry waits after a failed write and then discards the buffered entries. It always waits
-// for retryMin, and then until the loop is woken or the growing backoff expires. shouldRetry is
-// false if ctx is canceled, or if the index cannot continue, in which case err is set.
+// for retryBackoffMin, and then until the loop is woken or the growing backoff expires. shouldRetry
+// is false if ctx is canceled, or if the index cannot continue, in which case err is set.
 func (x *Index) waitToRetry(ctx context.Context) (shouldRetry bool, err error) {
 	x.backoff = nextBackoff(x.backoff)
 	for {
-		if retry.Sleep(ctx, retryMin) != nil {
+		if retry.Sleep(ctx, retryBackoffMin) != nil {
 			return false, nil
 		}
-		timer := time.NewTimer(x.backoff - retryMin)
+		timer := time.NewTimer(x.backoff - retryBackoffMin)
 		select {
 		case <-x.wakeCh:
 		case <-timer.C:

@@ -12,9 +12,9 @@ import (
 )
 
 // series is a time series whose segments are being mapped. The maps see a segment as a
-// timeseries.Piece: the time range of the series that the segment is responsible for. keyPrefix
-// (seriesKey in parameter lists) is the common prefix of the item keys of its segments; see
-// makeItemKey.
+// timeseries.SegmentRange: the time range of the series that the segment is responsible for.
+// keyPrefix (seriesKey in parameter lists) is the common prefix of the item keys of its segments;
+// see makeItemKey.
 type series struct {
 	document  docstore.Document
 	keyPrefix string
@@ -129,7 +129,7 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 		}
 		from = &key
 	}
-	piece, ok, err := s.view.PieceAfter(from)
+	piece, ok, err := s.view.SegmentRangeAfter(from)
 	if err != nil || !ok {
 		return "", err
 	}
@@ -138,8 +138,8 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 
 // mapWrittenSegment maps a segment that was written, and removes the indexed segments that it has
 // replaced. If the segment's first timestamp also occurs in the previous segment (see
-// timeseries.Piece.Shared), the previous segment is mapped again too. A series that is not indexed
-// yet is mapped entirely.
+// timeseries.SegmentRange.OverlapsPrev), the previous segment is mapped again too. A series that is
+// not indexed yet is mapped entirely.
 func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, segmentKey timeseries.Key) error {
 	if b.extensions.fullyMapped[seriesKey] {
 		return nil
@@ -159,7 +159,7 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, segment
 		}
 		return b.mapEntireSeries(ctx, seriesKey)
 	}
-	piece, ok, err := s.view.Piece(segmentKey)
+	piece, ok, err := s.view.SegmentRange(segmentKey)
 	if err != nil || !ok {
 		return err
 	}
@@ -167,24 +167,24 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, segment
 		return err
 	}
 	for err == nil && ok {
-		if err = b.mapSegment(ctx, &s, &piece); err != nil || !piece.Shared {
+		if err = b.mapSegment(ctx, &s, &piece); err != nil || !piece.OverlapsPrev {
 			return err
 		}
-		piece, ok, err = s.view.Piece(*piece.Before)
+		piece, ok, err = s.view.SegmentRange(*piece.PrevKey)
 	}
 	return err
 }
 
 // removeReplacedSegments removes the indexed segments between the two neighbors of p, other than p
 // itself.
-func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
+func (b *batch) removeReplacedSegments(s *series, p *timeseries.SegmentRange) error {
 	pieceKey := s.keyPrefix + string(timeseries.AppendKey(nil, p.Key))
 	from, to := s.keyPrefix, ""
-	if p.Before != nil {
-		from += string(timeseries.AppendKey(nil, *p.Before)) + "\x00"
+	if p.PrevKey != nil {
+		from += string(timeseries.AppendKey(nil, *p.PrevKey)) + "\x00"
 	}
-	if p.After != nil {
-		to = s.keyPrefix + string(timeseries.AppendKey(nil, *p.After))
+	if p.NextKey != nil {
+		to = s.keyPrefix + string(timeseries.AppendKey(nil, *p.NextKey))
 	}
 	var replaced []string
 	if err := b.forEachIndexedItem(s.keyPrefix, from, func(itemKey string, _ []byte) bool {
@@ -207,7 +207,7 @@ func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
 }
 
 // mapSegment rebuilds the index entries of one segment.
-func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) error {
+func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.SegmentRange) error {
 	value, err := segmentValue(s, p)
 	if err != nil {
 		return err
@@ -222,7 +222,7 @@ func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) 
 
 // segmentValue returns the value that maps receive for a segment, as described at entry.Item. It
 // returns nil if the segment has no time series entries.
-func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
+func segmentValue(s *series, p *timeseries.SegmentRange) (jsondoc.Doc, error) {
 	if p.From > p.To {
 		return nil, nil
 	}

@@ -31,18 +31,18 @@ type DocumentSource interface {
 // Options configures a Set. All fields are required, except Logger, Encryption, the limits, and the
 // fields whose comments explain nil.
 type Options struct {
-	Database   string // name of the database, for logging
-	DatabaseID string // indexes that belong to another database ID are not used
-	FS         vfs.FS
-	Dir        string // holds one directory per index; created with the first index
-	Now        func() time.Time
-	Rand       *rand.Rand // owned by the Set after Open
-	Logger     *slog.Logger
-	Documents  DocumentSource
-	Changes    *changes.Hub          // receives index events; may be nil
-	Encryption *storage.Encryption   // the documents' encryption, which also applies to the indexes
-	Scripts    *script.Engine        // runs JavaScript definitions; if nil, they are rejected
-	Values     CompareExchangeSource // compare-exchange values; if nil, definitions that read them are rejected
+	Database        string // name of the database, for logging
+	DatabaseID      string // indexes that belong to another database ID are not used
+	FS              vfs.FS
+	Dir             string // holds one directory per index; created with the first index
+	Now             func() time.Time
+	Rand            *rand.Rand // owned by the Set after Open
+	Logger          *slog.Logger
+	Documents       DocumentSource
+	Changes         *changes.Hub          // receives index events; may be nil
+	Encryption      *storage.Encryption   // the documents' encryption, which also applies to the indexes
+	Scripts         *script.Engine        // runs JavaScript definitions; if nil, they are rejected
+	CompareExchange CompareExchangeSource // compare-exchange values; if nil, definitions that read them are rejected
 	// stores output documents; if nil, definitions with an output collection are rejected
 	OutputWriter OutputWriter
 
@@ -77,14 +77,14 @@ type Set struct {
 	list  atomic.Pointer[indexList]
 
 	paused        atomic.Bool   // all indexes were paused with Set.Pause
-	mapped        atomic.Int64  // documents mapped by all indexes
+	mappedCount   atomic.Int64  // documents mapped by all indexes
 	urgentCount   atomic.Int32  // number of high-priority indexes that have work
 	queriedAt     atomic.Int64  // time of the last query on any index, in Unix nanoseconds
 	maintenanceCh chan struct{} // capacity 1; wakes the maintenance goroutine
 
-	presence  *schema.Presence
-	watchesMu sync.Mutex // serializes changes to the watches field
-	watches   atomic.Pointer[[]*FieldWatch]
+	fieldPresence *schema.Presence
+	watchesMu     sync.Mutex // serializes changes to the watches field
+	watches       atomic.Pointer[[]*FieldWatch]
 
 	builtCh       chan struct{}   // capacity 1; see BuiltSignal
 	ctx           context.Context //nolint:containedctx // Close cancels it to stop the goroutines
@@ -98,15 +98,15 @@ type Set struct {
 	lastGeneration int      // the highest generation of any directory
 	retired        []*Index // waiting to be deleted
 	// the specs for which indexes should exist, by lowercase name; see reconcileLocked
-	desired   map[string]spec
-	dropped   map[string]bool // lowercase names of the provisional indexes that were dropped as unused
-	analyzers customAnalyzers
+	desiredSpecs       map[string]spec
+	droppedProvisional map[string]bool // lowercase names of the provisional indexes that were dropped as unused
+	analyzers          customAnalyzers
 }
 
 // indexList is an immutable list of the open indexes. Every change publishes a new one.
 type indexList struct {
 	all          []*Index            // sorted by listed name; see Index.listedName
-	listed       []Listed            // the same indexes with their listed names
+	listed       []ListedIndex       // the same indexes with their listed names
 	byName       map[string]*Index   // by lowercase listed name
 	byCollection map[string][]*Index // by lowercase collection: the indexes that a write to it wakes
 }
@@ -125,7 +125,7 @@ func Open(o Options) *Set {
 		inMemorySlots: make(chan struct{}, inMemoryBuildsMax),
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.presence = schema.NewPresence(s.store.Documents(), o.Documents.View)
+	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})
 	s.maintenance.Go(s.runMaintenance)
 	return s
@@ -208,7 +208,7 @@ func (s *Set) publishList(indexes []*Index) {
 	slices.SortFunc(indexes, func(a, b *Index) int { return strings.Compare(foldName(a.listedName()), foldName(b.listedName())) })
 	for _, x := range indexes {
 		l.byName[foldName(x.listedName())] = x
-		l.listed = append(l.listed, Listed{x, x.listedName()})
+		l.listed = append(l.listed, ListedIndex{x, x.listedName()})
 		for _, source := range x.program.sources {
 			if source.Collection == "" {
 				x.wakeOnAnyWrite.Store(true)

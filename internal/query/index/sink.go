@@ -43,7 +43,7 @@ func (p *program) openSink(env *storage.Env, totalCache *inverted.TotalCache) (s
 		}
 		writer.UseCache(totalCache, tx)
 		if s = (mapSink{writer}); p.newGroupWriter != nil {
-			s = &reduceSink{groups: p.newGroupWriter(), results: writer, aliases: p.aliases, output: p.output, outputRefs: p.outputRefs}
+			s = &reduceSink{groups: p.newGroupWriter(), results: writer, aliases: p.aliases, outputCollection: p.outputCollection, outputRefs: p.outputRefs}
 		}
 		return nil
 	})

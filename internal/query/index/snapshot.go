@@ -50,9 +50,9 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 // rather than documents.
 func (sn *Snapshot) IsMapReduce() bool { return sn.index.program.newGroupWriter != nil }
 
-// OnExtensions reports whether the entries come directly from counters or time series, without a
-// reduce. A document then has one hit for each entry of each of its counters or segments.
-func (sn *Snapshot) OnExtensions() bool {
+// IndexesExtensions reports whether the entries come directly from counters or time series, without
+// a reduce. A document then has one hit for each entry of each of its counters or segments.
+func (sn *Snapshot) IndexesExtensions() bool {
 	return sn.index.program.kind != entry.Documents && !sn.IsMapReduce()
 }
 
@@ -60,7 +60,7 @@ func (sn *Snapshot) OnExtensions() bool {
 // the fields of a query. It returns nil if the index has dynamic fields, and also for an
 // auto-index, which needs no such check because it was chosen for the fields of the query.
 func (sn *Snapshot) Fields() []string {
-	if p := sn.index.program; !p.dynamic && sn.index.spec.Load().static != nil {
+	if p := sn.index.program; !p.hasDynamicFields && sn.index.spec.Load().static != nil {
 		return p.fields
 	}
 	return nil
@@ -70,7 +70,7 @@ func (sn *Snapshot) Fields() []string {
 // is an object with all fields of the entry; it points into a page and is valid until Close. The
 // function is not safe for concurrent use, and its error is a *reduce.CorruptError.
 func (sn *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found bool, err error) {
-	find := sn.groups.Finder()
+	find := sn.groups.ResultFinder()
 	return func(id string) (jsondoc.Doc, bool, error) {
 		group, ok := reduce.ParseGroupID(id)
 		if !ok {
@@ -101,7 +101,7 @@ func (sn *Snapshot) IsStale(documentsTx storage.Tx) (bool, error) {
 		return true, nil
 	}
 	if sn.index.program.readsCompareExchange {
-		if seen, err := getExchangeIndex(sn.tx); err != nil || seen < sn.index.set.opts.Values.LastChange() {
+		if seen, err := getExchangeIndex(sn.tx); err != nil || seen < sn.index.set.opts.CompareExchange.LastChange() {
 			return true, err
 		}
 	}
@@ -149,7 +149,7 @@ func (x *Index) currentExchangeIndex() uint64 {
 	if !x.program.readsCompareExchange {
 		return 0
 	}
-	return x.set.opts.Values.LastChange()
+	return x.set.opts.CompareExchange.LastChange()
 }
 
 // waitFor blocks until the index has processed the writes up to etag and the compare-exchange
@@ -163,7 +163,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) e
 			return status.err
 		case status.closed:
 			return &RemovedError{Name: x.Name()}
-		case status.indexedEtag >= etag && status.indexedExchange >= exchangeIndex:
+		case status.indexedEtag >= etag && status.indexedExchangeIndex >= exchangeIndex:
 			return nil
 		}
 		select {

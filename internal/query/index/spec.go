@@ -15,7 +15,7 @@ type spec struct {
 	static      *Definition
 	automatic   *AutoDefinition
 	temporary   bool // the auto-index is not in the database record yet; see Set.CreateTemporary
-	provisional bool // the auto-index will never be in the database record; see Set.Provisional
+	provisional bool // the auto-index will never be in the database record; see Set.EnsureProvisional
 	// analyzers holds the recipes of the custom analyzers that the static definition uses, as a
 	// JSON object by lowercase name. It is empty if there are none.
 	analyzers string
@@ -113,12 +113,12 @@ func parseSpec(text []byte) (s spec, err error) {
 
 // program is a compiled spec.
 type program struct {
-	kind           entry.Kind // the kind of items that all maps read
-	sources        []*source
-	options        map[string]entry.Options // by field name; used unless an entry.Field has Options of its own
-	fields         []string                 // the fields that entries can have
-	dynamic        bool                     // entries can also have other fields
-	newGroupWriter func() groupWriter       // nil unless this is a map-reduce index
+	kind             entry.Kind // the kind of items that all maps read
+	sources          []*source
+	options          map[string]entry.Options // by field name; used unless an entry.Field has Options of its own
+	fields           []string                 // the fields that entries can have
+	hasDynamicFields bool                     // entries can also have other fields
+	newGroupWriter   func() groupWriter       // nil unless this is a map-reduce index
 	// set for an auto map-reduce index, whose groups store only counts and sums
 	totals *reduce.Totals
 	// additional names under which fields of reduce results are indexed
@@ -127,7 +127,7 @@ type program struct {
 	readsCompareExchange bool              // the maps read compare-exchange values
 
 	dropEmptyEntries bool   // entries without any field are not indexed
-	output           string // the collection that reduce results are written to; empty for none
+	outputCollection string // the collection that reduce results are written to; empty for none
 
 	// These fields cache the last result of collectionMaps, because consecutive documents are
 	// usually in the same collection.
@@ -152,7 +152,7 @@ func (p *program) close() {
 
 // add adds a map to the program.
 func (p *program) add(m entry.Map) {
-	p.dynamic = p.dynamic || m.Dynamic()
+	p.hasDynamicFields = p.hasDynamicFields || m.Dynamic()
 	from := m.Source()
 	from.Collection, from.Name = foldName(from.Collection), foldName(from.Name)
 	for _, s := range p.sources {

@@ -61,9 +61,9 @@ func (s *Set) setAllPaused(paused bool) []*Index {
 // Paused reports whether all indexes were paused with Set.Pause.
 func (s *Set) Paused() bool { return s.paused.Load() }
 
-// Mapped returns the number of documents mapped since the set was opened. A document counts once
-// for each index that maps it.
-func (s *Set) Mapped() int64 { return s.mapped.Load() }
+// MappedCount returns the number of documents mapped since the set was opened. A document counts
+// once for each index that maps it.
+func (s *Set) MappedCount() int64 { return s.mappedCount.Load() }
 
 // Stats holds the statistics of an index.
 type Stats struct {

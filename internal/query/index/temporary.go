@@ -17,13 +17,13 @@ func (s *Set) CreateTemporary(a *AutoDefinition) error {
 	}
 	s.opts.Logger.Warn("building a temporary auto-index, as this node has no contact with a leader of the cluster", "index", a.Name)
 	desired := map[string]spec{foldName(a.Name): s.analyzers.resolve(spec{automatic: a, temporary: true})}
-	maps.Copy(desired, s.desired)
-	s.desired = desired
+	maps.Copy(desired, s.desiredSpecs)
+	s.desiredSpecs = desired
 	return s.reconcileLocked()
 }
 
-// Temporary returns the definitions of the temporary indexes.
-func (s *Set) Temporary() (list []*AutoDefinition) {
+// TemporaryDefinitions returns the definitions of the temporary indexes.
+func (s *Set) TemporaryDefinitions() (list []*AutoDefinition) {
 	for _, x := range s.list.Load().all {
 		if sp := x.spec.Load(); sp.temporary && !x.isReplacement.Load() {
 			list = append(list, sp.automatic)

@@ -81,9 +81,9 @@ func (p *Presence) Hints(ctx context.Context, source Source, queryFields QueryFi
 	return p.computeHints(ctx, source, queryFields, period, cached, ok)
 }
 
-// computeHints is the slow path of Hints. cached is the query's entry in the cache, and isFresh is
-// true if that entry is from the current period. Its hints are then reused if the collection has
-// not changed since.
+// computeHints is the slow path of Hints. cached is the query's entry in the cache, and
+// startedWithoutCommits is true if that entry is from the current period. Its hints are then reused
+// if the collection has not changed since.
 func (p *Presence) computeHints(
 	ctx context.Context, source Source, queryFields QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {

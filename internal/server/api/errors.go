@@ -154,7 +154,7 @@ func statusFor(err error) web.ErrorStatus {
 		status.Code = http.StatusTooManyRequests
 	case web.IsError[*values.TransactionConflictError](err), web.IsError[*clustertx.StaleDocumentError](err):
 		status.Type = exceptionPrefix + "ClusterTransactionConcurrencyException"
-	case web.IsError[*docapi.IncompleteIDError](err), web.IsError[*values.GuardWriteError](err), web.IsError[*docstore.UnsavedError](err):
+	case web.IsError[*docapi.IncompleteIDError](err), web.IsError[*values.GuardWriteError](err), web.IsError[*docstore.MissingRevisionSourceError](err):
 		status.Type = exceptionPrefix + "RavenException"
 	case errors.Is(err, context.Canceled) && web.IsError[*docapi.BulkInsertError](err):
 		status = web.ErrorStatus{

@@ -8,7 +8,7 @@ import (
 
 // checkExclusion rejects a request that should go to another node because this node is excluded:
 // the other nodes refuse it, for example because it was removed from the cluster. excluded is the
-// result of cluster.Cluster.Excluded, and database is the name in the request's path.
+// result of cluster.Cluster.ExclusionError, and database is the name in the request's path.
 //
 // The database and the cluster reject writes by themselves, but a stream or an operation would have
 // started with status 200 by then, and its client would not fail over. Reads from client libraries,

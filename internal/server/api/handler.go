@@ -177,7 +177,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 		return fault.Errorf(fault.Unavailable,
 			"a console script has made this node reject all requests: restart it")
 	}
-	if err := checkExclusion(r, h.server.Cluster().Excluded(), dbName); err != nil {
+	if err := checkExclusion(r, h.server.Cluster().ExclusionError(), dbName); err != nil {
 		return err
 	}
 	raftIndex, err := h.awaitRaftIndex(r)

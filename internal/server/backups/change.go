@@ -43,7 +43,7 @@ func (s *Service) Put(ctx context.Context, database string, task backupdef.Task,
 	if task.TaskID != 0 {
 		old, err = taskconfig.Ref{ID: task.TaskID}.FindBackup(d)
 		if err != nil && !slices.ContainsFunc(
-			taskconfig.InactiveTasks(d, state.RecordBackups),
+			taskconfig.InactiveTasks(d, state.BackupsProperty),
 			func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == task.TaskID },
 		) {
 			return taskconfig.Result{}, err

@@ -233,7 +233,7 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 	}
 	switch local := s.replicas.Find(req.Database, req.DatabaseID); {
 	case local == nil:
-		return resp, schedule.NotStarted(s.cluster.Tag())
+		return resp, schedule.NotStartedError(s.cluster.Tag())
 	case req.Ask == requestStatus:
 		if status, ok := local.backups.Status(req.TaskID); ok {
 			resp.Status = &status

@@ -55,15 +55,15 @@ func AddToRecord(d *state.Database) *state.Database {
 		list = append(list, state.MustMarshal(RedactedBackup(d, b)))
 	}
 	// The error is ignored: a value that is not an array cannot be merged with the tasks.
-	_ = json.Unmarshal(d.Field(state.RecordBackups), &inactive)
-	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, inactive...)))
+	_ = json.Unmarshal(d.Field(state.BackupsProperty), &inactive)
+	return d.WithField(state.BackupsProperty, state.MustMarshal(append(list, inactive...)))
 }
 
 // RemoveFromRecord undoes AddToRecord for a record that a client sends back. It returns an error if
 // the client has changed a task in the record, because ignoring the change would look like success.
 func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessage, error) {
 	return taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
-		if name != state.RecordBackups || value.Kind() != jsondoc.Array {
+		if name != state.BackupsProperty || value.Kind() != jsondoc.Array {
 			return value.Raw(), nil
 		}
 		return filterInactiveTasks(d, value)
@@ -79,7 +79,7 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 	for item := range tasks.Items() {
 		task, _ := backupdef.Parse(item.Raw())
 		b, hasActiveID := d.BackupByID(task.TaskID)
-		isStoredAsInactive := slices.Contains(taskconfig.InactiveTasks(d, state.RecordBackups),
+		isStoredAsInactive := slices.Contains(taskconfig.InactiveTasks(d, state.BackupsProperty),
 			taskconfig.InactiveTask{TaskID: task.TaskID, Name: task.Name, Disabled: task.Disabled})
 		switch {
 		case !hasActiveID || isStoredAsInactive && task.Name != b.Name:

@@ -84,14 +84,14 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definiti
 	if err != nil {
 		return nil, err
 	}
-	cfg := schedule.ConfigOf(def, s.now())
+	cfg := schedule.RunnerConfig(def, s.now())
 	cfg.TaskID, cfg.Name, cfg.Key, cfg.Destinations = b.ID, b.Name, key, taskDestinations(rep.Record, b, def)
 	if limit := s.config.Backup.BytesPerSecond; limit > 0 {
 		cfg.BytesPerSecond = min(cmp.Or(cfg.BytesPerSecond, limit), limit)
 	}
 	opts.DB, opts.Cluster, opts.NodeTag, opts.Open, opts.FS, opts.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
 	opts.Now, opts.Random, opts.Logger, opts.AcquireSlot = s.now, s.random, s.log, s.acquireBackupSlot
-	opts.Pinned = s.pinnedBackups
+	opts.PinnedBackups = s.pinnedBackups
 	opts.DatabaseKey, opts.Keys = rep.Key, rep.ExternalKeys()
 	opts.TempFS, opts.TempDir = s.backupTemp()
 	return schedule.NewRunner(opts, cfg), nil

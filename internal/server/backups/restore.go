@@ -69,7 +69,7 @@ func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *r
 		id, _ := s.cluster.State().DatabaseID(from.Database)
 		return d, key, id, err
 	}
-	return restore.Open(ctx, restore.Options{Open: s.openTarget, Task: task, Pins: pins}, source)
+	return restore.Open(ctx, restore.Options{Open: s.openTarget, ResolveTask: task, Pins: pins}, source)
 }
 
 // StartRestore starts an operation that restores a database on this node. It returns the errors
@@ -190,7 +190,7 @@ func (r *restoration) finish(ctx context.Context) error {
 		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName {
 			continue
 		}
-		if o, _ := record.OngoingByName(t.Task.Name); o.ServerWide && o.Task() == t.Task.TaskName {
+		if o, _ := record.OngoingTaskByName(t.Task.Name); o.ServerWide && o.Task() == t.Task.TaskName {
 			continue
 		}
 		if !t.Task.Paused {

@@ -218,7 +218,7 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsReques
 		Kind: "DocumentsRestore", Description: d.destination.Name(),
 	}, func(ctx context.Context, report func(any)) (result any, err error) {
 		defer d.close()
-		err = d.destination.RunLoad(ctx, func(ctx context.Context) (err error) {
+		err = d.destination.RunBulkLoad(ctx, func(ctx context.Context) (err error) {
 			result, err = s.restoreDocuments(ctx, d, report)
 			return err
 		})
@@ -242,7 +242,7 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 		}
 		result.Result, err = browse.Recover(ctx, b.DB, d.destination, browse.Recovery{
 			Selection: d.selection(), OnlyMissing: d.OnlyMissing, HadGuard: data.HasGuard,
-			Guard: func(ids []string) error {
+			CreateGuards: func(ids []string) error {
 				guards := make([]values.MissingGuard, len(ids))
 				for i, id := range ids {
 					guards[i].ID = id

@@ -87,7 +87,7 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 		return err
 	})
 	if err == nil && data != nil {
-		err = r.backup.LaterClusterData(ctx, r.restorePath, data.AddLater)
+		err = r.backup.LaterClusterData(ctx, r.restorePath, data.AddLaterCapture)
 	}
 	return data, err
 }
@@ -216,7 +216,7 @@ func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	epochs := written.OfReplica(w.tag, w.replicaID)
+	epochs := written.ReplicaEntries(w.tag, w.replicaID)
 	return store.AdvanceKnown(tx, epochs.With(w.tag, last, epochs.Latest(w.tag, w.replicaID).DatabaseID))
 }
 
@@ -227,7 +227,7 @@ func (w *inheritWrites) SizeBytes() int { return 0 }
 // data of the backup. If it is nil, the changes to the database record are taken from the files
 // themselves; see importingCluster.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {
-	opts := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.addNotes(text) }}
+	opts := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, OnNote: func(text string) { r.addNotes(text) }}
 	if data == nil {
 		opts.Cluster = importingCluster{ClusterAccess: r.service.executor.ClusterAccess(db), service: r.service, db: db}
 	} else {
@@ -353,7 +353,7 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opt
 	applyOpts := clusterdata.ApplyOptions{
 		Cluster: r.service.executor.ClusterAccess(db), DB: db, Random: r.service.random, State: r.service.cluster.State(), SkipIndexes: r.request.SkipIndexes,
 	}
-	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsAlone()
+	applyOpts.MayHaveOlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsSingleNode()
 	applyOpts.Point = clusterdata.Point{BeforeTx: r.restorePath.Point.Tx + 1, Time: r.restorePath.Request.Time}
 	// The user asked for a specific transaction, so also omit the cluster data that changed right
 	// after that commit. Such a change may be the mistake that the user wants to undo.

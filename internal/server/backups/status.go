@@ -132,7 +132,7 @@ func (s *Service) summarize(status *Status) {
 		}
 		status.Warnings = append(status.Warnings, t.Status.Warnings(t.Name, now)...)
 	}
-	for _, inactive := range taskconfig.InactiveTasks(status.Record, state.RecordBackups) {
+	for _, inactive := range taskconfig.InactiveTasks(status.Record, state.BackupsProperty) {
 		if !inactive.Disabled {
 			warn(
 				schedule.NotRunning, 0,

@@ -25,7 +25,7 @@ type Snapshot struct {
 // View performs a linearizable read of the documents with the given IDs. It calls read once, with a
 // snapshot that contains every cluster-wide transaction committed before the call, and in which
 // these documents show each transaction either completely or not at all. The argument hold tracks
-// the snapshot, as in database.DB.ViewHeld.
+// the snapshot, as in database.DB.ViewWithHold.
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an error of kind
 // fault.Unavailable.
@@ -56,7 +56,7 @@ func (s *Service) View(ctx context.Context, name string, ids []string, hold *dat
 			return err
 		}
 		var aheadIndex uint64
-		err = db.ViewHeld(hold, "", func(tx *storage.ReadTx) (err error) {
+		err = db.ViewWithHold(hold, "", func(tx *storage.ReadTx) (err error) {
 			snapshot := Snapshot{DB: db, Tx: tx, Guards: guards}
 			if aheadIndex, err = snapshot.indexAheadOfLog(ids); err != nil || aheadIndex > awaited {
 				return err

@@ -140,7 +140,7 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 func (s *Service) setBaseVectors(ctx context.Context, cmd *values.Transaction, loadedVectors []string) error {
 	st := s.cluster.State()
 	record, ok := st.Database(cmd.Name)
-	if !ok || len(cmd.Documents) == 0 || st.ClusterVersion() < state.DurabilityVersion && !s.cluster.IsAlone() {
+	if !ok || len(cmd.Documents) == 0 || st.ClusterVersion() < state.DurabilityVersion && !s.cluster.IsSingleNode() {
 		return nil
 	}
 	db, err := s.node.Database(ctx, cmd.Name)

@@ -25,7 +25,7 @@ func (m *MasterSource) runProgram(ctx context.Context, key *[crypt.KeyBytes]byte
 	switch failure.Reason {
 	case subprocess.TimedOut:
 		sourceErr.Reason = TimedOut
-	case subprocess.TooLong:
+	case subprocess.OutputTooLong:
 		sourceErr.Reason, sourceErr.Bytes = TooLong, masterTextBytesMax
 	case subprocess.Failed:
 		sourceErr.Reason = Failed

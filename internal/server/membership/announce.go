@@ -38,7 +38,7 @@ func (s *Service) Announce(url, address string) {
 			}
 		}
 	})
-	if s.cluster.IsAlone() {
+	if s.cluster.IsSingleNode() {
 		<-firstAttemptDone
 	}
 }

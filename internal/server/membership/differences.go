@@ -55,7 +55,7 @@ func (s *Service) reportDifferences(previous []cluster.SettingDifference) []clus
 // string if the upgrade is finished. It logs and records the description if it differs from the
 // argument, the previous call's result.
 func (s *Service) reportUpgrade(previous string) string {
-	upgrade := s.cluster.Upgrade()
+	upgrade := s.cluster.UpgradeStatus()
 	if upgrade.State == cluster.UpgradeDone {
 		if previous != "" {
 			s.log.Info("the upgrade of the cluster is finished", "version", upgrade.ClusterVersion)

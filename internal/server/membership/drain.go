@@ -54,8 +54,8 @@ func (s *Service) RunDrain(ctx context.Context) {
 		if s.cluster.Leadership().Role == raft.Leader &&
 			s.now().Sub(lastLeadershipOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
 			lastLeadershipOffer = s.now()
-			// OfferLeadership fails only when the node is stopping.
-			_ = s.cluster.OfferLeadership(ctx, func(tag string) bool { return available[tag] })
+			// StartHandOver fails only when the node is stopping.
+			_ = s.cluster.StartHandOver(ctx, func(tag string) bool { return available[tag] })
 		}
 		if self.MovesReplicas {
 			s.moveReplicas(ctx, available)

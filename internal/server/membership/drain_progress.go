@@ -207,7 +207,9 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 			return
 		}
 		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
-			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Acknowledged >= lastEtag })
+			return slices.ContainsFunc(links, func(l replication.LinkState) bool {
+				return l.Tag == tag && l.Connected && l.AcknowledgedEtag >= lastEtag
+			})
 		})
 		if len(lagging) == 0 {
 			progress.Databases = append(progress.Databases, ReplicaDrainStatus{Name: d.Name, State: drainReplicated})

@@ -122,7 +122,7 @@ func (s *Service) Discover(ctx context.Context, nodeURL string) (missedRecovery 
 		_, err = s.cluster.HandshakeAddress(ctx, info.NodeAddress)
 	}
 	refused, ok := errors.AsType[*transport.RefusedError](err)
-	return ok && refused.Behind, err
+	return ok && refused.MissedRecovery, err
 }
 
 // ChangeMembers changes the members of the cluster. Any error comes from cluster.ChangeMembers.

@@ -51,7 +51,7 @@ func (s *Service) DiskStalled() bool { return s.disk.fs.Stalled() }
 // stallCooldown afterward, so that clients and tasks prefer another node. It always returns nil in
 // a cluster of one node.
 func (s *Service) DiskProblem() error {
-	if !s.disk.StalledRecently() || s.cluster.IsAlone() {
+	if !s.disk.StalledRecently() || s.cluster.IsSingleNode() {
 		return nil
 	}
 	return fault.Errorf(fault.Unavailable,

@@ -114,10 +114,10 @@ type databaseSample struct {
 func (hs *healthSampler) sample() gossip.Record {
 	s, now := hs.service, hs.service.now()
 	report := gossip.Record{Started: s.startedAt.UTC(), Version: s.version}
-	if err := s.cluster.Failed(); err != nil {
+	if err := s.cluster.LoopError(); err != nil {
 		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
 	}
-	if err := s.cluster.Excluded(); err != nil {
+	if err := s.cluster.ExclusionError(); err != nil {
 		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}
 	hs.readDatabases(&report)
@@ -175,7 +175,7 @@ func (hs *healthSampler) readDatabases(report *gossip.Record) {
 func problemBlockingWrites(rep *Replica) (gossip.Problem, bool) {
 	err := rep.DB.Failed()
 	if err == nil && rep.DB.LastRefusal() != nil {
-		err = rep.DB.CanWrite() // checks whether disk space is available again
+		err = rep.DB.CheckWritable() // checks whether disk space is available again
 	}
 	if err == nil {
 		return gossip.Problem{}, false
@@ -205,7 +205,7 @@ func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (samp
 				Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents,
 			},
 		}
-		if err := rep.Links.Measure(); err != nil {
+		if err := rep.Links.SampleBacklog(); err != nil {
 			return sample, err
 		}
 	}
@@ -215,9 +215,9 @@ func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (samp
 		link := gossip.Link{
 			To:     linkState.Tag,
 			IsDown: !linkState.Connected,
-			Items:  linkState.Behind.Items,
-			Bytes:  linkState.Behind.Bytes,
-			Lag:    linkState.Behind.Duration,
+			Items:  linkState.Lag.Items,
+			Bytes:  linkState.Lag.Bytes,
+			Lag:    linkState.Lag.Duration,
 		}
 		link.Relays = linkState.IsRelaying
 		if linkState.Err != nil {

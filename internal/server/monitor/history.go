@@ -57,7 +57,7 @@ func (s *Service) SampleHistory() {
 // sample adds one sample to the history. If the database has failed or is closing, the history gets
 // a gap; the error is reported elsewhere.
 func (r *Replica) sample(now time.Time) {
-	a := Activity{Indexed: r.DB.Indexes().Mapped()}
+	a := Activity{Indexed: r.DB.Indexes().MappedCount()}
 	err := r.DB.View(func(tx *storage.ReadTx) (err error) {
 		a.LastEtag, err = r.DB.Store().Documents().LastEtag(tx)
 		return err

@@ -70,7 +70,7 @@ func (m *memoryMonitor) check(now time.Time) {
 		m.service.log.Warn("address space nearly used up", "used_bytes", space.UsedBytes, "limit_bytes", space.LimitBytes)
 	}
 	status := m.pressure.Status()
-	status.Releases, status.AddressWarning = m.releases, m.addressSpace.Warned()
+	status.Releases, status.AddressWarning = m.releases, m.addressSpace.IsWarningActive()
 	m.service.memory.Publish(status)
 	if now.Sub(m.lastSample) >= samples.Interval {
 		m.service.processSamples.Add(m.service.sampleProcess())

@@ -89,7 +89,7 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	nodeCluster, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
-		if nodeCluster.IsAlone() || nodeCluster.Leadership().Leader != "" {
+		if nodeCluster.IsSingleNode() || nodeCluster.Leadership().Leader != "" {
 			return true, nil
 		}
 		missedRecovery, err := n.Server.Membership().Discover(ctx, seed)

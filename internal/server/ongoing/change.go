@@ -96,7 +96,7 @@ func (s *Service) Put(ctx context.Context, database string, change Change) (task
 	taskResult := taskconfig.NewResult(result.Index, result.Index, result.Outcomes)
 	if kind, _ := state.FindOngoingKind(change.Kind); !kind.IsEtl {
 		if d, ok := s.cluster.State().Database(database); ok {
-			t, _ := d.OngoingByName(taskResult.Name)
+			t, _ := d.OngoingTaskByName(taskResult.Name)
 			taskResult.ID = cmp.Or(t.ID, change.ID, taskResult.ID)
 		}
 	}
@@ -189,7 +189,7 @@ func (c *Change) defaultName(d *state.Database, kind state.OngoingKind) string {
 		return ""
 	}
 	return taskconfig.UnusedName(name+c.ConnectionString, func(name string) bool {
-		_, taken := d.OngoingByName(name)
+		_, taken := d.OngoingTaskByName(name)
 		return taken
 	})
 }

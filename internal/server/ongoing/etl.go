@@ -124,8 +124,8 @@ func seekETL(bound boundTask, position, from string) (string, error) {
 }
 
 // resetPosition returns position with one transform reset to the given starting point, which may
-// have any form that job.FeedPoint accepts, such as "beginning" or "now". The empty transform name
-// means all transforms.
+// have any form that job.FeedStartingPoint accepts, such as "beginning" or "now". The empty
+// transform name means all transforms.
 func (bound boundTask) resetPosition(position, transform, from string) (string, error) {
 	definition, err := etl.ParseDefinition(bound.def)
 	if err != nil {
@@ -135,7 +135,7 @@ func (bound boundTask) resetPosition(position, transform, from string) (string, 
 	if err != nil {
 		return "", err
 	}
-	progress, err := etl.ParseProgress(position).Reset(bound.replica.DB, transforms, job.FeedPoint(from))
+	progress, err := etl.ParseProgress(position).Reset(bound.replica.DB, transforms, job.FeedStartingPoint(from))
 	return progress.String(), err
 }
 
@@ -143,7 +143,7 @@ func (bound boundTask) resetPosition(position, transform, from string) (string, 
 // replica's feed.Follower. It also drops the state of deleted ETL tasks.
 func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	rep.etl.Prune(func(key uint64) bool {
-		_, ok := d.OngoingByKey(key)
+		_, ok := d.OngoingTaskByKey(key)
 		return ok
 	})
 	for _, def := range d.Ongoing {
@@ -189,7 +189,7 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 }
 
 // ResetETL restarts a transform of a task at the given starting point, which may have any form that
-// job.FeedPoint accepts, such as "beginning" or "now". The empty transform name means all
+// job.FeedStartingPoint accepts, such as "beginning" or "now". The empty transform name means all
 // transforms. The error is of kind fault.NotFound, is a *feed.StartError, or comes from FindETL or
 // Node.Propose.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
@@ -222,7 +222,7 @@ func (s *Service) bindETL(ctx context.Context, database, name string) (bound bou
 		return bound, err
 	}
 	var ok bool
-	if bound.def, ok = bound.record.OngoingByName(name); !ok || !etl.IsKind(bound.def.Kind) {
+	if bound.def, ok = bound.record.OngoingTaskByName(name); !ok || !etl.IsKind(bound.def.Kind) {
 		return bound, &state.OngoingMissingError{TaskName: state.TaskName{Kind: "ETL", Name: name}}
 	}
 	return bound, nil

@@ -224,7 +224,7 @@ func (s *Service) buildResponse(st *state.State, terms sessionTerms, ignorePrefe
 	if hubTask.Pinned {
 		tags = slices.DeleteFunc(tags, func(tag string) bool { return tag != hubTask.Mentor })
 	}
-	for _, tag := range tags[:min(len(tags), dial.LearnedMax)] {
+	for _, tag := range tags[:min(len(tags), dial.LearnedAddressesMax)] {
 		if n, ok := st.Node(tag); ok && n.URL != "" {
 			response.URLs = append(response.URLs, n.URL)
 		}

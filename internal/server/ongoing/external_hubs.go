@@ -160,7 +160,7 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 		if p.Connected {
 			list = append(list, ConnectedSink{
 				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: peerMode(p), Since: p.Since,
-				Lag: p.Behind.Items, HeldTombstones: p.HeldTombstones,
+				Lag: p.Lag.Items, HeldTombstones: p.HeldTombstones,
 			})
 		}
 	}

@@ -156,7 +156,7 @@ func (l *outgoingLink) prepare(certificate string) error {
 	l.target, l.targetHash = target, hex.EncodeToString(sum[:8])
 	// Reuse the saved addresses only if they were learned for the same destination.
 	if saved := parseLinkDetails(l.handle.Details()); saved.Of == l.targetHash {
-		l.dialer.Known = saved.Known
+		l.dialer.KnownTopology = saved.Known
 	}
 	l.setDetails(linkDetails{})
 	return nil
@@ -178,7 +178,7 @@ func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, 
 		return 0, err
 	}
 	established := make(chan struct{})
-	session.Link, session.Address, session.Established = linkName(l.def), conn.URL, func() { close(established) }
+	session.Link, session.Address, session.OnEstablished = linkName(l.def), conn.URL, func() { close(established) }
 	result := make(chan error, 1)
 	go func() {
 		result <- l.replica.external.run(ctx, l.service, l.checkUnchanged,
@@ -208,7 +208,7 @@ func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, 
 // session at once, whereas the job's context is canceled a moment later.
 func (l *outgoingLink) checkUnchanged(st *state.State) error {
 	if d, ok := st.Database(l.record.Name); ok {
-		if def, ok := d.OngoingByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
+		if def, ok := d.OngoingTaskByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
 			return nil
 		}
 	}
@@ -218,7 +218,7 @@ func (l *outgoingLink) checkUnchanged(st *state.State) error {
 // setDetails stores details in the task's progress, together with the addresses that the dialer
 // knows. The zero linkDetails means that the task is not connected.
 func (l *outgoingLink) setDetails(details linkDetails) {
-	details.Of, details.Known = l.targetHash, l.dialer.Known
+	details.Of, details.Known = l.targetHash, l.dialer.KnownTopology
 	l.handle.SetDetails(string(state.MustMarshal(details)))
 }
 

@@ -45,7 +45,7 @@ func linkLag(bound boundTask, _ string) (job.Lag, error) {
 	}
 	var worst replication.Lag
 	for _, p := range bound.peers() {
-		worst.Items, worst.Duration = max(worst.Items, p.Behind.Items), max(worst.Duration, p.Behind.Duration)
+		worst.Items, worst.Duration = max(worst.Items, p.Lag.Items), max(worst.Duration, p.Lag.Duration)
 	}
 	lag := job.Lag{Items: worst.Items}
 	if worst.Items > 0 {
@@ -114,7 +114,7 @@ func (bound boundTask) addPeerDetails(peers []replication.PeerStatus, notes []st
 			fmt.Sprintf("Database %q was away for so long that it has missed deletes, and may keep documents that are gone here.",
 				peers[i].Database),
 		)
-	} else if slices.ContainsFunc(peers, func(p replication.PeerStatus) bool { return p.Overdue }) {
+	} else if slices.ContainsFunc(peers, func(p replication.PeerStatus) bool { return p.OverTombstoneLimit }) {
 		notes = append(notes, "The other side is so far behind that no tombstones are held for it any more.")
 	}
 	details.Note = strings.Join(notes, " ")

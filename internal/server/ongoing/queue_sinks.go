@@ -105,8 +105,8 @@ func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error 
 	return queuesink.Run(ctx, queuesink.Options{
 		DB: bound.replica.DB, Values: executor.NewValues(bound.service.cluster, bound.record.Name, bound.record.ID), Now: bound.service.now, Key: bound.def.Key,
 		Definition: definition, Task: handle, Replicas: bound.replica.Links,
-		Consumer: func(queues []string) (consume.Consumer, error) { return bound.newConsumer(source, resources, queues) },
-		Redact:   source.Redact, Logger: resources.Logger,
+		NewConsumer: func(queues []string) (consume.Consumer, error) { return bound.newConsumer(source, resources, queues) },
+		Redact:      source.Redact, Logger: resources.Logger,
 	})
 }
 

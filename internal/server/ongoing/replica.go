@@ -57,7 +57,7 @@ func (rep *Replica) definitions(d *state.Database, kind string) iter.Seq[job.Def
 		}
 		def.History = nil // A running task does not need earlier definitions.
 		plan := func(o job.Options) (job.Plan, error) { return rep.plan(def, o.Task), nil }
-		list = append(list, job.Definition{Name: def.Name, Key: def.Key, Etag: d.OngoingEtag(def), Plan: plan})
+		list = append(list, job.Definition{Name: def.Name, Key: def.Key, Etag: d.OngoingTaskEtag(def), Plan: plan})
 	}
 	return job.SortedByName(list)
 }

@@ -20,7 +20,7 @@ import (
 // node's CAs.
 func (s *Service) checkJoin() error {
 	c := s.opts.Config.Cluster
-	if c.Join == "" || !s.opts.Cluster.IsAlone() || c.Token == "" && s.canSign() {
+	if c.Join == "" || !s.opts.Cluster.IsSingleNode() || c.Token == "" && s.canSign() {
 		return nil
 	}
 	token, err := s.configuredToken()
@@ -52,7 +52,7 @@ func (s *Service) configuredToken() (join.Token, error) {
 // certificate, even if that cluster has not sent its state yet.
 func (s *Service) isAddedToCluster() bool {
 	pair := s.nodeCert.Load()
-	if pair == nil || s.opts.Cluster.IsAlone() {
+	if pair == nil || s.opts.Cluster.IsSingleNode() {
 		return false
 	}
 	self, _ := cert.NodeIdentity(pair.Leaf)
@@ -74,7 +74,7 @@ func (s *Service) ensureJoinKey() error {
 }
 
 // NeedsToJoin reports whether the node is not yet part of any secured cluster.
-func (s *Service) NeedsToJoin() bool { return s.opts.Cluster.IsAlone() && !s.canSign() }
+func (s *Service) NeedsToJoin() bool { return s.opts.Cluster.IsSingleNode() && !s.canSign() }
 
 // Join asks the member at address to admit this node, using the token from the settings. The url is
 // this node's own URL. If the node is already a member, it receives a new certificate.

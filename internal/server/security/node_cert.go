@@ -148,7 +148,7 @@ func (s *Service) needsRenewal(pair *cert.Pair) bool {
 	signerName, _, _ := s.signingRecord(st)
 	issuerName, known := s.findIssuer(st, leaf)
 	if !known {
-		return s.opts.Cluster.IsAlone() // a node that is alone will never learn of that CA
+		return s.opts.Cluster.IsSingleNode() // a node that is alone will never learn of that CA
 	}
 	isMissingHost := func(host string) bool { return leaf.VerifyHostname(host) != nil }
 	return issuerName != signerName || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.opts.Hosts, isMissingHost)

@@ -96,7 +96,7 @@ func (s *Service) openNode(ctx context.Context) error {
 	case err != nil:
 	case s.canSign() || s.isAddedToCluster():
 		err = s.loadClusterKey(ctx)
-	case !s.opts.Cluster.IsAlone():
+	case !s.opts.Cluster.IsSingleNode():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
 	case s.opts.Config.Cluster.Join != "":
 		err = s.ensureJoinKey()

@@ -209,7 +209,7 @@ func Check(db *database.DB, def state.Subscription) error {
 
 // encodeProgress returns p, encoded, with its position set to the given starting point.
 func (e *editAttempt) encodeProgress(p job.Progress, from string) ([]byte, error) {
-	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
+	position, err := feed.Start(e.replica.DB, job.FeedStartingPoint(from))
 	if err != nil {
 		return nil, asInvalidError(err)
 	}

@@ -66,7 +66,7 @@ func Job(r *Replica) job.Job {
 		Name:           state.SubscriptionKind,
 		Placement:      job.OneNode,
 		Definitions:    r.definitions,
-		Seek:           func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
+		Seek:           func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedStartingPoint(from)) },
 		FailureMessage: "subscription failed, restarting",
 	}
 }
@@ -113,7 +113,7 @@ func feedSource(def state.Subscription) (feed.Source, error) {
 	if err != nil {
 		return feed.Source{}, err
 	}
-	return feed.Source{Collection: m.Collection(), Deletes: def.Deletes, Revisions: m.Revisions()}, nil
+	return feed.Source{Collection: m.Collection(), Deletes: def.Deletes, Revisions: m.MatchesRevisions()}, nil
 }
 
 // FeedTasks returns the subscriptions of d at their saved positions, for the replica's

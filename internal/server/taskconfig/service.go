@@ -57,7 +57,7 @@ func New(o Options) *Service {
 // have been defined on another node a moment ago. Without a reachable leader it returns the local
 // state: a stale response is better than none, and changes are checked again when they are applied.
 func (s *Service) SyncedState(ctx context.Context) *state.State {
-	if hasLeader, _ := s.cluster.HasLeader(); hasLeader && !s.cluster.IsAlone() {
+	if hasLeader, _ := s.cluster.HasLeader(); hasLeader && !s.cluster.IsSingleNode() {
 		ctx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
 		defer cancel()
 		_ = s.cluster.Barrier(ctx)

@@ -30,12 +30,12 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 
 // checker holds the state of one run of Check.
 type checker struct {
-	view    View
-	visit   func(no page.No, pages int)
-	yield   func(error) bool
-	stopped bool  // the caller has stopped iterating
-	damaged bool  // a problem was found, so the walk may have skipped pages and its counts are meaningless
-	found   State // counts of the pages and entries reached
+	view          View
+	visit         func(no page.No, pages int)
+	yield         func(error) bool
+	stopped       bool  // the caller has stopped iterating
+	damaged       bool  // a problem was found, so the walk may have skipped pages and its counts are meaningless
+	computedState State // counts of the pages and entries reached
 }
 
 func (c *checker) reportErr(err error) {
@@ -74,12 +74,12 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 		return
 	}
 	if height == 0 {
-		c.found.LeafPages++
-		c.found.Entries += uint64(n.entryCount())
-		c.walkRuns(n)
+		c.computedState.LeafPages++
+		c.computedState.Entries += uint64(n.entryCount())
+		c.checkOverflowRuns(n)
 		return
 	}
-	c.found.BranchPages++
+	c.computedState.BranchPages++
 	for i := range n.slotCount() {
 		e, _ := n.entry(i) // checked by validate
 		child, ok := n.child(i)
@@ -99,8 +99,8 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 	}
 }
 
-// walkRuns checks the overflow runs of a leaf.
-func (c *checker) walkRuns(leaf node) {
+// checkOverflowRuns checks the overflow runs of a leaf.
+func (c *checker) checkOverflowRuns(leaf node) {
 	for i := range leaf.slotCount() {
 		e, _ := leaf.entry(i)
 		if !e.overflow || c.stopped || leaf.isGap(i) {
@@ -108,13 +108,13 @@ func (c *checker) walkRuns(leaf node) {
 		}
 		ref := decodeRef(e.value)
 		var err error
-		page.WithScope(c.view.pages, func() { _, err = loadRun(c.view.pages, ref) })
+		page.WithScope(c.view.pages, func() { _, err = loadOverflowRun(c.view.pages, ref) })
 		if err != nil {
 			c.reportErr(err)
 			continue
 		}
 		c.markReached(ref.no, page.RunLenForValue(ref.bytes))
-		c.found.OverflowPages += uint64(page.RunLenForValue(ref.bytes))
+		c.computedState.OverflowPages += uint64(page.RunLenForValue(ref.bytes))
 	}
 }
 
@@ -123,7 +123,7 @@ func (c *checker) compareCounts() {
 	if c.damaged {
 		return
 	}
-	recorded, found := c.view.state, c.found
+	recorded, found := c.view.state, c.computedState
 	for _, count := range [...]struct {
 		name            string
 		recorded, found uint64
@@ -166,8 +166,8 @@ func (n node) validate(low, high []byte) string {
 		}
 		prevKey = e.key
 	}
-	if page.Upper(n)+page.Dead(n)+bytesUsed != page.SizeBytes {
-		return fmt.Sprintf("entries take %d bytes, the header says %d", bytesUsed, page.SizeBytes-page.Upper(n)-page.Dead(n))
+	if page.Upper(n)+page.DeadBytes(n)+bytesUsed != page.SizeBytes {
+		return fmt.Sprintf("entries take %d bytes, the header says %d", bytesUsed, page.SizeBytes-page.Upper(n)-page.DeadBytes(n))
 	}
 	return ""
 }

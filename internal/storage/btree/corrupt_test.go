@@ -234,7 +234,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 	}
 	wantReported("out of order", func(p *memPages, _ *btree.State) { swapSlots(firstLeaf(p), 0, 1) })
 	wantReported("out of the page's bounds", func(p *memPages, _ *btree.State) { firstLeaf(p)[64], firstLeaf(p)[65] = 0xFF, 0xFF })
-	wantReported("header says", func(p *memPages, _ *btree.State) { page.SetDead(firstLeaf(p), page.Dead(firstLeaf(p))+1) })
+	wantReported("header says", func(p *memPages, _ *btree.State) { page.SetDeadBytes(firstLeaf(p), page.DeadBytes(firstLeaf(p))+1) })
 	wantReported("out of bounds", func(p *memPages, _ *btree.State) { page.SetLower(firstLeaf(p), 63) })
 	wantReported("has the number", func(p *memPages, _ *btree.State) { page.Init(firstLeaf(p), 4, page.Leaf) })
 	wantReported("is a bitmap page, not a leaf page", func(p *memPages, _ *btree.State) { page.Init(firstLeaf(p), 3, page.Bitmap) })

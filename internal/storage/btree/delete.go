@@ -22,7 +22,7 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 	if !ok {
 		return false, newCorruptError(t.path[level].no, entryReason)
 	}
-	if err := t.freeRun(old); err != nil {
+	if err := t.freeOverflowRun(old); err != nil {
 		return false, err
 	}
 	t.state.Entries--
@@ -242,7 +242,7 @@ func (t *Tree) borrow(pair siblings) (err error) {
 	if pair.parent.freeBytes()+len(pair.sep) < len(sep) || leftCount == pair.left.slotCount() {
 		return nil
 	}
-	if err := t.moveBetween(pair, leftCount); err != nil {
+	if err := t.redistribute(pair, leftCount); err != nil {
 		return err
 	}
 	parent, err := t.copyNodeUnchecked(page.Number(pair.parent))
@@ -267,8 +267,8 @@ func (r *siblingEntries) entry(j int) (entry, bool) {
 	return r.left.entry(j)
 }
 
-// moveBetween moves entries between two sibling leaves until the left one has leftCount entries.
-func (t *Tree) moveBetween(pair siblings, leftCount int) error {
+// redistribute moves entries between two sibling leaves until the left one has leftCount entries.
+func (t *Tree) redistribute(pair siblings, leftCount int) error {
 	left, err := t.copyNodeUnchecked(pair.leftNo)
 	if err != nil {
 		return err

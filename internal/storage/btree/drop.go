@@ -45,5 +45,5 @@ func dropEntry(t *Tree, n node, i, height int) error {
 	if !ok {
 		return newCorruptError(page.Number(n), entryReason)
 	}
-	return t.freeRun(e)
+	return t.freeOverflowRun(e)
 }

@@ -69,7 +69,7 @@ func (d *dumper) dumpNode(pages Reader, no page.No, height, indent int) {
 	if !d.shouldDump(no, indent, err) {
 		return
 	}
-	d.printLine(indent, "%v %d: %d entries, %d bytes used, %d dead", page.KindOf(n), no, n.entryCount(), n.usedBytes(), page.Dead(n))
+	d.printLine(indent, "%v %d: %d entries, %d bytes used, %d dead", page.KindOf(n), no, n.entryCount(), n.usedBytes(), page.DeadBytes(n))
 	for i := range n.slotCount() {
 		if height == 0 && n.isGap(i) {
 			continue

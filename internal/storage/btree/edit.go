@@ -81,10 +81,10 @@ func (n node) releaseEntry(i int) bool {
 	}
 	if upper := page.Upper(n); n.off(i) == upper {
 		page.SetUpper(n, upper+e.size())
-		return page.Dead(n) <= page.SizeBytes-upper-e.size()
+		return page.DeadBytes(n) <= page.SizeBytes-upper-e.size()
 	}
-	dead := page.Dead(n) + e.size()
-	page.SetDead(n, dead)
+	dead := page.DeadBytes(n) + e.size()
+	page.SetDeadBytes(n, dead)
 	return dead <= page.SizeBytes-page.Upper(n)
 }
 
@@ -95,8 +95,8 @@ func (n node) releaseEntry(i int) bool {
 func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	if spare := len(old.value) - len(e.value); spare >= 0 {
 		n.write(n.off(i), e)
-		page.SetDead(n, page.Dead(n)+spare)
-		return true, page.Dead(n) <= page.SizeBytes-page.Upper(n)
+		page.SetDeadBytes(n, page.DeadBytes(n)+spare)
+		return true, page.DeadBytes(n) <= page.SizeBytes-page.Upper(n)
 	}
 	if n.contiguousFree() < e.size() {
 		return false, true
@@ -146,7 +146,7 @@ func (n node) defragment(scratch []byte) bool {
 		n.setOff(i, off)
 	}
 	page.SetUpper(n, off)
-	page.SetDead(n, 0)
+	page.SetDeadBytes(n, 0)
 	return true
 }
 

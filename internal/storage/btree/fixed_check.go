@@ -48,11 +48,11 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 		return
 	}
 	if height == 0 {
-		c.found.LeafPages++
-		c.found.Entries += uint64(n.count())
+		c.computedState.LeafPages++
+		c.computedState.Entries += uint64(n.count())
 		return
 	}
-	c.found.BranchPages++
+	c.computedState.BranchPages++
 	for i := range n.count() {
 		childLow, childHigh := n.key(i), high
 		if i+1 < n.count() {

@@ -74,7 +74,7 @@ func (n node) contiguousFree() int { return page.Upper(n) - page.Lower(n) }
 
 // freeBytes returns the space available for new slots and entries. It includes the dead bytes,
 // which are usable only after a call of defragment.
-func (n node) freeBytes() int { return n.contiguousFree() + page.Dead(n) }
+func (n node) freeBytes() int { return n.contiguousFree() + page.DeadBytes(n) }
 
 // usedBytes returns the space taken by slots and entries.
 func (n node) usedBytes() int { return page.PayloadBytes - n.freeBytes() }

@@ -10,15 +10,15 @@ func readValue(r Reader, e entry) ([]byte, error) {
 		return e.value, nil
 	}
 	ref := decodeRef(e.value)
-	run, err := loadRun(r, ref)
+	run, err := loadOverflowRun(r, ref)
 	if err != nil {
 		return nil, err
 	}
 	return run[page.HeaderBytes : page.HeaderBytes+ref.bytes : page.HeaderBytes+ref.bytes], nil
 }
 
-// loadRun returns the overflow run that r refers to, after checking its kind and length.
-func loadRun(pages Reader, r overflowRef) ([]byte, error) {
+// loadOverflowRun returns the overflow run that r refers to, after checking its kind and length.
+func loadOverflowRun(pages Reader, r overflowRef) ([]byte, error) {
 	run, err := pages.Page(r.no)
 	if err != nil {
 		return nil, err
@@ -32,8 +32,8 @@ func loadRun(pages Reader, r overflowRef) ([]byte, error) {
 	return run, nil
 }
 
-// allocRun writes value to a new overflow run.
-func (t *Tree) allocRun(value []byte) (overflowRef, error) {
+// allocOverflowRun writes value to a new overflow run.
+func (t *Tree) allocOverflowRun(value []byte) (overflowRef, error) {
 	pages := page.RunLenForValue(len(value))
 	no, run, err := t.pages.Alloc(pages)
 	if err != nil {
@@ -46,10 +46,10 @@ func (t *Tree) allocRun(value []byte) (overflowRef, error) {
 	return overflowRef{no: no, bytes: len(value)}, nil
 }
 
-// rewriteRun overwrites the overflow run r, which must have exactly as many pages as value needs.
-// Compared with a new run, fewer bytes change and no pages are allocated or freed.
-func (t *Tree) rewriteRun(r overflowRef, value []byte) (overflowRef, error) {
-	if _, err := loadRun(t.pages, r); err != nil {
+// rewriteOverflowRun overwrites the overflow run r, which must have exactly as many pages as value
+// needs. Compared with a new run, fewer bytes change and no pages are allocated or freed.
+func (t *Tree) rewriteOverflowRun(r overflowRef, value []byte) (overflowRef, error) {
+	if _, err := loadOverflowRun(t.pages, r); err != nil {
 		return overflowRef{}, err
 	}
 	run, err := t.pages.Copy(r.no)
@@ -61,13 +61,13 @@ func (t *Tree) rewriteRun(r overflowRef, value []byte) (overflowRef, error) {
 	return overflowRef{no: r.no, bytes: len(value)}, nil
 }
 
-// freeRun frees the overflow run of e, if it has one.
-func (t *Tree) freeRun(e entry) error {
+// freeOverflowRun frees the overflow run of e, if it has one.
+func (t *Tree) freeOverflowRun(e entry) error {
 	if !e.overflow {
 		return nil
 	}
 	r := decodeRef(e.value)
-	if _, err := loadRun(t.pages, r); err != nil { // never free pages through a corrupt reference
+	if _, err := loadOverflowRun(t.pages, r); err != nil { // never free pages through a corrupt reference
 		return err
 	}
 	t.state.OverflowPages -= uint64(page.RunLenForValue(r.bytes))

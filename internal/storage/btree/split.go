@@ -24,7 +24,7 @@ func (t *Tree) split(n node, level, i int, e entry) (parent entry, err error) {
 		return entry{}, err
 	}
 	parent = t.parentEntry(s, leftCount, page.Number(right))
-	if err := t.keepLeft(s, leftCount, no); err != nil || !s.halved {
+	if err := t.keepLeft(s, leftCount, no); err != nil || !s.isMidLeafSplit {
 		return parent, err
 	}
 	return parent, t.addGapsToBoth(no, right)
@@ -47,10 +47,10 @@ func (t *Tree) addGapsToBoth(no page.No, right node) error {
 // splitter presents a page without gaps and a new entry as one sequence of node.slotCount()+1
 // entries.
 type splitter struct {
-	node     node
-	newIndex int // index of newEntry in the sequence
-	newEntry entry
-	halved   bool // the page is a leaf and is split in the middle
+	node           node
+	newIndex       int // index of newEntry in the sequence
+	newEntry       entry
+	isMidLeafSplit bool // the page is a leaf and is split in the middle
 }
 
 // entry returns entry j of the sequence.
@@ -86,7 +86,7 @@ func (s *splitter) splitPoint() (leftCount int, ok bool) {
 	case !s.node.isBranch() && s.isSequential():
 		return s.pointAfterNewEntry()
 	default:
-		s.halved = !s.node.isBranch()
+		s.isMidLeafSplit = !s.node.isBranch()
 		return s.halfwayPoint()
 	}
 }
@@ -212,7 +212,7 @@ func (t *Tree) keepLeft(s splitter, leftCount int, no page.No) error {
 	if keptCount == 0 { // only the new entry stays
 		page.SetLower(n, page.HeaderBytes)
 		page.SetUpper(n, page.SizeBytes)
-		page.SetDead(n, 0)
+		page.SetDeadBytes(n, 0)
 	} else if !n.truncate(keptCount) {
 		return newCorruptError(no, entryReason)
 	}

@@ -206,7 +206,7 @@ func (t *Tree) newEntry(key, value []byte) (entry, error) {
 	if len(value) <= inlineBytesMax {
 		return entry{key: key, value: value}, nil
 	}
-	r, err := t.allocRun(value)
+	r, err := t.allocOverflowRun(value)
 	if err != nil {
 		return entry{}, err
 	}
@@ -249,7 +249,7 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	if leaf.hasOneEntry() { // the only entry always fits once its old bytes are dropped
 		page.SetLower(leaf, page.HeaderBytes)
 		page.SetUpper(leaf, page.SizeBytes)
-		page.SetDead(leaf, 0)
+		page.SetDeadBytes(leaf, 0)
 		leaf.insert(0, e)
 		return nil
 	}
@@ -266,7 +266,7 @@ func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
 	if old.overflow && len(value) > inlineBytesMax {
 		r := decodeRef(old.value)
 		if page.RunLenForValue(r.bytes) == page.RunLenForValue(len(value)) {
-			r, err := t.rewriteRun(r, value)
+			r, err := t.rewriteOverflowRun(r, value)
 			return refEntry(key, r), err
 		}
 	}
@@ -274,7 +274,7 @@ func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
 	if err != nil {
 		return entry{}, err
 	}
-	return e, t.freeRun(old)
+	return e, t.freeOverflowRun(old)
 }
 
 // insert inserts e at index i of n, the leaf at the end of t.path. It splits full pages, up to the

@@ -72,8 +72,8 @@ func (m *monitor) wantsSamples(retrainBelow float64) bool {
 	return m.dictionaryID == 0 || m.values >= monitorValuesMin && m.ratio() < m.expectedRatio*retrainBelow
 }
 
-// isDue reports whether there are enough samples to train on.
-func (m *monitor) isDue(trainAfter int) bool {
+// isTrainingDue reports whether there are enough samples to train on.
+func (m *monitor) isTrainingDue(trainAfter int) bool {
 	return m.collecting && m.samples.seen >= uint64(trainAfter)
 }
 

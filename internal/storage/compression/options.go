@@ -33,10 +33,10 @@ type Options struct {
 	// setting gives a poor dictionary, and a high setting a late one. The default is 1024, and the
 	// minimum is 64.
 	TrainAfterValues int
-	// RetrainBelow is the fraction of a dictionary's best ratio below which a new dictionary is
+	// RetrainThreshold is the fraction of a dictionary's best ratio below which a new dictionary is
 	// trained. A setting near 1 causes useless trainings, and a setting near 0 prevents retraining.
 	// The default is 0.85.
-	RetrainBelow float64
+	RetrainThreshold float64
 
 	// ReadOnly disables writing the copies, and forbids sessions.
 	ReadOnly bool
@@ -54,8 +54,8 @@ func (o Options) withDefaults() Options {
 		o.TrainAfterValues = 1024
 	}
 	o.TrainAfterValues = max(o.TrainAfterValues, zdict.SamplesMin)
-	if o.RetrainBelow == 0 {
-		o.RetrainBelow = 0.85
+	if o.RetrainThreshold == 0 {
+		o.RetrainThreshold = 0.85
 	}
 	return o
 }

@@ -33,9 +33,9 @@ type Service struct {
 
 // A candidate is a trained dictionary that is waiting for a write transaction to register it.
 type candidate struct {
-	dictionary zdict.Dictionary
-	replaces   uint32 // the current dictionary at training time, and the only one that it may replace
-	decoder    *zdict.Decoder
+	dictionary    zdict.Dictionary
+	predecessorID uint32 // the current dictionary at training time, and the only one that it may replace
+	decoder       *zdict.Decoder
 	// a transaction has registered it, but may have been rolled back; only mutation testing reads
 	// this
 	registered bool

@@ -14,7 +14,7 @@ import (
 func (s *Service) pendingCandidate(name string, currentID uint32) *candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c := s.candidates[name]; c != nil && c.replaces == currentID {
+	if c := s.candidates[name]; c != nil && c.predecessorID == currentID {
 		return c
 	}
 	return nil
@@ -65,7 +65,7 @@ func (s *Service) monitorLocked(name string) *monitor {
 // collectorsMax names are collecting. It first stops the collectors that have been idle for
 // collectorIdleValues values.
 func (s *Service) startCollectingLocked(m *monitor) {
-	if m.collecting || !m.wantsSamples(s.opts.RetrainBelow) {
+	if m.collecting || !m.wantsSamples(s.opts.RetrainThreshold) {
 		return
 	}
 	freeSlots := collectorsMax
@@ -117,7 +117,7 @@ func (s *Service) mergeSession(session *Session) {
 			m.samples.merge(&state.samples, &session.rng)
 			m.lastSampledAt = s.committedValues
 		}
-		due = due || m.isDue(s.opts.TrainAfterValues)
+		due = due || m.isTrainingDue(s.opts.TrainAfterValues)
 	}
 	if due {
 		s.scheduleTraining()
@@ -132,7 +132,7 @@ func (s *Service) dropStaleCandidateLocked(tx storage.Tx, name string) {
 	if c == nil {
 		return
 	}
-	if current, err := loadCurrentID(tx, name); err == nil && current != c.replaces {
+	if current, err := loadCurrentID(tx, name); err == nil && current != c.predecessorID {
 		delete(s.candidates, name)
 	}
 }

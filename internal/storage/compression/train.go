@@ -55,7 +55,7 @@ func (s *Service) dueNames() []string {
 	defer s.mu.Unlock()
 	var due []string
 	for name, m := range s.monitors {
-		if m.isDue(s.opts.TrainAfterValues) && s.candidates[name] == nil {
+		if m.isTrainingDue(s.opts.TrainAfterValues) && s.candidates[name] == nil {
 			due = append(due, name)
 		}
 	}
@@ -85,7 +85,7 @@ func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome,
 		ID: id, Name: name, Trained: s.opts.Now().UTC(), Samples: uint32(result.Samples), Ratio: result.Ratio(), Bytes: result.Bytes,
 	}}
 	if current != nil {
-		c.replaces = current.ID
+		c.predecessorID = current.ID
 	}
 	if err := s.saveCandidate(c); err != nil {
 		return postponed, err

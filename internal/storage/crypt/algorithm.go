@@ -15,10 +15,10 @@ const (
 	ChaCha20Poly1305 Algorithm = 2 // RFC 8439
 )
 
-// Preferred returns the faster algorithm for this machine: AES-GCM if the CPU has instructions for
-// both AES and GCM's multiplication, and ChaCha20-Poly1305 otherwise. Without these instructions,
-// AES would also be vulnerable to cache-timing attacks.
-func Preferred() Algorithm {
+// PreferredAlgorithm returns the faster algorithm for this machine: AES-GCM if the CPU has
+// instructions for both AES and GCM's multiplication, and ChaCha20-Poly1305 otherwise. Without
+// these instructions, AES would also be vulnerable to cache-timing attacks.
+func PreferredAlgorithm() Algorithm {
 	x86 := cpu.X86.HasAES && cpu.X86.HasPCLMULQDQ && cpu.X86.HasSSE41
 	arm := cpu.ARM64.HasAES && cpu.ARM64.HasPMULL
 	s390x := cpu.S390X.HasAES && cpu.S390X.HasAESGCM

@@ -50,7 +50,7 @@ func plainRun(no page.No, pages int) []byte {
 	page.SetFlags(run, 3)
 	page.SetLower(run, 100)
 	page.SetUpper(run, 8000)
-	page.SetDead(run, 20)
+	page.SetDeadBytes(run, 20)
 	page.SetTx(run, 1234567)
 	page.SetOwner(run, 89)
 	return run

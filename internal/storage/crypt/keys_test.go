@@ -18,8 +18,8 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 	if got := crypt.Algorithm(9); got.Known() || got.String() != "algorithm 9" {
 		t.Errorf("Algorithm(9): String() = %v, Known() = %v, want an unknown algorithm 9", got, got.Known())
 	}
-	if !crypt.Preferred().Known() {
-		t.Errorf("Preferred() = %v, want a known algorithm", crypt.Preferred())
+	if !crypt.PreferredAlgorithm().Known() {
+		t.Errorf("Preferred() = %v, want a known algorithm", crypt.PreferredAlgorithm())
 	}
 }
 

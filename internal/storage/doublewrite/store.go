@@ -53,9 +53,9 @@ type Options struct {
 	Dir      string   // the environment's directory
 	EnvID    [16]byte // batches of other environments are ignored
 	ReadOnly bool
-	// NewerFormat returns the error to report for a batch in a newer format. found is the version
-	// of the batch, and readable is the newest version that this build supports.
-	NewerFormat func(found, readable uint32) error
+	// NewerFormatError returns the error to report for a batch in a newer format. found is the
+	// version of the batch, and readable is the newest version that this build supports.
+	NewerFormatError func(found, readable uint32) error
 }
 
 // Store manages the two image files. A file is free once the pages for all its images are
@@ -293,7 +293,7 @@ type decodedBatch struct {
 // readBatch reads the batch at offset off of f, which is fileBytes long. If there is no valid batch
 // of this environment, it returns the zero decodedBatch and no error. A batch in a newer format,
 // whose magic differs from imagesMagic only by a higher last digit, causes the error of
-// Options.NewerFormat.
+// Options.NewerFormatError.
 func (s *Store) readBatch(f vfs.File, off, fileBytes int64) (decodedBatch, error) {
 	var head [headerBytes]byte
 	if fileBytes-off < page.SizeBytes {
@@ -314,7 +314,7 @@ func (s *Store) readBatch(f vfs.File, off, fileBytes int64) (decodedBatch, error
 	if batch.sizeBytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
 		return decodedBatch{}, nil
 	}
-	return decodedBatch{}, s.opts.NewerFormat(uint32(magic>>56-'0'), uint32(imagesVersion-'0'))
+	return decodedBatch{}, s.opts.NewerFormatError(uint32(magic>>56-'0'), uint32(imagesVersion-'0'))
 }
 
 // readBatchBody reads and decodes the whole batch whose header is head.

@@ -26,7 +26,7 @@ func fit(cells Cells, totalCells, n, nearCell int) (best Run, wordsRead int, ok 
 	}
 	origin := min(nearCell, totalCells) / wordBits * wordBits
 	above := Runs{Cells: cells, Pos: origin, Total: totalCells}
-	best, ok = tightestAbove(&above, n)
+	best, ok = bestFitAbove(&above, n)
 	if ok {
 		return best, above.WordsRead, true
 	}
@@ -34,20 +34,20 @@ func fit(cells Cells, totalCells, n, nearCell int) (best Run, wordsRead int, ok 
 	// search would have found it. Starting the downward search at origin+n therefore includes the
 	// whole of such a run.
 	below := RunsBack{Cells: cells, Pos: min(totalCells, origin+n)}
-	best, ok = tightestBelow(&below, n, origin)
+	best, ok = bestFitBelow(&below, n, origin)
 	return best, above.WordsRead + below.WordsRead, ok
 }
 
-// tightestAbove returns the best run of at least n cells at or after runs.Pos, by the rule that Fit
+// bestFitAbove returns the best run of at least n cells at or after runs.Pos, by the rule that Fit
 // describes. Each tighter run that it finds reduces the distance that remains to be searched.
 //
-// The branch for mutation.FitOneShort is a deliberate bug for mutation testing. A normal build
+// The branch for mutation.AllocateShortRun is a deliberate bug for mutation testing. A normal build
 // never takes it.
-func tightestAbove(runs *Runs, n int) (best Run, found bool) {
+func bestFitAbove(runs *Runs, n int) (best Run, found bool) {
 	origin, limitCell := runs.Pos, runs.end()
 	for {
 		wanted := n
-		if mutation.Is(mutation.FitOneShort) && n > 1 {
+		if mutation.Is(mutation.AllocateShortRun) && n > 1 {
 			wanted = n - 1
 		}
 		run, ok := runs.next(wanted, limitCell)
@@ -65,9 +65,9 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	}
 }
 
-// tightestBelow is like tightestAbove, but searches downward, and measures distances from the
+// bestFitBelow is like bestFitAbove, but searches downward, and measures distances from the
 // origin cell.
-func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
+func bestFitBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
 	limitCell := 0
 	for {
 		run, ok := runs.next(n, limitCell)

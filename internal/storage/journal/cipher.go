@@ -44,12 +44,12 @@ func encrypt(header, payload []byte, tx uint64, c Cipher) error {
 // otherwise a buffer owned by d. The associated data is the header as encrypt saw it, with the hash
 // and the tag still zero.
 //
-// mutation.AcceptPlain is a deliberate bug for mutation testing, and is never active in a normal
-// build.
+// mutation.AcceptPlaintextRecords is a deliberate bug for mutation testing, and is never active in
+// a normal build.
 func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
 	algorithm := header[cipherOff]
 	switch {
-	case algorithm == 0 && (d.Cipher == nil || mutation.Is(mutation.AcceptPlain)):
+	case algorithm == 0 && (d.Cipher == nil || mutation.Is(mutation.AcceptPlaintextRecords)):
 		return payload, nil
 	case algorithm == 0:
 		return nil, &DecodeError{Reason: "the payload is not encrypted, but should be"}

@@ -24,7 +24,7 @@ type Options struct {
 	// BytesMin is the size of the first file, and BytesMax is the limit up to which file sizes
 	// double. Both are multiples of BlockBytes.
 	BytesMin, BytesMax int64
-	CompressAbove      int    // payloads longer than this many bytes are compressed
+	CompressAboveBytes int    // payloads longer than this many bytes are compressed
 	IgnoreInvalid      bool   // Replay stops at the first invalid record, even if valid records follow
 	Cipher             Cipher // nil for plaintext records
 	// LastReplayedJournal is the number of the last file in which Replay found records, or 0 if
@@ -92,9 +92,9 @@ func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if len(payload) > PayloadBytesMax {
 		return AppendResult{}, &TooLargeError{Bytes: len(payload)}
 	}
-	l.buf = growAligned(l.buf[:0], recordBytesMax(len(payload), l.opts.CompressAbove))
+	l.buf = growAligned(l.buf[:0], recordBytesMax(len(payload), l.opts.CompressAboveBytes))
 	record := l.buf[:cap(l.buf)]
-	stored, flags := putPayload(record[HeaderBytes:], payload, l.opts.CompressAbove)
+	stored, flags := putPayload(record[HeaderBytes:], payload, l.opts.CompressAboveBytes)
 	record = record[:paddedBytes(HeaderBytes+stored)]
 	if l.off+int64(len(record)) > l.size {
 		if err := l.rotate(int64(len(record))); err != nil {

@@ -26,7 +26,7 @@ func newDisk(t *testing.T, opts ...memfs.Option) *memfs.FS {
 }
 
 func testOptions(fs vfs.FS) journal.Options {
-	return journal.Options{FS: fs, Dir: dir, Env: journal.EnvID{7}, BytesMin: 8 << 10, BytesMax: 32 << 10, CompressAbove: neverCompress}
+	return journal.Options{FS: fs, Dir: dir, Env: journal.EnvID{7}, BytesMin: 8 << 10, BytesMax: 32 << 10, CompressAboveBytes: neverCompress}
 }
 
 func createLog(t *testing.T, opts journal.Options) *journal.Log {
@@ -155,11 +155,11 @@ func TestReplay_RejectsGapInLog(t *testing.T) {
 		ignoring := testOptions(disk)
 		ignoring.IgnoreInvalid = true
 		_, end, err := replay(ignoring, start)
-		if err != nil || end.Ignored == nil {
-			t.Errorf("%s: Replay with IgnoreInvalid: error %v, Ignored %v; want nil and the suppressed error", name, err, end.Ignored)
+		if err != nil || end.IgnoredErr == nil {
+			t.Errorf("%s: Replay with IgnoreInvalid: error %v, Ignored %v; want nil and the suppressed error", name, err, end.IgnoredErr)
 		}
-		if end.TxSeen != 9 {
-			t.Errorf("%s: newest transaction seen is %d, want 9", name, end.TxSeen)
+		if end.HighestTx != 9 {
+			t.Errorf("%s: newest transaction seen is %d, want 9", name, end.HighestTx)
 		}
 	}
 	flipBit := func(number int, off int64) func(*memfs.FS) {

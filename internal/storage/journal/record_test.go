@@ -16,7 +16,7 @@ var sampleHeader = journal.Header{
 	State: []byte("the state after it"),
 }
 
-// neverCompress is a compression threshold (Options.CompressAbove) that no payload exceeds.
+// neverCompress is a compression threshold (Options.CompressAboveBytes) that no payload exceeds.
 const neverCompress = journal.PayloadBytesMax
 
 // Each call of check gives the payload, the length above which it is compressed, and the expected

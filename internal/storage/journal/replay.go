@@ -27,8 +27,8 @@ type ReplayResult struct {
 	Start                    // the point just after the last record applied
 	Records    int           // number of records applied
 	Bytes      int64         // total size of the records applied
-	TxSeen     uint64        // highest transaction of any valid record, whether or not it was applied
-	Ignored    *CorruptError // the error that Options.IgnoreInvalid suppressed, or nil
+	HighestTx  uint64        // highest transaction of any valid record, whether or not it was applied
+	IgnoredErr *CorruptError // the error that Options.IgnoreInvalid suppressed, or nil
 	LastNumber uint64        // highest number of an existing journal file
 }
 
@@ -50,7 +50,7 @@ func Replay(opts Options, from Start, apply func(Record) error) (ReplayResult, e
 	if err != nil {
 		return ReplayResult{}, err
 	}
-	r := &replayer{opts: opts, files: listed.journals, result: ReplayResult{Start: from, TxSeen: from.Tx}}
+	r := &replayer{opts: opts, files: listed.journals, result: ReplayResult{Start: from, HighestTx: from.Tx}}
 	r.decoders[0].Cipher, r.decoders[1].Cipher = opts.Cipher, opts.Cipher
 	if n := len(r.files); n > 0 {
 		r.result.LastNumber = r.files[n-1].Number
@@ -103,7 +103,7 @@ func (r *replayer) run(apply func(Record) error) error {
 		waitApplied = r.startApply(record, apply)
 		r.result.Off += int64(record.Bytes)
 		r.result.Tx, r.result.Hash = record.Tx, record.Hash
-		r.result.TxSeen = max(r.result.TxSeen, record.Tx)
+		r.result.HighestTx = max(r.result.HighestTx, record.Tx)
 		r.result.Records++
 		r.result.Bytes += int64(record.Bytes)
 	}
@@ -206,10 +206,10 @@ func (o *Options) matchesHeader(header []byte, number uint64) bool {
 // checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
 // log.
 //
-// mutation.AcceptGap is a deliberate bug for mutation testing, and is never active in a normal
-// build.
+// mutation.AcceptJournalGap is a deliberate bug for mutation testing, and is never active in a
+// normal build.
 func (r *replayer) checkEnd() error {
-	if mutation.Is(mutation.AcceptGap) {
+	if mutation.Is(mutation.AcceptJournalGap) {
 		return nil
 	}
 	off := r.result.Off
@@ -244,7 +244,7 @@ func (r *replayer) findLaterRecord(p Position) (tx uint64, found bool, err error
 			return 0, false, err
 		}
 		if ok && record.Tx > r.result.Tx {
-			r.result.TxSeen = max(r.result.TxSeen, record.Tx)
+			r.result.HighestTx = max(r.result.HighestTx, record.Tx)
 			tx, found = record.Tx, true
 			if !r.opts.IgnoreInvalid {
 				break
@@ -261,8 +261,8 @@ func (r *replayer) reportCorrupt(reason string) error {
 	if !r.opts.IgnoreInvalid {
 		return e
 	}
-	if r.result.Ignored == nil {
-		r.result.Ignored = e
+	if r.result.IgnoredErr == nil {
+		r.result.IgnoredErr = e
 	}
 	return nil
 }

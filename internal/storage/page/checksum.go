@@ -24,8 +24,8 @@ func Seal(run []byte) {
 // Any error is a *ChecksumError. For an overflow run, pass at least its RunLen pages; any further
 // bytes are ignored.
 //
-// mutation.AcceptMisplacedPage and mutation.TrustPages are deliberate bugs for mutation testing,
-// and are never active in a normal build.
+// mutation.AcceptMisplacedPage and mutation.SkipPageChecksums are deliberate bugs for mutation
+// testing, and are never active in a normal build.
 func Verify(run []byte, no No) error {
 	if len(run) < SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}
@@ -38,7 +38,7 @@ func Verify(run []byte, no No) error {
 	}
 	run = run[:RunLen(run)*SizeBytes]
 	want, macPadding := StoredChecksum(run), binary.LittleEndian.Uint64(MAC(run)[checksumBytes:])
-	if got := checksum(run); (got != want || macPadding != 0) && !mutation.Is(mutation.TrustPages) {
+	if got := checksum(run); (got != want || macPadding != 0) && !mutation.Is(mutation.SkipPageChecksums) {
 		return &ChecksumError{No: no, Want: want, Got: got, Reason: BadChecksum}
 	}
 	return nil

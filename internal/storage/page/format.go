@@ -116,11 +116,11 @@ func Upper(p []byte) int { return int(binary.LittleEndian.Uint16(p[upperOff:])) 
 // SetUpper sets the offset that Upper returns. off is between 0 and SizeBytes.
 func SetUpper(p []byte, off int) { binary.LittleEndian.PutUint16(p[upperOff:], uint16(off)) }
 
-// Dead returns the number of bytes at or above Upper that no entry uses any more.
-func Dead(p []byte) int { return int(binary.LittleEndian.Uint16(p[deadOff:])) }
+// DeadBytes returns the number of bytes at or above Upper that no entry uses any more.
+func DeadBytes(p []byte) int { return int(binary.LittleEndian.Uint16(p[deadOff:])) }
 
-// SetDead sets the count that Dead returns. n is between 0 and PayloadBytes.
-func SetDead(p []byte, n int) { binary.LittleEndian.PutUint16(p[deadOff:], uint16(n)) }
+// SetDeadBytes sets the count that DeadBytes returns. n is between 0 and PayloadBytes.
+func SetDeadBytes(p []byte, n int) { binary.LittleEndian.PutUint16(p[deadOff:], uint16(n)) }
 
 // OverflowBytes returns the length of the value in the overflow run that starts at p, or zero for
 // other pages.

@@ -25,7 +25,7 @@ var fields = []field{
 	{"flags", func(p []byte) { page.SetFlags(p, 0xFF) }},
 	{"lower", func(p []byte) { page.SetLower(p, 0xFFFF) }},
 	{"upper", func(p []byte) { page.SetUpper(p, 0xFFFF) }},
-	{"dead", func(p []byte) { page.SetDead(p, 0xFFFF) }},
+	{"dead", func(p []byte) { page.SetDeadBytes(p, 0xFFFF) }},
 	{"overflow", func(p []byte) { page.SetOverflowBytes(p, -1) }},
 	{"tx", func(p []byte) { page.SetTx(p, ^uint64(0)) }},
 	{"owner", func(p []byte) { page.SetOwner(p, ^uint64(0)) }},
@@ -122,10 +122,10 @@ func TestHeader_RoundTrips(t *testing.T) {
 	page.SetFlags(p, 0x31)
 	page.SetLower(p, 0x1234)
 	page.SetUpper(p, page.SizeBytes)
-	page.SetDead(p, 0x0432)
+	page.SetDeadBytes(p, 0x0432)
 	page.SetOverflowBytes(p, page.OverflowBytesMax)
 	got := []any{
-		page.Number(p), page.KindOf(p), page.Flags(p), page.Lower(p), page.Upper(p), page.Dead(p),
+		page.Number(p), page.KindOf(p), page.Flags(p), page.Lower(p), page.Upper(p), page.DeadBytes(p),
 		page.OverflowBytes(p), page.Tx(p), page.Owner(p),
 	}
 	want := []any{
@@ -143,7 +143,7 @@ func TestInit_PreservesTransactionAndOwner(t *testing.T) {
 	page.SetTx(p, 5)
 	page.SetOwner(p, 6)
 	page.Init(p, 7, page.Leaf)
-	got := []any{page.Tx(p), page.Owner(p), page.Number(p), page.Flags(p), page.Lower(p), page.Upper(p), page.Dead(p), page.OverflowBytes(p)}
+	got := []any{page.Tx(p), page.Owner(p), page.Number(p), page.Flags(p), page.Lower(p), page.Upper(p), page.DeadBytes(p), page.OverflowBytes(p)}
 	want := []any{uint64(5), uint64(6), page.No(7), uint8(0), page.HeaderBytes, page.SizeBytes, 0, 0}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

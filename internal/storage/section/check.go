@@ -35,9 +35,9 @@ type checker struct {
 	// a problem was found, so the walk may be incomplete and its counts are meaningless
 	damaged       bool
 	pendingLevels map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
-	// found is the State that the walk has computed from the pages so far. In the end it must equal
-	// the stored State.
-	found State
+	// computedState is the State that the walk has computed from the pages so far. In the end it
+	// must equal the stored State.
+	computedState State
 }
 
 func (c *checker) report(err error) {
@@ -63,7 +63,7 @@ func (c *checker) markReached(no page.No, pages int) {
 // checkSections walks the list of all sections.
 func (c *checker) checkSections() {
 	prev := page.No(0)
-	c.found.First, c.found.FreeLists = c.view.state.First, c.view.state.FreeLists
+	c.computedState.First, c.computedState.FreeLists = c.view.state.First, c.view.state.FreeLists
 	for no := c.view.state.First; no != 0 && !c.stopped; {
 		next := page.No(0)
 		page.WithScope(c.view.reader, func() { next = c.checkLinkedSection(no, prev) })
@@ -95,8 +95,8 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 // the active page, since it should otherwise have been freed.
 func (c *checker) checkSection(h headerPage, no page.No) {
 	c.markReached(no, h.pageCount())
-	c.found.Sections++
-	c.found.Pages += uint64(h.pageCount())
+	c.computedState.Sections++
+	c.computedState.Pages += uint64(h.pageCount())
 	for i := range h.createdCount() {
 		page.WithScope(c.view.reader, func() { c.checkDataPage(h, no, i) })
 	}
@@ -117,7 +117,7 @@ func (c *checker) checkDataPage(h headerPage, headerNo page.No, i int) {
 	}
 	c.expect(page.Number(d) == no && d.headerNo() == headerNo, no, "data page of another section")
 	if no == c.view.state.Active {
-		c.found.Active = no
+		c.computedState.Active = no
 		c.expect(h.levels()[i] == levelFull, no, "the active page is listed as available")
 	} else {
 		c.expect(h.levels()[i] == d.level(), no, "the header has a different free-space level")
@@ -152,13 +152,13 @@ func (c *checker) checkCells(d dataPage, no page.No) {
 		c.expect(cellRanges[i-1][1] <= cellRanges[i][0], no, "two cells overlap")
 	}
 	c.expect(rows == d.rowCount(), no, "the count of rows is wrong")
-	c.expect(page.SizeBytes-page.Upper(d) == bytes+page.Dead(d), no, "the count of dead bytes is wrong")
+	c.expect(page.SizeBytes-page.Upper(d) == bytes+page.DeadBytes(d), no, "the count of dead bytes is wrong")
 }
 
 func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
-	c.found.Rows++
+	c.computedState.Rows++
 	if !stub {
-		c.found.Bytes += uint64(len(cell))
+		c.computedState.Bytes += uint64(len(cell))
 		c.expect(len(cell) <= CellBytesMax, no, "a long row is stored in the page")
 		return
 	}
@@ -170,8 +170,8 @@ func (c *checker) checkRow(d dataPage, no page.No, cell []byte, stub bool) {
 	}
 	n := page.OverflowBytes(run)
 	c.markReached(runNo, page.RunLenForValue(n))
-	c.found.Bytes += uint64(n)
-	c.found.OverflowPages += uint64(page.RunLenForValue(n))
+	c.computedState.Bytes += uint64(n)
+	c.computedState.OverflowPages += uint64(page.RunLenForValue(n))
 	c.expect(page.Number(run) == runNo && page.No(page.Owner(run)) == d.headerNo(), runNo, "the overflow run belongs to another section")
 	c.expect(n > CellBytesMax, runNo, "a short row has an overflow run")
 }
@@ -236,6 +236,6 @@ func (c *checker) checkUnlistedAndCounts() {
 		c.expect(err == nil && highest == levelFull && h.listLevel() == levelFull, no, "has free space, but is in no list")
 	}
 	if !c.damaged {
-		c.expect(c.found == c.view.state, 0, "the counts of the state are wrong")
+		c.expect(c.computedState == c.view.state, 0, "the counts of the state are wrong")
 	}
 }

@@ -23,7 +23,7 @@ func asDataPage(p []byte, no page.No) (dataPage, error) {
 		return nil, newCorruptError(no, "slots and cells overlap or extend beyond the page")
 	case (lower-slotsOff)%slotBytes != 0 || d.slotCount() > slotsMax || d.firstFree() > d.slotCount():
 		return nil, newCorruptError(no, "impossible slots")
-	case page.Dead(p) > page.SizeBytes-upper:
+	case page.DeadBytes(p) > page.SizeBytes-upper:
 		return nil, newCorruptError(no, "more dead bytes than cells")
 	}
 	return d, nil
@@ -42,7 +42,7 @@ func initDataPage(p []byte, no, headerNo page.No) dataPage {
 func (d dataPage) clear() {
 	page.SetLower(d, slotsOff)
 	page.SetUpper(d, page.SizeBytes)
-	page.SetDead(d, 0)
+	page.SetDeadBytes(d, 0)
 	d.setFirstFree(0)
 	d.setRowCount(0)
 }
@@ -92,7 +92,7 @@ func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 }
 
 // freeBytes returns the space available for new cells and slots, including dead bytes.
-func (d dataPage) freeBytes() int { return page.Upper(d) - page.Lower(d) + page.Dead(d) }
+func (d dataPage) freeBytes() int { return page.Upper(d) - page.Lower(d) + page.DeadBytes(d) }
 
 // level returns the page's free space level, as the section header should record it.
 func (d dataPage) level() uint8 {
@@ -182,7 +182,7 @@ func (d dataPage) dropCell(slot int) {
 	if off == page.Upper(d) {
 		page.SetUpper(d, off+length)
 	} else {
-		page.SetDead(d, page.Dead(d)+length)
+		page.SetDeadBytes(d, page.DeadBytes(d)+length)
 	}
 }
 
@@ -199,7 +199,7 @@ func (d dataPage) resize(slot, n int) ([]byte, bool) {
 	off, length := d.slot(slot)
 	length &^= stubBit
 	if n <= length {
-		page.SetDead(d, page.Dead(d)+length-n)
+		page.SetDeadBytes(d, page.DeadBytes(d)+length-n)
 		d.setSlot(slot, off, n)
 		return d[off : off+n : off+n], true
 	}
@@ -235,7 +235,7 @@ func (d dataPage) compact() bool {
 		slots = i + 1
 	}
 	page.SetUpper(d, upper)
-	page.SetDead(d, 0)
+	page.SetDeadBytes(d, 0)
 	d.chainFreeSlots(slots)
 	return true
 }

@@ -38,7 +38,7 @@ func (v View) measurePage(no page.No, u *Usage) error {
 	if err != nil {
 		return err
 	}
-	u.DeadBytes += uint64(page.Dead(d))
+	u.DeadBytes += uint64(page.DeadBytes(d))
 	u.FreeBytes += uint64(page.Upper(d) - page.Lower(d))
 	return nil
 }

@@ -20,18 +20,18 @@ import (
 // the copy. No per-row state is needed, however large the table is, and every tree is filled in key
 // order, which produces full pages.
 func (t *Table) Part() storage.Part {
-	copier := &tableCopier{table: t, leading: &t.primary}
+	copier := &tableCopier{table: t, leadingIndex: &t.primary}
 	for i := range t.indexes {
 		// A Uint64 index usually holds a sequence number such as the etag, and so follows the order
 		// of writes. In its order, rows that were adjacent in the source stay adjacent.
 		if t.indexes[i].Uint64 {
-			copier.leading = &t.indexes[i]
+			copier.leadingIndex = &t.indexes[i]
 			break
 		}
 	}
-	copier.order = append(copier.order, copier.leading)
+	copier.order = append(copier.order, copier.leadingIndex)
 	for _, ix := range t.allIndexes() {
-		if ix != copier.leading {
+		if ix != copier.leadingIndex {
 			copier.order = append(copier.order, ix)
 		}
 	}
@@ -51,12 +51,12 @@ func (t *Table) allIndexes() []*index {
 // of which is one write transaction in the destination. tableCopier remembers where to continue in
 // the next batch.
 type tableCopier struct {
-	table       *Table
-	leading     *index
-	order       []*index // the indexes in the order in which they are copied; the leading index comes first
-	indexesDone int      // number of indexes, from the start of c.order, that are completely copied
-	last        []byte   // tree key of the last entry copied from the current index; nil before the first
-	key         []byte   // scratch buffer for keys
+	table        *Table
+	leadingIndex *index
+	order        []*index // the indexes in the order in which they are copied; the leading index comes first
+	indexesDone  int      // number of indexes, from the start of c.order, that are completely copied
+	last         []byte   // tree key of the last entry copied from the current index; nil before the first
+	key          []byte   // scratch buffer for keys
 }
 
 // Names returns the names of the table's sections and index trees.
@@ -217,7 +217,7 @@ func (ic *indexCopier) copyEntry(key, id []byte) error {
 		return ic.indexError(key, "points to a row with another key")
 	}
 	var rowID section.RowID
-	if ic.ix == ic.leading {
+	if ic.ix == ic.leadingIndex {
 		rowID, err = ic.copyRow(&row)
 	} else {
 		rowID, err = ic.copiedRowID(&row)
@@ -239,15 +239,15 @@ func (ic *indexCopier) copyRow(row *Row) (section.RowID, error) {
 
 // copiedRowID returns the ID that row received in the destination.
 func (ic *indexCopier) copiedRowID(row *Row) (section.RowID, error) {
-	ic.key = ic.leading.appendKey(ic.key[:0], row)
-	value, ok, err := ic.leading.lookup(ic.batch.To, ic.key)
+	ic.key = ic.leadingIndex.appendKey(ic.key[:0], row)
+	value, ok, err := ic.leadingIndex.lookup(ic.batch.To, ic.key)
 	if err != nil {
 		return 0, err
 	}
 	if !ok {
 		return 0, ic.indexError(ic.key, "points to a row missing from the leading index")
 	}
-	return ic.table.decodeRowID(ic.leading, ic.key, value)
+	return ic.table.decodeRowID(ic.leadingIndex, ic.key, value)
 }
 
 // put adds the entry to the destination's index.

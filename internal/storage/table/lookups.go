@@ -23,7 +23,7 @@ type Lookups struct {
 func (l *Lookups) SetKey(i int, key []byte) { l.tree.Keys[i] = key }
 
 // GetMany looks up the first n keys of l as a batch, and prefetches their rows into the CPU cache;
-// see btree.View.GetMany. Call Found to retrieve each row.
+// see btree.View.GetMany. Call LookupResult to retrieve each row.
 func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 	clear(l.found[:n])
 	tree, ok := tx.Tree(t.primary.tree)
@@ -39,8 +39,8 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 			count++
 		}
 	}
-	// The error is ignored: Found returns false for the remaining rows, and the caller's fallback
-	// to Get reports it.
+	// The error is ignored: LookupResult returns false for the remaining rows, and the caller's
+	// fallback to Get reports it.
 	fetched, _ := t.sections(tx).GetBatch(&l.rows, count)
 	l.rows.PrefetchRest(fetched)
 	for i, b := range l.rows.Rows[:fetched] {
@@ -48,9 +48,9 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 	}
 }
 
-// Found sets row to the result of lookup i of the last GetMany, and returns true. If it returns
-// false, the caller must fall back to Get: the row may be missing, reading it may have failed, or
-// GetMany may have skipped the lookup, as it does when the pages are not in memory.
-func (t *Table) Found(l *Lookups, i int, row *Row) bool {
+// LookupResult sets row to the result of lookup i of the last GetMany, and returns true. If it
+// returns false, the caller must fall back to Get: the row may be missing, reading it may have
+// failed, or GetMany may have skipped the lookup, as it does when the pages are not in memory.
+func (t *Table) LookupResult(l *Lookups, i int, row *Row) bool {
 	return l.found[i] != nil && t.parseRow(0, l.found[i], row) == nil
 }

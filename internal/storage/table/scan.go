@@ -35,9 +35,9 @@ func (t *Table) Descend(tx storage.Tx, index string, startKey []byte) iter.Seq2[
 	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, descending: true})
 }
 
-// DescendPast is like Descend, but omits the first skipCount rows. It skips their index entries
-// without reading the rows.
-func (t *Table) DescendPast(tx storage.Tx, index string, startKey []byte, skipCount int) iter.Seq2[Row, error] {
+// DescendWithOffset is like Descend, but omits the first skipCount rows. It skips their index
+// entries without reading the rows.
+func (t *Table) DescendWithOffset(tx storage.Tx, index string, startKey []byte, skipCount int) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, descending: true, skip: skipCount})
 }
 

@@ -189,7 +189,7 @@ func (f *peopleFixture) wantRanges(t *rapid.T, tx storage.Tx) {
 		f.wantRows(t, index, f.table.Descend(tx, index, nil), true, func(string) bool { return true })
 		all, err1 := collect(f.table.Descend(tx, index, []byte(key)))
 		skip := rapid.IntRange(0, len(all)+1).Draw(t, "skip")
-		past, err2 := collect(f.table.DescendPast(tx, index, []byte(key), skip))
+		past, err2 := collect(f.table.DescendWithOffset(tx, index, []byte(key), skip))
 		if err := cmp.Or(err1, err2); err != nil || !slices.Equal(past, all[min(skip, len(all)):]) {
 			t.Fatalf("DescendPast(%q, %q, %d) = %v, %v, want the remainder of %v", index, key, skip, past, err, all)
 		}

@@ -50,7 +50,7 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 			s.recordGap(*gap)
 		}
 	}
-	s.lastAudit, s.auditedTx = time.Now().Add(max(0, auditPauseFactor*time.Since(start)-auditEvery)), s.position.Tx
+	s.lastAudit, s.auditedTx = time.Now().Add(max(0, auditPauseFactor*time.Since(start)-auditInterval)), s.position.Tx
 	s.updateSafePoint()
 	return nil
 }
@@ -69,7 +69,7 @@ func (s *shipper) listWhileSending(ctx context.Context, hold *storage.LogHold) (
 		defer stop()
 		listing, err = s.runner.listTarget(listCtx, s.dest, timeline)
 	})
-	for retry.Sleep(listCtx, shipEvery) == nil {
+	for retry.Sleep(listCtx, shipInterval) == nil {
 		if err := s.send(ctx, hold); err != nil {
 			return nil, err
 		}

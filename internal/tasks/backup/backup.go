@@ -46,8 +46,8 @@ type backupRun struct {
 	forceSnapshot bool
 	onProgress    func(Progress)
 
-	waitForSlow bool // do not drop a target for being slower than the others
-	started     time.Time
+	waitForSlowTargets bool // do not drop a target for being slower than the others
+	started            time.Time
 	// etag is the database's last etag when the current pass began.
 	etag      int64
 	progress  Progress
@@ -59,7 +59,7 @@ type backupRun struct {
 func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Result, error) {
 	r.started = r.opts.Now()
 	defer r.clearProgress()
-	if err := logical.Release(ctx, r.opts.DB, func(hold string) bool { return r.isObsoleteHold(hold, r.holdsTombstones()) }); err != nil {
+	if err := logical.ReleaseHolds(ctx, r.opts.DB, func(hold string) bool { return r.isObsoleteHold(hold, r.holdsTombstones()) }); err != nil {
 		r.opts.Logger.Warn("cannot release tombstones that a backup task no longer needs", "err", err)
 	}
 	uploads := make([]*targetUpload, len(destinations))
@@ -71,7 +71,7 @@ func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Re
 		for _, up := range slow {
 			up.err = nil
 		}
-		r.waitForSlow = true
+		r.waitForSlowTargets = true
 		r.runPass(ctx, slow)
 	}
 	result := Result{Started: r.started, Duration: r.opts.Now().Sub(r.started)}
@@ -140,7 +140,7 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 			diverged.Store(true)
 		}
 		return err
-	}).wait(r.waitForSlow)
+	}).wait(r.waitForSlowTargets)
 	if diverged.Load() {
 		timeline = r.startTimeline(timeline, reasonRolledBack)
 		for _, up := range activeUploads(uploads) {
@@ -250,7 +250,7 @@ func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timel
 		}
 	}
 	if parent := uploads[0].parent; parent != nil {
-		m.Follow(&parent.Manifest, idTime, r.opts.Random)
+		m.ExtendChain(&parent.Manifest, idTime, r.opts.Random)
 		m.KeepUntil = parent.KeepUntil
 	} else {
 		m.StartChain(idTime, r.opts.Random)
@@ -331,7 +331,7 @@ func (r *backupRun) reportProgress(readBytes int64) {
 	r.progress.ReadBytes, r.progress.SentBytes = readBytes, r.sentBytes.Load()
 	p := r.progress
 	r.mu.Lock()
-	r.running = &p
+	r.currentProgress = &p
 	r.mu.Unlock()
 	if r.onProgress != nil {
 		r.onProgress(p)
@@ -341,5 +341,5 @@ func (r *backupRun) reportProgress(readBytes int64) {
 func (r *Runner) clearProgress() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.running = nil
+	r.currentProgress = nil
 }

@@ -198,7 +198,7 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 		},
 		"hangs": func() func(targettest.Call) targettest.Fault { return faultOnPut(".part", 1, targettest.Hang, true) },
 		"never lists": func() func(targettest.Call) targettest.Fault {
-			return targettest.Every(targettest.List, targettest.Hang)
+			return targettest.InjectEvery(targettest.List, targettest.Hang)
 		},
 		"ignores its context": func() func(targettest.Call) targettest.Fault {
 			unblock = make(chan struct{})
@@ -299,8 +299,8 @@ func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 			// The JSON stays valid, so only the checksum reveals the damage.
 			f.disk.Corrupt(f.runner.statePath(), func(b []byte) []byte { return bytes.Replace(b, []byte(`"Node":"A"`), []byte(`"Node":"B"`), 1) })
 		},
-		// The chain is locked for LockFor+FullEvery+lockSlack (27 hours), and accepts incremental
-		// backups only while at least LockFor (24 hours) remains.
+		// The chain is locked for LockFor+FullEvery+objectLockMargin (27 hours), and accepts
+		// incremental backups only while at least LockFor (24 hours) remains.
 		"the object lock expires too soon": func(f *fixture) { f.wait(3*time.Hour + time.Second) },
 		"the database was compacted": func(f *fixture) {
 			_, err := database.Compact(f.t.Context(), f.databaseOptions(f.disk), nil)
@@ -435,7 +435,7 @@ func TestBackup_LogicalChainRestores(t *testing.T) {
 		f.backUp(false, MethodUnchanged, MethodUnchanged)
 
 		f.change(20)
-		f.targets[0].SetFaults(targettest.Every(targettest.Put, targettest.FailBefore))
+		f.targets[0].SetFaults(targettest.InjectEvery(targettest.Put, targettest.FailBefore))
 		if r, err := f.runner.Backup(f.t.Context(), false, nil); err == nil || r.Targets[1].Error != "" {
 			f.t.Fatalf("Backup = %v, %+v, want only the first target to fail", err, r)
 		}
@@ -447,7 +447,7 @@ func TestBackup_LogicalChainRestores(t *testing.T) {
 		f.wantLogicalRestore(f.targets[0])
 		f.wantLogicalRestore(f.targets[1])
 
-		must(f.t, logical.Release(f.t.Context(), f.db, func(string) bool { return true }))
+		must(f.t, logical.ReleaseHolds(f.t.Context(), f.db, func(string) bool { return true }))
 		f.change(5)
 		f.backUp(false, MethodFull, MethodFull)
 		f.wantLogicalRestore(f.targets[0])

@@ -76,7 +76,7 @@ func (r *Runner) recordChanges() *values.Recorder {
 	if !ok {
 		return nil
 	}
-	return r.opts.Cluster.RecordValues(record.ID, func() values.CommitPoint {
+	return r.opts.Cluster.RecordValueChanges(record.ID, func() values.CommitPoint {
 		return values.CommitPoint{Tx: r.env.LastCommit().Tx, Time: r.opts.Now().UTC()}
 	})
 }
@@ -157,7 +157,7 @@ type clusterLog struct {
 	coveredTx storage.TxID // the stored files hold the values of all cluster-wide transactions up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
-	fullAt     time.Time
+	lastFullAt time.Time
 	fullBytes  int64
 	deltas     int
 	deltaBytes int64
@@ -214,7 +214,7 @@ func (s *shipper) packClusterData() error {
 		return err
 	}
 	since, now := log.mark, r.opts.Now()
-	if log.deltas >= deltasMax || log.deltaBytes > log.fullBytes || now.Sub(log.fullAt) > fullClusterDataEvery {
+	if log.deltas >= deltasMax || log.deltaBytes > log.fullBytes || now.Sub(log.lastFullAt) > fullClusterDataInterval {
 		since = nil
 	}
 	lastClusterTx, err := r.lastClusterTx()
@@ -260,7 +260,7 @@ func (s *shipper) uploadPendingClusterData(ctx context.Context) error {
 	case pending.Delta:
 		log.index, log.mark, log.pending, log.deltas, log.deltaBytes = pending.Index, pending.mark, nil, log.deltas+1, log.deltaBytes+pending.Size
 	default:
-		*log = clusterLog{index: pending.Index, mark: pending.mark, fullAt: pending.Time, fullBytes: pending.Size}
+		*log = clusterLog{index: pending.Index, mark: pending.mark, lastFullAt: pending.Time, fullBytes: pending.Size}
 	}
 	if s.changes != nil {
 		s.changes.Discard(pending.mark.ValuesIndex())

@@ -21,8 +21,8 @@ type destination struct {
 	holdName  string // name of the hold that retains journals or tombstones for this target
 	sentBytes atomic.Int64
 
-	openMu ctxMutex // guards opened
-	opened objstore.Target
+	openMu       ctxMutex // guards openedTarget
+	openedTarget objstore.Target
 
 	// The fields below are guarded by Runner.mu.
 	state       *targetState
@@ -74,19 +74,19 @@ func (r *Runner) openTarget(ctx context.Context, d *destination) (objstore.Targe
 		return nil, err
 	}
 	defer d.openMu.unlock()
-	if d.opened == nil {
+	if d.openedTarget == nil {
 		t, err := r.opts.Open(ctx, d.Destination)
 		if err != nil {
 			return nil, err
 		}
-		d.opened = objstore.Throttle(&watchdogTarget{Target: t}, r.limiter)
+		d.openedTarget = objstore.Throttle(&watchdogTarget{Target: t}, r.limiter)
 	}
-	return d.opened, nil
+	return d.openedTarget, nil
 }
 
 func (d *destination) close() error {
-	t := d.opened
-	if d.opened = nil; t == nil {
+	t := d.openedTarget
+	if d.openedTarget = nil; t == nil {
 		return nil
 	}
 	return t.Close()

@@ -57,9 +57,10 @@ func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context
 	return f
 }
 
-// wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, it
-// cancels the uploads that are still running lagMax after the first one succeeded. They fail with
-// errLagging, unless their error shows that the target has stored wrong bytes (see isBadUpload).
+// wait waits for all goroutines and records each error in its upload. Unless waitForSlowTargets is
+// set, it cancels the uploads that are still running lagMax after the first one succeeded. They
+// fail with errLagging, unless their error shows that the target has stored wrong bytes (see
+// isBadUpload).
 func (f *fanOut) wait(waitForSlow bool) {
 	for up, cancel := range f.cancels {
 		// A snapshot has several fanOuts in flight, one per file. If a target has failed in an

@@ -63,7 +63,7 @@ func withFixture(t *testing.T, seed uint64, targetCount int, test func(f *fixtur
 			},
 		}
 		for i := range targetCount {
-			f.targets = append(f.targets, targettest.Named(fmt.Sprint("/target", i)))
+			f.targets = append(f.targets, targettest.NewNamed(fmt.Sprint("/target", i)))
 		}
 		defer func() {
 			if f.shutDown(); t.Failed() {

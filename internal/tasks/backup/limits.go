@@ -16,29 +16,29 @@ const (
 	roundsMax    = 5
 	// draftAgeMax is how long an interrupted snapshot can be resumed. It is well below the age at
 	// which retention deletes its files.
-	draftAgeMax = 3 * 24 * time.Hour
-	saveEvery   = 10 * time.Second // interval for saving a draft; bounds what is uploaded again after a crash
-	// lockSlack extends the object lock of a chain, so that the chain accepts incremental backups
-	// until the next full backup is complete, provided that it starts on time.
-	lockSlack = time.Hour
+	draftAgeMax       = 3 * 24 * time.Hour
+	draftSaveInterval = 10 * time.Second // interval for saving a draft; bounds what is uploaded again after a crash
+	// objectLockMargin extends the object lock of a chain, so that the chain accepts incremental
+	// backups until the next full backup is complete, provided that it starts on time.
+	objectLockMargin = time.Hour
 	// spoolMemoryBytes is how much a spool buffers in memory before it writes to a temporary file.
 	spoolMemoryBytes = 4 << 20
 )
 
 // The continuous log.
 const (
-	// pollEvery is how often the goroutines of Ship check for work.
-	pollEvery = time.Second
+	// pollInterval is how often the goroutines of Ship check for work.
+	pollInterval = time.Second
 	// barrierTimeout bounds how long a backup waits for this node to catch up with the Raft log
 	// (see Runner.awaitRaftLog), because a backup must also work without a quorum.
 	barrierTimeout = 2 * time.Second
-	// shipEvery is the interval at which a shipper uploads new commits. A commit must reach the
+	// shipInterval is the interval at which a shipper uploads new commits. A commit must reach the
 	// target within 10 seconds, and this leaves more than half of that time for the upload.
-	shipEvery        = 4 * time.Second
+	shipInterval     = 4 * time.Second
 	logFileBytes     = 4 << 20         // bytes of records per log file; each target has one such file in memory
 	finalShipTimeout = 2 * time.Second // time allowed for shipping the last commits when the task stops
-	// auditEvery is how often a shipper lists its target to check that no file is missing.
-	auditEvery = 10 * time.Minute
+	// auditInterval is how often a shipper lists its target to check that no file is missing.
+	auditInterval = 10 * time.Minute
 	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
 	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
@@ -50,12 +50,12 @@ const (
 	// backup is smaller than compareLogBytesMin.
 	compareLogBytesMin = 32 << 20
 	deltasMax          = 256 // consecutive deltas of cluster data; a restore fetches each one
-	// fullClusterDataEvery is the age after which a full file of cluster data replaces the next
+	// fullClusterDataInterval is the age after which a full file of cluster data replaces the next
 	// delta. Retention can delete only deltas that are followed by a full file.
-	fullClusterDataEvery = 24 * time.Hour
-	// retryMin and retryMax bound the backoff between the backups that Ship starts.
-	retryMin = 5 * time.Second
-	retryMax = 10 * time.Minute
+	fullClusterDataInterval = 24 * time.Hour
+	// backoffMin and backoffMax bound the backoff between the backups that Ship starts.
+	backoffMin = 5 * time.Second
+	backoffMax = 10 * time.Minute
 )
 
 // tuning holds the limits that tests reduce.
@@ -101,22 +101,22 @@ const (
 
 // Verification, and limits of the task's state.
 const (
-	// watchEvery is how often Watch checks whether a verification or a drill is due.
-	watchEvery = 10 * time.Minute
-	// verifyEvery is how often Watch verifies a share of the files in each target.
-	verifyEvery = time.Hour
+	// watchInterval is how often Watch checks whether a verification or a drill is due.
+	watchInterval = 10 * time.Minute
+	// verifyInterval is how often Watch verifies a share of the files in each target.
+	verifyInterval = time.Hour
 	// drillRetryAfter is how long Watch waits before it repeats a failed drill.
 	drillRetryAfter = 6 * time.Hour
-	// drillEvery is how often Watch runs a drill for a continuous task.
-	drillEvery = 24 * time.Hour
-	// verifyWithin is the period within which Watch reads every stored file again.
-	verifyWithin = 30 * 24 * time.Hour
-	// sweepAfter is the age at which a partly uploaded file is deleted from a target.
-	sweepAfter = 24 * time.Hour
-	// gapsMax and damagedMax limit the gaps and the names of damaged files in the state of a
+	// drillInterval is how often Watch runs a drill for a continuous task.
+	drillInterval = 24 * time.Hour
+	// fullVerifyPeriod is the period within which Watch reads every stored file again.
+	fullVerifyPeriod = 30 * 24 * time.Hour
+	// partialUploadAgeMax is the age at which a partly uploaded file is deleted from a target.
+	partialUploadAgeMax = 24 * time.Hour
+	// gapsMax and damagedFilesMax limit the gaps and the names of damaged files in the state of a
 	// target.
-	gapsMax    = 20
-	damagedMax = 1000
+	gapsMax         = 20
+	damagedFilesMax = 1000
 	// reportedNamesMax limits the damaged files, warnings and refused deletions that are reported
 	// for a target.
 	reportedNamesMax = 20

@@ -78,7 +78,7 @@ func (l *logicalBackup) write(ctx context.Context) error {
 		if !l.holdsTombstones() {
 			continue
 		}
-		if err := logical.Advance(ctx, l.opts.DB, up.holdName, result.Point); err != nil {
+		if err := logical.AdvanceHold(ctx, l.opts.DB, up.holdName, result.Point); err != nil {
 			l.opts.Logger.Warn("cannot record the end of a logical backup; the next one will be a full backup", "err", err)
 		}
 	}

@@ -44,9 +44,9 @@ type Options struct {
 	// ConfirmOwnership returns nil only if this node still owns the task. Retention calls it before
 	// it deletes anything. If it is nil, the node is assumed to own the task.
 	ConfirmOwnership func(ctx context.Context) error
-	// Pinned returns the backups that restores on any node are reading. Retention calls it before
-	// each removal, and stops if it fails. Nil means that there are none.
-	Pinned func(ctx context.Context) ([]archive.ID, error)
+	// PinnedBackups returns the backups that restores on any node are reading. Retention calls it
+	// before each removal, and stops if it fails. Nil means that there are none.
+	PinnedBackups func(ctx context.Context) ([]archive.ID, error)
 	// AcquireSlot lets the node limit how many backups and drills run at once. If it is not nil, it
 	// is called before each backup that Ship starts and each drill that Watch starts, and blocks
 	// until that work may begin. The done function that it returns is called afterwards.

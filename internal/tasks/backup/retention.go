@@ -14,8 +14,8 @@ import (
 
 // applyRetention runs retention in a target whose backup succeeded: it deletes the old backups and
 // log files that the retention rule (Config.Retention) no longer keeps. After a full backup, it
-// also deletes the target's incomplete file uploads that are older than sweepAfter. A one-time
-// backup (task ID 0) deletes nothing.
+// also deletes the target's incomplete file uploads that are older than partialUploadAgeMax. A
+// one-time backup (task ID 0) deletes nothing.
 //
 // Errors are stored in up.result or only logged, and do not fail the backup, so applyRetention
 // always returns nil.
@@ -28,7 +28,7 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 		r.opts.Logger.Warn("cannot apply retention in a backup target", "target", up.Location(), "err", err)
 	}
 	if up.result.Method == MethodFull {
-		if err := up.target.Sweep(ctx, r.opts.Now().Add(-sweepAfter)); err != nil {
+		if err := up.target.Sweep(ctx, r.opts.Now().Add(-partialUploadAgeMax)); err != nil {
 			r.opts.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", up.Location(), "err", err)
 		}
 	}
@@ -89,7 +89,7 @@ func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 		}
 	}
 	r.mu.Lock()
-	up.state.LogSince = later(up.state.LogSince, r.logSince())
+	up.state.LogSince = maxTime(up.state.LogSince, r.logRetentionStart())
 	r.mu.Unlock()
 	return r.removeAll(ctx, up, expired.Remove, task.Pinned)
 }
@@ -120,8 +120,8 @@ func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []
 // node.
 func (r *Runner) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 	ids := r.backupsBeingRestored()
-	if r.opts.Pinned != nil {
-		more, err := r.opts.Pinned(ctx)
+	if r.opts.PinnedBackups != nil {
+		more, err := r.opts.PinnedBackups(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("nothing is removed while a restore may be reading it: %w", err)
 		}
@@ -131,7 +131,7 @@ func (r *Runner) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 }
 
 // backupsBeingRestored returns the backups that the cluster state names for restores of whole
-// databases. Unlike the results of Options.Pinned, these are also known for nodes that are
+// databases. Unlike the results of Options.PinnedBackups, these are also known for nodes that are
 // unreachable or run an older build.
 func (r *Runner) backupsBeingRestored() (ids []archive.ID) {
 	if r.opts.Cluster == nil {

@@ -44,8 +44,8 @@ type Runner struct {
 
 	mu    sync.Mutex // guards the fields below, and the marked fields of destination and shipper
 	state taskState
-	// running is the progress of the running backup, or nil.
-	running *Progress
+	// currentProgress is the progress of the running backup, or nil.
+	currentProgress *Progress
 }
 
 // New returns a Runner for a task. It loads the state that an earlier Runner saved, deletes the
@@ -121,7 +121,7 @@ func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep f
 		task, ok := parseTaskID(name)
 		return ok && !keep(task)
 	}
-	return errors.Join(releaseLogHolds(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
+	return errors.Join(releaseLogHolds(db.Env(), unwanted), logical.ReleaseHolds(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
 }
 
 // releaseLogHolds releases the holds on env's journals whose names satisfy the predicate.
@@ -148,7 +148,7 @@ func (r *Runner) Status() Status {
 	last, now := r.env.LastCommit(), r.opts.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	status := Status{Running: r.running}
+	status := Status{Running: r.currentProgress}
 	if timeline := r.state.Timeline; timeline != nil {
 		status.Timeline = timeline.Name()
 	}
@@ -190,12 +190,12 @@ func (r *Runner) checkConfig() error {
 // written now. It returns the zero time if the task does not lock files.
 //
 // Every restore point up to the next full backup needs these files too, and each must be protected
-// for LockFor. The lock therefore lasts FullEvery and lockSlack longer than LockFor.
+// for LockFor. The lock therefore lasts FullEvery and objectLockMargin longer than LockFor.
 func (r *Runner) keepUntil(now time.Time) time.Time {
 	if r.config.LockFor == 0 {
 		return time.Time{}
 	}
-	return now.Add(r.config.FullEvery + lockSlack + r.config.LockFor).UTC().Truncate(time.Second)
+	return now.Add(r.config.FullEvery + objectLockMargin + r.config.LockFor).UTC().Truncate(time.Second)
 }
 
 // lockSuffices reports whether an object lock that ends at the given time protects a restore point

@@ -30,7 +30,7 @@ func (r *Runner) Ship(ctx context.Context) error {
 		wg.Go(func() { s.run(ctx) })
 	}
 	wg.Go(func() { r.runBaseBackups(ctx) })
-	for retry.Sleep(ctx, pollEvery) == nil && !isErrorType[*storage.ClosedError](r.checkOpen()) {
+	for retry.Sleep(ctx, pollInterval) == nil && !isErrorType[*storage.ClosedError](r.checkOpen()) {
 		r.refreshLogStatus()
 	}
 	cancel()
@@ -60,7 +60,7 @@ func (r *Runner) refreshLogStatus() {
 		if d.state.Safe.Tx != 0 && samePoint(d.state.Safe, last) {
 			d.state.SafeAt = now
 		}
-		s, late := d.shipper, now.Sub(d.state.SafeAt) > 2*shipEvery
+		s, late := d.shipper, now.Sub(d.state.SafeAt) > 2*shipInterval
 		hold := s.hold
 		r.mu.Unlock()
 		if hold == nil || !late {
@@ -78,9 +78,9 @@ func (r *Runner) refreshLogStatus() {
 // runBaseBackups takes backups for the targets whose log needs one, with exponential backoff, until
 // ctx is done.
 func (r *Runner) runBaseBackups(ctx context.Context) {
-	for wait, backoff := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
-		if wait = pollEvery; len(r.targetsNeedingBackup()) == 0 {
-			backoff = retryMin
+	for wait, backoff := pollInterval, backoffMin; retry.Sleep(ctx, wait) == nil; {
+		if wait = pollInterval; len(r.targetsNeedingBackup()) == 0 {
+			backoff = backoffMin
 			continue
 		}
 		result, err := r.backUpForLog(ctx)
@@ -96,9 +96,9 @@ func (r *Runner) runBaseBackups(ctx context.Context) {
 		// Back off after a success too: a target that corrupts every file must not cause an endless
 		// series of backups.
 		for until := time.Now().Add(backoff); time.Now().Before(until) && !r.otherTargetNeedsBackup(result) &&
-			retry.Sleep(ctx, pollEvery) == nil; {
+			retry.Sleep(ctx, pollInterval) == nil; {
 		}
-		backoff = retry.Backoff{Min: retryMin, Max: retryMax}.Next(backoff)
+		backoff = retry.Backoff{Min: backoffMin, Max: backoffMax}.Next(backoff)
 	}
 }
 
@@ -208,11 +208,11 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	switch {
 	case !healthy || up.log.bytes > r.tuning.replayBytesMax:
 		return false
-	case rule.PointInTimeFor > 0 && r.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
+	case rule.PointInTimeFor > 0 && r.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-objectLockMargin:
 		// Retention deletes the log after PointInTimeFor but keeps backups for longer. A snapshot
 		// with its own files is therefore needed at least once per day and once per PointInTimeFor,
-		// so that restore points remain when the log is gone. lockSlack serves only as a margin
-		// here, so that a backup that starts slightly before that interval is over takes the
+		// so that restore points remain when the log is gone. objectLockMargin serves only as a
+		// margin here, so that a backup that starts slightly before that interval is over takes the
 		// snapshot.
 		return false
 	}
@@ -267,5 +267,5 @@ func (r *backupRun) flushLogs(ctx context.Context, uploads []*targetUpload) {
 			return errors.New("the continuous log has a gap; the next backup closes it")
 		}
 		return nil
-	}).wait(r.waitForSlow)
+	}).wait(r.waitForSlowTargets)
 }

@@ -119,7 +119,7 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 		f.wait(shipDeadline)
 		f.wantProtected()
 		calls := len(target.Calls())
-		f.wait(auditEvery + time.Minute)
+		f.wait(auditInterval + time.Minute)
 		f.restart()
 		f.wait(time.Minute)
 		if f.wantBackupCount(0, 1); len(uploadedNames(target, calls)) > 0 {
@@ -133,12 +133,12 @@ func TestShip_SurvivesTargetOutage(t *testing.T) {
 	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Hang} {
 		withFixture(t, 2, 2, func(f *fixture) {
 			f.startShipping()
-			f.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
+			f.targets[0].SetFaults(targettest.InjectEvery(targettest.Put, fault))
 			f.wait(time.Hour)
 			duringOutage := f.change(5)
 			f.wait(5 * time.Minute)
 			f.wantPoint(f.targets[1], plan.Request{}, duringOutage)
-			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil ||
+			if s := f.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollInterval || s.Error == nil ||
 				s.HeldBytes == 0 || f.status(1).Log.UnprotectedFor != 0 {
 				f.t.Errorf("fault %d: log status %+v, other target %+v, want an error, held journals and 5 minutes unprotected in the first target, and the other up to date", fault, s, f.status(1).Log)
 			}
@@ -165,7 +165,7 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 			before := f.change(1)
 			f.wait(shipDeadline)
 			target, from := f.targets[0], time.Now()
-			target.SetFaults(targettest.From(0, fault))
+			target.SetFaults(targettest.InjectFrom(0, fault))
 			inGap := f.change(1)
 			f.wait(shipDeadline)
 			for range 6 {
@@ -174,7 +174,7 @@ func TestShip_ReportsAndClosesAGap(t *testing.T) {
 			}
 			f.wait(time.Minute)
 			s := f.status(0).Log
-			if len(s.Gaps) != 1 || s.Gaps[0].AfterTx != before.Tx || s.Gaps[0].From.Sub(from).Abs() > shipEvery || !s.Gaps[0].To.IsZero() || s.HeldBytes != 0 {
+			if len(s.Gaps) != 1 || s.Gaps[0].AfterTx != before.Tx || s.Gaps[0].From.Sub(from).Abs() > shipInterval || !s.Gaps[0].To.IsZero() || s.HeldBytes != 0 {
 				f.t.Fatalf("fault %d: log status %+v, want one open gap from the start of the outage, and no held journals", fault, s)
 			}
 			target.SetFaults(nil)
@@ -223,7 +223,7 @@ func TestShip_DetectsLostFiles(t *testing.T) {
 					f.wait(shipDeadline)
 				}
 				lose(f, f.targets[0])
-				f.wait(2*auditEvery + time.Minute)
+				f.wait(2*auditInterval + time.Minute)
 				if f.wantProtected(); len(f.status(0).Log.Gaps) != 1 {
 					f.t.Errorf("wrong number of gaps (want one after losing a file, otherwise none): %+v", f.status(0).Log.Gaps)
 				}
@@ -347,7 +347,7 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 			return targettest.None
 		})
 		for listCalls.Load() == 0 {
-			f.wait(pollEvery)
+			f.wait(pollInterval)
 		}
 		var omittedFile string
 		for range 2 {
@@ -364,7 +364,7 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 		close(unblockListing)
 		f.wait(0)
 		target.SetFile(omittedFile, content)
-		f.wait(auditEvery + time.Minute)
+		f.wait(auditInterval + time.Minute)
 		if f.wantProtected(); len(f.status(0).Log.Gaps) > 0 || listCalls.Load() > 1 {
 			f.t.Errorf("%d listings, gaps %+v, want one listing and no gaps", listCalls.Load(), f.status(0).Log.Gaps)
 		}

@@ -23,8 +23,8 @@ const (
 	reasonJournalsGone = "the node could not keep its journals until they were shipped"
 )
 
-// shipper ships the log to one target. It works in steps, normally one every shipEvery. A step has
-// three parts:
+// shipper ships the log to one target. It works in steps, normally one every shipInterval. A step
+// has three parts:
 //
 //   - If necessary, it connects: it lists the target to find where the target's log ends, and takes
 //     a hold on the journals from there.
@@ -51,7 +51,7 @@ type shipper struct {
 	clusterErr error // the error that kept the current step from storing cluster data
 	afterGap   bool  // the next log file follows a gap: no log file in the target ends at s.position
 	lastStep   time.Time
-	lastAudit  time.Time // the next audit is due auditEvery after this time
+	lastAudit  time.Time // the next audit is due auditInterval after this time
 	// auditedTx is s.position.Tx at the last audit. A listing may omit files that were only just
 	// uploaded, but the files up to this commit are old enough that the next audit must find them.
 	auditedTx storage.TxID
@@ -136,7 +136,7 @@ func (s *shipper) run(ctx context.Context) {
 			_ = s.step(ctx) // Status reports the error
 		}
 		s.shipMu.unlock()
-		_ = retry.Sleep(ctx, pollEvery)
+		_ = retry.Sleep(ctx, pollInterval)
 	}
 }
 
@@ -153,13 +153,13 @@ func (s *shipper) finish(ctx context.Context) {
 	}
 }
 
-// isDue reports whether it is time for the next step. Commits are batched for shipEvery. Unless the
-// last step failed, a step is due earlier if the shipper has yet to connect, or if enough commits
-// for several log files are waiting.
+// isDue reports whether it is time for the next step. Commits are batched for shipInterval. Unless
+// the last step failed, a step is due earlier if the shipper has yet to connect, or if enough
+// commits for several log files are waiting.
 func (s *shipper) isDue() bool {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
-	return time.Since(s.lastStep) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
+	return time.Since(s.lastStep) >= shipInterval || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
 }
 
 // shipNow ships all commits made so far.
@@ -209,10 +209,10 @@ func (s *shipper) ship(ctx context.Context) error {
 	}
 	s.runner.mu.Lock()
 	if s.auditRequested {
-		s.auditRequested, s.lastAudit, s.auditedTx, s.cluster.fullAt = false, time.Time{}, max(s.auditedTx, s.verifiedTx), time.Time{}
+		s.auditRequested, s.lastAudit, s.auditedTx, s.cluster.lastFullAt = false, time.Time{}, max(s.auditedTx, s.verifiedTx), time.Time{}
 	}
 	s.runner.mu.Unlock()
-	if time.Since(s.lastAudit) < auditEvery {
+	if time.Since(s.lastAudit) < auditInterval {
 		return nil
 	}
 	return s.audit(ctx, hold)
@@ -385,7 +385,7 @@ func (s *shipper) dropHold(hold *storage.LogHold, goneErr *storage.LogGoneError)
 	if !alreadyDropped {
 		if s.isConnected() {
 			s.recordGap(Gap{
-				AfterTx: s.position.Tx, From: cmp.Or(later(s.shippedUntil, s.dest.state.SafeAt), s.runner.created),
+				AfterTx: s.position.Tx, From: cmp.Or(maxTime(s.shippedUntil, s.dest.state.SafeAt), s.runner.created),
 				Reason: fmt.Sprintf("%s: %s", reasonJournalsGone, goneErr.Reason),
 			})
 		}
@@ -397,7 +397,7 @@ func (s *shipper) dropHold(hold *storage.LogHold, goneErr *storage.LogGoneError)
 	}
 }
 
-func later(a, b time.Time) time.Time {
+func maxTime(a, b time.Time) time.Time {
 	if a.After(b) {
 		return a
 	}
@@ -484,7 +484,7 @@ func (s *shipper) sendPendingLogFile(ctx context.Context, hold *storage.LogHold)
 		return err
 	}
 	r.mu.Lock()
-	s.pending, s.position, s.shippedUntil, s.logBytes = nil, pending.last, later(s.shippedUntil, pending.last.Time), s.logBytes+pending.Size
+	s.pending, s.position, s.shippedUntil, s.logBytes = nil, pending.last, maxTime(s.shippedUntil, pending.last.Time), s.logBytes+pending.Size
 	if badUpload {
 		s.contiguousAfter = pending.Last
 		s.recordGap(Gap{AfterTx: pending.First - 1, From: pending.Earliest, Reason: reasonLogDamaged})

@@ -75,7 +75,8 @@ func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 
 // write performs the steps of a snapshot: it copies the indexes and the documents, uploads the
 // cluster data, and stores the manifest last, once all other files are stored.
-// (mutation.ManifestEarly is a deliberate bug for mutation testing, which does not wait for them.)
+// (mutation.StoreManifestEarly is a deliberate bug for mutation testing, which does not wait for
+// them.)
 //
 // The endHook that write passes to copyEnvironment makes the cluster data match the last commit in
 // the copy of the documents. Before that commit is determined, the hook keeps the cluster from
@@ -116,11 +117,11 @@ func (s *snapshot) write(ctx context.Context) error {
 		m.DatabaseKey = s.config.Key.Wrap(key.Open())
 		key.Close()
 	}
-	if !mutation.Is(mutation.ManifestEarly) {
+	if !mutation.Is(mutation.StoreManifestEarly) {
 		s.awaitFiles(0)
 	}
 	m.Finished = s.opts.Now()
-	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.config.Key) }).wait(s.waitForSlow)
+	startFanOut(ctx, s.uploads, func(ctx context.Context, up *targetUpload) error { return m.Put(ctx, up.target, s.config.Key) }).wait(s.waitForSlowTargets)
 	for _, up := range activeUploads(s.uploads) {
 		s.recordCompleted(up, &m, s.cluster.markOrNil())
 	}
@@ -374,13 +375,13 @@ func (s *snapshot) awaitFiles(inFlightMax int) {
 	for len(s.inFlight) > inFlightMax {
 		f := s.inFlight[0]
 		s.inFlight = s.inFlight[1:]
-		f.wait(s.waitForSlow)
+		f.wait(s.waitForSlowTargets)
 		s.mu.Lock()
 		for _, up := range activeUploads(s.uploads) {
 			up.state.Draft = &f.draft
 		}
 		s.mu.Unlock()
-		if time.Since(s.lastSave) >= saveEvery {
+		if time.Since(s.lastSave) >= draftSaveInterval {
 			s.saveState()
 			s.lastSave = time.Now()
 		}

@@ -170,14 +170,14 @@ func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) 
 	return err
 }
 
-// addDamaged records a damaged file. Beyond damagedMax names it keeps the last ones in sort order.
-// Names begin with a timestamp, so those are the newest files, and only they can belong to the
-// current chain.
+// addDamaged records a damaged file. Beyond damagedFilesMax names it keeps the last ones in sort
+// order. Names begin with a timestamp, so those are the newest files, and only they can belong to
+// the current chain.
 func (s *targetState) addDamaged(name string) (isNew bool) {
 	i, known := slices.BinarySearch(s.Damaged, name)
 	if !known {
 		s.Damaged = slices.Insert(s.Damaged, i, name)
-		s.Damaged = s.Damaged[max(0, len(s.Damaged)-damagedMax):]
+		s.Damaged = s.Damaged[max(0, len(s.Damaged)-damagedFilesMax):]
 	}
 	return !known
 }

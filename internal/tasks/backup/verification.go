@@ -165,7 +165,7 @@ func (r *Runner) verifyTarget(ctx context.Context, d *destination, budgetBytes i
 // The LogSince of the result is at least time.Unix(1, 0), which means that retention has deleted no
 // log. The zero time would instead turn off the check of where the log begins.
 func (r *Runner) expectedFiles(d *destination) verify.Expect {
-	expect := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.state.LogSince, r.logSince()))}
+	expect := verify.Expect{LogSince: maxTime(time.Unix(1, 0), maxTime(d.state.LogSince, r.logRetentionStart()))}
 	if name := d.state.Manifest; name != "" {
 		expect.Backups = []string{name}
 	}
@@ -180,9 +180,10 @@ func (r *Runner) expectedFiles(d *destination) verify.Expect {
 	return expect
 }
 
-// logSince returns the start of the period for which retention keeps the log: older log files may
-// be deleted even if their chain is kept. It returns zero if the log is kept as long as its chain.
-func (r *Runner) logSince() time.Time {
+// logRetentionStart returns the start of the period for which retention keeps the log: older log
+// files may be deleted even if their chain is kept. It returns zero if the log is kept as long as
+// its chain.
+func (r *Runner) logRetentionStart() time.Time {
 	if r.config.Retention.PointInTimeFor == 0 {
 		return time.Time{}
 	}
@@ -230,7 +231,7 @@ func (s *shipper) requestAudit(name string) {
 	}
 	s.auditRequested = true
 	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) &&
-		len(s.damagedClusterFiles) < damagedMax {
+		len(s.damagedClusterFiles) < damagedFilesMax {
 		// A new snapshot makes up for a damaged file of cluster data, because it contains all
 		// cluster data.
 		s.snapshotRequested, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name)
@@ -253,7 +254,7 @@ func (s *targetState) damagedNames() []string {
 // that each file is read again within 30 days. If Config.Drill is set, it runs a daily drill for a
 // continuous task, and repeats a drill that was interrupted or failed. Status reports the outcomes.
 func (r *Runner) Watch(ctx context.Context) {
-	for r.checkConfig() == nil && retry.Sleep(ctx, watchEvery) == nil {
+	for r.checkConfig() == nil && retry.Sleep(ctx, watchInterval) == nil {
 		for _, d := range r.destinations {
 			budgetBytes, drillDue := r.dueChecks(d)
 			if budgetBytes > 0 {
@@ -292,11 +293,11 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drillDue bool) {
 	}
 	// Use the absolute difference: t is in the future if the clock was ahead when t was recorded.
 	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
-	if v := state.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
-		// To read all files within verifyWithin, each verification must read an equal share of
+	if v := state.LastVerification; v == nil || isOlder(v.Time, verifyInterval) {
+		// To read all files within fullVerifyPeriod, each verification must read an equal share of
 		// StoredBytes. Read twice that share, because new files are added in the meantime. The
 		// added byte keeps the budget above 0, which would mean that nothing is due.
-		budgetBytes = 1 + state.StoredBytes/int64(verifyWithin/verifyEvery)*2
+		budgetBytes = 1 + state.StoredBytes/int64(fullVerifyPeriod/verifyInterval)*2
 	}
 	switch last := state.LastDrill; {
 	case !r.config.Drill || r.config.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):
@@ -305,7 +306,7 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drillDue bool) {
 	case last.Error != "":
 		drillDue = isOlder(last.Time, drillRetryAfter)
 	default:
-		drillDue = r.config.Continuous && isOlder(last.Time, drillEvery)
+		drillDue = r.config.Continuous && isOlder(last.Time, drillInterval)
 	}
 	return budgetBytes, drillDue
 }

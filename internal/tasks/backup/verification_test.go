@@ -84,15 +84,15 @@ func TestRetention_RemovesOnlyOwnFilesWhenSafe(t *testing.T) {
 			f.t.Errorf("without confirmed ownership: %+v, want nothing removed and the error of ConfirmOwnership", r)
 		}
 		ownershipErr = nil
-		target.SetFaults(targettest.Every(targettest.Put, targettest.FailBefore))
+		target.SetFaults(targettest.InjectEvery(targettest.Put, targettest.FailBefore))
 		if r, err := f.runner.Backup(f.t.Context(), true, nil); err == nil || r.Targets[0].Removed > 0 {
 			f.t.Errorf("Backup with failing uploads = %v, %+v, want an error and nothing removed", err, r)
 		}
-		target.SetFaults(targettest.Every(targettest.Remove, targettest.Refuse))
+		target.SetFaults(targettest.InjectEvery(targettest.Remove, targettest.Refuse))
 		if r := f.backUp(false).Targets[0]; r.Removed > 0 || len(r.Refused) != 1 || r.RefusedCount < 3 || r.RetentionError != "" {
 			f.t.Errorf("without permission to delete: %+v, want one refused removal and no RetentionError", r)
 		}
-		target.SetFaults(targettest.Every(targettest.Remove, targettest.Lose))
+		target.SetFaults(targettest.InjectEvery(targettest.Remove, targettest.Lose))
 		if r := f.backUp(false).Targets[0]; r.RetentionError == "" {
 			f.t.Errorf("with a target that only pretends to delete: %+v, want a RetentionError", r)
 		}
@@ -167,7 +167,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 					f.runner.mu.Lock()
 					f.runner.destinations[0].state.LastVerification = nil // make the verification due
 					f.runner.mu.Unlock()
-					f.wait(watchEvery + time.Minute)
+					f.wait(watchInterval + time.Minute)
 				}
 				if s := f.status(0); !slices.Equal(s.Damaged, []string{name}) {
 					f.t.Fatalf("Damaged = %q, want %s", s.Damaged, name)
@@ -180,10 +180,10 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 				}
 				f.change(1)
 				f.runner.mu.Lock() // backdate the drill: simulating a whole day takes seconds
-				f.runner.destinations[0].state.LastDrill = &Drill{Time: time.Now().Add(-drillEvery)}
+				f.runner.destinations[0].state.LastDrill = &Drill{Time: time.Now().Add(-drillInterval)}
 				f.runner.mu.Unlock()
-				f.wait(watchEvery)
-				if s := f.status(0); time.Since(s.LastProven) > watchEvery || s.LastDrill.Error != "" {
+				f.wait(watchInterval)
+				if s := f.status(0); time.Since(s.LastProven) > watchInterval || s.LastDrill.Error != "" {
 					f.t.Errorf("LastDrill = %+v, want a daily drill that has just passed", s.LastDrill)
 				}
 				f.wantBackupCount(0, 2)

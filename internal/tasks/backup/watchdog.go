@@ -19,8 +19,8 @@ import (
 // calls fail immediately.
 type watchdogTarget struct {
 	objstore.Target
-	// abandoned is the number of abandoned calls that have not returned yet.
-	abandoned atomic.Int32
+	// abandonedCalls is the number of abandoned calls that have not returned yet.
+	abandonedCalls atomic.Int32
 }
 
 // watchdog cancels one call if it stalls.
@@ -48,7 +48,7 @@ func (t *watchdogTarget) begin(ctx context.Context) (context.Context, *watchdog)
 // returns an error, call may still be running, so the caller must not read anything that call
 // writes.
 func await[T any](ctx context.Context, w *watchdog, call func() (T, error)) (zero T, err error) {
-	if w.target.abandoned.Load() > 0 {
+	if w.target.abandonedCalls.Load() > 0 {
 		return zero, w.target.stallError()
 	}
 	type outcome struct {
@@ -74,10 +74,10 @@ func await[T any](ctx context.Context, w *watchdog, call func() (T, error)) (zer
 		case <-ctxDone:
 			ctxDone, abandon = nil, time.After(abandonAfter)
 		case <-abandon:
-			w.target.abandoned.Add(1)
+			w.target.abandonedCalls.Add(1)
 			go func() {
 				<-done
-				w.target.abandoned.Add(-1)
+				w.target.abandonedCalls.Add(-1)
 			}()
 			return zero, context.Cause(ctx)
 		}

@@ -176,10 +176,10 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 }
 
 // replicatedWrite is a command that applies a version written by another replica.
-type replicatedWrite docstore.Incoming
+type replicatedWrite docstore.IncomingVersion
 
 func (a *replicatedWrite) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	_, err := store.Documents().Apply(tx, docstore.Incoming(*a), nil)
+	_, err := store.Documents().Apply(tx, docstore.IncomingVersion(*a), nil)
 	return err
 }
 

@@ -88,7 +88,7 @@ func scriptPrefix(task uint64, script string) string {
 	if script == "" {
 		return taskPrefix(task)
 	}
-	return taskPrefix(task) + hexHash(docstore.Folded(script))[:scriptHashDigits] + "-"
+	return taskPrefix(task) + hexHash(docstore.FoldCase(script))[:scriptHashDigits] + "-"
 }
 
 // scriptHashDigits is the number of hex digits of the hash of a script's name in an entry's ID.
@@ -101,7 +101,7 @@ const scriptHashDigits = 16
 // Each part after the task's ID is a hash in hex, because the failed document's ID alone may
 // already have the maximum length.
 func storedID(task uint64, key Key) string {
-	id := scriptPrefix(task, key.Script) + hexHash(docstore.Folded(key.ID))
+	id := scriptPrefix(task, key.Script) + hexHash(docstore.FoldCase(key.ID))
 	if key.Revision != "" {
 		id += "/" + hexHash([]byte(key.Revision))
 	}

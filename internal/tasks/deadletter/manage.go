@@ -72,7 +72,7 @@ func (l List) selectedIDs(tx storage.Tx, s Selection) (ids []string, err error) 
 		for _, scriptIDPrefix := range scriptIDPrefixes {
 			for _, id := range s.IDs {
 				// the prefix also matches the entries for the document's revisions
-				prefixes = append(prefixes, scriptIDPrefix+hexHash(docstore.Folded(id)))
+				prefixes = append(prefixes, scriptIDPrefix+hexHash(docstore.FoldCase(id)))
 			}
 		}
 		slices.Sort(prefixes)
@@ -102,7 +102,7 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if id := string(docstore.Folded(d.ID)); len(id) > end && id[end] == '-' {
+			if id := string(docstore.FoldCase(d.ID)); len(id) > end && id[end] == '-' {
 				// Skip the other entries of this script: their IDs continue with a hex hash, and
 				// "g" sorts after all of those.
 				prefixes, after, found = append(prefixes, id[:end+1]), max(id, id[:end+1]+"g"), true

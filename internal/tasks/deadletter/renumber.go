@@ -60,7 +60,7 @@ func moveCollection(ctx context.Context, db *database.DB, collection string, tas
 					return err
 				}
 				after = d.Etag
-				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), collection+"/"), "/")
+				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.FoldCase(d.ID)), collection+"/"), "/")
 				if old, err := strconv.ParseUint(number, 10, 64); err == nil && tasks[old] != 0 {
 					put := docstore.Put{
 						ID: collectionTaskPrefix(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator,

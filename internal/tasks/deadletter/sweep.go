@@ -62,7 +62,7 @@ func sweepCollection(ctx context.Context, db *database.DB, collection string, is
 func nextDocumentID(db *database.DB, prefix, after string) (id string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for d, err := range db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix, StartAfter: after, Limit: 1}) {
-			id = string(docstore.Folded(d.ID))
+			id = string(docstore.FoldCase(d.ID))
 			return err
 		}
 		return nil

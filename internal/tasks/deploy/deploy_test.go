@@ -19,7 +19,7 @@ func newTaskKinds(stored map[string]string) []*deploy.Kind {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
 	}
 	return []*deploy.Kind{{
-		Name: "Task", Folder: "tasks", Local: []string{"TaskId", "Disabled"}, Initial: []string{"Disabled"}, OmitZero: true,
+		Name: "Task", Folder: "tasks", LocalProperties: []string{"TaskId", "Disabled"}, CreateOnlyProperties: []string{"Disabled"}, OmitZero: true,
 		List: func() (list []deploy.Stored, _ error) {
 			for name, text := range stored {
 				list = append(list, deploy.Stored{Name: name, Text: maskKey([]byte(text))})
@@ -28,7 +28,7 @@ func newTaskKinds(stored map[string]string) []*deploy.Kind {
 		},
 		Normalize: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return maskKey(text), nil },
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
-			if c.Wanted["Script"] == "wrong" {
+			if c.Desired["Script"] == "wrong" {
 				return errors.New("the script is wrong")
 			}
 			return nil
@@ -38,7 +38,7 @@ func newTaskKinds(stored map[string]string) []*deploy.Kind {
 				delete(stored, c.Old.Name)
 			}
 			if c.Action != deploy.Delete {
-				stored[fmt.Sprint(c.Wanted["Name"])] = strings.Join(strings.Fields(string(c.Text())), "")
+				stored[fmt.Sprint(c.Desired["Name"])] = strings.Join(strings.Fields(string(c.Text())), "")
 			}
 			return nil
 		},
@@ -85,9 +85,9 @@ func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
 
 // The file of "Same" differs from the stored definition only in the case of its name, a false
 // property and a local property, so it causes no change. "New" is created with its Disabled, which
-// is in Kind.Initial, but without its TaskId. "Orders" is updated, and keeps its stored TaskId,
-// Disabled and secret. "Old" has no file, so only the pruning plan deletes it, and the two plans
-// must have different IDs.
+// is in Kind.CreateOnlyProperties, but without its TaskId. "Orders" is updated, and keeps its
+// stored TaskId, Disabled and secret. "Old" has no file, so only the pruning plan deletes it, and
+// the two plans must have different IDs.
 func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	stored := map[string]string{
 		"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`,

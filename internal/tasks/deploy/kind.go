@@ -16,10 +16,11 @@ type Kind struct {
 	Name string // shown to users and programs, such as Index
 	// Folder is the directory of this kind's files, such as etl.
 	Folder string
-	// Local lists the properties that are specific to an environment, such as a task's ID. Exported
-	// files omit them, and an update preserves their stored values. Initial is the subset of Local
-	// that a file may nevertheless set when it creates a definition.
-	Local, Initial []string
+	// LocalProperties lists the properties that are specific to an environment, such as a task's
+	// ID. Exported files omit them, and an update preserves their stored values.
+	// CreateOnlyProperties is the subset of LocalProperties that a file may nevertheless set when
+	// it creates a definition.
+	LocalProperties, CreateOnlyProperties []string
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
 	// missing ones.
 	OmitZero bool
@@ -38,7 +39,7 @@ type Kind struct {
 	// Redact, if not nil, removes possible credentials from a definition before it is shown.
 	Redact func(Object)
 	// Prepare rejects a change that cannot be applied; its second argument holds every change of
-	// the plan. Prepare may also amend c.Wanted and c.Note, or set c.Action to Locked.
+	// the plan. Prepare may also amend c.Desired and c.Note, or set c.Action to Locked.
 	Prepare func(c *Change, all []*Change) error
 	// Apply applies a prepared change.
 	Apply func(c *Change) error

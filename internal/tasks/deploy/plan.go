@@ -37,12 +37,12 @@ type Change struct {
 	// Old is the stored definition, or nil if there is none.
 	Old *Stored `json:"-"`
 	// the definition to store: the file, plus the local properties and the masked secrets of Old
-	Wanted Object `json:"-"`
-	kind   *Kind
+	Desired Object `json:"-"`
+	kind    *Kind
 }
 
-// Text returns Wanted as JSON.
-func (c *Change) Text() []byte { return marshal(c.Wanted) }
+// Text returns Desired as JSON.
+func (c *Change) Text() []byte { return marshal(c.Desired) }
 
 // Plan lists all differences, in the order in which they are applied.
 type Plan []*Change
@@ -113,8 +113,8 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 	}
 	for _, f := range files {
 		c := &Change{Kind: k.Name, File: f.File, kind: k}
-		if c.Wanted, err = parse(f.Definition); err == nil {
-			if c.Name, _ = c.Wanted["Name"].(string); k.NamedByFile {
+		if c.Desired, err = parse(f.Definition); err == nil {
+			if c.Name, _ = c.Desired["Name"].(string); k.NamedByFile {
 				c.Name = strings.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
 			}
 			switch key := strings.ToLower(c.Name); {
@@ -145,25 +145,25 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 // compareWithStored sets the Action and Diff of c. It leaves Action empty if there is no
 // difference.
 //
-// c.Wanted starts as the contents of the file, and first gets the local properties of the stored
+// c.Desired starts as the contents of the file, and first gets the local properties of the stored
 // definition. The kind then normalizes it, so that different ways to write the same definition
 // compare equal. Only the portable parts are compared. A file that contains a secret or an unknown
 // property is an error.
 func (c *Change) compareWithStored() error {
 	k, old := c.kind, Object{}
 	var oldPortable Object
-	if stripNullsAndMasks(c.Wanted); c.Old != nil {
+	if stripNullsAndMasks(c.Desired); c.Old != nil {
 		oldPortable, _ = k.portablePart(c.Old.Text) // a definition that is not a JSON object is replaced
 		old, _ = parse(c.Old.Text)
 		if !k.NamedByFile {
-			c.Wanted["Name"] = c.Old.Name // keep the stored casing
+			c.Desired["Name"] = c.Old.Name // keep the stored casing
 		}
 	}
-	for _, name := range k.Local {
+	for _, name := range k.LocalProperties {
 		if v, ok := old[name]; ok {
-			c.Wanted[name] = v
-		} else if c.Old != nil || !slices.Contains(k.Initial, name) {
-			delete(c.Wanted, name)
+			c.Desired[name] = v
+		} else if c.Old != nil || !slices.Contains(k.CreateOnlyProperties, name) {
+			delete(c.Desired, name)
 		}
 	}
 	text, err := k.Normalize(c.Name, c.Text(), c.Old)
@@ -171,10 +171,10 @@ func (c *Change) compareWithStored() error {
 		return err
 	}
 	normalized, _ := parse(text) // if text is invalid, the call of portablePart below returns the error
-	if property := findSecret(c.Wanted, normalized); property != "" {
+	if property := findSecret(c.Desired, normalized); property != "" {
 		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", property)
 	}
-	if err := checkKnown(c.Wanted, normalized); err != nil {
+	if err := rejectUnknownProperties(c.Desired, normalized); err != nil {
 		return err
 	}
 	newPortable, err := k.portablePart(text)
@@ -184,7 +184,7 @@ func (c *Change) compareWithStored() error {
 	if c.Action, c.Diff = Update, k.diff(c.File, oldPortable, newPortable); c.Old == nil {
 		c.Action = Create
 	}
-	keepMasks(c.Wanted, old)
+	keepMasks(c.Desired, old)
 	return nil
 }
 

@@ -37,7 +37,7 @@ func (k *Kind) portablePart(text []byte) (Object, error) {
 	stripNullsAndMasks(o)
 	maps.DeleteFunc(o, func(name string, v any) bool {
 		defaultValue, hasDefault := k.Defaults[name]
-		return slices.Contains(k.Local, name) || k.OmitZero && isZero(v) || hasDefault && v == defaultValue
+		return slices.Contains(k.LocalProperties, name) || k.OmitZero && isZero(v) || hasDefault && v == defaultValue
 	})
 	return o, nil
 }
@@ -91,10 +91,10 @@ func findSecret(given, normalized Object) string {
 	return ""
 }
 
-// checkKnown rejects a top-level property of the given definition that normalization removed,
-// unless its value is zero or empty. The kind would drop such a property, so the file would appear
-// to be applied, but have no effect.
-func checkKnown(given, normalized Object) error {
+// rejectUnknownProperties rejects a top-level property of the given definition that normalization
+// removed, unless its value is zero or empty. The kind would drop such a property, so the file
+// would appear to be applied, but have no effect.
+func rejectUnknownProperties(given, normalized Object) error {
 	known := slices.Sorted(maps.Keys(normalized))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if !isZero(given[name]) && !slices.ContainsFunc(known, func(other string) bool { return strings.EqualFold(name, other) }) {

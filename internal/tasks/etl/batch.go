@@ -50,7 +50,7 @@ type item struct {
 // entries are sent as separate changes.
 func (it *item) omitsSeries() bool {
 	return slices.ContainsFunc(it.change.Rows, func(row load.Row) bool {
-		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Missed != nil })
+		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Backfill != nil })
 	})
 }
 
@@ -78,7 +78,7 @@ func (b *batch) add(it item) {
 }
 
 // memoryBytes estimates the size of the batch before it is rendered.
-func (b *batch) memoryBytes() int { return b.stats.Bytes + len(b.items)*itemBytes }
+func (b *batch) memoryBytes() int { return b.stats.Bytes + len(b.items)*itemOverheadBytes }
 
 // split returns the items to send to the destination, and the skipped or failed ones.
 func (b *batch) split() (toSend, others []*item) {
@@ -116,7 +116,7 @@ func openEtags(items []*item) []int64 {
 // of the reservation; the other half is for the rendered form.
 func (s *session) newBatch() (b *batch, bytesMax int) {
 	limit := s.options.Settings.BatchBytesMax
-	reserved := s.options.Budget.Grant(2*min(batchBytesMin, limit), 2*limit)
+	reserved := s.options.Budget.Reserve(2*min(batchBytesMin, limit), 2*limit)
 	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}, reserved / 2
 }
 

@@ -44,7 +44,7 @@ func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 		check(etl.DryRun{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
 		check(etl.DryRun{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
 		check(etl.DryRun{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
-		if r := n.destination.Record(); r.Begins+len(r.Sizes) > 0 {
+		if r := n.destination.Record(); r.BeginCalls+len(r.BatchSizes) > 0 {
 			t.Errorf("DryRun used the destination: %+v, want no calls", r)
 		}
 	})

@@ -20,18 +20,19 @@ const (
 	// batchBytesMin is the size limit for a batch's items when the node's memory budget is
 	// exhausted.
 	batchBytesMin = 256 << 10
-	// itemBytes is the approximate size of a document in a batch, excluding its rows.
-	itemBytes = 256
-	// retriesMax limits a batch of retried dead letters, because its checkpoint lists them all.
-	retriesMax = 256
+	// itemOverheadBytes is the approximate size of a document in a batch, excluding its rows.
+	itemOverheadBytes = 256
+	// retryBatchSizeMax limits a batch of retried dead letters, because its checkpoint lists them
+	// all.
+	retryBatchSizeMax = 256
 	// retryPollInterval is the time after which deferred retries are checked again (see retries).
 	retryPollInterval = time.Second
 	// rereadsMax limits how many times in a row a batch is read again without backoff because an
 	// attachment changed while it was being sent. Each attempt halves the batch, so by the last one
 	// it has a single document, and the content is assumed to be missing rather than changing.
 	rereadsMax = 24
-	// batchesKept is the number of recent batches per transform that the owner reports.
-	batchesKept = 32
+	// recentBatchesMax is the number of recent batches per transform that the owner reports.
+	recentBatchesMax = 32
 )
 
 // Failing destinations.

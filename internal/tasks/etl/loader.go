@@ -34,7 +34,7 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	b.stats.Load = time.Since(start)
 	s.sizer.observeLoad(len(b.items), b.stats.Load)
 	s.withTransformState(s.task.Key, s.pipe.name, func(t *transformState) {
-		t.batchSize, t.batches = s.sizer.get(), append(t.batches[max(0, len(t.batches)+1-batchesKept):], b.stats)
+		t.batchSize, t.batches = s.sizer.get(), append(t.batches[max(0, len(t.batches)+1-recentBatchesMax):], b.stats)
 	})
 	return nil
 }
@@ -80,7 +80,7 @@ func (s *session) settleRefused(ctx context.Context, b *batch, items []*item, re
 	b.stats.Failed += len(failed)
 	// Settle the loaded items first: the failures may pause the task, and unsettled items would be
 	// sent again.
-	if refused.Loaded {
+	if refused.OthersLoaded {
 		if err := s.settleLoaded(ctx, b, rest); err != nil {
 			return nil, err
 		}

@@ -14,7 +14,7 @@ import (
 type missingContentDestination struct{ load.Destination }
 
 func (missingContentDestination) Render(*load.Batch) (load.Rendered, error) {
-	return nil, load.ErrChanged
+	return nil, load.ErrAttachmentChanged
 }
 
 // The task reads the batch again rereadsMax (24) times, each time with a new connection, and must
@@ -29,7 +29,7 @@ func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
 		}
 		n.startWith(task)
 		advanceClock(time.Minute)
-		if s, begins := n.status(), n.destination.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
+		if s, begins := n.status(), n.destination.Record().BeginCalls; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
 			t.Errorf("state = %s, reason = %q after %d connections; want Retrying because of an attachment, and at most 50 connections", s.State, s.Reason, begins)
 		}
 	})

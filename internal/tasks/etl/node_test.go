@@ -79,8 +79,8 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		defer func() {
 			_ = n.stopRun()
 			advanceClock(loadtest.LateBy)
-			if r := n.destination.Record(); len(r.Violations) > 0 || r.Open != 0 || n.options.Budget.UsedBytes() != 0 {
-				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.Open, n.options.Budget.UsedBytes(), r.Violations)
+			if r := n.destination.Record(); len(r.Violations) > 0 || r.OpenDestinations != 0 || n.options.Budget.UsedBytes() != 0 {
+				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.OpenDestinations, n.options.Budget.UsedBytes(), r.Violations)
 			}
 		}()
 		test(n)

@@ -107,8 +107,8 @@ func (o *Options) sourceDB() sourceDB {
 	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
-// newPipeline compiles a transform. It derives load.Options.Task, under which a destination stores
-// its checkpoint, from the database's ID, the task's key and the transform's name.
+// newPipeline compiles a transform. It derives load.Options.ResolveTask, under which a destination
+// stores its checkpoint, from the database's ID, the task's key and the transform's name.
 func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
 	transformer, err := transform.Compile(d.scripts, task.Definition, t)
 	if err != nil {
@@ -117,7 +117,7 @@ func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error)
 	if strings.TrimSpace(t.Script) == "" {
 		t.Script = ""
 	}
-	databaseHash, nameHash := sha256.Sum256([]byte(d.id)), sha256.Sum256(docstore.Folded(t.Name))
+	databaseHash, nameHash := sha256.Sum256([]byte(d.id)), sha256.Sum256(docstore.FoldCase(t.Name))
 	loadOptions := load.Options{
 		Connection: task.Connection, Definition: task.Definition, Transform: t, Node: task.Node,
 		Task:   fmt.Sprintf("%x-%d-%x", databaseHash[:12], task.Key, nameHash[:6]),

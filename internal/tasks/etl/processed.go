@@ -57,4 +57,4 @@ func (c deleteSentCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes estimates the size of the writes.
-func (c deleteSentCommand) SizeBytes() int { return len(c) * itemBytes }
+func (c deleteSentCommand) SizeBytes() int { return len(c) * itemOverheadBytes }

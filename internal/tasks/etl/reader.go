@@ -99,7 +99,7 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 	start, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
 	take := func(it item) {
 		if !it.isExtensionOnly && !r.pipe.loadOptions.Transform.Revisions {
-			id := string(docstore.Folded(it.change.ID))
+			id := string(docstore.FoldCase(it.change.ID))
 			if _, duplicate := seen[id]; duplicate {
 				r.carriedItem = &it
 				return

@@ -104,7 +104,7 @@ func (r *reader) awaitDueRetries(ctx context.Context) {
 func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
 	seen := map[string]bool{}
 	wantsMore := func() bool {
-		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.sizer.get()) && b.memoryBytes() < bytesMax
+		return len(r.due) > 0 && len(b.items) < min(retryBatchSizeMax, r.sizer.get()) && b.memoryBytes() < bytesMax
 	}
 	for wantsMore() {
 		start := time.Now()
@@ -112,7 +112,7 @@ func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) er
 			for wantsMore() && time.Since(start) < snapshotTimeMax {
 				key := r.due[0]
 				r.due = r.due[1:]
-				name := string(docstore.Folded(key.ID)) + "\x00" + key.Revision
+				name := string(docstore.FoldCase(key.ID)) + "\x00" + key.Revision
 				if seen[name] {
 					continue
 				}

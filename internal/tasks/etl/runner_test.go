@@ -80,7 +80,7 @@ func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 		n.start()
 		n.wantCounts(300, 100)
 		sent := 0
-		for _, size := range n.destination.Record().Sizes {
+		for _, size := range n.destination.Record().BatchSizes {
 			sent += size
 		}
 		if sent > 20*400 {
@@ -148,8 +148,8 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 		for i, limit := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
 			s, record := n.status(), n.destination.Record()
 			wait := time.Until(s.NextTry)
-			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.Begins != i+1 || record.Open != 0 || n.options.Budget.UsedBytes() != 0 {
-				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.Begins, wait, record.Open, n.options.Budget.UsedBytes())
+			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.BeginCalls != i+1 || record.OpenDestinations != 0 || n.options.Budget.UsedBytes() != 0 {
+				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.BeginCalls, wait, record.OpenDestinations, n.options.Budget.UsedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
 				t.Fatalf(`status = %+v (reported: %v), want Retrying with reason "the *** is down", a lag of 10 documents and a non-nil report`, s, n.ownership.lastReported())
@@ -164,7 +164,7 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 		n.injectFault(loadtest.NoFault, true)
 		advanceClock(loadtest.RetryAfter)
 		n.wantCounts(10, 0)
-		if sizes := n.destination.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.lastReported() != nil {
+		if sizes := n.destination.Record().BatchSizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.ownership.lastReported() != nil {
 			t.Errorf("batch sizes = %v, events = %v, reported error = %v; want a last batch of 5, an outage and a recovery, and no error", sizes, n.events, n.ownership.lastReported())
 		}
 	})
@@ -206,7 +206,7 @@ func TestRun_AdaptsBatchSize(t *testing.T) {
 			prepare(n)
 			n.start()
 			advanceClock(time.Hour)
-			if got := n.destination.Record().Sizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
+			if got := n.destination.Record().BatchSizes; len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
 				t.Errorf("got batches of %v, want first %v", got, want)
 			}
 		})
@@ -239,7 +239,7 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 			}
 		}
 		n.wantCounts(100, 0)
-		if loads := len(n.destination.Record().Sizes); loads > 12 || n.ownership.saves != 1 {
+		if loads := len(n.destination.Record().BatchSizes); loads > 12 || n.ownership.saves != 1 {
 			t.Errorf("%d loads and %d saves in a second, want at most 12 loads and 1 save", loads, n.ownership.saves)
 		}
 	})
@@ -282,8 +282,8 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 		n.start()
 		n.wantCounts(9, 1)
 		s := n.status()
-		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().Open != 0 {
-			t.Fatalf("status = %+v (destination open: %v), want Idle, NextTry at minute 30 and 0 open", s, n.destination.Record().Open)
+		if s.State != etl.Idle || s.NextTry.Minute() != 30 || n.destination.Record().OpenDestinations != 0 {
+			t.Fatalf("status = %+v (destination open: %v), want Idle, NextTry at minute 30 and 0 open", s, n.destination.Record().OpenDestinations)
 		}
 		advanceClock(time.Until(s.NextTry))
 		n.wantCounts(12, 0)

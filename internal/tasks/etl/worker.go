@@ -21,11 +21,11 @@ type worker struct {
 	sizer    batchSizer
 	window   failureWindow
 	failures int // sessions that have failed since the last recordSuccess
-	rereads  int // consecutive sessions that ended with load.ErrChanged
+	rereads  int // consecutive sessions that ended with load.ErrAttachmentChanged
 }
 
-// errNoContent is reported in place of load.ErrChanged once that has occurred rereadsMax times in a
-// row.
+// errNoContent is reported in place of load.ErrAttachmentChanged once that has occurred rereadsMax
+// times in a row.
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
 // newWorker returns the worker for a transform. Its failure window starts with the documents that
@@ -59,9 +59,9 @@ func (w *worker) run(ctx context.Context) error {
 		case err == nil: // a scheduled run has finished
 			w.updateProgress(w.pipe.name, func(s *TransformProgress) { s.RanAt = start })
 			_ = w.ownership.Save(ctx) // if this fails, the progress is saved within a few seconds anyway
-		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
+		case errors.Is(err, load.ErrAttachmentChanged) && w.rereads == rereadsMax:
 			_ = retry.Sleep(ctx, w.recordFailure(errNoContent))
-		case errors.Is(err, load.ErrChanged):
+		case errors.Is(err, load.ErrAttachmentChanged):
 			w.rereads++
 			w.sizer.halve() // a smaller batch keeps a constantly changing document from holding back the others
 			_ = retry.Sleep(ctx, batchIntervalMin)

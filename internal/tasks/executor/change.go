@@ -101,7 +101,7 @@ type DryRunResult struct {
 // the first match of the query. It writes nothing.
 func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, err error) {
 	q := *u.query
-	q.Page.Documents = true
+	q.Page.ForceDocuments = true
 	err = q.Run(ctx, func(result *query.Result) error {
 		for row, err := range result.Rows() {
 			if err == nil && !row.IsDocument() {
@@ -189,7 +189,7 @@ func (r *changeRun) run(ctx context.Context) error {
 // collectMatches runs the query, and records the matching documents in r.matches.
 func (r *changeRun) collectMatches(ctx context.Context) error {
 	q := *r.query
-	q.Page.KeepDuplicates, q.Page.Documents = false, true
+	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
 		result, err := q.run(ctx, tx, db)
@@ -198,7 +198,7 @@ func (r *changeRun) collectMatches(ctx context.Context) error {
 		}
 		r.Hints = result.Hints
 		if result.Stale && !r.AllowStale {
-			return &StaleError{Index: result.IndexName, After: r.StaleTimeout}
+			return &StaleError{Index: result.IndexName, Timeout: r.StaleTimeout}
 		}
 		for row, err := range result.Rows() {
 			if err != nil {

@@ -75,7 +75,7 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 		return set.IndexForQuery(q.Plan.Index())
 	}
 	need := *q.Plan.Requirements()
-	if idx = set.Covering(need); idx == nil {
+	if idx = set.FindCovering(need); idx == nil {
 		if err := absent.check(ctx, set, need); err != nil || absent.isEmpty {
 			return nil, err
 		}
@@ -85,7 +85,7 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 	}
 	// Always wait for a temporary index (see createAutoIndex). It takes the place of a scan of the
 	// collection, and so must not miss any write.
-	if idx.Built() && !idx.IsTemporary() {
+	if idx.InitialBuildDone() && !idx.IsTemporary() {
 		return idx, nil
 	}
 	_, err = Freshness{Wait: true, Timeout: WaitDefault}.waitForIndex(ctx, idx)
@@ -107,13 +107,13 @@ func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, 
 	if grouped {
 		absent.paths = nil
 	}
-	need = need.Without(absent.paths)
+	need = need.WithoutPaths(absent.paths)
 	idx, missingDefinition := set.Find(need)
 	if idx != nil {
 		return idx, nil
 	}
 	if anyAbsent && (grouped || len(need.Fields) == 0) {
-		if idx, err := set.Provisional(need); idx != nil || err != nil {
+		if idx, err := set.EnsureProvisional(need); idx != nil || err != nil {
 			return idx, err
 		}
 	}

@@ -6,7 +6,7 @@
 //   - Executor.Query (query.go) plans a request. Query.Run selects an index, has one created if
 //     necessary, and waits for it (choose_index.go). It then returns the rows one at a time, from a
 //     snapshot of the index and a newer snapshot of the documents (index_snapshot.go). Fields that
-//     no document has are left out of an auto-index (absent.go).
+//     no document has are left out of an auto-index (absent_fields.go).
 //   - Executor.Update and Executor.Delete (change.go) prepare a Change: an operation that patches
 //     or deletes all documents that a query matches, and reports its progress.
 //   - Executor.Do (ids.go) completes IDs such as "users|" with the next value of an identity, which

@@ -9,14 +9,14 @@ import (
 
 // StaleError reports an index that did not catch up within the timeout.
 type StaleError struct {
-	Index string
-	After time.Duration
+	Index   string
+	Timeout time.Duration
 }
 
 func (*StaleError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *StaleError) Error() string {
-	return fmt.Sprintf("index %q is still stale after %s", e.Index, e.After)
+	return fmt.Sprintf("index %q is still stale after %s", e.Index, e.Timeout)
 }
 
 // MapReduceError reports a patch or delete by a query that returns map-reduce results instead of

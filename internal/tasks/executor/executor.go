@@ -101,5 +101,5 @@ func (e *Executor) sorterLookup(database string) func(name string) (text string,
 // its limits, the compare-exchange values and the current time. The result has no index yet.
 func (e *Executor) queryDatabase(db *database.DB) query.Database {
 	engine, limits := db.Scripts()
-	return query.Database{Store: db.Store(), Scripts: engine, Limits: limits, Values: e.Values(db), Now: e.now()}
+	return query.Database{Store: db.Store(), Scripts: engine, ScriptLimits: limits, CompareExchange: e.Values(db), Now: e.now()}
 }

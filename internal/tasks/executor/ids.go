@@ -60,16 +60,16 @@ func (e *Executor) prepareIDs(identityPuts []identityPut, db *database.DB, cmd d
 	return identityPuts
 }
 
-// MayBeIncomplete reports whether id ends in a character that can be a separator, so that the server
+// MayBeIDPrefix reports whether id ends in a character that can be a separator, so that the server
 // may have to complete it.
-func MayBeIncomplete(id string) bool { return id != "" && !isAlphanumeric(id[len(id)-1]) }
+func MayBeIDPrefix(id string) bool { return id != "" && !isAlphanumeric(id[len(id)-1]) }
 
 // prepareID is prepareIDs for one put. An ID that ends in a letter or a digit cannot ask the server
 // to complete it, so the lookup of the separator is skipped for it. An unconditional put for an
 // identity gets the precondition that the document does not exist, so that it cannot overwrite one.
 func (e *Executor) prepareID(identityPuts []identityPut, db *database.DB, put *database.Put) []identityPut {
 	id := put.In.ID
-	if !MayBeIncomplete(id) {
+	if !MayBeIDPrefix(id) {
 		return identityPuts
 	}
 	put.In.Separator = e.Separator(db)

@@ -80,7 +80,7 @@ func (s *IndexSnapshot) view(
 			// A caller that waited asked only for the writes before its request, so later writes do
 			// not make the result stale.
 			Stale:  stale && !s.fresh,
-			Fields: s.snapshot.Fields(), OnExtensions: s.snapshot.OnExtensions(), Temporary: s.snapshot.IsTemporary(),
+			Fields: s.snapshot.Fields(), IndexesExtensions: s.snapshot.IndexesExtensions(), Temporary: s.snapshot.IsTemporary(),
 		}
 		if s.snapshot.IsMapReduce() {
 			db.Index.FindReduceResult = s.snapshot.ResultFinder()

@@ -32,11 +32,12 @@ func NewRequest(text string, parameters jsondoc.Doc) Request {
 type Source struct {
 	DB *database.DB
 	// View calls its argument with the document snapshot to read. If View is nil, the query reads
-	// the latest snapshot. A query that opens its own index ignores View unless Past is set,
-	// because the documents must not be older than the index.
+	// the latest snapshot. A query that opens its own index ignores View unless IsHistorical is
+	// set, because the documents must not be older than the index.
 	View func(func(*storage.ReadTx) error) error
-	// Past indicates that View provides an older state. Indexes are then read as of that state.
-	Past bool
+	// IsHistorical indicates that View provides an older state. Indexes are then read as of that
+	// state.
+	IsHistorical bool
 	// Index is an index snapshot that was opened for the same request before the snapshot of View
 	// was taken. If Index is nil, the query opens its own.
 	Index *IndexSnapshot
@@ -82,7 +83,7 @@ func (e *Executor) Query(source Source, req Request) (*Query, error) {
 
 // planEnv returns the planner's inputs other than the request itself.
 func (e *Executor) planEnv(source *Source) query.PlanEnv {
-	return query.PlanEnv{Now: e.now(), Values: e.Values(source.DB), Sorter: e.sorterLookup(source.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
+	return query.PlanEnv{Now: e.now(), CompareExchange: e.Values(source.DB), FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = source.view(func(tx *storage.ReadTx) error {
 			doc, ok, err := source.DB.Store().Documents().Get(tx, id)
 			text, found = slices.Clone(doc.Data), ok
@@ -122,10 +123,10 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 		return result, err
 	}
 	source := schema.Source{Collection: q.Plan.Collection()}
-	if q.Source.Past {
+	if q.Source.IsHistorical {
 		source.Snapshot = tx
 	}
-	hints, err := q.Source.DB.Indexes().Presence().Hints(ctx, source, q.Plan, db.Now)
+	hints, err := q.Source.DB.Indexes().FieldPresence().Hints(ctx, source, q.Plan, db.Now)
 	result.AddHints(hints)
 	return result, err
 }
@@ -185,17 +186,17 @@ func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Databas
 		return source.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
 	case source.Index != nil:
 		return source.Index.view(source.view, db, fn)
-	case source.Past:
-		return source.view(func(tx *storage.ReadTx) error { return q.viewPast(ctx, tx, db, fn) })
+	case source.IsHistorical:
+		return source.view(func(tx *storage.ReadTx) error { return q.viewHistorical(ctx, tx, db, fn) })
 	}
 	snapshot := q.openIndex(ctx)
 	defer snapshot.close()
 	return snapshot.view(source.DB.View, db, fn)
 }
 
-// viewPast calls fn with the older snapshot tx, and with the index as it would be if nothing had
-// been written since tx.
-func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
+// viewHistorical calls fn with the older snapshot tx, and with the index as it would be if nothing
+// had been written since tx.
+func (q *Query) viewHistorical(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
 	snapshot := &IndexSnapshot{fresh: true}
 	q.readIndex(ctx, snapshot, tx, func(x *index.Index) (*index.Snapshot, error) { return x.OpenSnapshotAt(ctx, tx) })
 	defer snapshot.close()
@@ -218,7 +219,7 @@ func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Exp
 		}, nil
 	}
 	indexes := q.Source.DB.Indexes()
-	chosen := indexes.Covering(*need)
+	chosen := indexes.FindCovering(*need)
 	if chosen == nil {
 		var absent absentFields
 		defer absent.reset()
@@ -231,8 +232,8 @@ func (q *Query) Explain(ctx context.Context) (indexName string, list []index.Exp
 			}, nil
 		}
 		if len(need.GroupBy) == 0 {
-			need = new(need.Without(absent.paths))
-			chosen = indexes.Covering(*need)
+			need = new(need.WithoutPaths(absent.paths))
+			chosen = indexes.FindCovering(*need)
 		}
 	}
 	if chosen != nil {

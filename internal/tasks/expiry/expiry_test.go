@@ -162,11 +162,11 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 	if got := n.apply(docstore.Expiration, 10); got != 10 {
 		t.Errorf("Apply() with a limit = %d, want 10", got)
 	}
-	before := n.Batches().Commands
+	before := n.BatchStats().Commands
 	if got := n.apply(docstore.Expiration, 0); got != documents-10 {
 		t.Errorf("Apply() = %d, want exactly the number of documents that are due", got)
 	}
-	if got := n.Batches().Commands - before; got != 3 {
+	if got := n.BatchStats().Commands - before; got != 3 {
 		t.Errorf("Apply took %d transactions, want 3", got)
 	}
 }

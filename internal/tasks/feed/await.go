@@ -109,10 +109,10 @@ func (c *Cursor) AwaitReplicationUpTo(ctx context.Context, etag int64) error {
 	c.mu.Lock()
 	last := max(c.lastClosed, etag)
 	c.mu.Unlock()
-	if err := c.awaitReplicas(ctx, last, false, replicationWaitMax, &c.stalled[0]); err != nil {
+	if err := c.awaitReplicas(ctx, last, false, replicationWaitMax, &c.timedOutEtags[0]); err != nil {
 		return err
 	}
-	return c.awaitReplicas(ctx, last, true, replicationWaitAllMax, &c.stalled[1])
+	return c.awaitReplicas(ctx, last, true, replicationWaitAllMax, &c.timedOutEtags[1])
 }
 
 // awaitReplicas waits up to timeout until one other replica, or every live replica if all is set,

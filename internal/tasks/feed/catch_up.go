@@ -69,7 +69,7 @@ func (p *position) awaitListed(
 				received, err = p.catchUpProgress(tx, db.Store(), known)
 			}
 			return err
-		}); err != nil || docstore.Contains(known, p.listedBound) {
+		}); err != nil || docstore.ContainsLocalWrites(known, p.listedBound) {
 			return nil, false, err
 		}
 		if received != progress {
@@ -102,7 +102,7 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 // replicas, so that the affected versions are delivered again. The cuts remain valid. known is this
 // replica's known vector, and selfID is its database ID.
 func (p *position) retract(known vector, selfID string) {
-	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, restrictToReplicas(v, p.listedBound)) })
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.ContainsLocalWrites(known, restrictToReplicas(v, p.listedBound)) })
 	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, selfID) })
 	p.listedBound = withoutZeros(changevector.Intersect(p.listedBound, known))
 }
@@ -136,7 +136,7 @@ func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEta
 	if err != nil || pending && step.etag > closedEtag {
 		return false, err
 	}
-	return v.vector == nil || v.local || isCovered(p.cuts, v) || !docstore.Contains(p.listedBound, v.vector), nil
+	return v.vector == nil || v.local || isCovered(p.cuts, v) || !docstore.ContainsLocalWrites(p.listedBound, v.vector), nil
 }
 
 // mergeInPlace returns the merge of two vectors. It updates the first in place if it already has an

@@ -86,7 +86,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 		if err := p.takeOverExtensions(tx, db.Store(), source); err != nil {
 			return err
 		}
-		bookmark, closedEtag, err := p.resume(tx, db.Store(), source)
+		bookmark, closedEtag, err := p.resumeEtags(tx, db.Store(), source)
 		if c.readUpTo = max(bookmark, closedEtag); err == nil {
 			writers, err = trackedWriters(tx, db.Store())
 		}
@@ -102,8 +102,8 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	}
 	c.initial, c.readPos = p, c.readUpTo
 	c.progress = progress{
-		cuts: slices.Clone(p.cuts), inheritedCuts: len(p.cuts), unlisted: slices.Clone(p.listedBound),
-		writers: changevector.Merge(writers, p.listedBound), needsScan: true, live: true, wake: make(chan struct{}, 1),
+		cuts: slices.Clone(p.cuts), inheritedCuts: len(p.cuts), unlistedBound: slices.Clone(p.listedBound),
+		writers: changevector.Merge(writers, p.listedBound), needsScan: true, hasLivePeer: true, wake: make(chan struct{}, 1),
 	}
 	c.extensions.handled = p.extensions
 	for _, cut := range p.cuts {
@@ -300,15 +300,15 @@ func (c *Cursor) closeRow(i int, state rowState) {
 }
 
 // removeClosedRows removes all closed rows from c.rows. It moves the done rows to c.listed while
-// there is room, and merges the vectors of the remaining done rows into c.unlisted. Dropped rows
-// leave no record.
+// there is room, and merges the vectors of the remaining done rows into c.unlistedBound. Dropped
+// rows leave no record.
 func (c *Cursor) removeClosedRows() {
 	if c.closedCount == 0 {
 		return
 	}
 	limit, now := listedMax, time.Now()
-	if !c.live {
-		limit = listedAloneMax
+	if !c.hasLivePeer {
+		limit = listedWithoutPeersMax
 	}
 	kept := c.rows[:0]
 	for i := range c.rows {
@@ -319,7 +319,7 @@ func (c *Cursor) removeClosedRows() {
 		case len(c.listed) < limit:
 			c.listed = append(c.listed, handledVersion{version: r.version, etag: r.etag, listedAt: now})
 		default:
-			c.unlisted = mergeInPlace(c.unlisted, r.vector)
+			c.unlistedBound = mergeInPlace(c.unlistedBound, r.vector)
 		}
 	}
 	clear(c.rows[len(kept):])

@@ -32,10 +32,10 @@ type ExtensionChange struct {
 	Counters []counter.Counter
 
 	// Series is the lower-case name of a time series whose entries in [From, To] have changed.
-	// Entries may have been deleted only if Cleared is set.
-	Series   string
-	From, To timeseries.Instant
-	Cleared  bool
+	// Entries may have been deleted only if MayHaveDeletes is set.
+	Series         string
+	From, To       timeseries.Instant
+	MayHaveDeletes bool
 
 	// BeforeDocument indicates that the document's own row comes later in the feed.
 	BeforeDocument bool
@@ -88,7 +88,7 @@ func (s Source) owningDocumentStep(tx storage.Tx, store *bundle.Store, id string
 // recreated before its tombstone is read. The consumer would then still hold the old document, and
 // would have no reason to request the skipped change.
 func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
-	change := &ExtensionChange{BeforeDocument: row.Etag > step.etag, Cleared: step.extension.Kind == bundle.DeletedRanges}
+	change := &ExtensionChange{BeforeDocument: row.Etag > step.etag, MayHaveDeletes: step.extension.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
 		row.Deleted, change.BeforeDocument = false, false
 	}
@@ -130,7 +130,9 @@ type extensionCheckpoint struct {
 
 // isBehind reports whether some yielded extension row has writes that p.handled does not contain
 // yet.
-func (p *extensionProgress) isBehind() bool { return !docstore.Contains(p.handled, p.yieldedBound) }
+func (p *extensionProgress) isBehind() bool {
+	return !docstore.ContainsLocalWrites(p.handled, p.yieldedBound)
+}
 
 // promote applies the checkpoints up to closedUpTo, the etag up to which no row is open, and
 // returns the handled vector.
@@ -193,7 +195,7 @@ func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Sour
 	for i := range p.cuts {
 		p.cuts[i].bound = withoutZeros(changevector.Intersect(p.cuts[i].bound, known))
 	}
-	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.Contains(known, v) })
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.ContainsLocalWrites(known, v) })
 	p.extensions, p.closedEtags, p.epoch = withoutZeros(changevector.Intersect(p.extensions, known)), nil, 0
 	return nil
 }

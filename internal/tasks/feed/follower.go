@@ -167,7 +167,7 @@ func (f *Follower) saveAndCleanUp(ctx context.Context, bookmarks setBookmarks) e
 		keys, err := f.options.DB.Store().Bookmarks(tx)
 		used := map[bundle.BookmarkKey]bool{}
 		for _, t := range f.tasks {
-			used[t.bookmarkKey], used[overdueKey(t.bookmarkKey)] = true, true
+			used[t.bookmarkKey], used[missedDeletesKey(t.bookmarkKey)] = true, true
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key bundle.BookmarkKey) bool { return used[key] }) {
 			bookmarks[key] = 0

@@ -24,7 +24,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
 		a, b := g.replicas[0], g.replicas[1]
-		b.Store().SetGrouped(false) // so that replication does not retain the tombstones
+		b.Store().SetHasOtherReplicas(false) // so that replication does not retain the tombstones
 		var tasks atomic.Pointer[[]feed.Task]
 		tasks.Store(&[]feed.Task{})
 		start := func() *feed.Follower {
@@ -48,7 +48,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 			must(t, err)
 			got := ""
 			for _, c := range list {
-				got += fmt.Sprintf("%s %d %t", c.Name, c.HeldBack, c.Overdue)
+				got += fmt.Sprintf("%s %d %t", c.Name, c.RetainedMarkers, c.RetentionExceeded)
 			}
 			if stats, err := b.Stats(); err != nil || got != consumers || stats.Documents.Tombstones != tombstones {
 				t.Errorf("%d tombstones remain, with the consumers %q (error %v); want %d and %q", stats.Documents.Tombstones, got, err, tombstones, consumers)

@@ -95,7 +95,7 @@ func (p *position) appendBinary(dst []byte) (_ []byte, ok bool) {
 	dst = appendSet(appendSet(dst, singletonSet(p.closedEtags), replicas), singletonSet(p.listedBound), replicas)
 	dst = binary.AppendUvarint(dst, uint64(len(p.cuts)))
 	for _, c := range p.cuts {
-		if dst = append(dst, 0); c.departures {
+		if dst = append(dst, 0); c.coversDepartures {
 			dst[len(dst)-1] = 1
 		}
 		dst = appendSet(appendSet(dst, singletonSet(c.bound), replicas), c.exceptions, replicas)
@@ -199,7 +199,7 @@ func decode(text string) (p position, err error) {
 	d.data, d.failed = d.data[n:], d.failed || err != nil
 	p.closedEtags, p.listedBound = d.vector(), d.vector()
 	for range d.uvarint(cutsMax) {
-		p.cuts = append(p.cuts, cut{departures: d.uvarint(1) == 1, bound: d.vector(), exceptions: d.set()})
+		p.cuts = append(p.cuts, cut{coversDepartures: d.uvarint(1) == 1, bound: d.vector(), exceptions: d.set()})
 	}
 	if p.listed = d.set(); data[0] == formatWithExtensions {
 		p.extensions = d.vector()

@@ -21,7 +21,7 @@ func newVector(a, b int64) vector {
 func samplePosition() position {
 	return position{
 		epoch: 7, since: time.Date(2030, 1, 2, 3, 4, 5, 600, time.UTC), closedEtags: newVector(100, 0), listedBound: newVector(121, 80),
-		cuts: []cut{{bound: newVector(50, 70), exceptions: versionSet{newVector(3, 4)}}, {bound: newVector(99, 60), departures: true}},
+		cuts: []cut{{bound: newVector(50, 70), exceptions: versionSet{newVector(3, 4)}}, {bound: newVector(99, 60), coversDepartures: true}},
 		listed: newVersionSet([]vector{
 			newVector(101, 0), newVector(103, 0), newVector(105, 0), newVector(107, 0), newVector(109, 0), newVector(0, 80), newVector(120, 71), newVector(121, 2),
 		}),

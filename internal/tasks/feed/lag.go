@@ -31,7 +31,7 @@ func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
 		store := db.Store()
-		bookmark, closedEtag, err := p.resume(tx, store, source)
+		bookmark, closedEtag, err := p.resumeEtags(tx, store, source)
 		if err != nil {
 			return err
 		}

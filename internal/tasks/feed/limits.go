@@ -10,11 +10,11 @@ const (
 	PositionBytesMax = 48 << 10
 	// positionBytesMin is the smallest effective value of Source.PositionBytes.
 	positionBytesMin = 512
-	// listedMax limits the list of handled versions that no cut covers. listedAloneMax applies
-	// instead while no other replica is live. A new cut cannot be used until another replica has
-	// its writes, so the list would then only grow.
-	listedMax      = 32 << 10
-	listedAloneMax = 1 << 10
+	// listedMax limits the list of handled versions that no cut covers. listedWithoutPeersMax
+	// applies instead while no other replica is live. A new cut cannot be used until another
+	// replica has its writes, so the list would then only grow.
+	listedMax             = 32 << 10
+	listedWithoutPeersMax = 1 << 10
 	// entriesMax limits the total number of change vector entries in a position, and thereby the
 	// memory needed to decode it.
 	entriesMax = 256 << 10

@@ -100,7 +100,7 @@ func (m *mirrorModel) run() {
 	m.savedPosition = m.cursor.position()
 	for _, r := range m.replicas {
 		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
-			if row.ExtensionChange != nil && !m.degraded && docstore.Contains(r.knownVector(), m.cursor.r.knownVector()) {
+			if row.ExtensionChange != nil && !m.degraded && docstore.ContainsLocalWrites(r.knownVector(), m.cursor.r.knownVector()) {
 				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.ExtensionChange)
 			}
 		}
@@ -197,7 +197,7 @@ func (m *mirrorModel) deliverSome(limit int) {
 //   - A document's own row also replaces all counters, and removes the series if the document has
 //     none.
 //   - If the copy has no entries although the series was written before the row, the whole series
-//     is copied, as with load.Series.Missed.
+//     is copied, as with load.Series.Backfill.
 //   - An extension row then sets its counters, or copies its range of the series. If entries may
 //     have been deleted, that range is cleared first.
 func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
@@ -236,7 +236,7 @@ func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 		}
 	}
 	if extension.Series != "" {
-		for at := max(extension.From, 0); extension.Cleared && at <= min(extension.To, 6<<34); at = (at>>34 + 1) << 34 {
+		for at := max(extension.From, 0); extension.MayHaveDeletes && at <= min(extension.To, 6<<34); at = (at>>34 + 1) << 34 {
 			delete(doc, fmt.Sprint("s", int64(at)))
 		}
 		m.copyEntries(tx, row.ID, doc, extension.From, extension.To)

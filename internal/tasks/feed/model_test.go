@@ -283,7 +283,7 @@ func (m *model) isDeparture(row feed.Row) (left bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, m.source.Collection, row.ID)
 		must(m.t, err)
-		left = row.Deleted && step.Kind == docstore.StepLeft
+		left = row.Deleted && step.Kind == docstore.StepMovedOut
 	})
 	return left
 }
@@ -350,7 +350,9 @@ func (m *model) moveOwnership() {
 	// Forget the confirmed versions that the new owner lacks. A real acknowledgment would have
 	// waited until the live replicas had them.
 	known := m.cursor.r.knownVector()
-	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool { return !docstore.Contains(known, parseVector(s.vector)) })
+	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool {
+		return !docstore.ContainsLocalWrites(known, parseVector(s.vector))
+	})
 }
 
 func (r *replica) knownVector() (v changevector.Vector) {
@@ -391,7 +393,7 @@ func (m *model) finish() {
 	m.save()
 	for _, r := range m.replicas {
 		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
-			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.isDeparture(row) && docstore.Contains(r.knownVector(), parseVector(row.ChangeVector)) {
+			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.isDeparture(row) && docstore.ContainsLocalWrites(r.knownVector(), parseVector(row.ChangeVector)) {
 				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, rowVersion(row))
 			}
 		}

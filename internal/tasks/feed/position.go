@@ -38,9 +38,9 @@ type position struct {
 // Cuts are never merged. A resolved conflict gets no change vector entry of its own, so the merge
 // of two cuts could contain it although no owner has seen it.
 type cut struct {
-	bound      vector
-	exceptions versionSet
-	departures bool // the cut also covers documents that have left the collection
+	bound            vector
+	exceptions       versionSet
+	coversDepartures bool // the cut also covers documents that have left the collection
 }
 
 // version identifies a row within a position.
@@ -59,17 +59,17 @@ type version struct {
 func stepVersion(step *docstore.Step, vectorParser *parser) (version, error) {
 	v, err := vectorParser.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
-	return version{vector: v, departure: step.Kind == docstore.StepLeft, local: isEmpty || step.Flags()&docstore.Artificial != 0}, err
+	return version{vector: v, departure: step.Kind == docstore.StepMovedOut, local: isEmpty || step.Flags()&docstore.Artificial != 0}, err
 }
 
 func (c *cut) covers(v version) bool {
-	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
+	return !v.local && (c.coversDepartures || !v.departure) && docstore.ContainsLocalWrites(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
 }
 
 // supersedes reports whether old can be discarded in favor of c, because c's bound contains old's.
 // At most the exceptions of c lose their coverage, which can only cause duplicates.
 func (c *cut) supersedes(old *cut) bool {
-	return (c.departures || !old.departures) && docstore.Contains(c.bound, old.bound)
+	return (c.coversDepartures || !old.coversDepartures) && docstore.ContainsLocalWrites(c.bound, old.bound)
 }
 
 func isCovered(cuts []cut, v version) bool {
@@ -88,7 +88,7 @@ func (p *position) isPending(s Source, step *step, vectorParser *parser) (v vers
 	}
 	if step.extension != nil {
 		parsed, err := vectorParser.parse(step.extension.VectorText())
-		return version{vector: parsed, local: true, isExtension: true}, len(parsed) == 0 || !docstore.Contains(p.extensions, parsed), err
+		return version{vector: parsed, local: true, isExtension: true}, len(parsed) == 0 || !docstore.ContainsLocalWrites(p.extensions, parsed), err
 	}
 	if !p.since.IsZero() && step.doc.Vector() != nil && step.doc.Time().Before(p.since) {
 		return v, false, nil
@@ -99,10 +99,10 @@ func (p *position) isPending(s Source, step *step, vectorParser *parser) (v vers
 	return v, !isCovered(p.cuts, v) && (len(p.listed) == 0 || !p.listed.has(v.vector)), nil
 }
 
-// resume returns two local etags up to which no row is pending: the replica's bookmark, and the
-// etag that the replica reached when it was the owner. It resets p if this replica's files have
+// resumeEtags returns two local etags up to which no row is pending: the replica's bookmark, and
+// the etag that the replica reached when it was the owner. It resets p if this replica's files have
 // been rolled back since p was saved.
-func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, closedEtag int64, err error) {
+func (p *position) resumeEtags(tx storage.Tx, store *bundle.Store, s Source) (bookmark, closedEtag int64, err error) {
 	last, err := store.LastEtag(tx)
 	if err != nil {
 		return 0, 0, err
@@ -114,7 +114,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 		// files were restored, and etags are being reused. Start over.
 		*p = position{since: p.since}
 	}
-	if closedEtag = p.closedEtags.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.closedEtags) > 0 {
+	if closedEtag = p.closedEtags.Etag(tag, id); mutation.Is(mutation.ResumeFromPreviousOwnerEtag) && len(p.closedEtags) > 0 {
 		closedEtag = min(last, p.closedEtags[0].Etag)
 	}
 	if p.epoch != 0 {
@@ -156,7 +156,7 @@ func ChangeVector(text string) string {
 	limits := limiter{merged: slices.Clone(newest.bound)}
 	for _, v := range newest.exceptions {
 		limit, _ := limits.limit(v)
-		newest.bound = newest.bound.Lower(limit)
+		newest.bound = newest.bound.CapAt(limit)
 	}
 	return withoutZeros(newest.bound).String()
 }

@@ -16,19 +16,19 @@ type progress struct {
 	// pendingCuts holds the cuts that wait for replication. There are at most two. A new cut
 	// replaces the second but never the first, so that a cut becomes usable even if scans are
 	// faster than replication.
-	pendingCuts []pendingCut
-	listed      []handledVersion // oldest first
-	unlisted    vector           // upper bound of the handled versions that did not fit into progress.listed
-	known       vector           // the replica's known vector at the last scan
-	writers     vector           // writers seen up to the last scan; see trackedWriters
+	pendingCuts   []pendingCut
+	listed        []handledVersion // oldest first
+	unlistedBound vector           // upper bound of the handled versions that did not fit into progress.listed
+	known         vector           // the replica's known vector at the last scan
+	writers       vector           // writers seen up to the last scan; see trackedWriters
 
 	needsScan bool // rows were closed since the last scan
 	// since a row was last closed, Await has already triggered its one extra scan after relayDelay
-	rescanned bool
-	scanning  bool          // the background scan is running
-	wake      chan struct{} // wakes Await; capacity 1
-	live      bool          // another replica was live at the last check
-	stalled   [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
+	rescanned     bool
+	scanning      bool          // the background scan is running
+	wake          chan struct{} // wakes Await; capacity 1
+	hasLivePeer   bool          // another replica was live at the last check
+	timedOutEtags [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
 	// isClosed is set once Cursor.Close has been called.
 	isClosed bool
 }
@@ -79,14 +79,14 @@ func (c *Cursor) encodePosition(etags []int64, bytesMax int) string {
 	replicated, live, _ := c.replicas.Replicated()
 	tag, id := c.db.Store().LastWriter()
 	c.mu.Lock()
-	c.live = live
+	c.hasLivePeer = live
 	c.removeClosedRows()
 	closedUpTo := c.closedUpTo()
 	c.promoteCuts(replicated)
 	c.prune(closedUpTo)
 	p := position{epoch: c.initial.epoch, since: c.initial.since, cuts: slices.Clone(c.cuts), extensions: c.extensions.promote(closedUpTo)}
 	vectors := make([]vector, len(c.listed))
-	p.listedBound = slices.Clone(c.unlisted)
+	p.listedBound = slices.Clone(c.unlistedBound)
 	for i := range c.listed {
 		if vectors[i] = c.listed[i].vector; !c.listed[i].isStray {
 			p.listedBound = mergeInPlace(p.listedBound, vectors[i])
@@ -175,8 +175,8 @@ func (c *Cursor) addPendingCut(found cut, known, writers vector, snapshotEtag in
 	replicated, _, _ := c.replicas.Replicated()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if mutation.Is(mutation.MergeSent) {
-		found = cut{bound: slices.Clone(c.limiter.merged), departures: true}
+	if mutation.Is(mutation.MergeSentVectors) {
+		found = cut{bound: slices.Clone(c.limiter.merged), coversDepartures: true}
 	}
 	c.promoteCuts(replicated)
 	c.writers = changevector.Merge(c.writers, writers)
@@ -217,12 +217,12 @@ func (p *progress) removeCut(i int) {
 // prune removes from p.listed the versions that a cut already covers, and the local versions (see
 // version.local) with etags up to closedUpTo. A version that the replica's known vector still lacks
 // after strayAfter is marked stray, and is removed after another strayAfter. prune also clears
-// p.unlisted once a cut covers it.
+// p.unlistedBound once a cut covers it.
 func (p *progress) prune(closedUpTo int64) {
 	now := time.Now()
 	kept := p.listed[:0]
 	for _, h := range p.listed {
-		isOld := p.known != nil && h.listedAt.Before(now.Add(-strayAfter)) && !docstore.Contains(p.known, h.vector)
+		isOld := p.known != nil && h.listedAt.Before(now.Add(-strayAfter)) && !docstore.ContainsLocalWrites(p.known, h.vector)
 		if isCovered(p.cuts, h.version) || h.local && h.etag <= closedUpTo || isOld && h.isStray {
 			continue
 		}
@@ -233,10 +233,10 @@ func (p *progress) prune(closedUpTo int64) {
 	}
 	clear(p.listed[len(kept):])
 	p.listed = kept
-	if p.unlisted != nil && isCovered(p.cuts, version{vector: restrictToReplicas(p.unlisted, p.writers)}) {
-		p.unlisted = nil
+	if p.unlistedBound != nil && isCovered(p.cuts, version{vector: restrictToReplicas(p.unlistedBound, p.writers)}) {
+		p.unlistedBound = nil
 	}
-	if len(p.listed) == 0 && cap(p.listed) > listedAloneMax {
+	if len(p.listed) == 0 && cap(p.listed) > listedWithoutPeersMax {
 		p.listed = nil
 	}
 }

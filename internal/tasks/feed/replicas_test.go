@@ -75,7 +75,7 @@ func (r *replica) open(databaseID string) {
 	})
 	must(r.g.t, err)
 	must(r.g.t, r.Indexes().ApplyDefinitions(nil, nil))
-	r.Store().SetGrouped(true)
+	r.Store().SetHasOtherReplicas(true)
 }
 
 func (r *replica) Replicated() (etag int64, live bool, changed <-chan struct{}) {
@@ -156,7 +156,7 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 		last, err := store.LastEtag(tx)
 		must(t, err)
 		collectChanges := func(position *int64, wanted func(bundle.Change, changevector.Vector) bool) (ended bool) {
-			for c, err := range store.Feed(tx, *position, bundle.Replicated) {
+			for c, err := range store.Feed(tx, *position, bundle.ReplicatedKinds) {
 				if must(t, err); len(cmd.Items) == limit {
 					return false
 				}
@@ -173,7 +173,7 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 			return true
 		}
 		isMissingOwnWrite := func(_ bundle.Change, v changevector.Vector) bool {
-			return !docstore.Contains(receiverKnown, v.OfReplica(r.tag, r.ID()))
+			return !docstore.ContainsLocalWrites(receiverKnown, v.ReplicaEntries(r.tag, r.ID()))
 		}
 		if !collectChanges(&cmd.To.Own, isMissingOwnWrite) {
 			return
@@ -182,18 +182,18 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 		cmd.Known, err = store.WrittenVector(tx)
 		must(t, err)
 		if relay && collectChanges(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
-			return c.IsLate() || !isMissingOwnWrite(c, v) && !docstore.Contains(receiverKnown, v)
+			return c.IsLate() || !isMissingOwnWrite(c, v) && !docstore.ContainsLocalWrites(receiverKnown, v)
 		}) {
 			cmd.Known, err = store.KnownVector(tx)
 			must(t, err)
 		}
 	})
-	if cmd.To != cmd.From || !docstore.Contains(receiverKnown, cmd.Known) {
+	if cmd.To != cmd.From || !docstore.ContainsLocalWrites(receiverKnown, cmd.Known) {
 		to.mustDo(cmd)
 	}
 	close(r.changed)
 	r.changed = make(chan struct{})
-	return len(cmd.Items) > cmd.Repeated
+	return len(cmd.Items) > cmd.DuplicateItems
 }
 
 // sync replicates until all replicas have all changes.

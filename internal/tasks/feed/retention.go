@@ -23,7 +23,7 @@ func ReadRetention(db *database.DB, task Task) (retention Retention, err error) 
 		return retention, err
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
-		mark, err := db.Store().Bookmark(tx, overdueKey(task.Source.bookmarkKey(p.epoch)))
+		mark, err := db.Store().Bookmark(tx, missedDeletesKey(task.Source.bookmarkKey(p.epoch)))
 		if retention.MayMissDeletes = mark != 0; err != nil {
 			return err
 		}
@@ -40,10 +40,10 @@ func ReadRetention(db *database.DB, task Task) (retention Retention, err error) 
 	return retention, err
 }
 
-// overdueKey derives from a task's bookmark key the key of a second bookmark, whose presence
-// records that the task has been overdue: it needed more tombstones than the limit allows. The
+// missedDeletesKey derives from a task's bookmark key the key of a second bookmark, whose presence
+// records that the task may miss deletes: it needed more tombstones than the limit allows. The
 // tombstone count cannot serve that purpose, because it drops once the tombstones are purged.
-func overdueKey(key bundle.BookmarkKey) bundle.BookmarkKey {
+func missedDeletesKey(key bundle.BookmarkKey) bundle.BookmarkKey {
 	sum := sha256.Sum256(append(key[:], "overdue"...))
 	return bundle.BookmarkKey(sum[:])
 }

@@ -67,7 +67,7 @@ func (w *replicaWatermarks) add(limit, etag int64) {
 
 // add records what the unread pending row with the given etag requires of a cut: an exception if it
 // is a straggler, and otherwise a limit. A local version needs neither, because no cut covers it. A
-// departure only clears cut.departures.
+// departure only clears cut.coversDepartures.
 func (l *lookahead) add(etag int64, v version) {
 	if v.departure {
 		l.lastDeparture = etag
@@ -182,7 +182,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo
 		constraints.hasPendingDeparture = constraints.hasPendingDeparture || c.source.Deletes && readUpTo < last
 		return err == nil, err
 	}
-	if mutation.Is(mutation.ClaimUnread) {
+	if mutation.Is(mutation.AdvancePastUnread) {
 		return true, nil
 	}
 	rows := 0
@@ -245,8 +245,10 @@ func (c *Cursor) excludeConflicts(tx storage.Tx, constraints *cutConstraints) (b
 func (c *cutConstraints) buildCut(known vector) cut {
 	bound := slices.Clone(known)
 	for _, limit := range c.limits {
-		bound = bound.Lower(limit)
+		bound = bound.CapAt(limit)
 	}
-	exceptions := slices.DeleteFunc(c.exceptions, func(v vector) bool { return !docstore.Contains(bound, v) || mutation.Is(mutation.OmitPending) })
-	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), departures: !c.hasPendingDeparture}
+	exceptions := slices.DeleteFunc(c.exceptions, func(v vector) bool {
+		return !docstore.ContainsLocalWrites(bound, v) || mutation.Is(mutation.OmitPending)
+	})
+	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), coversDepartures: !c.hasPendingDeparture}
 }

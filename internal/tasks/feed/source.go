@@ -58,13 +58,13 @@ func (s Source) collectionNames() []string {
 
 // hasCollection reports whether s names the given collection.
 func (s Source) hasCollection(collection string) bool {
-	folded := docstore.Folded(collection)
-	return slices.ContainsFunc(s.collectionNames(), func(name string) bool { return bytes.Equal(docstore.Folded(name), folded) })
+	folded := docstore.FoldCase(collection)
+	return slices.ContainsFunc(s.collectionNames(), func(name string) bool { return bytes.Equal(docstore.FoldCase(name), folded) })
 }
 
 // isInCollections reports whether the row of a step is in one of s.Collections.
 func (s Source) isInCollections(doc *docstore.Step) bool {
-	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.InCollection(string(docstore.Folded(name))) })
+	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.InCollection(string(docstore.FoldCase(name))) })
 }
 
 // watchedCollection returns the collection whose writes wake the cursor, or "" for all collections.
@@ -93,7 +93,7 @@ func (s Source) includes(step *step) bool {
 	switch {
 	case doc == nil, s.isAll() && (isInternal(doc) || s.NoSystem && doc.InSystemCollection()):
 		return false
-	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.isInCollections(doc):
+	case doc.Kind == docstore.StepMovedOut && len(s.Collections) > 1 && s.isInCollections(doc):
 		// The document moved to another of the source's collections, and its step there supersedes
 		// this one.
 		return false
@@ -109,11 +109,11 @@ func isInternal(doc *docstore.Step) bool {
 
 // decode fills row from step. previous provides the memory for row.Previous.
 func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row, previous *docstore.Document) (err error) {
-	if row.Document, err = store.ChangeFeed().DocumentOfStep(tx, step.doc); err != nil {
+	if row.Document, err = store.ChangeFeed().DecodeStep(tx, step.doc); err != nil {
 		return err
 	}
 	row.Deleted, row.Previous, row.ExtensionChange = step.doc.Kind != docstore.StepWritten, nil, nil
-	if step.doc.Kind == docstore.StepLeft {
+	if step.doc.Kind == docstore.StepMovedOut {
 		row.Collection = step.collection
 	}
 	if step.extension != nil {
@@ -135,11 +135,11 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 // bookmarkKey returns the key under which each replica stores its bookmark for a task. epoch is the
 // task's position.epoch. The key changes with the epoch and with the source.
 func (s Source) bookmarkKey(epoch uint64) bundle.BookmarkKey {
-	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.Folded(s.Collection))
+	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.FoldCase(s.Collection))
 	if len(s.Collections) > 0 || s.NoSystem || s.hasExtensions() {
 		text = fmt.Appendf(text, "\x00%t %t %t", s.NoSystem, s.Counters, s.TimeSeries)
 		for _, name := range s.Collections {
-			text = append(append(text, 0), docstore.Folded(name)...)
+			text = append(append(text, 0), docstore.FoldCase(name)...)
 		}
 	}
 	sum := sha256.Sum256(text)

@@ -54,7 +54,7 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	p.cuts = []cut{{bound: known, departures: true}}
+	p.cuts = []cut{{bound: known, coversDepartures: true}}
 	tag, id := store.LastWriter()
 	for _, e := range known {
 		// For another replica, the closed etag is the etag up to which that replica has sent all
@@ -92,7 +92,7 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 	}
 	tag, id := store.LastWriter()
 	lowerEntry(bound, changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
-	p.cuts = []cut{{bound: withoutZeros(bound), departures: true}}
+	p.cuts = []cut{{bound: withoutZeros(bound), coversDepartures: true}}
 	singleWriter, err := isSingleWriter(tx, store)
 	if etag := p.cuts[0].bound.Etag(tag, id); singleWriter && etag > 0 {
 		p.closedEtags = vector{}.With(tag, etag, id)

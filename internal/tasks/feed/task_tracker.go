@@ -22,8 +22,8 @@ type taskTracker struct {
 	rowsSinceBookmark int   // rows skipped since the last bookmark
 
 	consumer *database.Consumer // nil unless tombstones are retained for the task
-	// overdue is set while the task has more retained tombstones than HeldTombstonesMax.
-	overdue bool
+	// overTombstoneLimit is set while the task has more retained tombstones than HeldTombstonesMax.
+	overTombstoneLimit bool
 }
 
 // wantsTombstones reports whether tombstones and other deletion markers must be retained for the
@@ -56,7 +56,7 @@ func (t *taskTracker) openConsumer(ctx context.Context) (err error) {
 func (t *taskTracker) closeConsumer() {
 	if t.consumer != nil {
 		t.consumer.Close()
-		t.consumer, t.overdue = nil, false
+		t.consumer, t.overTombstoneLimit = nil, false
 	}
 }
 
@@ -85,7 +85,7 @@ func (t *taskTracker) advance(ctx context.Context, bookmarks setBookmarks) (more
 // scan advances t.etag over at most scanRowsMax handled rows.
 func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	store, source := t.options.DB.Store(), t.task.Source
-	bookmark, closedEtag, err := t.position.resume(tx, store, source)
+	bookmark, closedEtag, err := t.position.resumeEtags(tx, store, source)
 	if err != nil {
 		return false, err
 	}
@@ -123,7 +123,7 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 // retainTombstones moves the task's database.Consumer to t.etag, so that only the later tombstones
 // are retained, and writes the bookmark with it. To save writes, it does so only if tombstones are
 // retained or a bookmark is due. If more than HeldTombstonesMax tombstones remain, it marks the
-// consumer as overdue, which allows them to be purged, and records that under overdueKey.
+// consumer as overdue, which allows them to be purged, and records that under missedDeletesKey.
 func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if t.etag < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
 		t.closeConsumer()
@@ -152,17 +152,17 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if overdue {
 		reason = fmt.Sprintf("More than %d deletes behind: tombstones are no longer retained for it", t.options.HeldTombstonesMax)
 	}
-	if overdue && !t.overdue {
+	if overdue && !t.overTombstoneLimit {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
 			"task", t.task.Name, "tombstones", retained)
 		if t.position.epoch != 0 { // epoch 0 means that the task has sent nothing yet, so it cannot miss a delete
-			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.bookmarkKey): 1}); err != nil {
+			if err := t.options.DB.Do(ctx, setBookmarks{missedDeletesKey(t.bookmarkKey): 1}); err != nil {
 				return err
 			}
 		}
 	}
-	t.overdue = overdue
+	t.overTombstoneLimit = overdue
 	t.consumer.SetStallReason(reason)
-	t.consumer.SetOverdue(overdue)
+	t.consumer.SetRetentionExceeded(overdue)
 	return nil
 }

@@ -32,9 +32,9 @@ var autoIndexCleanup = Job{
 				return 0, err
 			}
 			cmd := state.PutIndexes{Name: o.DB.Name()}
-			if temporary := o.DB.Indexes().Temporary(); len(temporary) > 0 {
+			if temporary := o.DB.Indexes().TemporaryDefinitions(); len(temporary) > 0 {
 				cmd.Automatic, next = index.AutoDefinitionsJSON(temporary...), adoptionRetryDelay
-			} else if cmd.Remove, next = o.DB.Indexes().Obsolete(); len(cmd.Remove) == 0 {
+			} else if cmd.Remove, next = o.DB.Indexes().ObsoleteAutoIndexes(); len(cmd.Remove) == 0 {
 				return 0, nil
 			}
 			_, err := o.Cluster.Propose(ctx, cluster.Proposal{Command: cmd})
@@ -46,6 +46,6 @@ var autoIndexCleanup = Job{
 			}
 			return int64(len(cmd.Remove)), nil
 		}
-		return Plan{Pass: pass, Next: func() time.Duration { return next }, Wake: o.DB.Indexes().BuiltSignal()}, nil
+		return Plan{Pass: pass, NextDelay: func() time.Duration { return next }, Wake: o.DB.Indexes().BuiltSignal()}, nil
 	}),
 }

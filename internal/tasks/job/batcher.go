@@ -17,9 +17,9 @@ type batcher[T any] struct {
 	// timeout limits each proposal.
 	timeout time.Duration
 	command func([]T) state.Command // builds a command whose result has one outcome per item
-	// confirmed records the start of each proposal that succeeds.
-	confirmed *confirmation
-	wg        sync.WaitGroup
+	// confirmation records the start of each proposal that succeeds.
+	confirmation *confirmation
+	wg           sync.WaitGroup
 
 	mu     sync.Mutex // guards the fields below
 	queue  []*request[T]
@@ -37,7 +37,7 @@ type request[T any] struct {
 }
 
 func newBatcher[T any](o Options, confirmed *confirmation, command func([]T) state.Command) *batcher[T] {
-	return &batcher[T]{cluster: o.Cluster, timeout: proposeTimeouts * o.ElectionTimeout, command: command, confirmed: confirmed}
+	return &batcher[T]{cluster: o.Cluster, timeout: proposeTimeouts * o.ElectionTimeout, command: command, confirmation: confirmed}
 }
 
 // add queues an item of the given size for proposal. It does not block.
@@ -111,7 +111,7 @@ func (b *batcher[T]) send(ctx context.Context, requests []*request[T]) {
 	start := time.Now()
 	result, err := b.cluster.Propose(ctx, cluster.Proposal{Command: b.command(items)})
 	if err == nil {
-		b.confirmed.record(start)
+		b.confirmation.record(start)
 	}
 	for i, r := range requests {
 		if r.err = err; err == nil && result.Outcomes[i].Done {

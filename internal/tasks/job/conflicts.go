@@ -35,15 +35,15 @@ var conflictResolution = Job{
 			r := &resolution.Resolver{DB: o.ownedDB(), Config: c}
 			if match := conflictPositionPattern.FindStringSubmatch(position); match != nil && match[1] == o.Cluster.Tag() &&
 				(match[3] == "" || match[3] == checksum()) {
-				r.After, _ = strconv.ParseInt(match[2], 10, 64) // the pattern guarantees a valid number
+				r.AfterEtag, _ = strconv.ParseInt(match[2], 10, 64) // the pattern guarantees a valid number
 			}
 			return r
 		}
 		pass := func(ctx context.Context) (int64, error) {
 			r := newResolver(o.Task.Position())
 			done, err := r.Pass(ctx)
-			if r.After > 0 {
-				o.Task.Advance(fmt.Sprintf("%s:%d/%s", o.Cluster.Tag(), r.After, checksum()))
+			if r.AfterEtag > 0 {
+				o.Task.Advance(fmt.Sprintf("%s:%d/%s", o.Cluster.Tag(), r.AfterEtag, checksum()))
 			}
 			return done, err
 		}

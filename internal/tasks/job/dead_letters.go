@@ -32,6 +32,6 @@ func (o Options) isTaskDeleted(id uint64) bool {
 		return false
 	}
 	_, isSubscription := d.SubscriptionByID(id)
-	_, isOngoing := d.OngoingByKey(id)
+	_, isOngoing := d.OngoingTaskByKey(id)
 	return !isSubscription && !isOngoing
 }

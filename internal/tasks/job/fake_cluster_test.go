@@ -125,7 +125,7 @@ func (c *fakeCluster) start(table []job.Job, fields string) {
 	for _, node := range c.nodes {
 		node.db = databasetest.Open(c.t, time.Now())
 		o := job.Options{
-			DB: node.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLive: func() string { return "A" },
+			DB: node.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLiveNode: func() string { return "A" },
 			Keys: c.keys, Random: rand.Reader, ElectionTimeout: electionTimeout, TombstoneCleanupInterval: time.Minute,
 		}
 		if table == nil {

@@ -74,8 +74,8 @@ func definitionEtag(d *state.Database, name state.TaskName) uint64 {
 		return def.Etag
 	}
 	if name.IsOngoing() {
-		def, _ := d.OngoingByName(name.Name)
-		return d.OngoingEtag(def)
+		def, _ := d.OngoingTaskByName(name.Name)
+		return d.OngoingTaskEtag(def)
 	}
 	def, _ := d.Subscription(name.Name)
 	return def.Etag

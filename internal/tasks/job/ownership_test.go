@@ -124,7 +124,7 @@ func TestTask_FailsOverWhenOwnerIsLost(t *testing.T) {
 			t.Fatalf("saved position = %d, want 5 or 6", saved)
 		}
 		cluster.nodes["A"].setConnectivity(false, false)
-		if next := cluster.nodes["A"].States()[0].Next; !next.IsZero() {
+		if next := cluster.nodes["A"].States()[0].NextRunAt; !next.IsZero() {
 			t.Errorf("next pass without a leader = %v, want none scheduled", next)
 		}
 		cluster.sleep(time.Minute)

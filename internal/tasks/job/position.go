@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// FeedPoint translates the shorthands that operators use, "beginning", "now" and "last", into
-// starting points for feed.Start. It returns other values unchanged.
-func FeedPoint(from string) string {
+// FeedStartingPoint translates the shorthands that operators use, "beginning", "now" and "last",
+// into starting points for feed.Start. It returns other values unchanged.
+func FeedStartingPoint(from string) string {
 	switch strings.ToLower(from) {
 	case Beginning:
 		return ""

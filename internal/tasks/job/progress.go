@@ -36,8 +36,8 @@ type Failure struct {
 // nothing, and ended as the previous one did, without an error or with the same error, p is
 // unchanged and so costs no Raft entry.
 func (p Progress) withRun(run Run, nodeTag string) Progress {
-	if run.Done > 0 {
-		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()
+	if run.ItemsProcessed > 0 {
+		p.Processed, p.At = p.Processed+run.ItemsProcessed, run.Start.UTC()
 	}
 	if run.Err != nil {
 		text := run.Err.Error()

@@ -22,7 +22,7 @@ func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 		f := &fixture{t: t, db: databasetest.Open(t, time.Now())}
 		f.Set = job.New(job.Options{
 			DB: f.db.DB, DatabaseID: databaseID, Cluster: newFakeCluster(t, state.FirstVersion, "A").nodes["A"],
-			Now: time.Now, FirstLive: func() string { return "A" },
+			Now: time.Now, FirstLiveNode: func() string { return "A" },
 			TombstoneCleanupInterval: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
 		})
 		defer f.db.MustClose()

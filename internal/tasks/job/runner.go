@@ -15,18 +15,18 @@ type State struct {
 	Name      string
 	Placement Placement
 	Enabled   bool      // the configuration enables the job
-	Next      time.Time // start of the next pass; zero while a pass runs or if none is scheduled
+	NextRunAt time.Time // start of the next pass; zero while a pass runs or if none is scheduled
 
-	Last       Run // the last completed pass; zero if there was none
-	LastFailed Run // the last failed pass; zero if there was none
+	LastRun       Run // the last completed pass; zero if there was none
+	LastFailedRun Run // the last failed pass; zero if there was none
 }
 
 // Run is the result of a pass.
 type Run struct {
-	Start    time.Time
-	Duration time.Duration
-	Done     int64 // items processed, such as documents, series or indexes
-	Err      error
+	Start          time.Time
+	Duration       time.Duration
+	ItemsProcessed int64 // items processed, such as documents, series or indexes
+	Err            error
 }
 
 // runner runs one job or task of a database, across changes of its configuration.
@@ -94,7 +94,7 @@ func (r *runner) configure(def namedDefinition, predecessors []<-chan struct{}, 
 // stop cancels the current goroutine, if there is one. It does not wait.
 func (r *runner) stop() {
 	r.cancel()
-	r.updateState(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
+	r.updateState(func(s *State) { s.Enabled, s.NextRunAt = false, time.Time{} })
 }
 
 // isDone reports whether the runner has no goroutine: all have exited, or none was started.
@@ -123,7 +123,7 @@ func (r *runner) stateAndPlan() (State, Plan) {
 func (r *runner) run(ctx context.Context, p Plan) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	defer r.updateState(func(s *State) { s.Next = time.Time{} })
+	defer r.updateState(func(s *State) { s.NextRunAt = time.Time{} })
 	for ctx.Err() == nil { // checked first, because the timer may also be ready after a long pass
 		select {
 		case <-timer.C:
@@ -133,20 +133,20 @@ func (r *runner) run(ctx context.Context, p Plan) {
 		}
 		if r.runsElsewhere() {
 			timer.Reset(p.Interval)
-			r.updateState(func(s *State) { s.Next = r.options.Now().Add(p.Interval) })
+			r.updateState(func(s *State) { s.NextRunAt = r.options.Now().Add(p.Interval) })
 			continue
 		}
-		r.updateState(func(s *State) { s.Next = time.Time{} })
+		r.updateState(func(s *State) { s.NextRunAt = time.Time{} })
 		last := r.runPass(ctx, p)
 		wait := max(0, p.Interval-last.Duration)
-		if p.Next != nil {
-			wait = p.Next()
+		if p.NextDelay != nil {
+			wait = p.NextDelay()
 		}
 		timer.Reset(wait)
 		r.updateState(func(s *State) {
-			s.Next, s.Last = r.options.Now().Add(wait), last
+			s.NextRunAt, s.LastRun = r.options.Now().Add(wait), last
 			if last.Err != nil {
-				s.LastFailed = last
+				s.LastFailedRun = last
 			}
 		})
 	}
@@ -156,7 +156,7 @@ func (r *runner) run(ctx context.Context, p Plan) {
 // predates claims.
 func (r *runner) runsElsewhere() bool {
 	clusterState, _ := r.options.Cluster.Changed()
-	return r.options.Task != nil && currentOwnershipMode(clusterState) == modeFirstLive && r.options.FirstLive() != r.options.Cluster.Tag()
+	return r.options.Task != nil && currentOwnershipMode(clusterState) == modeFirstLive && r.options.FirstLiveNode() != r.options.Cluster.Tag()
 }
 
 // runPass runs one pass and logs its failure. An error after ctx was canceled does not count as a
@@ -172,7 +172,7 @@ func (r *runner) runPass(ctx context.Context, p Plan) Run {
 	case err != nil:
 		r.options.Logger.Warn(r.job.FailureMessage, r.logAttrs(err)...) //nolint:sloglint // a constant of the table
 	}
-	run := Run{Start: start, Duration: time.Since(monotonicStart), Done: done, Err: err}
+	run := Run{Start: start, Duration: time.Since(monotonicStart), ItemsProcessed: done, Err: err}
 	if r.options.Task != nil {
 		tag := r.options.Cluster.Tag()
 		r.options.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })

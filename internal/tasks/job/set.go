@@ -12,15 +12,15 @@ import (
 // Set runs all jobs of one open database. It is safe for concurrent use.
 type Set struct {
 	options Options
-	// table lists the kinds of jobs: the built-in ones, and then the ones passed to New. Results
+	// jobKinds lists the kinds of jobs: the built-in ones, and then the ones passed to New. Results
 	// that are in "table order" follow this list.
-	table     []Job
-	claims    *batcher[state.TaskClaim]
-	saves     *batcher[state.TaskSave]
-	confirmed confirmation
-	runners   atomic.Pointer[runnerList] // replaced while holding mu
-	wg        sync.WaitGroup             // the runners' goroutines and notifyTasks
-	closeOnce sync.Once
+	jobKinds     []Job
+	claims       *batcher[state.TaskClaim]
+	saves        *batcher[state.TaskSave]
+	confirmation confirmation
+	runners      atomic.Pointer[runnerList] // replaced while holding mu
+	wg           sync.WaitGroup             // the runners' goroutines and notifyTasks
+	closeOnce    sync.Once
 
 	mu           sync.Mutex         // guards the fields below, and the runner fields marked as such
 	stopping     []*runner          // removed runners whose goroutines may not have exited yet
@@ -40,14 +40,14 @@ func (l *runnerList) add(r *runner) {
 
 // New returns the jobs of a database: the built-in ones, followed by the extra ones. None has
 // started yet.
-func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtin, extra), o) }
+func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtinJobs, extra), o) }
 
 func newSet(table []Job, o Options) *Set {
-	s := &Set{options: o, table: table}
-	s.claims = newBatcher(o, &s.confirmed, func(all []state.TaskClaim) state.Command {
+	s := &Set{options: o, jobKinds: table}
+	s.claims = newBatcher(o, &s.confirmation, func(all []state.TaskClaim) state.Command {
 		return state.ClaimTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Claims: all}
 	})
-	s.saves = newBatcher(o, &s.confirmed, func(all []state.TaskSave) state.Command {
+	s.saves = newBatcher(o, &s.confirmation, func(all []state.TaskSave) state.Command {
 		return state.SaveTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Saves: all}
 	})
 	all := &runnerList{byName: map[state.TaskName]*runner{}}
@@ -63,8 +63,8 @@ func newSet(table []Job, o Options) *Set {
 func (s *Set) newRunner(j *Job, name state.TaskName) *runner {
 	r := &runner{job: j, name: name, options: s.options, cancel: func() {}, state: State{Name: name.Name, Placement: j.Placement}}
 	if j.Placement == OneNode {
-		r.options.Task = &Task{name: name, options: &s.options, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, stop: func() {}}
-		r.options.Task.dirty, r.options.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
+		r.options.Task = &Task{name: name, options: &s.options, claims: s.claims, saves: s.saves, confirmation: &s.confirmation, stop: func() {}}
+		r.options.Task.dirty, r.options.Task.claimSem = make(chan struct{}, 1), make(chan struct{}, 1)
 	}
 	return r
 }
@@ -85,11 +85,11 @@ func (s *Set) Reconcile(d *state.Database) {
 	before := s.runners.Load()
 	all := &runnerList{list: make([]*runner, 0, len(before.list)), byName: make(map[state.TaskName]*runner, len(before.list))}
 	var changed []namedDefinition
-	for i := range s.table {
-		for def := range s.table[i].namedDefinitions(d) {
+	for i := range s.jobKinds {
+		for def := range s.jobKinds[i].namedDefinitions(d) {
 			r := before.byName[def.name]
 			if r == nil {
-				r = s.newRunner(&s.table[i], def.name)
+				r = s.newRunner(&s.jobKinds[i], def.name)
 			}
 			if all.add(r); !r.isConfiguredWith(def) {
 				changed = append(changed, def)

@@ -53,7 +53,7 @@ func newFixture(t *testing.T, table []job.Job) *fixture {
 		return "A"
 	}
 	node := newFakeCluster(t, state.FirstVersion, "A", "B").nodes["A"]
-	o := job.Options{DB: f.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, FirstLive: firstLive, TombstoneCleanupInterval: time.Minute, Logger: slog.New(slog.NewTextHandler(&f.log, &slog.HandlerOptions{
+	o := job.Options{DB: f.db.DB, DatabaseID: databaseID, Cluster: node, Now: time.Now, FirstLiveNode: firstLive, TombstoneCleanupInterval: time.Minute, Logger: slog.New(slog.NewTextHandler(&f.log, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}
@@ -182,7 +182,7 @@ func TestSet_CancelsRunningPass(t *testing.T) {
 				if !ended {
 					t.Error("the pass is still running after it was canceled")
 				}
-				f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Last: job.Run{Start: startTime, Duration: 61 * time.Second, Done: 3}})
+				f.wantState(job.State{Name: "Counting", Placement: job.OneNode, LastRun: job.Run{Start: startTime, Duration: 61 * time.Second, ItemsProcessed: 3}})
 				f.wantLog("")
 			})
 		})
@@ -205,11 +205,11 @@ func TestSet_ContinuesAfterFailure(t *testing.T) {
 		f.Reconcile(record{"Count": "10"}.database())
 		f.sleep(3 * time.Second)
 		failed := job.Run{Start: startTime, Duration: 2 * time.Second, Err: errDiskFull}
-		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, NextRunAt: at(10), LastRun: failed, LastFailedRun: failed})
 		f.wantLog("level=WARN msg=\"not counted\" db=db1 err=\"disk full\"\n")
 		f.sleep(10 * time.Second)
-		last := job.Run{Start: at(10), Duration: 2 * time.Second, Done: 2}
-		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: at(20), Last: last, LastFailed: failed})
+		last := job.Run{Start: at(10), Duration: 2 * time.Second, ItemsProcessed: 2}
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, NextRunAt: at(20), LastRun: last, LastFailedRun: failed})
 		f.wantLog("")
 	})
 }
@@ -226,12 +226,12 @@ func TestSet_RunsTasksOnlyOnFirstLiveNode(t *testing.T) {
 		f.otherNodeIsFirst.Store(true)
 		f.Reconcile(record{"Count": "10"}.database())
 		f.sleep(time.Second)
-		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, Next: startTime.Add(10 * time.Second)})
+		f.wantState(job.State{Name: "Counting", Placement: job.OneNode, Enabled: true, NextRunAt: startTime.Add(10 * time.Second)})
 		f.otherNodeIsFirst.Store(false)
 		f.sleep(10 * time.Second)
 		f.wantState(job.State{
-			Name: "Counting", Placement: job.OneNode, Enabled: true, Next: startTime.Add(20 * time.Second),
-			Last: job.Run{Start: startTime.Add(10 * time.Second), Done: 1},
+			Name: "Counting", Placement: job.OneNode, Enabled: true, NextRunAt: startTime.Add(20 * time.Second),
+			LastRun: job.Run{Start: startTime.Add(10 * time.Second), ItemsProcessed: 1},
 		})
 	})
 }
@@ -244,8 +244,8 @@ func TestSet_WakesJobs(t *testing.T) {
 		startTime, wake := time.Now(), make(chan struct{})
 		f := newFixture(t, []job.Job{{Definitions: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
 			return job.Plan{
-				Wake: wake,
-				Next: func() time.Duration { return time.Duration(len(passTimes)) * time.Minute },
+				Wake:      wake,
+				NextDelay: func() time.Duration { return time.Duration(len(passTimes)) * time.Minute },
 				Pass: func(context.Context) (int64, error) {
 					passTimes = append(passTimes, time.Since(startTime))
 					return 0, nil

@@ -74,7 +74,7 @@ func (e *StartingPointError) Error() string {
 // and no progress if the database is encrypted. extra is as in New.
 func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 	var list []TaskStatus
-	for _, j := range slices.Concat(builtin, extra) {
+	for _, j := range slices.Concat(builtinJobs, extra) {
 		if j.Placement != OneNode {
 			continue
 		}
@@ -108,8 +108,8 @@ func (s *Set) Status(clusterState *state.State, d *state.Database, name state.Ta
 		progress, _ := (&Options{}).decodeProgress(d.Task(name))
 		return j.status(clusterState, d, name, progress)
 	}
-	if i := slices.IndexFunc(s.table, func(j Job) bool { return j.Name == name.Kind }); i >= 0 {
-		j = &s.table[i]
+	if i := slices.IndexFunc(s.jobKinds, func(j Job) bool { return j.Name == name.Kind }); i >= 0 {
+		j = &s.jobKinds[i]
 	}
 	return s.status(j, clusterState, d, name)
 }
@@ -118,7 +118,7 @@ func (s *Set) Status(clusterState *state.State, d *state.Database, name state.Ta
 func (s *Set) status(j *Job, clusterState *state.State, d *state.Database, name state.TaskName) TaskStatus {
 	status := j.status(clusterState, d, name, s.latestProgress(clusterState, d.Task(name)))
 	if currentOwnershipMode(clusterState) == modeFirstLive {
-		status.Owner.Tag = s.options.FirstLive()
+		status.Owner.Tag = s.options.FirstLiveNode()
 	}
 	return status
 }

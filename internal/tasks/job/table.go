@@ -18,9 +18,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// builtin lists the jobs that every open database has. They start in this order, before the jobs
-// that the caller of New adds.
-var builtin = []Job{
+// builtinJobs lists the jobs that every open database has. They start in this order, before the
+// jobs that the caller of New adds.
+var builtinJobs = []Job{
 	timeSeriesPolicies,
 	expiration,
 	refresh,
@@ -31,8 +31,8 @@ var builtin = []Job{
 	conflictResolution,
 }
 
-// Job describes one kind of background job. A Set runs the Jobs in builtin, and the ones that are
-// passed to New.
+// Job describes one kind of background job. A Set runs the Jobs in builtinJobs, and the ones that
+// are passed to New.
 type Job struct {
 	Name      string // shown in status output; also the Kind in the names of the job's tasks
 	Placement Placement
@@ -142,10 +142,10 @@ type Plan struct {
 	// continuously, such as an ETL task, stays in a single pass (see LongPass).
 	Pass func(ctx context.Context) (done int64, err error)
 
-	// Next, if set, is called after each pass and returns the delay until the next one, overriding
-	// Interval. A receive from Wake starts a pass early.
-	Next func() time.Duration
-	Wake <-chan struct{}
+	// NextDelay, if set, is called after each pass and returns the delay until the next one,
+	// overriding Interval. A receive from Wake starts a pass early.
+	NextDelay func() time.Duration
+	Wake      <-chan struct{}
 
 	// Lag, if set, returns the work that remains for a task at the given position. Any node that
 	// hosts the database may call it, concurrently with passes.
@@ -162,9 +162,9 @@ type Options struct {
 	Cluster    Cluster
 	Now        func() time.Time
 	Logger     *slog.Logger
-	// FirstLive returns the tag of the first live node of the database. That node runs all tasks
-	// while the cluster version is too old to support claims.
-	FirstLive func() string
+	// FirstLiveNode returns the tag of the first live node of the database. That node runs all
+	// tasks while the cluster version is too old to support claims.
+	FirstLiveNode func() string
 	// Keys returns single-use keys for encrypting progress, and Random supplies the nonces. Keys is
 	// nil if the database is not encrypted.
 	Keys   func() *crypt.ExternalKeys
@@ -209,5 +209,5 @@ func LongPass(run func(ctx context.Context) error) Plan {
 		pause = retry.Backoff{Min: restartPauseMin, Max: RestartPauseMax}.Next(pause)
 		return 0, err
 	}
-	return Plan{Pass: pass, Next: func() time.Duration { return pause }}
+	return Plan{Pass: pass, NextDelay: func() time.Duration { return pause }}
 }

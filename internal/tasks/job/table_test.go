@@ -22,11 +22,11 @@ func (f *fixture) processedByJob() map[string]int64 {
 	f.t.Helper()
 	all := map[string]int64{}
 	for _, s := range f.States() {
-		if s.LastFailed.Err != nil {
-			f.t.Errorf("job %s failed: %v", s.Name, s.LastFailed.Err)
+		if s.LastFailedRun.Err != nil {
+			f.t.Errorf("job %s failed: %v", s.Name, s.LastFailedRun.Err)
 		}
 		if s.Enabled {
-			all[s.Name] = s.Last.Done
+			all[s.Name] = s.LastRun.ItemsProcessed
 		}
 	}
 	return all

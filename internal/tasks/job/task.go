@@ -21,14 +21,14 @@ type Task struct {
 	saves   *batcher[state.TaskSave]
 	dirty   chan struct{} // signals that the progress has changed; capacity 1
 
-	// confirmed is shared by all tasks of the Set. See Confirm.
-	confirmed *confirmation
-	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
+	// confirmation is shared by all tasks of the Set. See Confirm.
+	confirmation *confirmation
+	etag         atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
 
-	// claiming is a semaphore that the method Term holds during a claim, so that passes and saves
+	// claimSem is a semaphore that the method Term holds during a claim, so that passes and saves
 	// get the same term. It is not a mutex because a claim can take seconds, and a waiter must be
 	// able to give up.
-	claiming chan struct{}
+	claimSem chan struct{}
 
 	mu            sync.Mutex // guards the fields below
 	term          uint64     // the term that this process has claimed; 0 if none
@@ -135,12 +135,12 @@ func (t *Task) notifyDirty() {
 // Confirm adds no entry to the Raft log. If it returns a *FencedError, the pass's context has been
 // canceled.
 func (t *Task) Confirm(ctx context.Context) error {
-	if s, _ := t.options.Cluster.Changed(); currentOwnershipMode(s) == modeClaimed && t.confirmed.age() >= t.options.ElectionTimeout/2 {
+	if s, _ := t.options.Cluster.Changed(); currentOwnershipMode(s) == modeClaimed && t.confirmation.age() >= t.options.ElectionTimeout/2 {
 		start := time.Now()
 		if err := t.options.Cluster.Barrier(ctx); err != nil {
 			return err
 		}
-		t.confirmed.record(start)
+		t.confirmation.record(start)
 	}
 	if !t.mayRun(t.currentView()) {
 		return t.fence()
@@ -168,8 +168,8 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 		return term, nil
 	}
 	select {
-	case t.claiming <- struct{}{}:
-		defer func() { <-t.claiming }()
+	case t.claimSem <- struct{}{}:
+		defer func() { <-t.claimSem }()
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}

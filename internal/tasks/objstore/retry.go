@@ -70,26 +70,26 @@ func isTransient(err error) bool {
 
 // Retry returns a target that retries the failed calls of t. An interrupted download resumes where
 // it stopped. An interrupted listing starts over, but does not yield any name twice.
-func Retry(t Target, b Backoff) Target { return retrying{Target: t, backoff: b} }
+func Retry(t Target, b Backoff) Target { return retryingTarget{Target: t, backoff: b} }
 
-type retrying struct {
+type retryingTarget struct {
 	Target
 	backoff Backoff
 }
 
-func (t retrying) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
+func (t retryingTarget) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
 	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Put(ctx, name, c, keepUntil) })
 }
 
-func (t retrying) Remove(ctx context.Context, name string) error {
+func (t retryingTarget) Remove(ctx context.Context, name string) error {
 	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Remove(ctx, name) })
 }
 
-func (t retrying) Sweep(ctx context.Context, before time.Time) error {
+func (t retryingTarget) Sweep(ctx context.Context, before time.Time) error {
 	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Sweep(ctx, before) })
 }
 
-func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+func (t retryingTarget) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		seen := map[string]bool{}
 		err := t.backoff.Do(ctx, t.Location(), func() error {
@@ -109,7 +109,7 @@ func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, err
 
 // Get returns a reader that reopens the file after a read error. The range (from, length) always
 // describes the unread part, so the new request continues there.
-func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+func (t retryingTarget) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	var body io.ReadCloser // nil after a read error
 	open := func() (err error) {
 		if body == nil {

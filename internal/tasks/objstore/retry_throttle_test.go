@@ -19,7 +19,7 @@ func TestRetry_StopsAfterLastAttemptCancellationOrRefusal(t *testing.T) {
 		memory, start := targettest.New(), time.Now()
 		// nesting does not multiply the attempts
 		target := objstore.Retry(objstore.Retry(memory, objstore.Backoff{}), objstore.Backoff{})
-		memory.SetFaults(targettest.From(0, targettest.FailBefore))
+		memory.SetFaults(targettest.InjectFrom(0, targettest.FailBefore))
 		wantError[*objstore.UnavailableError](t, target.Remove(t.Context(), "a"), "after 6 attempts", "connection was lost")
 		if took := time.Since(start); len(memory.Calls()) != 6 || took < 11*time.Second || took > 16*time.Second {
 			t.Errorf("Remove made %d calls in %v, want 6 in 11 to 16 s", len(memory.Calls()), took)
@@ -31,7 +31,7 @@ func TestRetry_StopsAfterLastAttemptCancellationOrRefusal(t *testing.T) {
 			t.Errorf("after the deadline: %d calls in total, error %v; want 7 and context.DeadlineExceeded", len(memory.Calls()), err)
 		}
 
-		memory.SetFaults(targettest.From(0, targettest.Refuse))
+		memory.SetFaults(targettest.InjectFrom(0, targettest.Refuse))
 		if wantError[*objstore.RefusedError](t, target.Remove(t.Context(), "a")); len(memory.Calls()) != 8 {
 			t.Error("a refused call was retried")
 		}
@@ -54,7 +54,7 @@ func TestRetry_ResumesDownload(t *testing.T) {
 		}
 
 		// A download that stops making progress is an error, not a short file.
-		memory.SetFaults(targettest.From(0, targettest.FailAfter))
+		memory.SetFaults(targettest.InjectFrom(0, targettest.FailAfter))
 		_, err = objstore.ReadAll(t.Context(), objstore.Retry(memory, objstore.Backoff{}), "a")
 		wantError[*objstore.UnavailableError](t, err)
 	})

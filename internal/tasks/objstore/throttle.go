@@ -52,20 +52,20 @@ func Throttle(t Target, l *Limiter) Target {
 	if l == nil {
 		return t
 	}
-	return throttled{Target: t, limiter: l}
+	return throttledTarget{Target: t, limiter: l}
 }
 
-type throttled struct {
+type throttledTarget struct {
 	Target
 	limiter *Limiter
 }
 
-func (t throttled) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
+func (t throttledTarget) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
 	c.ReaderAt = throttledContent{source: c.ReaderAt, wait: func(n int) error { return t.limiter.up.wait(ctx, n) }}
 	return t.Target.Put(ctx, name, c, keepUntil)
 }
 
-func (t throttled) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+func (t throttledTarget) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	r, err := t.Target.Get(ctx, name, from, length)
 	if err != nil {
 		return nil, err

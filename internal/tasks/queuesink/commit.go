@@ -14,9 +14,9 @@ import (
 
 // item is a message that is being stored.
 type item struct {
-	message *consume.Message
-	program *program
-	retried *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
+	message           *consume.Message
+	program           *program
+	retriedDeadLetter *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
 
 	plan    *patch.Plan // nil if the script has not run yet or has failed
 	failure error
@@ -28,14 +28,14 @@ type item struct {
 }
 
 // commitCommand is a database.Command that stores items in order and updates the sink's
-// checkpoints. If a script has to run again inside the transaction and urgentTimeMax is used up,
+// checkpoints. If a script has to run again inside the transaction and replanTimeMax is used up,
 // the command commits only the items before that one, rather than block other writers for long.
 type commitCommand struct {
 	*sink
 	items []item
 
 	commitResult
-	rejectedAt int // index of the item whose write failed the command, or -1
+	rejectedIndex int // index of the item whose write failed the command, or -1
 	// etag is the database's last etag after the command's writes.
 	etag int64
 
@@ -46,21 +46,21 @@ type commitCommand struct {
 
 // commitResult describes the outcome of a commit.
 type commitResult struct {
-	done       int // number of leading items that were processed
-	duplicates int // how many of the processed items were dropped because their message ID had a receipt
+	processedCount int // number of leading items that were processed
+	duplicates     int // how many of the processed items were dropped because their message ID had a receipt
 	// failed has one entry for each message that was applied (false) or became a dead letter
 	// (true). Duplicates and other skipped items have no entry.
 	failed []bool
 }
 
-// errScriptBudget reports that the command has used up urgentTimeMax for running scripts. Run then
+// errScriptBudget reports that the command has used up replanTimeMax for running scripts. Run then
 // ends the batch before the current item, without failing.
 var errScriptBudget = errors.New("the time limit for scripts in the writer is exceeded")
 
 func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.commitResult, c.rejectedAt, c.topics, c.planState = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: urgentTimeMax, Urgent: true}
-	for ; c.done < len(c.items); c.done++ {
-		if err := c.storeItem(tx, store, &c.items[c.done]); errors.Is(err, errScriptBudget) {
+	c.commitResult, c.rejectedIndex, c.topics, c.planState = commitResult{}, -1, map[string]*topicOffsets{}, patch.PlanState{TimeLeft: replanTimeMax, Urgent: true}
+	for ; c.processedCount < len(c.items); c.processedCount++ {
+		if err := c.storeItem(tx, store, &c.items[c.processedCount]); errors.Is(err, errScriptBudget) {
 			break
 		} else if err != nil {
 			return err
@@ -82,8 +82,8 @@ func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 // the offset is already stored; apply also drops a message whose ID has a receipt. A retried dead
 // letter is skipped if its entry is gone or is no longer marked for retry.
 func (c *commitCommand) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
-	if it.retried != nil {
-		entry, exists, err := c.deadLetters.Get(tx, it.retried.Key())
+	if it.retriedDeadLetter != nil {
+		entry, exists, err := c.deadLetters.Get(tx, it.retriedDeadLetter.Key())
 		if err != nil || !exists || entry.Dead {
 			return err
 		}
@@ -154,7 +154,7 @@ func (c *commitCommand) apply(tx *storage.WriteTx, store *bundle.Store, it *item
 			return err
 		}
 		if _, err := it.plan.Apply(tx, store); err != nil {
-			c.rejectedAt = c.done
+			c.rejectedIndex = c.processedCount
 			return err
 		}
 		if c.failed = append(c.failed, false); receiptID != "" {
@@ -163,8 +163,8 @@ func (c *commitCommand) apply(tx *storage.WriteTx, store *bundle.Store, it *item
 			}
 		}
 	}
-	if it.retried != nil {
-		record.Remove = []deadletter.Key{it.retried.Key()}
+	if it.retriedDeadLetter != nil {
+		record.Remove = []deadletter.Key{it.retriedDeadLetter.Key()}
 	}
 	return record.Run(tx, store)
 }

@@ -38,8 +38,8 @@ func deadLetterID(m *consume.Message) string {
 // holds only the start of the body, for display.
 func (it *item) deadLetter(now time.Time) (deadletter.Entry, error) {
 	e := deadletter.Entry{Script: it.program.Name, Tries: 1}
-	if it.retried != nil {
-		e = *it.retried
+	if it.retriedDeadLetter != nil {
+		e = *it.retriedDeadLetter
 		e.Tries++
 	} else {
 		origin, err := json.Marshal(it.message)

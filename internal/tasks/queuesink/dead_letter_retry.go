@@ -45,7 +45,7 @@ func (s *sink) retryDeadLetters(ctx context.Context, onProgress func(backlog int
 // newRetryItem rebuilds the message of a dead letter from e.Origin, and pairs it with its current
 // script. If either is missing, the item has a final failure, and so becomes a dead letter again.
 func (s *sink) newRetryItem(e *deadletter.Entry) item {
-	it := item{message: &consume.Message{}, program: &program{Script: &Script{}}, retried: e}
+	it := item{message: &consume.Message{}, program: &program{Script: &Script{}}, retriedDeadLetter: e}
 	if json.Unmarshal([]byte(e.Origin), it.message) != nil {
 		it.failure, it.failureIsFinal = &MessageError{"the dead letter was changed, and holds no message any more: discard it"}, true
 	} else if script := s.Definition.findScript(it.message.Queue, e.Script); script != nil {

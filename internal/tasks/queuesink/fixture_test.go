@@ -80,9 +80,9 @@ func withFixture(t *testing.T, source string, test func(f *fixture)) {
 		defer f.db.MustClose()
 		f.options = queuesink.Options{
 			DB: f.db.DB, Now: time.Now, Key: taskKey, Task: f, Replicas: f, Logger: slog.New(slog.DiscardHandler),
-			Definition: queuesink.Definition{Scripts: []queuesink.Script{{Name: "s", Queues: []string{"q"}, Script: source}}},
-			Consumer:   func([]string) (consume.Consumer, error) { return f, nil },
-			Redact:     func(err error) error { return errors.New(strings.ReplaceAll(err.Error(), "hunter2", "***")) },
+			Definition:  queuesink.Definition{Scripts: []queuesink.Script{{Name: "s", Queues: []string{"q"}, Script: source}}},
+			NewConsumer: func([]string) (consume.Consumer, error) { return f, nil },
+			Redact:      func(err error) error { return errors.New(strings.ReplaceAll(err.Error(), "hunter2", "***")) },
 		}
 		defer func() { f.stop() }()
 		test(f)
@@ -262,7 +262,7 @@ func (b redeliveringBroker) HadBacklog() (had bool) {
 }
 
 func (f *fixture) useRedeliveringBroker() {
-	f.options.Consumer = func([]string) (consume.Consumer, error) { return redeliveringBroker{f}, nil }
+	f.options.NewConsumer = func([]string) (consume.Consumer, error) { return redeliveringBroker{f}, nil }
 }
 
 // The methods below implement queuesink.Replicas.
@@ -293,7 +293,7 @@ func (r replicatedReceipt) SizeBytes() int { return 0 }
 
 func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	data, _ := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@queue-sinks"}}`))
-	_, err := store.Documents().Apply(tx, docstore.Incoming{
+	_, err := store.Documents().Apply(tx, docstore.IncomingVersion{
 		ID:           queuesink.ReceiptID(taskKey, &consume.Message{Queue: "q", ID: r.id}),
 		ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", r.etag), At: time.Now(), Data: data,
 	}, nil)

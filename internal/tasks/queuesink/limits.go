@@ -35,15 +35,15 @@ const (
 	// transactionBytesMax, or if running its scripts takes planTimeMax.
 	transactionBytesMax = 16 << 20
 	planTimeMax         = time.Second
-	// urgentTimeMax limits the time for running scripts again inside the write transaction, where
+	// replanTimeMax limits the time for running scripts again inside the write transaction, where
 	// they block all other writers.
-	urgentTimeMax = 50 * time.Millisecond
+	replanTimeMax = 50 * time.Millisecond
 	// scriptTimeMax limits one script run outside the write transaction, even if the settings allow
 	// more.
 	scriptTimeMax = 30 * time.Second
 	// attemptsMax is the number of consecutive transactions that may end without storing their
 	// first message, because its script had to run again inside the transaction and exceeded
-	// urgentTimeMax. The message then becomes a dead letter.
+	// replanTimeMax. The message then becomes a dead letter.
 	attemptsMax = 8
 
 	// The task is paused when more than failuresMax of a script's last failuresWindow messages have
@@ -60,9 +60,9 @@ const (
 	// backoffMin and backoffMax bound the exponential backoff after a failure.
 	backoffMin = time.Second
 	backoffMax = time.Minute
-	// catchUpMax limits how long a new owner waits for the previous owner's last writes. The wait
-	// needs a limit because those writes never arrive if the previous owner's node was lost.
-	catchUpMax = 30 * time.Second
+	// catchUpWaitMax limits how long a new owner waits for the previous owner's last writes. The
+	// wait needs a limit because those writes never arrive if the previous owner's node was lost.
+	catchUpWaitMax = 30 * time.Second
 	// peerWritesWaitMax limits how long a new pass waits for disconnected replicas. It adds to the
 	// duration of each failover.
 	peerWritesWaitMax = 2 * time.Second

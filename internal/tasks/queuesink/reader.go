@@ -28,7 +28,7 @@ type reader struct {
 // each batch, except for a batch left over from a failed consumer (consume.Batch.Draining), which
 // does not show that the broker works.
 func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error {
-	consumer, err := r.Consumer(r.program.Queues)
+	consumer, err := r.NewConsumer(r.program.Queues)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 // Status.Deliveries, and the task pauses at deliveriesMax. For the same reason, the reader does not
 // connect while this node cannot write or cannot confirm that it owns the task.
 func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Redeliverer) error {
-	if err := r.DB.CanWrite(); err != nil {
+	if err := r.DB.CheckWritable(); err != nil {
 		return err
 	}
 	if err := r.Task.Confirm(ctx); err != nil {
@@ -98,8 +98,8 @@ func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Red
 
 // storedOffsets returns where to start reading each of the script's topics. A topic continues from
 // its stored offsets, unless they predate the sink's last Restart; it then starts at the restart's
-// starting point. A topic without stored offsets also starts there if sink.isFresh is set.
-// Otherwise it has no entry, and starts as configured in the connection string.
+// starting point. A topic without stored offsets also starts there if sink.startedWithoutCommits is
+// set. Otherwise it has no entry, and starts as configured in the connection string.
 func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 	stored := map[string]consume.Offsets{}
 	return stored, r.DB.View(func(tx *storage.ReadTx) error {
@@ -107,7 +107,7 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 			switch o, err := r.checkpoints.offsets(tx, r.DB.Store(), queue); {
 			case err != nil:
 				return err
-			case o.Log == "" && !r.isFresh:
+			case o.Log == "" && !r.startedWithoutCommits:
 			case o.Log != "" && r.restart.accepts(o.Restart):
 				stored[queue] = consume.Offsets{Log: o.Log, Next: o.Next}
 			default:
@@ -164,7 +164,7 @@ func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, me
 func (r *reader) storeWithRetry(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
 	err = r.runWithRetry(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
 		result, lastEtag, err := r.store(ctx, items)
-		items = items[result.done:]
+		items = items[result.processedCount:]
 		total.failed = append(total.failed, result.failed...)
 		etag = lastEtag
 		return err

@@ -27,8 +27,8 @@ type Options struct {
 	Definition Definition
 	Task       Task
 	Replicas   Replicas // nil if there are no other replicas
-	// Consumer creates a consumer for the queues of a script, without connecting.
-	Consumer func(queues []string) (consume.Consumer, error)
+	// NewConsumer creates a consumer for the queues of a script, without connecting.
+	NewConsumer func(queues []string) (consume.Consumer, error)
 	// Redact removes the connection string's secrets from an error.
 	Redact func(error) error
 	Logger *slog.Logger
@@ -60,11 +60,11 @@ type sink struct {
 	checkpoints checkpointStore
 	deadLetters deadletter.List
 	restart     Restart
-	// isFresh is set if the status recorded no commit when Run began, as is the case right after an
-	// operator has reset the read position (see Restart). The restart's starting point then also
-	// applies to topics without stored offsets.
-	isFresh bool
-	status  *statusTracker
+	// startedWithoutCommits is set if the status recorded no commit when Run began, as is the case
+	// right after an operator has reset the read position (see Restart). The restart's starting
+	// point then also applies to topics without stored offsets.
+	startedWithoutCommits bool
+	status                *statusTracker
 	// the database's last etag before this pass first applied a script's writes; nil until then
 	firstWriteAfter atomic.Pointer[int64]
 }
@@ -78,7 +78,7 @@ func Run(ctx context.Context, o Options) error {
 	s := &sink{
 		Options: o, checkpoints: newCheckpointStore(o.Key), deadLetters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatusTracker(o.Task),
 	}
-	s.restart, s.isFresh = s.status.current.Restart, s.status.current.Written == ""
+	s.restart, s.startedWithoutCommits = s.status.current.Restart, s.status.current.Written == ""
 	s.status.pruneDeliveries(o.Definition.Scripts)
 	s.awaitPreviousOwnerWrites(ctx)
 	s.awaitPeerWrites(ctx)
@@ -105,13 +105,13 @@ func Run(ctx context.Context, o Options) error {
 
 // awaitPreviousOwnerWrites waits for the previous owner's writes, as recorded in Status.Written, to
 // be replicated here. Without the checkpoints among these writes, the messages that the previous
-// owner stored would be applied again. After catchUpMax it logs a warning and gives up.
+// owner stored would be applied again. After catchUpWaitMax it logs a warning and gives up.
 func (s *sink) awaitPreviousOwnerWrites(ctx context.Context) {
 	written, err := changevector.Parse(s.status.current.Written)
 	if err != nil || len(written) == 0 {
 		return
 	}
-	waitCtx, cancel := context.WithTimeout(ctx, catchUpMax)
+	waitCtx, cancel := context.WithTimeout(ctx, catchUpWaitMax)
 	defer cancel()
 	if err := s.DB.AwaitKnown(waitCtx, written); err != nil && ctx.Err() == nil {
 		s.Logger.Warn("queue sink continues without the last writes of its previous owner", "err", err)

@@ -112,7 +112,7 @@ func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
 }
 
 // The saved status names a write of replica B that never arrives here. The sink stores nothing at
-// first, and continues without that write after catchUpMax.
+// first, and continues without that write after catchUpWaitMax.
 func TestRun_WaitsLimitedTimeForPreviousOwnersWrites(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.position = `{"Written":"B:5-1123456789012345678901"}`

@@ -15,7 +15,7 @@ import (
 
 // errContended is the failure of a message that could not be stored in attemptsMax transactions.
 var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster",
-	urgentTimeMax)
+	replanTimeMax)
 
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
 // returns the database's last etag after the last commit. After an error, the first total.done
@@ -33,21 +33,21 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 		if err != nil {
 			return total, 0, err
 		}
-		cmd := commitCommand{sink: s, items: items[:n], rejectedAt: -1}
+		cmd := commitCommand{sink: s, items: items[:n], rejectedIndex: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
-			if cmd.rejectedAt < 0 || !isMessageFault(err) {
+			if cmd.rejectedIndex < 0 || !isMessageFault(err) {
 				return total, 0, err
 			}
-			it := &items[cmd.rejectedAt]
+			it := &items[cmd.rejectedIndex]
 			// End the next transaction at this item, so that earlier messages are not rolled back
 			// repeatedly.
-			it.plan, it.failure, it.failureIsFinal, it.writeRejected, itemsMax = nil, err, true, true, cmd.rejectedAt+1
+			it.plan, it.failure, it.failureIsFinal, it.writeRejected, itemsMax = nil, err, true, true, cmd.rejectedIndex+1
 			continue
 		}
 		s.status.recordCommit(&cmd)
-		total.done += cmd.done
-		total.failed, etag, items, itemsMax = append(total.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
-		if attemptsWithoutProgress++; cmd.done > 0 {
+		total.processedCount += cmd.processedCount
+		total.failed, etag, items, itemsMax = append(total.failed, cmd.failed...), cmd.etag, items[cmd.processedCount:], 2*cmd.processedCount+1
+		if attemptsWithoutProgress++; cmd.processedCount > 0 {
 			attemptsWithoutProgress = 0
 		} else if attemptsWithoutProgress == attemptsMax {
 			items[0].plan, items[0].failure, items[0].failureIsFinal = nil, errContended, true

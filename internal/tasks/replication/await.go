@@ -22,17 +22,17 @@ func (s *Set) Await(
 }
 
 // awaitConfirmation returns when the done callback reports true. It calls done with s.mu held, at
-// once and after each confirmation. The wait is listed in s.waits, so that a mentor stops pacing a
-// catch-up if the wait lasts too long (see isNeededForWrites).
+// once and after each confirmation. The wait is listed in s.waitStartTimes, so that a mentor stops
+// pacing a catch-up if the wait lasts too long (see isNeededForWrites).
 func (s *Set) awaitConfirmation(ctx context.Context, done func() bool) error {
 	since := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.waits == nil {
-		s.waits = map[*time.Time]struct{}{}
+	if s.waitStartTimes == nil {
+		s.waitStartTimes = map[*time.Time]struct{}{}
 	}
-	s.waits[&since] = struct{}{}
-	defer delete(s.waits, &since)
+	s.waitStartTimes[&since] = struct{}{}
+	defer delete(s.waitStartTimes, &since)
 	for !done() {
 		next := s.nextConfirmationLocked()
 		s.mu.Unlock()
@@ -83,7 +83,7 @@ func (l *link) hasWritesUpTo(upTo changevector.Entry) bool {
 		// has every local write; see markDrained.
 		return true
 	}
-	return changevector.SameReplica(l.member.Replica, upTo.DatabaseID) || l.known.Includes(upTo)
+	return changevector.SameReplica(l.member.ReplicaID, upTo.DatabaseID) || l.known.Includes(upTo)
 }
 
 // confirm records the known vector that the other replica has reported, and wakes the callers that
@@ -92,7 +92,7 @@ func (l *link) confirm(peerKnown changevector.Vector) {
 	tag, id := l.set.opts.DB.Store().LastWriter()
 	now := l.set.opts.Now()
 	l.updateState(func(s *LinkState) {
-		s.Durable, l.known = max(s.Durable, peerKnown.Etag(tag, id)), peerKnown
+		s.DurableEtag, l.known = max(s.DurableEtag, peerKnown.Etag(tag, id)), peerKnown
 		l.throttle.ackedAt = now
 		l.throttle.stalled = false
 	})

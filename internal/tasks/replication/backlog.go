@@ -98,16 +98,16 @@ func (s *Set) lagAfterLocked(etag int64) Lag {
 // isRelaying reports whether a link is connected, sends as a regular source rather than as a mentor
 // or on standby, and is less than relayLagMax behind in relaying the changes of other replicas.
 func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
-	return l.Connected && !l.Standby && !l.Feeding && b.lagAfter(l.Relayed, now).Duration < relayLagMax
+	return l.Connected && !l.Standby && !l.Feeding && b.lagAfter(l.RelayedEtag, now).Duration < relayLagMax
 }
 
 func compareSample(sample backlogSample, etag int64) int {
 	return int(min(1, max(-1, sample.etag-etag)))
 }
 
-// Measure samples the database's last etag and the bytes written to it, from which States and Peers
-// compute the lag of other databases. Call it about once per second.
-func (s *Set) Measure() error {
+// SampleBacklog samples the database's last etag and the bytes written to it, from which States and
+// Peers compute the lag of other databases. Call it about once per second.
+func (s *Set) SampleBacklog() error {
 	db := s.opts.DB
 	last, err := readLastEtag(db)
 	if err != nil {
@@ -117,7 +117,7 @@ func (s *Set) Measure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
-		initialBytes := db.Batches().Bytes
+		initialBytes := db.BatchStats().Bytes
 		// The byte counter starts at zero when the database is opened. To account for earlier
 		// writes, subtract the size of the used pages from the count of the first sample.
 		if last > 0 {
@@ -126,14 +126,14 @@ func (s *Set) Measure() error {
 		s.backlog.samples = []backlogSample{{at: s.opts.Now(), bytes: initialBytes}}
 	}
 	if newest := s.backlog.samples[len(s.backlog.samples)-1]; last > newest.etag {
-		s.backlog.add(s.opts.Now(), last, db.Batches().Bytes)
+		s.backlog.add(s.opts.Now(), last, db.BatchStats().Bytes)
 	}
 	for _, l := range s.links {
 		if l.isLeaving {
 			continue
 		}
 		l.mu.Lock()
-		acknowledged = min(acknowledged, l.state.Acknowledged, l.state.Relayed)
+		acknowledged = min(acknowledged, l.state.AcknowledgedEtag, l.state.RelayedEtag)
 		l.mu.Unlock()
 	}
 	s.backlog.trim(acknowledged)

@@ -19,7 +19,7 @@ func TestStates_ReportsLag(t *testing.T) {
 		measure := func(seconds int) replication.LinkState {
 			t.Helper()
 			for range seconds {
-				if err := a.set.Measure(); err != nil {
+				if err := a.set.SampleBacklog(); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Second) //nolint:forbidigo // virtual time
@@ -32,7 +32,7 @@ func TestStates_ReportsLag(t *testing.T) {
 			}
 		}
 		write(100)
-		if got := measure(20); !got.Connected || got.Behind != (replication.Lag{}) {
+		if got := measure(20); !got.Connected || got.Lag != (replication.Lag{}) {
 			t.Errorf("link state = %+v, want connected without lag", got)
 		}
 		time.Sleep(time.Hour) //nolint:forbidigo // virtual time; an idle period is not lag
@@ -40,12 +40,12 @@ func TestStates_ReportsLag(t *testing.T) {
 		write(10)
 		measure(30)
 		write(20)
-		got := measure(30).Behind
+		got := measure(30).Lag
 		if got.Items != 30 || got.Bytes < 30_000 || got.Bytes > 40_000 || got.Duration < 59*time.Second || got.Duration > 61*time.Second {
 			t.Errorf("lag after a partition of one minute = %+v, want 30 items, 30 to 40 kB and about 60 s", got)
 		}
 		g.network.Heal("B")
-		if got := measure(30); !got.Connected || got.Behind != (replication.Lag{}) {
+		if got := measure(30); !got.Connected || got.Lag != (replication.Lag{}) {
 			t.Errorf("link state after the partition healed = %+v, want connected without lag", got)
 		}
 	})
@@ -60,12 +60,12 @@ func TestStates_ReportsLongLag(t *testing.T) {
 		g.network.Cut("B")
 		for i := range 2000 {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Docs"}}`, i))
-			if err := a.set.Measure(); err != nil {
+			if err := a.set.SampleBacklog(); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(10 * time.Second) //nolint:forbidigo // virtual time
 		}
-		if got := a.set.States()[0].Behind; got.Items != 2000 || got.Duration < 19_000*time.Second {
+		if got := a.set.States()[0].Lag; got.Items != 2000 || got.Duration < 19_000*time.Second {
 			t.Errorf("lag after 20,000 s = %+v, want 2000 items and at least 19,000 s", got)
 		}
 	})

@@ -37,7 +37,7 @@ func readVectors(tx *storage.ReadTx, store *bundle.Store) (v replicaVectors, err
 // seen. That is the case if peerSettled, another replica's settled vector, covers writes that this
 // replica neither has nor already regards as settled. An empty replica never needs a census.
 func (v *replicaVectors) needsCensus(peerSettled changevector.Vector) bool {
-	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), peerSettled)
+	return len(v.known) > 0 && !docstore.ContainsLocalWrites(changevector.Merge(v.known, v.settled), peerSettled)
 }
 
 // errNeedsCensus ends a session in which this replica would send or accept changes before it has
@@ -84,7 +84,7 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 	// Announce only the settled writes that this replica has: its census would lack the documents
 	// of settled writes that have not arrived here yet.
 	request.Settled = changevector.Intersect(local.known, local.settled).String()
-	request.Received = local.known.Latest(l.member.Tag, l.member.Replica).Etag
+	request.Received = local.known.Latest(l.member.Tag, l.member.ReplicaID).Etag
 	text, err := json.Marshal(request)
 	if err != nil {
 		return nil, response, false, err
@@ -104,7 +104,7 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 	if response.readFrom, err = l.set.epochs.verify(l.member, &response, known); err != nil {
 		return conn, response, false, err
 	}
-	l.set.epochs.recordAttempt(l.member.Replica)
+	l.set.epochs.recordAttempt(l.member.ReplicaID)
 	if err := l.set.epochs.runFork(ctx); err != nil {
 		return conn, response, false, err
 	}
@@ -211,13 +211,13 @@ func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) 
 	// accepted before this check, which then sees it, or afterwards, when the settled vector
 	// already excludes that replica.
 	defer l.set.censusLock.lock()()
-	overdue := (l.isOverdue() || retained > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
-	if overdue && !l.isOverdue() {
+	overdue := (l.isOverTombstoneLimit() || retained > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.ReplicaID) && l.set.reachesMajority()
+	if overdue && !l.isOverTombstoneLimit() {
 		l.set.opts.Logger.Warn("replica is offline for too long: no longer retaining tombstones for it",
 			"db", l.set.opts.DB.Name(), "node", l.member.Tag, "tombstones", retained)
 	}
-	consumer.SetOverdue(overdue)
-	l.updateState(func(s *LinkState) { s.HeldTombstones, s.Overdue = retained, overdue })
+	consumer.SetRetentionExceeded(overdue)
+	l.updateState(func(s *LinkState) { s.HeldTombstones, s.OverTombstoneLimit = retained, overdue })
 	if overdue {
 		if err := l.set.refreshSettled(ctx); err != nil && ctx.Err() == nil {
 			l.set.opts.Logger.Warn("failed to advance the settled vector: tombstones are retained for now",
@@ -233,8 +233,8 @@ func (s *Set) addSource(replica string) (hasOther bool) {
 	defer s.mu.Unlock()
 	s.sources[replica]++
 	for _, l := range s.links {
-		if l.member.Replica == replica {
-			l.updateState(func(st *LinkState) { st.Overdue = false })
+		if l.member.ReplicaID == replica {
+			l.updateState(func(st *LinkState) { st.OverTombstoneLimit = false })
 		}
 	}
 	return s.sources[replica] > 1
@@ -269,8 +269,8 @@ func (s *Set) reachesMajority() bool {
 		if connected {
 			reachable++
 		}
-		if m.Replica < lowestID {
-			lowestID, hasLowest = m.Replica, connected
+		if m.ReplicaID < lowestID {
+			lowestID, hasLowest = m.ReplicaID, connected
 		}
 	}
 	total := len(s.members) + 1
@@ -284,20 +284,20 @@ func (l *link) isConnected() bool {
 }
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
-// replica. acknowledged is the initial value of LinkState.Acknowledged.
+// replica. acknowledged is the initial value of LinkState.AcknowledgedEtag.
 func (l *link) markConnected(consumer *database.Consumer, acknowledged int64) {
 	consumer.SetStallReason("")
-	consumer.SetOverdue(false)
+	consumer.SetRetentionExceeded(false)
 	l.updateState(func(s *LinkState) {
-		s.Connected, s.Acknowledged, s.Err, s.HeldTombstones, s.Overdue = true, acknowledged, nil, 0, false
+		s.Connected, s.AcknowledgedEtag, s.Err, s.HeldTombstones, s.OverTombstoneLimit = true, acknowledged, nil, 0, false
 		// Forget the earlier confirmations, because the other replica may have been rolled back
 		// since.
-		s.Durable, l.drainedEtag = 0, 0
+		s.DurableEtag, l.drainedEtag = 0, 0
 	})
 }
 
-func (l *link) isOverdue() bool {
+func (l *link) isOverTombstoneLimit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.state.Overdue
+	return l.state.OverTombstoneLimit
 }

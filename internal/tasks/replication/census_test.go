@@ -52,7 +52,7 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 			t.Errorf("purged %d tombstones, want at least 18 from the two connected replicas", n)
 		}
 		states := a.set.States()
-		if !states[1].Overdue || states[0].Overdue {
+		if !states[1].OverTombstoneLimit || states[0].OverTombstoneLimit {
 			t.Errorf("link states = %+v, want only the link to C overdue", states)
 		}
 		g.stop(a)

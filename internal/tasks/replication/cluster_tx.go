@@ -55,10 +55,10 @@ func (s *Set) learnTransactions(ctx context.Context, replica, vectorText string,
 	s.mu.Lock()
 	s.peerTransactions[replica] = sent
 	for _, l := range s.links {
-		sent = changevector.Intersect(sent, s.peerTransactions[l.member.Replica])
+		sent = changevector.Intersect(sent, s.peerTransactions[l.member.ReplicaID])
 	}
 	s.mu.Unlock()
-	if docstore.Contains(known, sent) {
+	if docstore.ContainsLocalWrites(known, sent) {
 		return nil
 	}
 	if err := s.opts.DB.Do(ctx, &database.AdvanceKnown{Vector: sent}); err != nil {

@@ -27,10 +27,10 @@ type EpochOptions struct {
 	// far it has received them, such as the destination of an ETL task. Such a system cannot be
 	// asked whether it is ahead of the files, so the replica then starts an epoch. It may be nil.
 	HasUnverifiableReaders func() bool
-	// Consumed returns the highest etag of this replica that any task, such as a subscription, has
-	// saved as processed in the cluster state. An etag beyond the files shows that they were rolled
-	// back. It may be nil.
-	Consumed func() int64
+	// ConsumedEtag returns the highest etag of this replica that any task, such as a subscription,
+	// has saved as processed in the cluster state. An etag beyond the files shows that they were
+	// rolled back. It may be nil.
+	ConsumedEtag func() int64
 	// Rand generates the ID of an epoch. The caller must not use it after passing it to New.
 	Rand *rand.Rand
 }
@@ -64,26 +64,26 @@ type epochGuard struct {
 	// database was opened.
 	sentExternally int64
 
-	// The maps confirmed, attempted, sent and acknowledged are keyed by the peer's replica ID.
+	// The maps below are keyed by the peer's replica ID.
 	//
-	// confirmed is true for a peer that has nothing newer than this replica's files, and on which
-	// no earlier session can still store a batch.
-	confirmed    map[string]bool
-	attempted    map[string]bool  // the first handshake has ended, whatever the result
-	changed      chan struct{}    // closed and replaced when the attempted map grows
-	sent         map[string]int64 // the highest position sent since the database was opened
-	acknowledged map[string]int64 // the highest sent position that the peer has acknowledged
+	// verifiedPeers is true for a peer that has nothing newer than this replica's files, and on
+	// which no earlier session can still store a batch.
+	verifiedPeers     map[string]bool
+	attemptedPeers    map[string]bool  // the first handshake has ended, whatever the result
+	changed           chan struct{}    // closed and replaced when attemptedPeers grows
+	sentEtags         map[string]int64 // the highest position sent since the database was opened
+	acknowledgedEtags map[string]int64 // the highest sent position that the peer has acknowledged
 }
 
 func newEpochGuard(s *Set) *epochGuard {
 	g := &epochGuard{
-		set:          s,
-		confirmed:    map[string]bool{},
-		attempted:    map[string]bool{},
-		changed:      make(chan struct{}),
-		forked:       make(chan struct{}),
-		sent:         map[string]int64{},
-		acknowledged: map[string]int64{},
+		set:               s,
+		verifiedPeers:     map[string]bool{},
+		attemptedPeers:    map[string]bool{},
+		changed:           make(chan struct{}),
+		forked:            make(chan struct{}),
+		sentEtags:         map[string]int64{},
+		acknowledgedEtags: map[string]int64{},
 	}
 	store := s.opts.DB.Store()
 	var written changevector.Vector
@@ -114,8 +114,8 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 		hasUnverifiableReaders = true
 	}
 	var consumed int64
-	if opts.Epochs.Consumed != nil {
-		consumed = opts.Epochs.Consumed()
+	if opts.Epochs.ConsumedEtag != nil {
+		consumed = opts.Epochs.ConsumedEtag()
 	}
 
 	g.mu.Lock()
@@ -126,7 +126,7 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 			"db", opts.DB.Name(), "last_etag", g.etagAtOpen, "task_etag", consumed)
 		g.lostEtag = max(g.lostEtag, consumed)
 	}
-	verified := g.isNew || !hasUnverifiableReaders && containsAll(g.confirmed, peers)
+	verified := g.isNew || !hasUnverifiableReaders && containsAll(g.verifiedPeers, peers)
 	if verified && g.lostEtag == 0 || !opts.Epochs.Allowed() {
 		return docstore.Epoch{}, false
 	}
@@ -194,14 +194,14 @@ func containsAll(set map[string]bool, keys []string) bool {
 func (g *epochGuard) recordSent(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sent[replica] = max(g.sent[replica], to.Own, to.Relayed)
+	g.sentEtags[replica] = max(g.sentEtags[replica], to.Own, to.Relayed)
 }
 
 // recordAcknowledged records the end position of a batch that a peer has stored.
 func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.acknowledged[replica] = max(g.acknowledged[replica], to.Own)
+	g.acknowledgedEtags[replica] = max(g.acknowledgedEtags[replica], to.Own)
 }
 
 // verify compares a peer's response to the handshake with what this replica has written, and
@@ -223,8 +223,8 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if received <= max(g.etagAtOpen, g.sent[peer.Replica]) && known <= last {
-		g.confirmed[peer.Replica] = !response.Busy
+	if received <= max(g.etagAtOpen, g.sentEtags[peer.ReplicaID]) && known <= last {
+		g.verifiedPeers[peer.ReplicaID] = !response.Busy
 		return from, nil
 	}
 	g.recordLostLocked(peer.Tag, max(received, known))
@@ -260,8 +260,8 @@ func (g *epochGuard) recordLostLocked(tag string, etag int64) {
 func (g *epochGuard) recordAttempt(replica string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.attempted[replica] {
-		g.attempted[replica] = true
+	if !g.attemptedPeers[replica] {
+		g.attemptedPeers[replica] = true
 		close(g.changed)
 		g.changed = make(chan struct{})
 	}
@@ -277,7 +277,7 @@ func (g *epochGuard) awaitHandshakes(ctx context.Context) {
 	peers := g.set.replicaIDs()[1:]
 	for ctx.Err() == nil {
 		g.mu.Lock()
-		done := g.decided || g.isNew || containsAll(g.attempted, peers)
+		done := g.decided || g.isNew || containsAll(g.attemptedPeers, peers)
 		changed := g.changed
 		g.mu.Unlock()
 		if done {
@@ -295,7 +295,7 @@ func (s *Set) linkedReplicas() (ids []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		ids = append(ids, l.member.Replica)
+		ids = append(ids, l.member.ReplicaID)
 	}
 	return ids
 }

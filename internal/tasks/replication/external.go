@@ -45,8 +45,8 @@ type Session struct {
 	// Delay makes this side hold back each change that it sends until the change reaches this age.
 	// To change Delay or any other field, end the session and start a new one.
 	Delay time.Duration
-	// Established, if set, is called once after a successful handshake.
-	Established func()
+	// OnEstablished, if set, is called once after a successful handshake.
+	OnEstablished func()
 }
 
 // PeerStatus is this node's view of the replication with one database outside the group, the peer.
@@ -62,22 +62,22 @@ type PeerStatus struct {
 	Sends, Receives bool      // directions of the last session
 	Err             error     // why the last session on this node ended
 
-	Sent, Received Volume    // on this node, since it opened the database
-	LastReceived   time.Time // on this node
+	Sent, Received TransferStats // on this node, since it opened the database
+	LastReceived   time.Time     // on this node
 
 	// The fields below are available on all nodes, with a delay of a few seconds.
-	LastAcknowledged time.Time // when the peer last acknowledged changes
-	Acknowledged     int64     // this node's etag up to which the peer has acknowledged changes
-	Behind           Lag       // the changes that the peer has not acknowledged, including ones outside its paths
-	HeldTombstones   int64     // tombstones retained for the peer on this node
-	Overdue          bool      // the peer would need more than Options.HeldTombstonesMax, so none are retained
+	LastAcknowledged   time.Time // when the peer last acknowledged changes
+	AcknowledgedEtag   int64     // this node's etag up to which the peer has acknowledged changes
+	Lag                Lag       // the changes that the peer has not acknowledged, including ones outside its paths
+	HeldTombstones     int64     // tombstones retained for the peer on this node
+	OverTombstoneLimit bool      // the peer would need more than Options.HeldTombstonesMax, so none are retained
 	// tombstones were purged before the peer got them, so it may still have deleted documents
 	MissedDeletes bool
 }
 
-// Volume counts the data transferred in one direction. Rows is the number of changes, and Bytes the
-// size of their batches.
-type Volume struct {
+// TransferStats counts the data transferred in one direction. Rows is the number of changes, and
+// Bytes the size of their batches.
+type TransferStats struct {
 	Rows, Bytes            int64
 	Contents, ContentBytes int64 // attachment contents
 }
@@ -88,7 +88,7 @@ type Volume struct {
 // from the other replicas.
 func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
-		s.opts.DB.Store().SetExternal(true)
+		s.opts.DB.Store().SetHasExternalPeers(true)
 	}
 	state := &s.external
 	state.mu.Lock()
@@ -107,9 +107,9 @@ func (s *Set) SetLinks(links []Link) {
 // selects the databases that send here without a local link. A sending link that is not a hub has
 // an entry even if its destination has never connected.
 func (s *Set) Peers(link string) (list []PeerStatus) {
-	// Measure samples the last etag, from which Behind is computed. It fails if the database is
+	// SampleBacklog samples the last etag, from which Lag is computed. It fails if the database is
 	// closing, and the previous samples are then used.
-	_ = s.Measure()
+	_ = s.SampleBacklog()
 	state, localID := &s.external, s.opts.DB.ID()
 	var destinations []int // indexes in list of the peers that receive changes
 	state.mu.Lock()
@@ -119,10 +119,10 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
 			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent,
 			Received: p.received, LastReceived: p.lastReceived,
-			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.storedEtag, p.position(localID)), Overdue: p.isOverdue,
+			LastAcknowledged: p.Acknowledged, AcknowledgedEtag: max(p.storedEtag, p.position(localID)), OverTombstoneLimit: p.overTombstoneLimit,
 			MissedDeletes: p.MissedDeletes,
 		})
-		if !p.isOverdue {
+		if !p.overTombstoneLimit {
 			list[i].HeldTombstones = p.heldTombstones
 		}
 		if len(p.Streams) > 0 && l.Sends {
@@ -137,7 +137,7 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	defer s.mu.Unlock()
 	for _, i := range destinations {
 		if len(s.backlog.samples) > 0 {
-			list[i].Behind = s.lagAfterLocked(list[i].Acknowledged)
+			list[i].Lag = s.lagAfterLocked(list[i].AcknowledgedEtag)
 		}
 	}
 	return list
@@ -150,7 +150,7 @@ func (s *Set) neverConnectedStatus() (status PeerStatus) {
 		return err
 	})
 	if status.HeldTombstones > s.opts.HeldTombstonesMax {
-		status.HeldTombstones, status.Overdue = 0, true
+		status.HeldTombstones, status.OverTombstoneLimit = 0, true
 	}
 	return status
 }

@@ -23,7 +23,7 @@ func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
 		}, func(database.CompactionProgress) {})
 		x.start(a)
 		must(t, err)
-		if settle(); task.status(0).Acknowledged == 0 {
+		if settle(); task.status(0).AcknowledgedEtag == 0 {
 			t.Errorf("status after compaction = %+v, want Acknowledged > 0", task.status(0))
 		}
 	})

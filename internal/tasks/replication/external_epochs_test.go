@@ -40,7 +40,7 @@ func TestExchange_SurvivesRollingRestartsOfAllWriters(t *testing.T) {
 			for revision, err := range db.Store().Revisions(tx, "docs/1") {
 				must(t, err)
 				longest = max(longest, len(revision.ChangeVector))
-				if _, ok, err := db.Store().RevisionAt(tx, revision.ChangeVector); !ok {
+				if _, ok, err := db.Store().RevisionByVector(tx, revision.ChangeVector); !ok {
 					t.Errorf("the revision with a change vector of %d bytes is not found: %v", len(revision.ChangeVector), err)
 				}
 			}

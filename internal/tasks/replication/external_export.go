@@ -16,10 +16,10 @@ type exporter struct {
 	lastAck      externalAck // the latest acknowledgement
 	requestsSent int         // number of batches and offers (see sendOffer) sent
 	sentUpTo     int64       // etag at which the last batch ended
-	// furthest is how far this replica had received the remote replica's feed, through any task,
-	// when the session began. Each batch carries it, so that the remote replica can detect that it
-	// was rolled back (see epochGuard.verifyExternal).
-	furthest int64
+	// furthestReceived is how far this replica had received the remote replica's feed, through any
+	// task, when the session began. Each batch carries it, so that the remote replica can detect
+	// that it was rolled back (see epochGuard.verifyExternal).
+	furthestReceived int64
 	// allowedContents has one entry per unacknowledged batch or offer, oldest first, with the blobs
 	// that its items refer to. The receiver may request only the blobs in the first entry, so that
 	// it cannot obtain the attachments of documents outside its paths.
@@ -64,7 +64,7 @@ func (e *exporter) start() error {
 	if err != nil {
 		return err
 	}
-	if e.furthest, err = e.readFurthest(); err != nil {
+	if e.furthestReceived, err = e.readFurthest(); err != nil {
 		return err
 	}
 	// The reader may skip changes without sending a batch, because the destination seems to have
@@ -83,7 +83,7 @@ func (e *exporter) start() error {
 		at, e.sentUpTo = e.lastAck.Stored, e.lastAck.Stored
 	}
 	e.reader = externalReader{
-		set: e.set, flow: *e.outFlow, delay: e.session.Delay, earlierRanges: earlierRanges, at: min(at, last), senderID: digest(db.GroupID()),
+		set: e.set, flow: *e.outFlow, delay: e.session.Delay, earlierRanges: earlierRanges, readUpTo: min(at, last), senderID: digest(db.GroupID()),
 		receiverID:   digest(e.remoteHello.GroupID),
 		sendsOrigins: e.remoteHello.Origins, hasLostWrite: e.lostWritePredicate(),
 	}
@@ -112,10 +112,10 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	if err != nil || b.Items == 0 {
 		return r.pause, err
 	}
-	b.Furthest = e.furthest
+	b.Furthest = e.furthestReceived
 	text := appendBatch(nil, &b)
 	e.set.epochs.recordSentExternally(b.To.Own)
-	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.at, append(e.allowedContents, r.contents)
+	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.readUpTo, append(e.allowedContents, r.contents)
 	e.updatePeer(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
 	return 0, e.conn.Send(batchKind, text)
 }
@@ -127,10 +127,10 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 func (e *exporter) recordProgress() {
 	stored, safe := e.lastAck.Stored, e.lastAck.Safe
 	if stored >= e.sentUpTo {
-		stored = e.reader.at
+		stored = e.reader.readUpTo
 	}
 	if safe >= e.sentUpTo {
-		safe = e.reader.at
+		safe = e.reader.readUpTo
 	}
 	replicated, _, _ := e.set.Replicated()
 	e.set.external.advance(e.exchange, stored, e.reader.positions(safe, replicated))
@@ -146,7 +146,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 		go func() {
 			defer close(waitDone)
 			if e.reader.isAtEnd {
-				_, _ = e.set.opts.DB.Await(waitCtx, e.reader.at) // a timeout or an error also ends the wait
+				_, _ = e.set.opts.DB.Await(waitCtx, e.reader.readUpTo) // a timeout or an error also ends the wait
 			} else {
 				<-waitCtx.Done()
 			}
@@ -237,7 +237,7 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 	}
 	for i, has := range e.lastAck.Has {
 		if has != 0 {
-			e.reader.present = append(e.reader.present, etags[i])
+			e.reader.presentEtags = append(e.reader.presentEtags, etags[i])
 		}
 	}
 	return nil

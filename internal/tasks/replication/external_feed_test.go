@@ -45,7 +45,7 @@ func TestExchange_ReceivedChangesReachFeedConsumersOnce(t *testing.T) {
 			}
 			doc, _ := replica.document(t, "docs/199")
 			positionVector, _ := changevector.Parse(feed.ChangeVector(position))
-			if v, _ := changevector.Parse(doc.ChangeVector); !docstore.Contains(positionVector, v) {
+			if v, _ := changevector.Parse(doc.ChangeVector); !docstore.ContainsLocalWrites(positionVector, v) {
 				t.Errorf("the change vector of the position is %s, want it to contain %s", positionVector, v)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 
 // The range of versions of the external replication protocol that this build supports.
 const (
-	protocolOldest = 1
-	protocolNewest = 1
+	protocolVersionMin = 1
+	protocolVersionMax = 1
 )
 
 // hello is the first message of an external session. Both sides send it without waiting for the
@@ -61,7 +61,7 @@ func (s *Set) newHello(session *Session) (hello, error) {
 		return err
 	})
 	return hello{
-		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(),
+		Oldest: protocolVersionMin, Newest: protocolVersionMax, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(),
 		Tag: s.opts.Tag, Link: session.Link,
 		Send: toWireFlow(session.Send), Receive: toWireFlow(session.Receive), Mark: &mark, Writer: writer, Origins: true,
 	}, err
@@ -81,9 +81,9 @@ func negotiate(local *hello, session *Session, text []byte) (agreed agreement, e
 	if json.Unmarshal(text, remote) != nil {
 		return agreed, refusedf("the other side does not speak Rookery's replication protocol")
 	}
-	if remote.Newest < protocolOldest || remote.Oldest > protocolNewest {
+	if remote.Newest < protocolVersionMin || remote.Oldest > protocolVersionMax {
 		return agreed, refusedf("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster",
-			protocolOldest, protocolNewest, remote.Oldest, remote.Newest)
+			protocolVersionMin, protocolVersionMax, remote.Oldest, remote.Newest)
 	}
 	for _, name := range [...]string{remote.Database, remote.GroupID, remote.Replica, remote.Tag, remote.Link} {
 		if len(name) > nameBytesMax || name != sanitize(name) || remote.GroupID == "" || remote.Replica == "" {

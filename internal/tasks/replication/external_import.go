@@ -206,9 +206,9 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 
 // store fetches the missing blobs of a batch, and stores the batch.
 //
-// A *bundle.AheadError means that the batch refers to a write of this group that this replica does
-// not have. Usually that write is on its way from another replica, so store retries. After
-// aheadWaitMax it stores the batch with such writes removed from the change vectors.
+// A *bundle.UnknownWriteError means that the batch refers to a write of this group that this
+// replica does not have. Usually that write is on its way from another replica, so store retries.
+// After missingWriteWaitMax it stores the batch with such writes removed from the change vectors.
 func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) error {
 	uploads := im.set.opts.DB.NewUploads()
 	defer uploads.Close()
@@ -218,9 +218,9 @@ func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) e
 	}
 	cmd.Contents = newContentLookup(contents)
 	for waited := time.Duration(0); ; waited += backoffMin {
-		cmd.External.TrimUnknown = waited >= aheadWaitMax
+		cmd.External.TrimUnknown = waited >= missingWriteWaitMax
 		err := retryWhileDiskFull(ctx, func() error { return im.set.opts.DB.Do(ctx, cmd) })
-		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown ||
+		if _, isAhead := errors.AsType[*bundle.UnknownWriteError](err); !isAhead || cmd.External.TrimUnknown ||
 			retry.Sleep(ctx, backoffMin) != nil {
 			return err
 		}
@@ -267,7 +267,7 @@ func (im *importer) fetch(
 // already or the sender has transferred it in this session. Otherwise knowing a hash would give the
 // sender access to the attachments of documents that it may not see.
 //
-// mutation.TrustHash is a deliberate bug that only mutation tests enable.
+// mutation.TrustAttachmentHash is a deliberate bug that only mutation tests enable.
 func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bundle.Attachment, err error) {
 	store, listed := im.set.opts.DB.Store(), map[blob.Hash]bool{}
 	return wanted, im.set.opts.DB.View(func(tx *storage.ReadTx) error {
@@ -275,7 +275,7 @@ func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bund
 			var attached map[blob.Hash]bool
 			for _, a := range items[i].Attachments {
 				isStored, err := store.HasContent(tx, a.Hash)
-				if err == nil && isStored && im.isRestricted && !im.transferred[a.Hash] && !mutation.Is(mutation.TrustHash) {
+				if err == nil && isStored && im.isRestricted && !im.transferred[a.Hash] && !mutation.Is(mutation.TrustAttachmentHash) {
 					if attached == nil {
 						attached, err = store.ContentHashes(tx, items[i].DocumentID)
 					}

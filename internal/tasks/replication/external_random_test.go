@@ -45,7 +45,7 @@ func runExternalHistory(env *testEnv, seed uint64) {
 	for range 2 + min(topology/2, 1) {
 		env.addGroup(1+h.rng.IntN(3), func(g *group) {
 			g.configure = func(store *docstore.Store) {
-				store.SetOrigins(usesOrigins(seed))
+				store.SetStoresOrigins(usesOrigins(seed))
 				if keepsRevisions {
 					store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 				}
@@ -113,7 +113,7 @@ func (h *externalHistory) reconnect(task *externalTask) {
 }
 
 // wantNoRefusal disconnects a task, and checks that its session was not refused. The only
-// acceptable refusal is a *bundle.AheadError ("claims to contain"), for a write that arrived
+// acceptable refusal is a *bundle.UnknownWriteError ("claims to contain"), for a write that arrived
 // through another group before it arrived directly.
 func (h *externalHistory) wantNoRefusal(task *externalTask) {
 	task.disconnect()

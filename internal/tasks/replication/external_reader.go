@@ -31,7 +31,7 @@ type externalReader struct {
 	senderID, receiverID string
 	earlierRanges        []sentRange // what was sent under earlier path lists
 	// the etag up to which the feed has been read
-	at int64
+	readUpTo int64
 
 	// resendUpTo is set after a rollback of the destination. Up to this etag, the reader sends even
 	// the changes that list the destination as a holder.
@@ -50,7 +50,7 @@ type externalReader struct {
 	// first asked which of them it already has (see exporter.sendOffer). backlogEnd is 0 if there
 	// is no backlog to offer. The documents up to offeredUpTo have been offered so far.
 	backlogEnd, offeredUpTo int64
-	present                 []int64 // ascending etags of offered documents that the receiver has
+	presentEtags            []int64 // ascending etags of offered documents that the receiver has
 
 	// contents, isAtEnd and pause describe the last batch. contents holds the hashes of its
 	// attachments.
@@ -71,15 +71,15 @@ type feedCheckpoint struct {
 	takenAt          time.Time
 	etag             int64
 	replicaPositions map[string]int64 // by replica ID, how far this replica had received that replica's feed
-	// needsEtag is the last etag at the time when the reader passed the checkpoint, or 0 if nothing
-	// had been written since the checkpoint.
+	// requiredEtag is the last etag at the time when the reader passed the checkpoint, or 0 if
+	// nothing had been written since the checkpoint.
 	//
 	// A row that is written again moves to the end of the feed, so the reader may not have sent all
-	// rows that existed at the checkpoint. Their newer versions, up to needsEtag, may exist only on
-	// this replica. If this replica were lost, another one that resumed from its entry in
+	// rows that existed at the checkpoint. Their newer versions, up to requiredEtag, may exist only
+	// on this replica. If this replica were lost, another one that resumed from its entry in
 	// replicaPositions would send neither version. The checkpoint therefore counts only once a
-	// second replica has the writes up to needsEtag.
-	needsEtag int64
+	// second replica has the writes up to requiredEtag.
+	requiredEtag int64
 }
 
 // errDelayed ends a batch at a change that is younger than the delay.
@@ -101,7 +101,7 @@ func (r *externalReader) next() (b batch, err error) {
 			return err
 		}
 		upto := last
-		if r.at < r.backlogEnd {
+		if r.readUpTo < r.backlogEnd {
 			upto = r.offeredUpTo
 		}
 		ended, err := r.collect(tx, &b, upto)
@@ -113,7 +113,7 @@ func (r *externalReader) next() (b batch, err error) {
 		r.passCheckpoints(last)
 		return err
 	})
-	b.To.Own, r.isAtEnd = r.at, r.isAtEnd && b.Items == 0
+	b.To.Own, r.isAtEnd = r.readUpTo, r.isAtEnd && b.Items == 0
 	return b, err
 }
 
@@ -130,7 +130,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		writtenAt    time.Time
 	}
 	times := writeTimes{reader: r, tx: tx, now: now}
-	ended, err = appendChanges(store.Feed(tx, r.at, bundle.External), b, &r.at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	ended, err = appendChanges(store.Feed(tx, r.readUpTo, bundle.ExternalKinds), b, &r.readUpTo, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		if r.delay > 0 {
 			writtenAt, err := times.estimate(c)
 			if err != nil {
@@ -145,7 +145,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 				// this only if the recorded start is recent enough to belong to the same
 				// transaction.
 				if r.pause = min(r.pause, wait); writtenAt.Sub(txStart.writtenAt) < transactionSpanMax+r.checkpointInterval() {
-					r.at, b.Items, b.items = txStart.before, txStart.items, b.items[:txStart.bytes]
+					r.readUpTo, b.Items, b.items = txStart.before, txStart.items, b.items[:txStart.bytes]
 				}
 				return item, false, errDelayed
 			}
@@ -188,7 +188,7 @@ func (r *externalReader) allowContents(item *bundle.Item) {
 // paths.
 func (r *externalReader) shouldSend(c *bundle.Change) bool {
 	id := c.DocumentID()
-	if _, isPresent := slices.BinarySearch(r.present, c.Etag); isPresent || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.IsDelete() {
+	if _, isPresent := slices.BinarySearch(r.presentEtags, c.Etag); isPresent || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.IsDelete() {
 		return false
 	}
 	return !slices.ContainsFunc(r.earlierRanges, func(e sentRange) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
@@ -232,10 +232,10 @@ func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 // passedCheckpoints. If that list already has more than inFlightMax entries, each new one replaces
 // the newest. last is the last etag of the current snapshot.
 func (r *externalReader) passCheckpoints(last int64) {
-	for len(r.pendingCheckpoints) > 0 && r.pendingCheckpoints[0].etag <= r.at {
+	for len(r.pendingCheckpoints) > 0 && r.pendingCheckpoints[0].etag <= r.readUpTo {
 		checkpoint := r.pendingCheckpoints[0]
 		if checkpoint.etag < last {
-			checkpoint.needsEtag = last
+			checkpoint.requiredEtag = last
 		}
 		r.pendingCheckpoints = r.pendingCheckpoints[1:]
 		r.passedCheckpoints = append(r.passedCheckpoints[:min(len(r.passedCheckpoints), inFlightMax)], checkpoint)
@@ -248,26 +248,28 @@ func (r *externalReader) passCheckpoints(last int64) {
 // second replica of this group has this replica's writes.
 //
 // The positions in the feeds of the other replicas come from the latest passed checkpoint with etag
-// <= safe and needsEtag <= replicated. They are missing if there is no such checkpoint. The call
+// <= safe and requiredEtag <= replicated. They are missing if there is no such checkpoint. The call
 // removes that checkpoint and the earlier ones.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
-	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {
+	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].requiredEtag <= replicated {
 		upto, r.passedCheckpoints = r.passedCheckpoints[0].replicaPositions, r.passedCheckpoints[1:]
 	}
 	upto[r.set.opts.DB.ID()] = safe
 	return upto
 }
 
-func (r *externalReader) needsOffer() bool { return r.at < r.backlogEnd && r.at >= r.offeredUpTo }
+func (r *externalReader) needsOffer() bool {
+	return r.readUpTo < r.backlogEnd && r.readUpTo >= r.offeredUpTo
+}
 
 // nextOffer returns the next offer, and the etags of its documents. It advances r.offeredUpTo past
 // the rows that it has scanned, and keeps the encoded offer within controlBytesMax.
 func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
-	r.present, r.offeredUpTo = r.present[:0], r.backlogEnd
+	r.presentEtags, r.offeredUpTo = r.presentEtags[:0], r.backlogEnd
 	rows, bytes := 0, 0
 	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
-		for c, err := range r.set.opts.DB.Store().Feed(tx, r.at, bundle.NewKinds(bundle.Documents)) {
+		for c, err := range r.set.opts.DB.Store().Feed(tx, r.readUpTo, bundle.NewKinds(bundle.Documents)) {
 			if err != nil || c.Etag > r.backlogEnd {
 				return err
 			}

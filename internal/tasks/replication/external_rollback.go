@@ -31,7 +31,7 @@ func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
 // its epochs, the entry for its own writes, and the entry for the changes that it has received from
 // other groups.
 func extractMark(v changevector.Vector, tag, replica string) changevector.Vector {
-	return changevector.Merge(v.OfReplica(tag, replica), v.OfReplica(changevector.ReceivedTag, replica))
+	return changevector.Merge(v.ReplicaEntries(tag, replica), v.ReplicaEntries(changevector.ReceivedTag, replica))
 }
 
 // parseRemoteMark parses a mark that the other side has reported. An invalid mark counts as empty.
@@ -181,7 +181,7 @@ func (e *exporter) beginResendIfRolledBack(last int64) error {
 	}
 	return e.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		purged, err := e.set.opts.DB.Store().PurgedEtag(tx)
-		if purged > e.reader.at && !e.lastAck.IsEmpty {
+		if purged > e.reader.readUpTo && !e.lastAck.IsEmpty {
 			e.updatePeer(func(p *peer) { p.MissedDeletes, p.isChanged = true, true })
 		}
 		return err

@@ -91,8 +91,8 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 	if err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
-	if session.Established != nil {
-		session.Established()
+	if session.OnEstablished != nil {
+		session.OnEstablished()
 	}
 	err = x.run(ctx)
 	s.external.endSession(x, cmp.Or(err, ctx.Err()), ctx.Err() != nil)

@@ -22,11 +22,11 @@ type externalState struct {
 
 	mu sync.Mutex // guards the fields below, and all fields of the peers
 	// the external links, by name; nil until SetLinks is called
-	links            map[string]Link
-	peers            map[string]*peer // by key; nil until loaded
-	removed          []string         // keys of removed peers whose records are still stored
-	published        int64            // number of records published so far
-	publishedChanged chan struct{}    // closed when published grows; nil if there are no waiters
+	links             map[string]Link
+	peers             map[string]*peer // by key; nil until loaded
+	removedKeys       []string         // keys of removed peers whose records are still stored
+	publishSeq        int64            // number of records published so far
+	publishSeqChanged chan struct{}    // closed when publishSeq grows; nil if there are no waiters
 
 	trackerRunning bool           // the peerTracker goroutine is running
 	wake           chan struct{}  // wakes the peerTracker; capacity 1
@@ -38,7 +38,7 @@ type externalState struct {
 type peer struct {
 	destination
 	isChanged      bool            // the destination record has changed since it was last published
-	publishSeq     int64           // value of externalState.published when it was last published
+	publishSeq     int64           // value of externalState.publishSeq when it was last published
 	record         json.RawMessage // the last published record
 	isRecordStored bool            // the last published record has been written to the local database
 
@@ -49,17 +49,17 @@ type peer struct {
 	since           time.Time
 	sends, receives bool
 	err             error
-	sent, received  Volume
+	sent, received  TransferStats
 	lastReceived    time.Time
 	// storedEtag is the local etag up to which the peer has stored all changes, possibly on only
 	// one of its replicas (see externalAck.Stored).
 	storedEtag  int64
 	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
-	// heldTombstones is the number of tombstones that the peer has not received. isOverdue is set
-	// if that number exceeds Options.HeldTombstonesMax, so that they are no longer retained.
-	heldTombstones int64
-	isOverdue      bool
+	// heldTombstones is the number of tombstones that the peer has not received. overTombstoneLimit
+	// is set if that number exceeds Options.HeldTombstonesMax, so that they are no longer retained.
+	heldTombstones     int64
+	overTombstoneLimit bool
 	// safeToPurge is the etag up to which, at the last check, tombstones had been delivered or were
 	// already purged. A later purge beyond it means that an overdue peer has missed deletes.
 	safeToPurge int64
@@ -79,8 +79,8 @@ func (e *externalState) loadLocked() error {
 			p := &peer{record: slices.Clone(record), isRecordStored: true}
 			// An unreadable record is skipped, so its destination receives everything again.
 			if json.Unmarshal(record, &p.destination) == nil {
-				e.published++
-				peers[p.Key], p.publishSeq = p, e.published
+				e.publishSeq++
+				peers[p.Key], p.publishSeq = p, e.publishSeq
 			}
 		}
 		return nil
@@ -106,7 +106,7 @@ func (e *externalState) tryRegisterSession() bool {
 // startSession records the start of a session, and returns its peer, which it creates if necessary.
 // It also checks the hello for a rollback of the peer.
 func (e *externalState) startSession(x *exchange) (*peer, error) {
-	e.set.opts.DB.Store().SetExternal(true)
+	e.set.opts.DB.Store().SetHasExternalPeers(true)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err := e.loadLocked(); err != nil {
@@ -164,7 +164,7 @@ func (e *externalState) linkPeersLocked(link string) (list []*peer) {
 // removeLocked removes a peer. The caller must hold e.mu.
 func (e *externalState) removeLocked(p *peer) {
 	if delete(e.peers, p.Key); p.record != nil {
-		e.removed = append(e.removed, p.Key)
+		e.removedKeys = append(e.removedKeys, p.Key)
 	}
 }
 
@@ -219,7 +219,7 @@ func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64
 	if s := p.findStream(x.outFlow.Paths.List()); s != nil && s.advance(upto) {
 		p.isChanged = true
 	}
-	if now := e.set.opts.Now(); now.Sub(p.Seen) >= seenInterval {
+	if now := e.set.opts.Now(); now.Sub(p.Seen) >= recordRefreshInterval {
 		p.Seen, p.isChanged = now, true
 	}
 	p.storedEtag = stored
@@ -236,7 +236,7 @@ func (e *externalState) recordAck(p *peer) {
 func (e *externalState) recordsSince(after int64) (records []json.RawMessage, next int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if after == e.published {
+	if after == e.publishSeq {
 		return nil, after
 	}
 	var list []*peer
@@ -253,17 +253,17 @@ func (e *externalState) recordsSince(after int64) (records []json.RawMessage, ne
 			return records, p.publishSeq
 		}
 	}
-	return records, e.published
+	return records, e.publishSeq
 }
 
 // nextPublish returns a channel that is closed when more records are published.
 func (e *externalState) nextPublish() <-chan struct{} {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.publishedChanged == nil {
-		e.publishedChanged = make(chan struct{})
+	if e.publishSeqChanged == nil {
+		e.publishSeqChanged = make(chan struct{})
 	}
-	return e.publishedChanged
+	return e.publishSeqChanged
 }
 
 // mergeRecords merges the destination records received from another replica.

@@ -78,7 +78,7 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		settle()
 		wantLinesContain(t, env.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series pulse", "DeleteRevision")
 		y.wantIDs("docs/1", "docs/2")
-		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
+		if status := task.status(0); !status.Connected || status.Lag.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
 			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
 			t.Errorf("peer status = %+v, want connected to B, no items behind, an acknowledgement and 1 content of 300000 bytes sent", status)
 		}
@@ -288,7 +288,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.stop(hub.replicas[1])
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
-		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
+		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.OverTombstoneLimit || status.Lag.Items == 0 || status.Connected {
 			t.Errorf("peer status = %+v, want disconnected, behind and not overdue, with 2 held tombstones", status)
 		}
 		task.connect(1, 1)
@@ -305,7 +305,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		// hub has had them.
 		hub.wantIDs()
 		for _, replica := range hub.replicas {
-			if status := replica.set.Peers("hub")[0]; !status.MissedDeletes || status.Overdue {
+			if status := replica.set.Peers("hub")[0]; !status.MissedDeletes || status.OverTombstoneLimit {
 				t.Errorf("status on node %s = %+v, want MissedDeletes and not Overdue", replica.tag, status)
 			}
 		}

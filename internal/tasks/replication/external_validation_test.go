@@ -99,7 +99,7 @@ func newDocumentItem(t testing.TB, id, vector, text string) bundle.Item {
 func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 	t.Helper()
 	if err := db.View(func(tx *storage.ReadTx) error {
-		for c, err := range db.Store().Feed(tx, 0, bundle.External) {
+		for c, err := range db.Store().Feed(tx, 0, bundle.ExternalKinds) {
 			if err != nil {
 				return err
 			}
@@ -242,7 +242,7 @@ func FuzzHello(f *testing.F) {
 func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)
-	source.Store().SetExternal(true)
+	source.Store().SetHasExternalPeers(true)
 	source.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
 	for _, id := range []string{"docs/1", "docs/2"} {
 		source.MustPut(id, `{"@metadata":{"@collection":"Docs","@expires":"2050-01-01T00:00:00.0000000Z"}}`)

@@ -24,7 +24,7 @@ func (s *session) feedStep(ctx context.Context) error {
 		return err
 	}
 	r.paced, r.splitsTransactions = paced, s.mentoring.IsNew
-	if r.sendsOffers && r.at.Relayed >= r.offeredUpTo {
+	if r.sendsOffers && r.readPos.Relayed >= r.offeredUpTo {
 		if err := s.sendOffer(ctx); err != nil {
 			return err
 		}
@@ -41,7 +41,7 @@ func (s *session) feedStep(ctx context.Context) error {
 		pacer.spend(s.set.opts.Now().Sub(start) * pacedItems / time.Duration(r.etagGrowth+pacedItems))
 	}
 	if !r.feeding {
-		r.buffer, r.present = nil, nil
+		r.buffer, r.presentEtags = nil, nil
 		s.updateState(func(st *LinkState) { st.Feeding = false })
 	}
 	return err
@@ -67,8 +67,8 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, peerKnown 
 		b.rowsMax, b.items = b.itemsMax*skippedRowsPerItem, r.buffer[:0]
 		defer func() { r.buffer = b.items }()
 	}
-	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.Contains(peerKnown, v) })
-	r.at.Own = max(r.at.Own, r.at.Relayed)
+	ended, err = r.collect(tx, b, &r.readPos.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.ContainsLocalWrites(peerKnown, v) })
+	r.readPos.Own = max(r.readPos.Own, r.readPos.Relayed)
 	return ended && upto == last, err
 }
 
@@ -99,7 +99,7 @@ func (s *session) sendOffer(ctx context.Context) error {
 	}
 	for i, has := range s.offerResponse {
 		if has != 0 {
-			s.reader.present = append(s.reader.present, etags[i])
+			s.reader.presentEtags = append(s.reader.presentEtags, etags[i])
 		}
 	}
 	return nil
@@ -109,13 +109,13 @@ func (s *session) sendOffer(ctx context.Context) error {
 // peerKnown covers, and those for which an equal change vector would not prove that the receiver
 // has the change (see bundle.Change.IsLate).
 func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int64, err error) {
-	r.present = r.present[:0]
+	r.presentEtags = r.presentEtags[:0]
 	err = r.db.View(func(tx *storage.ReadTx) (err error) {
 		if r.offeredUpTo, err = r.db.Store().LastEtag(tx); err != nil {
 			return err
 		}
 		rows := 0
-		for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.NewKinds(bundle.Documents)) {
+		for c, err := range r.db.Store().Feed(tx, r.readPos.Relayed, bundle.NewKinds(bundle.Documents)) {
 			if err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int6
 			if err != nil {
 				return err
 			}
-			if !docstore.Contains(peerKnown, v) && !c.IsLate() {
+			if !docstore.ContainsLocalWrites(peerKnown, v) && !c.IsLate() {
 				o.IDs, o.Vectors, etags = append(o.IDs, c.DocumentID()), append(o.Vectors, string(c.VectorText())), append(etags, c.Etag)
 			}
 			if rows++; rows == offerMax {
@@ -139,7 +139,7 @@ func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int6
 // isPresent reports whether the receiver, in its response to an offer, reported that it has the
 // change with the given etag.
 func (r *reader) isPresent(etag int64) bool {
-	_, ok := slices.BinarySearch(r.present, etag)
+	_, ok := slices.BinarySearch(r.presentEtags, etag)
 	return ok
 }
 

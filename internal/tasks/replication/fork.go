@@ -51,14 +51,14 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *forkCommand) SizeBytes() int { return 0 }
 
-// isOvertakenLocked reports whether a peer's vector covers the epoch that this process has started,
-// although the peer has no write of that epoch.
+// isEpochShadowedLocked reports whether a peer's vector covers the epoch that this process has
+// started, although the peer has no write of that epoch.
 //
 // A vector that lists changevector.EpochsMax epochs of a replica implies all epochs of that replica
 // with lower etags. If this replica lost that many epochs in a rollback, and its clock was also set
 // back, its new epoch has lower etags than the lost ones. A peer that knows the lost epochs would
 // then treat the new writes as already known, and a census would delete them.
-func (g *epochGuard) isOvertakenLocked(peerKnown changevector.Vector) bool {
+func (g *epochGuard) isEpochShadowedLocked(peerKnown changevector.Vector) bool {
 	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
 		return false
@@ -72,19 +72,19 @@ func (g *epochGuard) isOvertakenLocked(peerKnown changevector.Vector) bool {
 func (g *epochGuard) needsFork(settled changevector.Vector) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.fork != nil || g.isOvertakenLocked(settled)
+	return g.fork != nil || g.isEpochShadowedLocked(settled)
 }
 
 // planForkLocked is called for a peer that has proved a rollback of this replica. It plans a fork
 // if the peer has writes of the current epoch that this process never sent to it, or if the epoch
-// is overtaken (see isOvertakenLocked). In the first case, the writes stay valid up to the last
+// is overtaken (see isEpochShadowedLocked). In the first case, the writes stay valid up to the last
 // etag that the peer had acknowledged, and at least up to etagAtOpen. In the second case, the whole
 // epoch is reissued. received is the highest etag of this replica that the peer has.
 func (g *epochGuard) planForkLocked(peer Member, received int64, peerKnown changevector.Vector) {
 	tag, id := g.set.opts.DB.Store().LastWriter()
-	lastValidEtag := max(g.etagAtOpen, g.acknowledged[peer.Replica])
+	lastValidEtag := max(g.etagAtOpen, g.acknowledgedEtags[peer.ReplicaID])
 	isReused := g.decided && received > g.epochAfter && peerKnown.Etag(tag, id) > lastValidEtag
-	if g.isOvertakenLocked(peerKnown) {
+	if g.isEpochShadowedLocked(peerKnown) {
 		lastValidEtag, isReused = 0, true
 	}
 	if !isReused || g.fork != nil || g.set.opts.Epochs == nil || !g.set.opts.Epochs.Allowed() {

@@ -182,7 +182,7 @@ func (g *group) start(r *testReplica) {
 	var others []replication.Member
 	for _, other := range g.replicas {
 		if other != r {
-			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(g.idBase + other.index)})
+			others = append(others, replication.Member{Tag: other.tag, ReplicaID: replicaID(g.idBase + other.index)})
 		}
 	}
 	set.SetMembers(others)

@@ -11,7 +11,7 @@ import (
 )
 
 func (r *testReplica) member() replication.Member {
-	return replication.Member{Tag: r.tag, Replica: replicaID(r.index)}
+	return replication.Member{Tag: r.tag, ReplicaID: replicaID(r.index)}
 }
 
 // handOverAfterOutage writes docs/0 to docs/11, partitions C and calls whileOffline. It then marks

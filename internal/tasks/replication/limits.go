@@ -82,18 +82,18 @@ const (
 	// speed.
 	pacedWaitMax = time.Second
 
-	// loadLagTarget is how far a bulk load may run ahead of the majority, measured as the time that
-	// the majority needs to catch up. It covers a round trip between regions.
-	loadLagTarget = 500 * time.Millisecond
+	// bulkLoadLagTarget is how far a bulk load may run ahead of the majority, measured as the time
+	// that the majority needs to catch up. It covers a round trip between regions.
+	bulkLoadLagTarget = 500 * time.Millisecond
 	// catchUpFactor is how many changes a lagging majority must receive for each change that a bulk
 	// load may write.
 	catchUpFactor = 2
-	// loadIdleTimeout is the idle time after which the next batch counts as the start of a new bulk
-	// load, and is not throttled.
-	loadIdleTimeout = 5 * time.Second
-	// loadStallTimeout is how long a bulk load waits for a link that acknowledges nothing. It is
-	// the time that a full batch takes at 70 kB/s.
-	loadStallTimeout = 30 * time.Second
+	// bulkLoadIdleTimeout is the idle time after which the next batch counts as the start of a new
+	// bulk load, and is not throttled.
+	bulkLoadIdleTimeout = 5 * time.Second
+	// bulkLoadStallTimeout is how long a bulk load waits for a link that acknowledges nothing. It
+	// is the time that a full batch takes at 70 kB/s.
+	bulkLoadStallTimeout = 30 * time.Second
 
 	// stagingStallTimeout is how long Set.Stage keeps an upload waiting while this node sends no
 	// chunk of any blob.
@@ -122,13 +122,13 @@ const (
 	externalIdleTimeout = 30 * time.Second
 	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
-	// aheadWaitMax is how long an external batch waits if its change vectors name a write not yet
-	// received from another replica of this group (see importer.store).
-	aheadWaitMax = 3 * relayDelay
+	// missingWriteWaitMax is how long an external batch waits if its change vectors name a write
+	// not yet received from another replica of this group (see importer.store).
+	missingWriteWaitMax = 3 * relayDelay
 	// progressInterval is how often new progress is stored and shared with the other replicas.
-	// Without progress, a destination's record is refreshed every seenInterval.
-	progressInterval = time.Second
-	seenInterval     = time.Minute
+	// Without progress, a destination's record is refreshed every recordRefreshInterval.
+	progressInterval      = time.Second
+	recordRefreshInterval = time.Minute
 
 	// controlBytesMax limits every message other than a batch, externalHeaderBytesMax the header of
 	// a batch, and nameBytesMax each name in a hello. refusalBytesMax is the length to which

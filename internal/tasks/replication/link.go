@@ -39,28 +39,28 @@ type link struct {
 // LinkState is the status of the link to one other replica, the receiver. Its etags refer to the
 // local replica.
 //
-// Acknowledged and Durable both describe this replica's own writes. Acknowledged is the position in
-// the change feed that the receiver has acknowledged, and advances with every batch. Durable comes
-// from the receiver's known vector, which advances only with a batch that reaches the end of the
-// feed: a row that is written again moves to that end, so until then an earlier write may still be
-// missing. The receiver is said to have confirmed the writes up to Durable.
+// AcknowledgedEtag and DurableEtag both describe this replica's own writes. AcknowledgedEtag is the
+// position in the change feed that the receiver has acknowledged, and advances with every batch.
+// DurableEtag comes from the receiver's known vector, which advances only with a batch that reaches
+// the end of the feed: a row that is written again moves to that end, so until then an earlier
+// write may still be missing. The receiver is said to have confirmed the writes up to DurableEtag.
 type LinkState struct {
 	Member
-	Connected    bool
-	Feeding      bool      // this node is the receiver's mentor, and is catching it up
-	Standby      bool      // another node is the mentor, so this one sends nothing
-	Since        time.Time // when this node started replicating to the receiver
-	LastWrite    time.Time // when the receiver was last sent a write made on this node
-	Acknowledged int64     // the receiver needs no more local writes up to this etag
-	Durable      int64     // the receiver durably has all local writes up to this etag
-	CaughtUpTo   int64     // the receiver has all changes up to this etag, including those of other replicas
-	Relayed      int64     // the receiver needs no relayed changes from this node up to this etag
-	IsRelaying   bool      // this node relays the changes of other replicas without much delay
-	// the changes after Acknowledged
-	Behind         Lag
-	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
-	Overdue        bool  // the receiver has been offline for so long that no tombstones are retained for it
-	Err            error // why replication is interrupted
+	Connected        bool
+	Feeding          bool      // this node is the receiver's mentor, and is catching it up
+	Standby          bool      // another node is the mentor, so this one sends nothing
+	Since            time.Time // when this node started replicating to the receiver
+	LastWrite        time.Time // when the receiver was last sent a write made on this node
+	AcknowledgedEtag int64     // the receiver needs no more local writes up to this etag
+	DurableEtag      int64     // the receiver durably has all local writes up to this etag
+	CaughtUpTo       int64     // the receiver has all changes up to this etag, including those of other replicas
+	RelayedEtag      int64     // the receiver needs no relayed changes from this node up to this etag
+	IsRelaying       bool      // this node relays the changes of other replicas without much delay
+	// the changes after AcknowledgedEtag
+	Lag                Lag
+	HeldTombstones     int64 // tombstones retained for the receiver while it is disconnected
+	OverTombstoneLimit bool  // the receiver has been offline for so long that no tombstones are retained for it
+	Err                error // why replication is interrupted
 }
 
 // run runs sessions, reconnecting with backoff, until ctx is canceled.
@@ -71,7 +71,7 @@ func (l *link) run(ctx context.Context) {
 		return
 	}
 	defer consumer.Close()
-	l.updateState(func(s *LinkState) { s.Acknowledged = consumer.Position() })
+	l.updateState(func(s *LinkState) { s.AcknowledgedEtag = consumer.Position() })
 	for l.isLeaving {
 		if l.checkRetention(ctx, consumer); retry.Sleep(ctx, backoffMax) != nil {
 			return
@@ -84,7 +84,7 @@ func (l *link) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		l.set.epochs.recordAttempt(l.member.Replica)
+		l.set.epochs.recordAttempt(l.member.ReplicaID)
 		l.updateState(func(s *LinkState) { s.Feeding, s.Standby = false, false })
 		if errors.Is(err, errMentorChanged) {
 			continue
@@ -179,9 +179,9 @@ type session struct {
 	peerKnown changevector.Vector
 	// knownChanged comes from Set.nextKnownChange. It is obtained before a batch is read, so that
 	// no wakeup is lost.
-	knownChanged  <-chan struct{}
-	offerResponse []byte          // the response to the last offer
-	published     <-chan struct{} // closed when there are new destination records to send
+	knownChanged     <-chan struct{}
+	offerResponse    []byte          // the response to the last offer
+	recordsPublished <-chan struct{} // closed when there are new destination records to send
 }
 
 // ack reports that the receiver has stored a batch durably. To repeats the batch's end position,
@@ -226,7 +226,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 		link: l, conn: sealed, consumer: consumer, peerKnown: peerKnown, acks: make(chan ack, inFlightMax),
 		readErr: make(chan error, 1), ackedConsumerAt: l.set.opts.Now(),
 		reader: reader{
-			db: db, external: &l.set.external, now: l.set.opts.Now, at: response.readFrom, sent: response.Position,
+			db: db, external: &l.set.external, now: l.set.opts.Now, readPos: response.readFrom, sentPos: response.Position,
 			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
 		},
 	}
@@ -286,9 +286,9 @@ func (s *session) run(ctx context.Context) error {
 			}
 			continue
 		}
-		s.published = s.set.external.nextPublish()
+		s.recordsPublished = s.set.external.nextPublish()
 		s.knownChanged = s.set.nextKnownChange()
-		s.reader.applied = s.set.appliedTransactions()
+		s.reader.appliedTxVector = s.set.appliedTransactions()
 		b, ok, err := s.reader.next(s.peerKnown)
 		if err != nil {
 			return err
@@ -297,11 +297,11 @@ func (s *session) run(ctx context.Context) error {
 			// Nothing is left to send and all batches are acknowledged, so the receiver's progress
 			// extends over the changes that the reader has skipped since the last batch.
 			if s.inFlight == 0 {
-				s.deliveredEtag = min(s.reader.at.Own, s.reader.at.Relayed)
+				s.deliveredEtag = min(s.reader.readPos.Own, s.reader.readPos.Relayed)
 				s.updateState(func(st *LinkState) {
-					st.Acknowledged, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
+					st.AcknowledgedEtag, st.RelayedEtag, st.CaughtUpTo = s.reader.readPos.Own, s.deliveredEtag, s.reader.caughtUpTo
 				})
-				s.markDrained(s.reader.at.Own)
+				s.markDrained(s.reader.readPos.Own)
 			}
 			if err := s.idle(ctx); err != nil {
 				return err
@@ -318,7 +318,7 @@ func (s *session) sendBatch(b *batch) error {
 	if s.inFlight++; b.hasLocalWrites {
 		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
-	s.set.epochs.recordSent(s.member.Replica, b.To)
+	s.set.epochs.recordSent(s.member.ReplicaID, b.To)
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
 		return s.preferRemoteError(err)
 	}
@@ -344,7 +344,7 @@ func (s *session) idle(ctx context.Context) error {
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		_, _ = s.set.opts.DB.Await(waitCtx, s.reader.at.Own) // an error also ends the wait
+		_, _ = s.set.opts.DB.Await(waitCtx, s.reader.readPos.Own) // an error also ends the wait
 	}()
 	defer func() { cancel(); <-written }()
 	return s.await(ctx, written)
@@ -374,8 +374,8 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 		return err
 	case <-written:
 	case <-due:
-	case <-s.published:
-		s.published = nil
+	case <-s.recordsPublished:
+		s.recordsPublished = nil
 	case <-s.knownChanged: // the settled vector may have advanced
 		s.knownChanged = nil
 	case <-ctx.Done():
@@ -396,13 +396,13 @@ func (s *session) handleAck(a ack) error {
 		return err
 	}
 	s.peerKnown = known
-	s.set.epochs.recordAcknowledged(s.member.Replica, a.To)
+	s.set.epochs.recordAcknowledged(s.member.ReplicaID, a.To)
 	if a.Hold {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}
 	s.deliveredEtag = min(a.To.Own, a.To.Relayed)
-	s.updateState(func(st *LinkState) { st.Acknowledged, st.Relayed = a.To.Own, s.deliveredEtag })
-	// Do this last, because it wakes the bulk loads that wait for LinkState.Acknowledged to
+	s.updateState(func(st *LinkState) { st.AcknowledgedEtag, st.RelayedEtag = a.To.Own, s.deliveredEtag })
+	// Do this last, because it wakes the bulk loads that wait for LinkState.AcknowledgedEtag to
 	// advance.
 	s.confirm(known)
 	return nil

@@ -22,7 +22,7 @@ const (
 	freshBody = `{"n":"fresh","@metadata":{"@collection":"Docs"}}`
 )
 
-func enableOrigins(s *docstore.Store) { s.SetOrigins(true) }
+func enableOrigins(s *docstore.Store) { s.SetStoresOrigins(true) }
 
 // enableGroupOrigins is an option for testEnv.addGroup that makes the replicas store origins.
 func enableGroupOrigins(g *group) { g.configure = enableOrigins }
@@ -86,7 +86,7 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 					t := env.t
 					configure := func(g *group) {
 						g.configure = func(s *docstore.Store) {
-							s.SetOrigins(true)
+							s.SetStoresOrigins(true)
 							s.SetKeptConflicts(&docstore.KeptConflicts{All: keepsConflicts})
 						}
 					}
@@ -230,7 +230,7 @@ func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 
 func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 	configure := func(s *docstore.Store) {
-		s.SetOrigins(true)
+		s.SetStoresOrigins(true)
 		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
@@ -254,7 +254,7 @@ func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 // in the meantime, and that update must win although the resolution is later.
 func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 	configure := func(s *docstore.Store) {
-		s.SetOrigins(true)
+		s.SetStoresOrigins(true)
 		s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
@@ -399,7 +399,7 @@ func TestSet_ClusterTxOverrulesExpiration(t *testing.T) {
 type deleteOutputCommand struct{ id string }
 
 func (c deleteOutputCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	_, _, err := store.DeleteOutput(tx, c.id, "Reports")
+	_, _, err := store.DeleteIndexOutput(tx, c.id, "Reports")
 	return err
 }
 

@@ -42,7 +42,7 @@ func parsePaths(list []string) (Paths, error) {
 		case strings.Contains(trimWildcard(path), "*"):
 			return Paths{}, &PathError{Path: path, Reason: "* may only be the last character"}
 		}
-		folded[i] = string(docstore.Folded(path))
+		folded[i] = string(docstore.FoldCase(path))
 	}
 	return newPaths(folded), nil
 }
@@ -81,7 +81,7 @@ func (p Paths) Allows(id string) bool {
 	if !p.limited {
 		return true
 	}
-	_, ok := p.find(string(docstore.Folded(id)))
+	_, ok := p.find(string(docstore.FoldCase(id)))
 	return ok
 }
 

@@ -123,10 +123,10 @@ func (t *peerTracker) sweepLocked() {
 	}
 }
 
-// measureLocked counts the tombstones retained for each destination, and updates its isOverdue and
-// MissedDeletes. It returns, by link name, the etag after which tombstones must be retained. A link
-// has no entry if none of its destinations needs tombstones retained, for example because all are
-// overdue. The caller must hold t.mu.
+// measureLocked counts the tombstones retained for each destination, and updates its
+// overTombstoneLimit and MissedDeletes. It returns, by link name, the etag after which tombstones
+// must be retained. A link has no entry if none of its destinations needs tombstones retained, for
+// example because all are overdue. The caller must hold t.mu.
 func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]int64, err error) {
 	store, limit := t.set.opts.DB.Store(), t.set.opts.HeldTombstonesMax
 	purged, err := store.PurgedEtag(tx)
@@ -136,22 +136,22 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]
 	retainAfter, hasPeer := map[string]int64{}, map[string]bool{}
 	for _, p := range t.peers {
 		if len(p.Streams) == 0 || !t.links[p.Link].Sends {
-			p.heldTombstones, p.isOverdue = 0, false
+			p.heldTombstones, p.overTombstoneLimit = 0, false
 			continue
 		}
 		at := p.position(t.set.opts.DB.ID())
-		if p.isOverdue && purged > p.safeToPurge && !p.MissedDeletes {
+		if p.overTombstoneLimit && purged > p.safeToPurge && !p.MissedDeletes {
 			p.MissedDeletes, p.isChanged = true, true
 		}
 		if p.heldTombstones, err = store.CountDeletionMarkers(tx, at); err != nil {
 			return nil, err
 		}
-		if !p.isOverdue && p.heldTombstones > limit {
+		if !p.overTombstoneLimit && p.heldTombstones > limit {
 			t.set.opts.Logger.Warn("external destination is too far behind: no longer retaining tombstones for it",
 				"db", t.set.opts.DB.Name(), "destination", p.Database, "tombstones", p.heldTombstones)
 		}
-		p.isOverdue, p.safeToPurge, hasPeer[p.Link] = p.heldTombstones > limit, max(at, purged), true
-		if current, ok := retainAfter[p.Link]; !p.isOverdue && (!ok || at < current) {
+		p.overTombstoneLimit, p.safeToPurge, hasPeer[p.Link] = p.heldTombstones > limit, max(at, purged), true
+		if current, ok := retainAfter[p.Link]; !p.overTombstoneLimit && (!ok || at < current) {
 			retainAfter[p.Link] = at
 		}
 	}
@@ -174,29 +174,29 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]
 // publishLocked makes changed records available to the other replicas, and adds unstored records to
 // save. The caller must hold t.mu.
 func (t *peerTracker) publishLocked(save saveDestinations) {
-	before := t.published
-	for _, key := range t.removed {
+	before := t.publishSeq
+	for _, key := range t.removedKeys {
 		save[key] = nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(t.peers)) {
 		p := t.peers[key]
 		if p.isChanged && len(p.Streams) > 0 {
-			t.published++
+			t.publishSeq++
 			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
-			p.publishSeq, p.isChanged, p.isRecordStored = t.published, false, false
+			p.publishSeq, p.isChanged, p.isRecordStored = t.publishSeq, false, false
 		}
 		if p.record != nil && !p.isRecordStored {
 			save[key] = p.record
 		}
 	}
-	if t.published > before && t.publishedChanged != nil {
-		close(t.publishedChanged)
-		t.publishedChanged = nil
+	if t.publishSeq > before && t.publishSeqChanged != nil {
+		close(t.publishSeqChanged)
+		t.publishSeqChanged = nil
 	}
 }
 
 // store writes the records in save to the database, and marks them as stored. A key leaves
-// t.removed once its record was deleted, or was overwritten because the peer has come back.
+// t.removedKeys once its record was deleted, or was overwritten because the peer has come back.
 func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	if len(save) == 0 {
 		return nil
@@ -206,7 +206,7 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.removed = slices.DeleteFunc(t.removed, func(key string) bool {
+	t.removedKeys = slices.DeleteFunc(t.removedKeys, func(key string) bool {
 		record, ok := save[key]
 		return ok && (record == nil || t.peers[key] != nil)
 	})

@@ -15,11 +15,11 @@ import (
 // Quorum describes which replicas form a majority together with this one, and whether writes wait
 // for it. The zero value is the quorum of a single replica.
 type Quorum struct {
-	Tags   []string // the other nodes whose replicas count
-	Needed int      // how many of them must have a write
+	Tags       []string // the other nodes whose replicas count
+	AcksNeeded int      // how many of them must have a write
 
-	Required bool          // the write concern is Majority
-	Timeout  time.Duration // how long a write waits if Required is set
+	WaitForMajority bool          // the write concern is Majority
+	Timeout         time.Duration // how long a write waits if WaitForMajority is set
 }
 
 func (q *Quorum) includes(tag string) bool { return slices.Contains(q.Tags, tag) }
@@ -31,7 +31,7 @@ func (s *Set) SetQuorum(q Quorum) {
 }
 
 // RequiresMajority reports whether the write concern is Majority.
-func (s *Set) RequiresMajority() bool { return s.quorum.Load().Required }
+func (s *Set) RequiresMajority() bool { return s.quorum.Load().WaitForMajority }
 
 // AwaitMajority returns nil when a majority of the replicas has the writes durably. Every error is
 // an *UnconfirmedError, also if ctx ends or the database closes: the writes are committed here, so
@@ -50,11 +50,11 @@ func (s *Set) AwaitMajority(ctx context.Context, writes database.Writes) error {
 			for _, at := range positions {
 				confirmed = min(confirmed, s.countConfirmedLocked(at, q.includes))
 			}
-			return confirmed >= q.Needed
+			return confirmed >= q.AcksNeeded
 		})
 	}
 	if err != nil {
-		return &UnconfirmedError{Have: confirmed + 1, Majority: q.Needed + 1, Waited: s.opts.Now().Sub(start)}
+		return &UnconfirmedError{ConfirmedReplicas: confirmed + 1, Majority: q.AcksNeeded + 1, Waited: s.opts.Now().Sub(start)}
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (s *Set) requiredPositions(ctx context.Context, writes database.Writes) ([]
 	db := s.opts.DB
 	tag, id := db.Store().LastWriter()
 	positions := []changevector.Entry{{Tag: tag, Etag: writes.Etag, DatabaseID: id}}
-	if !writes.HasNoOp || s.quorum.Load().Needed == 0 {
+	if !writes.HasNoOp || s.quorum.Load().AcksNeeded == 0 {
 		return positions, nil
 	}
 	if err := db.AwaitKnown(ctx, writes.Replayed); err != nil {
@@ -105,12 +105,12 @@ func (s *Set) isNeededForWrites(tag string) bool {
 	now := s.opts.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for since := range s.waits {
+	for since := range s.waitStartTimes {
 		if now.Sub(*since) >= pacedWaitMax {
 			return true
 		}
 	}
-	return len(s.upToDateLinksLocked(q)) < q.Needed
+	return len(s.upToDateLinksLocked(q)) < q.AcksNeeded
 }
 
 // upToDateLinksLocked returns the links to the replicas of the quorum that receive new writes at
@@ -138,8 +138,8 @@ func (l *link) isActiveLocked() bool {
 // UnconfirmedError reports a write that this replica has committed and that no majority has
 // confirmed. The write survives unless the replicas that have it are lost.
 type UnconfirmedError struct {
-	Have, Majority int // numbers of replicas, including this one
-	Waited         time.Duration
+	ConfirmedReplicas, Majority int // numbers of replicas, including this one
+	Waited                      time.Duration
 }
 
 // Kind returns fault.Timeout, which clients do not retry on another node.
@@ -150,5 +150,5 @@ func (e *UnconfirmedError) Error() string {
 	return fmt.Sprintf("the outcome of the write is unknown: could not verify that a majority of the replicas has it "+
 		"(%d of the required %d after %v). It is stored on this node and replicates when the others can be reached, "+
 		"but is lost if this node is lost first: check the data before you repeat the write",
-		e.Have, e.Majority, e.Waited.Round(time.Millisecond))
+		e.ConfirmedReplicas, e.Majority, e.Waited.Round(time.Millisecond))
 }

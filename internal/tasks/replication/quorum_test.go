@@ -15,7 +15,7 @@ import (
 // requireMajority gives every replica the write concern Majority.
 func (g *group) requireMajority() {
 	for _, replica := range g.replicas {
-		q := replication.Quorum{Needed: len(g.replicas) / 2, Required: true, Timeout: 5 * time.Second}
+		q := replication.Quorum{AcksNeeded: len(g.replicas) / 2, WaitForMajority: true, Timeout: 5 * time.Second}
 		for _, other := range g.replicas {
 			if other != replica {
 				q.Tags = append(q.Tags, other.tag)
@@ -43,7 +43,7 @@ func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 		}
 		for _, replica := range []*testReplica{a, b} {
 			got, ok := errors.AsType[*replication.UnconfirmedError](remove(replica))
-			if !ok || got.Have != 2 || got.Majority != 3 {
+			if !ok || got.ConfirmedReplicas != 2 || got.Majority != 3 {
 				t.Errorf("node %s: got %v, want an UnconfirmedError with Have 2 and Majority 3", replica.tag, got)
 			}
 		}

@@ -188,7 +188,7 @@ func runHistory(t *testing.T, seed uint64) {
 		policies.Default = &docstore.RevisionPolicy{Keep: &keep}
 	}
 	configure := func(s *docstore.Store) {
-		s.SetOrigins(usesOrigins(seed))
+		s.SetStoresOrigins(usesOrigins(seed))
 		s.SetRevisionPolicies(policies)
 		s.SetCompressionPolicy(&docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true})
 		if keepsConflicts {

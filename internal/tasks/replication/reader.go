@@ -22,10 +22,11 @@ type reader struct {
 	db  *database.DB
 	now func() time.Time
 	// how far the feed has been read, for local writes (Own) and for relayed changes (Relayed)
-	at bundle.Position
-	// sent is the position at which the last batch ended. Skipping changes that the receiver
-	// already has advances r.at but not r.sent, because that alone does not justify a message.
-	sent bundle.Position
+	readPos bundle.Position
+	// sentPos is the position at which the last batch ended. Skipping changes that the receiver
+	// already has advances r.readPos but not r.sentPos, because that alone does not justify a
+	// message.
+	sentPos bundle.Position
 	// Changes of other replicas may be relayed up to the etag relayUpTo. nextRelayUpTo was the last
 	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
 	relayUpTo, nextRelayUpTo int64
@@ -38,11 +39,11 @@ type reader struct {
 	caughtUpTo             int64
 	sentKnown, sentSettled string // the vectors last sent
 
-	// applied is the change vector of the cluster-wide transactions that all replicas have applied
-	// (see Set.SetAppliedTransactions). The session sets it before the snapshot of the next batch
-	// is opened.
-	applied     string
-	sentApplied string // the last batchHeader.Transactions
+	// appliedTxVector is the change vector of the cluster-wide transactions that all replicas have
+	// applied (see Set.SetAppliedTransactions). The session sets it before the snapshot of the next
+	// batch is opened.
+	appliedTxVector     string
+	sentAppliedTxVector string // the last batchHeader.Transactions
 
 	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
 	// revisions, and would disconnect if it got them.
@@ -51,8 +52,8 @@ type reader struct {
 	external    *externalState
 	sentRecords int64 // sequence number of the last destination record sent
 
-	initialEtag int64 // the last etag at the start of the session
-	complete    bool  // all changes up to initialEtag have been sent
+	initialEtag        int64 // the last etag at the start of the session
+	sentInitialChanges bool  // all changes up to initialEtag have been sent
 
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
 	// receiver may have purged. It is the etag up to which the receiver already knows this
@@ -69,10 +70,10 @@ type reader struct {
 	previousLastEtag, etagGrowth int64 // the last etag at the previous batch, and its growth since the batch before
 	// buffer is reused by paced batches, because more frequent garbage collection would affect
 	// clients.
-	buffer      []byte
-	sendsOffers bool    // ask the receiver which documents it has before sending them
-	offeredUpTo int64   // documents up to this etag have been offered
-	present     []int64 // ascending etags of offered documents that the receiver has
+	buffer       []byte
+	sendsOffers  bool    // ask the receiver which documents it has before sending them
+	offeredUpTo  int64   // documents up to this etag have been offered
+	presentEtags []int64 // ascending etags of offered documents that the receiver has
 }
 
 // next returns the next batch for a receiver whose known vector is peerKnown. ok is false if the
@@ -82,7 +83,7 @@ type reader struct {
 // directly, and then, if those all fit, for the changes that are due to be relayed. A mentor makes
 // a single pass (see collectAll).
 func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err error) {
-	b.From = r.sent
+	b.From = r.sentPos
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		last, err := r.db.Store().LastEtag(tx)
 		if err != nil {
@@ -101,18 +102,18 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 			}
 			return r.addVectors(tx, &b, allDone, allDone)
 		}
-		directDone, err := r.collect(tx, &b, &r.at.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
+		directDone, err := r.collect(tx, &b, &r.readPos.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
 			isDirect := r.mustSendDirectly(v, peerKnown)
 			b.hasLocalWrites = b.hasLocalWrites || isDirect && !isClusterTxOnly(v)
-			return isDirect || isHiLo(c) && !docstore.Contains(peerKnown, v)
+			return isDirect || isHiLo(c) && !docstore.ContainsLocalWrites(peerKnown, v)
 		})
 		if err != nil {
 			return err
 		}
 		relayDone := false
 		if directDone && !r.now().Before(r.relayPausedUntil) {
-			relayDone, err = r.collect(tx, &b, &r.at.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
-				return !r.mustSendDirectly(v, peerKnown) && !docstore.Contains(peerKnown, v)
+			relayDone, err = r.collect(tx, &b, &r.readPos.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
+				return !r.mustSendDirectly(v, peerKnown) && !docstore.ContainsLocalWrites(peerKnown, v)
 			})
 			if err != nil {
 				return err
@@ -127,18 +128,18 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		if allDone {
 			r.caughtUpTo = last
 		}
-		b.Complete = r.complete || allDone || relayDone && r.at.Relayed >= r.initialEtag
+		b.Complete = r.sentInitialChanges || allDone || relayDone && r.readPos.Relayed >= r.initialEtag
 		return r.addVectors(tx, &b, directDone, allDone)
 	})
-	b.To = r.at
+	b.To = r.readPos
 	b.Destinations, r.sentRecords = r.external.recordsSince(r.sentRecords)
 	// Send even a batch without changes if it has destination records, or if it advances the
 	// position while external replication is active: the receiver may be the replica that sends to
 	// a destination, and its checkpoints need its position in this feed (see externalReader).
 	isNeededForDestinations := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
 	if ok = err == nil && (isNeededForDestinations || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
-		b.Complete != r.complete); ok {
-		r.sent, r.complete = b.To, b.Complete
+		b.Complete != r.sentInitialChanges); ok {
+		r.sentPos, r.sentInitialChanges = b.To, b.Complete
 	}
 	return b, ok, err
 }
@@ -151,12 +152,12 @@ func (r *reader) receiverHasHeldBackChanges(tx *storage.ReadTx, peerKnown change
 		return false, nil
 	}
 	r.checkedAt = r.now()
-	for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.Replicated) {
+	for c, err := range r.db.Store().Feed(tx, r.readPos.Relayed, bundle.ReplicatedKinds) {
 		if err != nil {
 			return false, err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if err != nil || !r.mustSendDirectly(v, peerKnown) && !docstore.Contains(peerKnown, v) {
+		if err != nil || !r.mustSendDirectly(v, peerKnown) && !docstore.ContainsLocalWrites(peerKnown, v) {
 			return false, err
 		}
 	}
@@ -173,7 +174,7 @@ func (r *reader) advanceRelayLimit(last int64) {
 // timeUntilRelay returns the time until the relay limit advances. ok is false if no changes are
 // waiting to be relayed.
 func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
-	return max(0, r.relayAdvancedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.nextRelayUpTo || r.nextRelayUpTo < r.at.Own
+	return max(0, r.relayAdvancedAt.Add(relayDelay).Sub(r.now())), r.readPos.Relayed < r.nextRelayUpTo || r.nextRelayUpTo < r.readPos.Own
 }
 
 // mustSendDirectly reports whether this replica is responsible for sending a change at once. That
@@ -183,7 +184,7 @@ func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
 // transaction (see cluster_tx.go).
 func (r *reader) mustSendDirectly(v, peerKnown changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isLocalEntry(e) && !peerKnown.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v.Local()) && !docstore.Contains(peerKnown, v)
+	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v.Local()) && !docstore.ContainsLocalWrites(peerKnown, v)
 }
 
 // isLocalEntry reports whether e counts what this replica has written or received from outside the
@@ -210,20 +211,20 @@ func isHiLo(c *bundle.Change) bool {
 // collect adds to b the changes in (*at, upto] accepted by the predicate, and advances *at. It
 // returns false if it stopped because the batch is full.
 //
-// The pointer is either &r.at.Own or &r.at.Relayed. With the latter, collect also adds the late
-// changes rejected by the predicate, because the receiver may lack them although its known vector
-// covers them (see bundle.Change.IsLate). It never adds the changes that r.present, r.staleUpTo or
-// r.isOldBuild rule out.
+// The pointer is either &r.readPos.Own or &r.readPos.Relayed. With the latter, collect also adds
+// the late changes rejected by the predicate, because the receiver may lack them although its known
+// vector covers them (see bundle.Change.IsLate). It never adds the changes that r.presentEtags,
+// r.staleUpTo or r.isOldBuild rule out.
 func (r *reader) collect(
 	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
 ) (ended bool, err error) {
 	store := r.db.Store()
-	return appendChanges(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	return appendChanges(store.Feed(tx, *at, bundle.ReplicatedKinds), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
 		}
-		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.isPresent(c.Etag) ||
+		if !wanted(c, v) && (!c.IsLate() || at == &r.readPos.Own) || r.isPresent(c.Etag) ||
 			c.Etag <= r.staleUpTo && (c.IsLate() || isClusterTxOnly(v)) {
 			return item, false, nil
 		}
@@ -305,8 +306,8 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	if !directDone {
 		return nil
 	}
-	if allDone && r.applied != r.sentApplied {
-		r.sentApplied, b.Transactions = r.applied, r.applied
+	if allDone && r.appliedTxVector != r.sentAppliedTxVector {
+		r.sentAppliedTxVector, b.Transactions = r.appliedTxVector, r.appliedTxVector
 	}
 	known, err := r.db.Store().KnownVector(tx)
 	if err != nil {
@@ -318,7 +319,7 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	// A change of Known alone is worth a batch once per relayDelay, when the relay position has
 	// moved. Otherwise a document that is always rewritten before it is due to be relayed would
 	// keep the receiver's known vector from advancing.
-	if text := known.String(); text != r.sentKnown && (allDone || b.Items > 0 || r.at.Relayed != r.sent.Relayed) {
+	if text := known.String(); text != r.sentKnown && (allDone || b.Items > 0 || r.readPos.Relayed != r.sentPos.Relayed) {
 		r.sentKnown, b.Known = text, text
 	}
 	return nil

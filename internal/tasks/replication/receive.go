@@ -125,7 +125,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 		// complete. If it has only this replica's own entries, the replica has restarted during
 		// that catch-up. It may then have documents from an earlier mentor, although mentorTurn,
 		// which is kept only in memory, does not show that.
-		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.opts.Tag, db.ID())) == len(local.known)
+		hasOnlyItself := len(local.known) > 0 && len(local.known.ReplicaEntries(r.set.opts.Tag, db.ID())) == len(local.known)
 		response.Partial = r.isMentor && (hasOnlyItself || r.set.mentorTurn.isPartial())
 		return err
 	})
@@ -187,11 +187,11 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	}
 	r.set.countTraffic(cmd)
 	if cmd.Out.HasExternalTag() {
-		r.set.opts.DB.Store().SetExternal(true)
+		r.set.opts.DB.Store().SetHasExternalPeers(true)
 	}
 	r.set.mentorTurn.recordBatch(r, h.Complete)
 	if h.Complete {
-		r.set.opts.OnCaughtUp(Member{Tag: r.source.Tag, Replica: r.source.Replica})
+		r.set.opts.OnCaughtUp(Member{Tag: r.source.Tag, ReplicaID: r.source.Replica})
 	}
 	moreToCome := known == nil && len(items) > 0 && h.To.Own > h.From.Own
 	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogDetector.observe(r.source.Replica, moreToCome, r.set.opts.Now())}, nil
@@ -205,7 +205,7 @@ func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) er
 	if err != nil {
 		return err
 	}
-	cmd.Lost, cmd.Contents = lost, newContentLookup(contents)
+	cmd.LostContents, cmd.Contents = lost, newContentLookup(contents)
 	return retryWhileDiskFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 

@@ -22,7 +22,7 @@ func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	for _, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected && !l.isLeaving {
-			etag, live = max(etag, l.state.Durable, l.drainedEtag), live || !l.state.Feeding && !l.state.Standby
+			etag, live = max(etag, l.state.DurableEtag, l.drainedEtag), live || !l.state.Feeding && !l.state.Standby
 		}
 		l.mu.Unlock()
 	}
@@ -39,7 +39,7 @@ func (s *Set) ReplicatedToAll() int64 {
 	for _, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected && !l.isLeaving && !l.state.Feeding && !l.state.Standby {
-			etag = min(etag, max(l.state.Durable, l.drainedEtag))
+			etag = min(etag, max(l.state.DurableEtag, l.drainedEtag))
 		}
 		l.mu.Unlock()
 	}
@@ -59,7 +59,7 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 	for tag, l := range s.links {
 		l.mu.Lock()
 		if l.state.Connected {
-			written = changevector.Merge(written, l.known.OfReplica(tag, l.member.Replica))
+			written = changevector.Merge(written, l.known.ReplicaEntries(tag, l.member.ReplicaID))
 		}
 		complete = complete && l.state.Connected
 		l.mu.Unlock()
@@ -68,12 +68,12 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 }
 
 // markDrained records that all local writes in the snapshot ending at etag have been sent and
-// acknowledged. LinkState.Durable cannot show that if the latest changes came from other replicas,
-// because it only reaches the etag of the last local write. Without link.drainedEtag, a caller that
-// waits for the database's last etag would then wait until the next local write.
+// acknowledged. LinkState.DurableEtag cannot show that if the latest changes came from other
+// replicas, because it only reaches the etag of the last local write. Without link.drainedEtag, a
+// caller that waits for the database's last etag would then wait until the next local write.
 func (l *link) markDrained(etag int64) {
 	l.mu.Lock()
-	advanced := etag > max(l.drainedEtag, l.state.Durable)
+	advanced := etag > max(l.drainedEtag, l.state.DurableEtag)
 	l.drainedEtag = max(l.drainedEtag, etag)
 	l.mu.Unlock()
 	if advanced {

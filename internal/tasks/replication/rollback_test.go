@@ -189,8 +189,8 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 			b.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 			b.put(t, fmt.Sprint("deleted/", i), `{}`)
 			b.do(t, &database.Delete{ID: fmt.Sprint("deleted/", i)})
-			must(t, b.set.Measure())
-			if lag := b.set.States()[0].Behind; lag.Items > 100 {
+			must(t, b.set.SampleBacklog())
+			if lag := b.set.States()[0].Lag; lag.Items > 100 {
 				t.Errorf("lag = %+v, want at most 100 items", lag)
 			}
 			if i%5 == 0 {
@@ -354,7 +354,7 @@ func deliverFromTwin(t *testing.T, source, peer *testReplica, write func(twin *t
 		return err
 	}))
 	must(t, db.View(func(tx *storage.ReadTx) (err error) {
-		for change, err := range db.Store().Feed(tx, batch.From.Own, bundle.Replicated) {
+		for change, err := range db.Store().Feed(tx, batch.From.Own, bundle.ReplicatedKinds) {
 			must(t, err)
 			item, _, err := db.Store().MakeItem(tx, change)
 			must(t, err)

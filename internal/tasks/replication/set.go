@@ -58,8 +58,8 @@ type Options struct {
 
 // Member identifies another node that has a replica of the database.
 type Member struct {
-	Tag     string
-	Replica string // replica ID
+	Tag       string
+	ReplicaID string // replica ID
 }
 
 // Set replicates one database with the other members of its group. It is safe for concurrent use.
@@ -97,9 +97,9 @@ type Set struct {
 
 	confirmed chan struct{} // closed when another replica confirms more changes; nil if there are no waiters
 	// samples of this replica's last etag and bytes written, from which lag is computed
-	backlog  backlog
-	throttle throttle
-	waits    map[*time.Time]struct{} // the start time of each call of awaitConfirmation that is in progress
+	backlog        backlog
+	throttle       throttle
+	waitStartTimes map[*time.Time]struct{} // the start time of each call of awaitConfirmation that is in progress
 }
 
 // New returns a Set without members. It replicates nothing within the group until SetMembers is
@@ -120,12 +120,13 @@ func New(opts Options) *Set {
 		known, err := opts.DB.Store().KnownVector(tx)
 		s.external.hasReceived = known.HasExternalTag()
 		external := s.external.hasReceived
-		// SetExternal makes writes keep the records that databases outside the group need. That is
-		// also necessary if this database only sends, which its stored destination records show.
+		// SetHasExternalPeers makes writes keep the records that databases outside the group need.
+		// That is also necessary if this database only sends, which its stored destination records
+		// show.
 		for range opts.DB.Store().Destinations(tx) {
 			external = true
 		}
-		opts.DB.Store().SetExternal(external)
+		opts.DB.Store().SetHasExternalPeers(external)
 		return err
 	})
 	return s
@@ -142,7 +143,7 @@ func (s *Set) replicaIDs() []string {
 	defer s.mu.Unlock()
 	ids := []string{s.opts.DB.ID()}
 	for _, m := range s.members {
-		ids = append(ids, m.Replica)
+		ids = append(ids, m.ReplicaID)
 	}
 	return ids
 }
@@ -172,7 +173,7 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 		s.knowsMembers = true
 		s.removeStaleConsumersLocked(all)
 	}
-	s.opts.DB.Store().SetGrouped(len(all) > 0)
+	s.opts.DB.Store().SetHasOtherReplicas(len(all) > 0)
 	for tag, l := range s.links {
 		if isStillListed := slices.Contains(all, l.member); !isStillListed || l.isLeaving != slices.Contains(leaving, l.member) {
 			l.stop()
@@ -268,7 +269,7 @@ func (s *Set) Close() {
 }
 
 // States returns the state of each link, sorted by tag. It omits the links to replicas that are
-// leaving. The lag is as of the last call of Measure.
+// leaving. The lag is as of the last call of SampleBacklog.
 func (s *Set) States() []LinkState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -281,8 +282,8 @@ func (s *Set) States() []LinkState {
 		state := l.state
 		l.mu.Unlock()
 		if len(s.backlog.samples) > 0 {
-			state.Behind = s.lagAfterLocked(state.Acknowledged)
-			state.Behind.Duration = min(state.Behind.Duration, s.opts.Now().Sub(state.Since))
+			state.Lag = s.lagAfterLocked(state.AcknowledgedEtag)
+			state.Lag.Duration = min(state.Lag.Duration, s.opts.Now().Sub(state.Since))
 			state.IsRelaying = s.backlog.isRelaying(&state, s.opts.Now())
 		}
 		states = append(states, state)
@@ -310,8 +311,8 @@ func (s *Set) countTraffic(cmd *database.ReplicationBatch) {
 	defer s.mu.Unlock()
 	s.traffic.Changes += len(cmd.Items)
 	s.traffic.Bytes += cmd.SizeBytes()
-	s.traffic.RepeatedChanges += cmd.Repeated
-	s.traffic.RepeatedBytes += cmd.RepeatedBytes
+	s.traffic.RepeatedChanges += cmd.DuplicateItems
+	s.traffic.RepeatedBytes += cmd.DuplicateBytes
 }
 
 // recordPeerKnown merges the known vector that another replica sent with its latest batch into
@@ -346,8 +347,8 @@ func (s *Set) computeSettled(known changevector.Vector) changevector.Vector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.links {
-		if !l.isOverdue() {
-			known = changevector.Intersect(known, s.peerKnown[l.member.Replica])
+		if !l.isOverTombstoneLimit() {
+			known = changevector.Intersect(known, s.peerKnown[l.member.ReplicaID])
 		}
 	}
 	return known

@@ -71,7 +71,7 @@ func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
 	stall := time.NewTicker(stagingStallTimeout)
 	defer stall.Stop()
 	sent := s.staging.chunksSent.Load()
-	for stillNeeded, pending := quorum.Needed, len(links); stillNeeded > 0 && pending > 0; {
+	for stillNeeded, pending := quorum.AcksNeeded, len(links); stillNeeded > 0 && pending > 0; {
 		select {
 		case err := <-results:
 			pending--

@@ -11,18 +11,18 @@ import (
 // lagging replicas to rehab.
 //
 // A replica makes progress in two senses. It receives changes with every batch that it acknowledges
-// (LinkState.Acknowledged). It confirms writes (LinkState.Durable), as the write concern requires,
-// only when it reaches the end of the source's feed. The reason is that a row that changes again
-// moves to that end, so a replica that has read the feed up to some etag may still lack a write
-// below that etag.
+// (LinkState.AcknowledgedEtag). It confirms writes (LinkState.DurableEtag), as the write concern
+// requires, only when it reaches the end of the source's feed. The reason is that a row that
+// changes again moves to that end, so a replica that has read the feed up to some etag may still
+// lack a write below that etag.
 //
 // The throttle must therefore let the majority catch up completely at regular intervals. It admits
 // the next batch of a load, that is, lets the load write it, if one of these conditions holds:
 //   - The majority is about to confirm: at its recent rate, it would confirm all remaining changes
-//     within the duration loadLagTarget. This keeps a fast link busy.
+//     within the duration bulkLoadLagTarget. This keeps a fast link busy.
 //   - Since the last admission, the majority has received catchUpFactor times as many changes as
 //     were written. The backlog then shrinks, and a load still moves during a long catch-up.
-//   - The batch is the first after loadIdleTimeout without one, or after the start of an epoch.
+//   - The batch is the first after bulkLoadIdleTimeout without one, or after the start of an epoch.
 //
 // Only active links count (see link.isActiveLocked), so a partitioned node accepts loads at full
 // speed.
@@ -44,13 +44,13 @@ type progressSample struct {
 type linkThrottle struct {
 	// when the receiver last acknowledged a batch or accepted a session
 	ackedAt                 time.Time
-	stalled                 bool  // a load has waited loadStallTimeout for an acknowledgement
-	acknowledgedAtAdmission int64 // LinkState.Acknowledged at the last admission
+	stalled                 bool  // a load has waited bulkLoadStallTimeout for an acknowledgement
+	acknowledgedAtAdmission int64 // LinkState.AcknowledgedEtag at the last admission
 }
 
 // Throttle blocks until a load may write its next batch. The only error is ctx.Err().
 func (s *Set) Throttle(ctx context.Context) error {
-	if s.quorum.Load().Needed == 0 {
+	if s.quorum.Load().AcksNeeded == 0 {
 		return nil
 	}
 	lastEtag, err := readLastEtag(s.opts.DB)
@@ -62,7 +62,7 @@ func (s *Set) Throttle(ctx context.Context) error {
 	if progress == nil {
 		return nil
 	}
-	stall := time.NewTicker(loadStallTimeout)
+	stall := time.NewTicker(bulkLoadStallTimeout)
 	defer stall.Stop()
 	for ; progress != nil; progress = s.tryAdmit(lastEtag, arrived) {
 		select {
@@ -90,7 +90,7 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 		isNearlyConfirmed := lastEtag-confirmed <= t.confirmedPerLagTarget(now, confirmed)
 		written := lastEtag - t.admittedEtag // meaningless if an epoch has made the etags skip
 		isGaining := received >= catchUpFactor*written
-		isFirstBatch := arrived.Sub(t.admittedAt) > loadIdleTimeout || written >= epochGapMin
+		isFirstBatch := arrived.Sub(t.admittedAt) > bulkLoadIdleTimeout || written >= epochGapMin
 		if !isNearlyConfirmed && !isGaining && !isFirstBatch {
 			return s.nextConfirmationLocked()
 		}
@@ -98,27 +98,27 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 	t.admittedAt = now
 	t.admittedEtag = max(t.admittedEtag, lastEtag)
 	for _, l := range s.links {
-		l.updateState(func(st *LinkState) { l.throttle.acknowledgedAtAdmission = st.Acknowledged })
+		l.updateState(func(st *LinkState) { l.throttle.acknowledgedAtAdmission = st.AcknowledgedEtag })
 	}
 	return nil
 }
 
-// majorityProgressLocked returns the etag that the majority has confirmed (from LinkState.Durable),
-// and how many changes it has received since the last admission (from LinkState.Acknowledged). If
-// too few links are active for a majority, it returns the progress of the slowest active link. ok
-// is false if no link is active.
+// majorityProgressLocked returns the etag that the majority has confirmed (from
+// LinkState.DurableEtag), and how many changes it has received since the last admission (from
+// LinkState.AcknowledgedEtag). If too few links are active for a majority, it returns the progress
+// of the slowest active link. ok is false if no link is active.
 func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	quorum := s.quorum.Load()
 	var etags, counts []int64
 	for tag, l := range s.links {
 		l.mu.Lock()
 		if quorum.includes(tag) && l.isActiveLocked() {
-			etags = append(etags, max(l.state.Durable, l.drainedEtag))
-			counts = append(counts, l.state.Acknowledged-l.throttle.acknowledgedAtAdmission)
+			etags = append(etags, max(l.state.DurableEtag, l.drainedEtag))
+			counts = append(counts, l.state.AcknowledgedEtag-l.throttle.acknowledgedAtAdmission)
 		}
 		l.mu.Unlock()
 	}
-	needed := min(quorum.Needed, len(etags))
+	needed := min(quorum.AcksNeeded, len(etags))
 	if needed == 0 {
 		return 0, 0, false
 	}
@@ -128,8 +128,8 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 }
 
 // confirmedPerLagTarget adds the majority's confirmed etag to the history. It returns how many
-// changes the majority confirms in loadLagTarget at its recent rate. That is 0 at the start of a
-// load.
+// changes the majority confirms in bulkLoadLagTarget at its recent rate. That is 0 at the start of
+// a load.
 func (t *throttle) confirmedPerLagTarget(now time.Time, confirmed int64) int64 {
 	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
 		t.history = nil // the etags that an epoch skips are not progress
@@ -137,16 +137,16 @@ func (t *throttle) confirmedPerLagTarget(now time.Time, confirmed int64) int64 {
 	if n := len(t.history); n == 0 || confirmed > t.history[n-1].etag {
 		t.history = append(t.history, progressSample{at: now, etag: confirmed})
 	}
-	for len(t.history) > 1 && now.Sub(t.history[1].at) >= loadLagTarget {
+	for len(t.history) > 1 && now.Sub(t.history[1].at) >= bulkLoadLagTarget {
 		t.history = t.history[1:]
 	}
 	base := t.history[0]
-	elapsed := max(now.Sub(base.at), loadLagTarget)
-	return int64(float64(max(0, confirmed-base.etag)) * float64(loadLagTarget) / float64(elapsed))
+	elapsed := max(now.Sub(base.at), bulkLoadLagTarget)
+	return int64(float64(max(0, confirmed-base.etag)) * float64(bulkLoadLagTarget) / float64(elapsed))
 }
 
 // markStalled stops counting the links that lack changes up to lastEtag and have not acknowledged
-// anything for loadStallTimeout, as when the other node's disk is full. They count again after
+// anything for bulkLoadStallTimeout, as when the other node's disk is full. They count again after
 // their next acknowledgement.
 func (s *Set) markStalled(lastEtag int64) {
 	now := s.opts.Now()
@@ -154,7 +154,7 @@ func (s *Set) markStalled(lastEtag int64) {
 	defer s.mu.Unlock()
 	for _, l := range s.links {
 		l.updateState(func(st *LinkState) {
-			if max(st.Durable, l.drainedEtag) < lastEtag && now.Sub(l.throttle.ackedAt) >= loadStallTimeout {
+			if max(st.DurableEtag, l.drainedEtag) < lastEtag && now.Sub(l.throttle.ackedAt) >= bulkLoadStallTimeout {
 				l.throttle.stalled = true
 			}
 		})

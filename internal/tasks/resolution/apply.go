@@ -44,9 +44,9 @@ type Resolver struct {
 	DB     Database
 	Config *Configuration
 
-	// After is the etag of the last conflicting version that Pass has examined. An unresolved
+	// AfterEtag is the etag of the last conflicting version that Pass has examined. An unresolved
 	// conflict is not examined again until it gets a new version.
-	After int64
+	AfterEtag int64
 }
 
 // Pass examines the conflicts that have new versions, and returns the number that it resolved. If a
@@ -74,17 +74,17 @@ func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 				return count, err
 			}
 		}
-		if r.After = etag; resolved {
+		if r.AfterEtag = etag; resolved {
 			count++
 		}
 	}
 }
 
-// nextConflict finds the conflicting version with the lowest etag above r.After, and returns its
-// conflict and that etag. It returns nil if there is no such version.
+// nextConflict finds the conflicting version with the lowest etag above r.AfterEtag, and returns
+// its conflict and that etag. It returns nil if there is no such version.
 func (r *Resolver) nextConflict() (c *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
-		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
+		for v, err := range r.DB.Store().VersionsSince(tx, r.AfterEtag) {
 			if err != nil {
 				return err
 			}

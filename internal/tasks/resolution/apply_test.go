@@ -45,7 +45,7 @@ func TestPass_ComparesModificationTimesOfBodies(t *testing.T) {
 	const newest = `const at = d => d['@metadata']['@last-modified']; return at(docs[0]) > at(docs[1]) ? docs[0] : docs[1];`
 	for _, scripts := range []map[string]resolution.Script{nil, {"Carts": {Script: newest}}} {
 		db := databasetest.OpenWith(t, time.Unix(1e9, 0), engine)
-		db.Store().SetOrigins(true)
+		db.Store().SetStoresOrigins(true)
 		db.MustPut("carts/1", `{"items":["new"],"@metadata":{"@collection":"Carts"}}`)
 		data, err := jsondoc.Parse([]byte(`{"items":["old"],"@metadata":{"@collection":"Carts"}}`))
 		if err != nil {

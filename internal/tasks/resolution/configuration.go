@@ -68,7 +68,7 @@ func (c *Configuration) resolvesToLatest() bool {
 // collectionScript returns the script of a collection, whose name is case-insensitive, or "".
 func (c *Configuration) collectionScript(collection string) string {
 	for name, s := range c.ResolveByCollection {
-		if string(docstore.Folded(name)) == string(docstore.Folded(collection)) {
+		if string(docstore.FoldCase(name)) == string(docstore.FoldCase(collection)) {
 			return s.Script
 		}
 	}

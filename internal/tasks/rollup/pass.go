@@ -74,8 +74,8 @@ func listDueSeries(
 
 // applyToSeries processes one series, one transaction at a time, until no more work is due.
 func applyToSeries(ctx context.Context, db Database, config *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
-	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: config, Now: now, More: true}
-	for cmd.More {
+	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: config, Now: now, HasMore: true}
+	for cmd.HasMore {
 		if err := db.Do(ctx, &cmd); err != nil {
 			return err
 		}

@@ -253,10 +253,10 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	}
 	db.changeSeries(in)
 	db.SetNow(baseTime.Add(3 * time.Hour))
-	before := db.Batches().Commands
+	before := db.BatchStats().Commands
 	db.applyPolicies(parseConfig(t, secondsJSON(1), policyJSON("BySecond", 1, 1e6)))
 	db.wantEntries("HR@BySecond", bruteForce(written, 1000, 0, toInstant(db.Now())))
-	if got := db.Batches().Commands - before; got < 3 {
+	if got := db.BatchStats().Commands - before; got < 3 {
 		t.Errorf("%d commands for 10,000 frames, want at least 3", got)
 	}
 	if left := db.readSeries("HR"); len(left) != 0 {

@@ -162,7 +162,7 @@ func (r *run) promoteStandbyLocked() {
 	switch w := r.workers[0]; {
 	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
 		w.endLocked(r.takenOverError(r.standby[0]))
-	case w.overdue && w.opts.Strategy != Concurrent:
+	case w.lastBatchTimedOut && w.opts.Strategy != Concurrent:
 		// Otherwise a hung worker would keep the standby workers waiting forever.
 		w.endLocked(&ClosedError{
 			Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true,

@@ -17,7 +17,7 @@ type Budget struct {
 func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(bytes)} }
 
 // grantBatch reserves the memory for one batch, and returns its size in bytes.
-func (b *Budget) grantBatch() int { return b.Grant(batchBytesMin, batchBytesMax) }
+func (b *Budget) grantBatch() int { return b.Reserve(batchBytesMin, batchBytesMax) }
 
 // getBuffer returns an empty buffer from the pool, or nil if the pool has none.
 func (b *Budget) getBuffer() []byte {

@@ -56,7 +56,7 @@ func (r *run) markSent(d *delivery) bool {
 }
 
 // expire runs when the visibility timer of d fires. It returns the batch to the queue, marks the
-// worker as overdue, and halves the size of its next batch if it is paced (see Worker.isPaced).
+// worker as timed out, and halves the size of its next batch if it is paced (see Worker.isPaced).
 func (r *run) expire(d *delivery) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
@@ -65,7 +65,7 @@ func (r *run) expire(d *delivery) {
 		return
 	}
 	w := d.worker
-	w.overdue, w.batchSize = true, max(len(d.batch.Items)/2, 1)
+	w.lastBatchTimedOut, w.batchSize = true, max(len(d.batch.Items)/2, 1)
 	r.settleLocked(d, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
 }
 
@@ -184,7 +184,7 @@ func (r *run) settleLocked(d *delivery, res result) {
 		w.setHeldBytesLocked(0)
 	}
 	if res.outcome == acknowledged {
-		w.spare, w.batchSize = d.buffer, nextBatchSize(w.batchSize, len(d.batch.Items), time.Since(d.sentAt), w.visibilityTimeout())
+		w.spareBuffer, w.batchSize = d.buffer, nextBatchSize(w.batchSize, len(d.batch.Items), time.Since(d.sentAt), w.visibilityTimeout())
 		return
 	}
 	if res.reason != "" {
@@ -247,7 +247,7 @@ func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
 func foldID(id string) string {
 	for i := range len(id) {
 		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {
-			return string(docstore.Folded(id))
+			return string(docstore.FoldCase(id))
 		}
 	}
 	return id

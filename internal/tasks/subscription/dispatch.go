@@ -80,7 +80,7 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	}
 	minDelay, maxDelay := r.def.Backoff()
 	d.queue = newQueue(queueOptions{
-		revisions: matcher.Revisions(), triesMax: r.def.Retries, retryAfter: minDelay, retryAfterMax: maxDelay,
+		revisions: matcher.MatchesRevisions(), triesMax: r.def.Retries, retryAfter: minDelay, retryAfterMax: maxDelay,
 		readAheadMax: readAheadMax, pauseThreshold: retriesPauseThreshold,
 	})
 	d.retrySync = retrySync{list: deadletter.List{DB: opts.DB, Task: r.def.ID}, hasUnloadedRetries: true}

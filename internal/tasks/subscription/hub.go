@@ -200,5 +200,5 @@ func (h *Hub) Drop(name, workerID string) (dropped int) {
 // queryDatabase returns the environment for running a query now.
 func (h *Hub) queryDatabase() query.Database {
 	scripts, limits := h.opts.DB.Scripts()
-	return query.Database{Store: h.opts.DB.Store(), Scripts: scripts, Limits: limits, Values: h.opts.Values, Now: h.opts.Now()}
+	return query.Database{Store: h.opts.DB.Store(), Scripts: scripts, ScriptLimits: limits, CompareExchange: h.opts.Values, Now: h.opts.Now()}
 }

@@ -55,10 +55,10 @@ const (
 	// recheckInterval is the minimum time between two comparisons of the retries in memory with the
 	// database, where users can discard them.
 	recheckInterval = time.Second
-	// arrivalWait is how long after its failure a retry is kept although this replica lacks its
-	// document, since replication may deliver the retry record before the document. After that, the
-	// document counts as deleted.
-	arrivalWait = time.Minute
+	// missingDocumentWait is how long after its failure a retry is kept although this replica lacks
+	// its document, since replication may deliver the retry record before the document. After that,
+	// the document counts as deleted.
+	missingDocumentWait = time.Minute
 	// writesMax limits the retries and dead letters in one transaction, so that other writers are
 	// not starved.
 	writesMax = 1024

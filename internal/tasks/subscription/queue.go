@@ -76,10 +76,10 @@ type entry struct {
 	stale         bool // in flight, but a newer version has been read
 	removed       bool
 
-	due    time.Time // earliest time of the next delivery
-	tries  int       // failed deliveries, which count against queueOptions.triesMax
-	sends  int       // number of times it was sent to a worker
-	losses int       // number of those sends that were never acknowledged
+	due          time.Time // earliest time of the next delivery
+	failedTries  int       // failed deliveries, which count against queueOptions.triesMax
+	sends        int       // number of times it was sent to a worker
+	unackedSends int       // number of those sends that were never acknowledged
 	// limit on the size of its batch while it is suspected of causing lost batches; 0 means none
 	batchSizeMax int
 }
@@ -189,7 +189,7 @@ func (q *queue) supersedeDocument(id string) {
 // supersede abandons an entry whose document was changed or deleted. An entry in flight is only
 // marked stale, and is removed when its batch is settled.
 func (q *queue) supersede(e *entry) {
-	q.unstore(e)
+	q.deleteRetry(e)
 	if e.inFlight {
 		e.stale = true
 		return
@@ -202,7 +202,7 @@ func (q *queue) supersede(e *entry) {
 
 // complete removes an entry that has been handled.
 func (q *queue) complete(e *entry) {
-	q.unstore(e)
+	q.deleteRetry(e)
 	if e.open {
 		q.done = append(q.done, e.etag)
 	}
@@ -228,7 +228,7 @@ func (q *queue) loadRetry(r row, tries int, due time.Time) {
 	if e.stale {
 		return
 	}
-	e.storedAsRetry, e.tries, e.sends, e.due, q.storedRetries[key] = true, tries, max(e.sends, tries), due, e
+	e.storedAsRetry, e.failedTries, e.sends, e.due, q.storedRetries[key] = true, tries, max(e.sends, tries), due, e
 }
 
 // discardRetry abandons an entry whose retry record was removed or replaced by another writer.
@@ -243,12 +243,12 @@ func (q *queue) discardRetry(e *entry) {
 // insert creates an entry for r, and adds it to the group of its document (groups[0]) and to the
 // group of its ordering key (groups[1]).
 //
-// mutation.IgnoreKey is a deliberate bug that only mutation tests enable.
+// mutation.IgnoreOrderingKey is a deliberate bug that only mutation tests enable.
 func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
 	e.groups[0] = joinGroup(q.docs, foldID(r.id))
 	e.groups[0].newest = e
-	if r.key != "" && !mutation.Is(mutation.IgnoreKey) {
+	if r.key != "" && !mutation.Is(mutation.IgnoreOrderingKey) {
 		e.groups[1] = joinGroup(q.keys, r.key)
 	}
 	if n := len(q.entries); n > 0 && q.entries[n-1].etag > r.etag {

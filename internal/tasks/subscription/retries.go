@@ -127,7 +127,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 		return nil
 	}
 	r, ok, err := d.loadRecordRow(tx, record)
-	isRecent := d.hub.opts.Replicas != nil && d.snapshotAt.Sub(record.FailedAt) < arrivalWait
+	isRecent := d.hub.opts.Replicas != nil && d.snapshotAt.Sub(record.FailedAt) < missingDocumentWait
 	switch {
 	case err != nil:
 		return err

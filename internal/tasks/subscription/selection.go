@@ -69,8 +69,8 @@ func (s *selection) waiting() iter.Seq[*entry] {
 //   - Its ordering key is already in this batch, or the batch may take another key.
 //
 // If e may not join, admits also blocks the later entries of its document and of its ordering key
-// for this round. mutation.ForgetWaiting, which omits that, is a deliberate bug that only mutation
-// tests enable.
+// for this round. mutation.OvertakeWaitingDocument, which omits that, is a deliberate bug that only
+// mutation tests enable.
 func (s *selection) admits(e *entry) bool {
 	ok := !e.isBlocked(s.round) && (e.batchSizeMax == 0 || len(s.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
@@ -80,7 +80,7 @@ func (s *selection) admits(e *entry) bool {
 		inThisBatch := group.sentRound == s.round
 		ok = ok && (inThisBatch || group.inFlight == 0 && (i == 0 || s.keysLeft > 0))
 	}
-	if !ok && !mutation.Is(mutation.ForgetWaiting) {
+	if !ok && !mutation.Is(mutation.OvertakeWaitingDocument) {
 		e.block(s.round)
 	}
 	return ok

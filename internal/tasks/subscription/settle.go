@@ -50,7 +50,7 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 		switch {
 		case e.stale:
 			q.supersede(e)
-		case mutation.Is(mutation.DropLost):
+		case mutation.Is(mutation.DropUnackedBatch):
 			q.complete(e)
 		case r.outcome != released:
 			q.requeueSuspect(e, len(batch), r, now)
@@ -70,7 +70,7 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 	q.round++
 	for _, e := range batch {
 		failure, hasFailed := failed[e.groups[0].name]
-		isBlocked := e.isBlocked(q.round) && !mutation.Is(mutation.PassFailed)
+		isBlocked := e.isBlocked(q.round) && !mutation.Is(mutation.OvertakeFailedDocument)
 		if !hasFailed && !isBlocked {
 			q.complete(e)
 			handled++
@@ -99,8 +99,8 @@ func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time)
 	if r.outcome == lost && q.triesMax == 0 {
 		return
 	}
-	e.losses++
-	repeated := e.losses > 1 || e.tries > 0 || r.outcome == rejected
+	e.unackedSends++
+	repeated := e.unackedSends > 1 || e.failedTries > 0 || r.outcome == rejected
 	switch {
 	case batchSize > 1 && repeated:
 		e.batchSizeMax = ceilDiv(batchSize, 2)
@@ -113,14 +113,14 @@ func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time)
 // fail counts a failed delivery, and turns the entry into a retry. If the entry has reached
 // q.triesMax, it becomes a dead letter instead, and leaves the queue.
 func (q *queue) fail(e *entry, now time.Time, failure Failure) {
-	e.tries++
-	e.sends = max(e.sends, e.tries)
-	if q.triesMax == 0 || e.tries < q.triesMax {
-		e.due = now.Add(cmp.Or(failure.RetryAfter, q.backoff(e.tries)))
-		q.store(e, now, failure.Error)
+	e.failedTries++
+	e.sends = max(e.sends, e.failedTries)
+	if q.triesMax == 0 || e.failedTries < q.triesMax {
+		e.due = now.Add(cmp.Or(failure.RetryAfter, q.backoff(e.failedTries)))
+		q.storeRetry(e, now, failure.Error)
 		return
 	}
-	record := q.store(e, now, failure.Error)
+	record := q.storeRetry(e, now, failure.Error)
 	record.Dead, record.NextTry = true, time.Time{}
 	delete(q.storedRetries, q.recordKey(e.id, e.vector))
 	q.remove(e)
@@ -131,13 +131,13 @@ func (q *queue) backoff(tries int) time.Duration {
 	return retry.Backoff{Min: q.retryAfter, Max: q.retryAfterMax}.Delay(tries)
 }
 
-// store schedules a write of the entry's retry record to the database, and closes its row, so that
-// the position can pass it. It returns the record, which the caller may still modify.
-func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry {
+// storeRetry schedules a write of the entry's retry record to the database, and closes its row, so
+// that the position can pass it. It returns the record, which the caller may still modify.
+func (q *queue) storeRetry(e *entry, now time.Time, message string) *deadletter.Entry {
 	key := q.recordKey(e.id, e.vector)
 	record := &deadletter.Entry{
 		ID: e.id, ChangeVector: e.vector, Revision: q.revisions, Deleted: e.deleted, OrderingKey: e.key,
-		Tries: e.tries, Error: message, FailedAt: now, NextTry: e.due,
+		Tries: e.failedTries, Error: message, FailedAt: now, NextTry: e.due,
 	}
 	if !mutation.Is(mutation.ForgetRetry) {
 		q.scheduleWrite(key, record)
@@ -149,8 +149,8 @@ func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry
 	return record
 }
 
-// unstore schedules the removal of the entry's retry record, if it has one.
-func (q *queue) unstore(e *entry) {
+// deleteRetry schedules the removal of the entry's retry record, if it has one.
+func (q *queue) deleteRetry(e *entry) {
 	if e.storedAsRetry {
 		key := q.recordKey(e.id, e.vector)
 		delete(q.storedRetries, key)
@@ -184,7 +184,7 @@ func (q *queue) spillBlocked(now time.Time) {
 		e.block(q.round)
 		if !e.storedAsRetry {
 			e.due = now
-			q.store(e, now, "waiting for the retry of an earlier document with the same ordering key")
+			q.storeRetry(e, now, "waiting for the retry of an earlier document with the same ordering key")
 		}
 	}
 	q.compact()

@@ -18,7 +18,7 @@ type source struct {
 
 // feedSource returns the feed.Source to read.
 func (s source) feedSource() feed.Source {
-	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
+	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.MatchesRevisions(), Deletes: s.options.Deletes}
 }
 
 // appendItem appends the JSON for a row to dst if the row is to be delivered, which the OK field of
@@ -35,7 +35,7 @@ func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) (
 	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
 		!r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
 		return dst, query.Match{}, nil
-	case s.matcher.Revisions():
+	case s.matcher.MatchesRevisions():
 		return matches.AppendRevision(dst, r.Previous, &r.Document)
 	case r.Deleted:
 		tombstone := docstore.Tombstone{ID: r.ID, ChangeVector: r.ChangeVector, Collection: r.Collection, DeletedAt: r.LastModified}

@@ -29,14 +29,14 @@ type Worker struct {
 	wake     chan struct{} // signals that w.delivery has changed; capacity 1
 
 	// The fields below are guarded by Hub.mu.
-	err           error
-	takeOverTimer *time.Timer // ends the previous worker after takeOverWait
-	isRequesting  bool        // the worker is in run.requesting
-	delivery      *delivery   // the current batch, until it is confirmed or returned to the queue
-	overdue       bool        // the last batch timed out, and the worker has not asked for another since
-	heldBytes     int         // bytes of the budget that the worker holds
-	spare         []byte      // buffer of an acknowledged batch, recycled by the next call of Next
-	batchSize     int         // size of the next batch; used only if isPaced
+	err               error
+	takeOverTimer     *time.Timer // ends the previous worker after takeOverWait
+	isRequesting      bool        // the worker is in run.requesting
+	delivery          *delivery   // the current batch, until it is confirmed or returned to the queue
+	lastBatchTimedOut bool        // the last batch timed out, and the worker has not asked for another since
+	heldBytes         int         // bytes of the budget that the worker holds
+	spareBuffer       []byte      // buffer of an acknowledged batch, recycled by the next call of Next
+	batchSize         int         // size of the next batch; used only if isPaced
 	// delivered is the number of documents that the worker has handled in confirmed batches.
 	delivered     int64
 	reportedError string // the last error passed to Report
@@ -88,14 +88,14 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 
 // requestBatch returns the worker's batch if one is ready to be sent. If the worker has no batch at
 // all, it requests one from the dispatcher, and returns nil. The call shows that the worker is
-// alive and has finished with its previous batch, so it also clears w.overdue and recycles that
-// batch's buffer.
+// alive and has finished with its previous batch, so it also clears w.lastBatchTimedOut and
+// recycles that batch's buffer.
 func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	r.hub.opts.Budget.recycle(w.spare)
-	w.spare, w.overdue = nil, false
+	r.hub.opts.Budget.recycle(w.spareBuffer)
+	w.spareBuffer, w.lastBatchTimedOut = nil, false
 	switch {
 	case w.err != nil:
 		return nil, w.err
@@ -182,7 +182,7 @@ func (w *Worker) endLocked(err error) {
 		return
 	}
 	r := w.run
-	w.err, w.isRequesting, w.spare = err, false, nil
+	w.err, w.isRequesting, w.spareBuffer = err, false, nil
 	close(w.done)
 	if w.takeOverTimer != nil {
 		w.takeOverTimer.Stop()

@@ -9,25 +9,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// backupHeldDefault is the default of Cleaner.BackupHeldMax. That many tombstones take about 200
-// MB.
-const backupHeldDefault = 1_000_000
+// backupTombstonesDefault is the default of Cleaner.BackupTombstonesMax. That many tombstones take
+// about 200 MB.
+const backupTombstonesDefault = 1_000_000
 
 // Cleaner purges tombstones on each call of Pass. It remembers the last etag from one pass to the
 // next.
 type Cleaner struct {
 	DB *database.DB
-	// BackupHeldMax limits the tombstones and other deletion markers that are retained because a
-	// backup task needs them for its next incremental logical backup. Beyond the limit they are
-	// released, and that task's next backup is a full one. 0 means 1,000,000.
-	BackupHeldMax int64
+	// BackupTombstonesMax limits the tombstones and other deletion markers that are retained
+	// because a backup task needs them for its next incremental logical backup. Beyond the limit
+	// they are released, and that task's next backup is a full one. 0 means 1,000,000.
+	BackupTombstonesMax int64
 
 	previousEtag int64 // the last etag at the previous pass
 }
 
 // Pass removes the tombstones that existed at the previous pass and that all consumers of the
 // change feed have seen, and returns their count. It first unregisters as consumers the backup
-// tasks that exceed BackupHeldMax.
+// tasks that exceed BackupTombstonesMax.
 func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	var last int64
 	if err := c.DB.View(func(tx *storage.ReadTx) (err error) {
@@ -36,7 +36,7 @@ func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	}); err != nil {
 		return 0, err
 	}
-	isOverdue := func(_ string, held int64) bool { return held > cmp.Or(c.BackupHeldMax, backupHeldDefault) }
+	isOverdue := func(_ string, held int64) bool { return held > cmp.Or(c.BackupTombstonesMax, backupTombstonesDefault) }
 	if err := c.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, isOverdue); err != nil {
 		return 0, err
 	}

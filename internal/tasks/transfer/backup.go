@@ -190,7 +190,7 @@ func (e *exporter) backupSources() []source {
 // with. If e.longRead has moved to a newer snapshot, that is acceptable only if nothing was written
 // in between. For an ordinary export, which may change snapshots, it always returns nil.
 func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
-	if e.backup == nil || e.longRead.Moves == 0 {
+	if e.backup == nil || e.longRead.SnapshotRenewals == 0 {
 		return nil
 	}
 	stats, err := e.db.Store().Stats(tx)

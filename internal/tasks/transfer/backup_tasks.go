@@ -14,7 +14,7 @@ import (
 // encodeBackupTasks returns the database's backup tasks, except for server-wide ones, in the
 // clients' format and with their secrets masked. It returns nil if there are none.
 //
-// Apart from d.Backups, the database record may have a field named state.RecordBackups, which the
+// Apart from d.Backups, the database record may have a field named state.BackupsProperty, which the
 // server stores but does not interpret. That field is not exported, because its tasks never run and
 // may contain plaintext credentials.
 func encodeBackupTasks(d *state.Database) ([]byte, error) {
@@ -43,7 +43,7 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 // conflicts with an existing one is skipped with a note.
 func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
-		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record must be an array"}
+		return &dump.ShapeError{Msg: state.BackupsProperty + " of the database record must be an array"}
 	}
 	for item := range list.Items() {
 		name, err := imp.putBackupTask(ctx, item)

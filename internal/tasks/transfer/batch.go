@@ -37,12 +37,12 @@ type entry struct {
 	startMark dump.Mark // the marker at the start of the item
 
 	// The following flags apply to documents of plain files, that is, files other than dumps.
-	generated    bool // id is only the prefix of an ID that the server will generate
-	isDuplicate  bool // an earlier document of the file had the same ID
-	noCollection bool // the document has no collection
+	hasGeneratedID bool // id is only the prefix of an ID that the server will generate
+	isDuplicate    bool // an earlier document of the file had the same ID
+	noCollection   bool // the document has no collection
 
-	command  database.Command
-	exchange *values.ExchangeWrite
+	command         database.Command
+	compareExchange *values.ExchangeWrite
 	// ID of a document whose atomic guard must be created (see committer.restoreGuards); may be
 	// empty
 	guardID   string
@@ -64,7 +64,7 @@ func (b *batch) note(format string, args ...any) {
 
 // add appends a copy of e to the batch, unless e has neither an action nor a problem.
 func (b *batch) add(e *entry) {
-	if e.command == nil && e.exchange == nil && e.guardID == "" && e.clusterOp == nil && e.problem == nil {
+	if e.command == nil && e.compareExchange == nil && e.guardID == "" && e.clusterOp == nil && e.problem == nil {
 		return
 	}
 	const entryBytes = 256 // approximate size of an entry itself
@@ -72,8 +72,8 @@ func (b *batch) add(e *entry) {
 	if e.command != nil {
 		b.sizeBytes += e.command.SizeBytes()
 	}
-	if e.exchange != nil {
-		b.sizeBytes += len(e.exchange.Value)
+	if e.compareExchange != nil {
+		b.sizeBytes += len(e.compareExchange.Value)
 	}
 	b.entries = append(b.entries, *e)
 }
@@ -89,7 +89,7 @@ func (e *entry) setProblem(item *dump.Item, err error) bool {
 	} else if item.Doc == nil || !isItemFault(err) {
 		return false
 	}
-	e.command, e.exchange, e.clusterOp = nil, nil, nil
+	e.command, e.compareExchange, e.clusterOp = nil, nil, nil
 	e.guardID = ""
 	e.problem = e.newProblem(message)
 	return true

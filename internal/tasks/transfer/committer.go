@@ -29,7 +29,7 @@ type committer struct {
 }
 
 func startCommitter(ctx context.Context, imp *importer) *committer {
-	c := &committer{importer: imp, batches: make(chan *batch), done: make(chan struct{}), mark: imp.options.Resume}
+	c := &committer{importer: imp, batches: make(chan *batch), done: make(chan struct{}), mark: imp.options.ResumeFrom}
 	go func() {
 		defer close(c.done)
 		for b := range c.batches {
@@ -142,13 +142,13 @@ func (c *committer) isWithinProblemLimit(count int64) bool {
 	return count <= o.ProblemsMax || o.SkipCorruptedData || o.DryRun
 }
 
-// recordProblem counts an item's problem. If that exceeds the limit, it returns a *ProblemsError
-// and sets the marker to the start of the item.
+// recordProblem counts an item's problem. If that exceeds the limit, it returns a
+// *TooManyProblemsError and sets the marker to the start of the item.
 func (c *committer) recordProblem(e *entry) error {
 	c.tally.addProblem(e.kind, *e.problem)
 	if !c.isWithinProblemLimit(c.tally.problemCount) {
 		c.mark = e.startMark
-		return &ProblemsError{Last: *e.problem, Count: c.tally.problemCount}
+		return &TooManyProblemsError{Last: *e.problem, Count: c.tally.problemCount}
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 		switch e := &entries[i]; {
 		case e.command != nil:
 			commands = append(commands, e)
-		case e.exchange != nil:
+		case e.compareExchange != nil:
 			exchanges = append(exchanges, e)
 		}
 	}
@@ -190,7 +190,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 		return c.recordProblem(e)
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})
-	case e.exchange != nil:
+	case e.compareExchange != nil:
 		err = c.writeCompareExchange(ctx, []*entry{e})
 	case e.clusterOp != nil && !c.importer.options.DryRun:
 		err = e.clusterOp()
@@ -230,7 +230,7 @@ func (c *committer) writeCompareExchange(ctx context.Context, entries []*entry) 
 	}
 	writes := make([]values.ExchangeWrite, len(entries))
 	for i, e := range entries {
-		writes[i] = *e.exchange
+		writes[i] = *e.compareExchange
 	}
 	return c.importer.putCompareExchange(ctx, writes)
 }

@@ -45,20 +45,20 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 	random, modes, ops := rand.New(rand.NewPCG(1, 2)), memfs.CrashModes(), disk.OpCount()+1
 	for i := range powerCuts {
 		op, mode, seed := i*ops/powerCuts, modes[i%len(modes)], random.Uint64()
-		o.Resume = dump.Mark{}
+		o.ResumeFrom = dump.Mark{}
 		for _, r := range reports[1:] {
 			if r.op <= op {
-				o.Resume, err = dump.ParseMark(r.mark)
+				o.ResumeFrom, err = dump.ParseMark(r.mark)
 				must(t, err)
 			}
 		}
 		resumed := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashTracking()), emptyCluster)
 		resumed.cluster = uninterrupted.cluster // the cluster state is on another disk, and survives
 		if _, err := resumed.importFile(bytes.NewReader(file), o); err != nil {
-			t.Fatalf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s: %v", op, mode, seed, o.Resume, err)
+			t.Fatalf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s: %v", op, mode, seed, o.ResumeFrom, err)
 		}
 		if diff := cmp.Diff(want, resumed.contents()); diff != "" {
-			t.Errorf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.Resume, diff)
+			t.Errorf("power cut at operation %d (mode %v, seed %#x), resumed from marker %s (-uninterrupted +resumed)\n%s", op, mode, seed, o.ResumeFrom, diff)
 		}
 		must(t, resumed.Close())
 	}

@@ -18,7 +18,7 @@ func (c *committer) dryRunWrite(entries []*entry) error {
 	for _, e := range entries {
 		if cmd, ok := e.command.(*database.Restore); ok {
 			id := e.id
-			if e.generated {
+			if e.hasGeneratedID {
 				id += "1"
 			}
 			if err := docstore.CheckPut(id, cmd.In.Put.Data); err != nil {

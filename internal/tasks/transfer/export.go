@@ -251,7 +251,7 @@ func (e *exporter) applyTransform(kind dump.Kind, text []byte) ([]byte, error) {
 
 // currentReport returns a report of the progress so far.
 func (e *exporter) currentReport(message string) Report {
-	if !e.changedSnapshot && e.longRead.Moves > 0 && e.backup == nil {
+	if !e.changedSnapshot && e.longRead.SnapshotRenewals > 0 && e.backup == nil {
 		e.changedSnapshot = true
 		e.tally.note("Because of many writes during the export, it continued from a newer snapshot: items later in the file may be newer.")
 	}

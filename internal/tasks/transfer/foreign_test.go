@@ -103,7 +103,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	if err == nil || mark.Items != 1 {
 		t.Fatalf("truncated file: got marker %s and error %v, want a marker after 1 item and an error", mark, err)
 	}
-	if _, err := importString(t, db, ravenDump, transfer.ImportOptions{Resume: mark}); err != nil {
+	if _, err := importString(t, db, ravenDump, transfer.ImportOptions{ResumeFrom: mark}); err != nil {
 		t.Fatal(err)
 	}
 	r, err := importString(t, db, couchDump, transfer.ImportOptions{})

@@ -214,18 +214,18 @@ func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions,
 	_, err := tg.importFile(io.MultiReader(bytes.NewReader(file[:breakOffset]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
 	for retry := true; retry; {
 		if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
-			before := o.Resume
-			o.Resume, err = dump.ParseMark(stopped.Report.Mark)
+			before := o.ResumeFrom
+			o.ResumeFrom, err = dump.ParseMark(stopped.Report.Mark)
 			must(tg.t, err)
-			if o.Resume == before && o.ProblemsMax > 0 {
+			if o.ResumeFrom == before && o.ProblemsMax > 0 {
 				tg.t.Fatalf("the import makes no progress beyond %s: %v", before, stopped.Err)
 			}
-			if _, isProblem := errors.AsType[*transfer.ProblemsError](stopped.Err); isProblem {
+			if _, isProblem := errors.AsType[*transfer.TooManyProblemsError](stopped.Err); isProblem {
 				o.ProblemsMax = 1 // tolerate the problem at which it stopped
 			}
 		}
 		_, err = tg.importFile(bytes.NewReader(file), o)
-		_, retry = errors.AsType[*transfer.ProblemsError](err)
+		_, retry = errors.AsType[*transfer.TooManyProblemsError](err)
 	}
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		return stopped.Err

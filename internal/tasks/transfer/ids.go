@@ -71,7 +71,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		return doc, nil
 	default:
 		imp.findings.checkKeyCandidates(doc)
-		e.id, e.generated = opts.generatedPrefix(opts.Collection), true
+		e.id, e.hasGeneratedID = opts.generatedPrefix(opts.Collection), true
 		return doc, nil
 	}
 	var otherCase bool

@@ -16,9 +16,9 @@ import (
 type ImportOptions struct {
 	dump.Options
 	Read dump.ReadOptions // how to parse the file; Import itself sets NoIDs
-	// Resume is the marker at which an earlier import of the same file stopped. The zero value
+	// ResumeFrom is the marker at which an earlier import of the same file stopped. The zero value
 	// starts at the beginning.
-	Resume dump.Mark
+	ResumeFrom dump.Mark
 	// ProblemsMax is the number of invalid items that are tolerated; the import stops at the next
 	// one. SkipCorruptedData removes the limit.
 	ProblemsMax int64
@@ -64,7 +64,7 @@ func importFile(
 	}
 	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: restore}
 	if o.DryRun {
-		imp.options.Resume, imp.cluster, imp.findings.dryRun = dump.Mark{}, nil, true
+		imp.options.ResumeFrom, imp.cluster, imp.findings.dryRun = dump.Mark{}, nil, true
 	} else {
 		imp.uploads = db.NewUploads()
 		defer imp.uploads.Close()
@@ -86,8 +86,8 @@ func importFile(
 	if err == nil {
 		err = imp.finishRecord(ctx)
 	}
-	// The marker in o.Resume does not match this file. Do not return a StoppedError, which would
-	// advise resuming from it.
+	// The marker in o.ResumeFrom does not match this file. Do not return a StoppedError, which
+	// would advise resuming from it.
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
@@ -179,7 +179,7 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 // earlier one kept in memory: the locations of the contents, and the revisions configuration. It
 // ignores problems before the marker, which the earlier import has reported.
 func (imp *importer) resume(ctx context.Context) error {
-	mark := imp.options.Resume
+	mark := imp.options.ResumeFrom
 	if mark.Items == 0 {
 		return nil
 	}

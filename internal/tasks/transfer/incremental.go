@@ -103,7 +103,7 @@ func (e *exporter) mainVersion(tx storage.Tx, versions []docstore.Version) (d do
 		return d, false, nil
 	}
 	d = versions[main].Document
-	if d.Extensions, err = e.db.Store().ExistingExtensions(tx, docstore.Folded(d.ID)); err != nil {
+	if d.Extensions, err = e.db.Store().ExistingExtensions(tx, docstore.FoldCase(d.ID)); err != nil {
 		return d, false, err
 	}
 	for i := range versions {
@@ -142,7 +142,7 @@ func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, 
 // recordIfHidden checks whether the given deleted document still has counters, time series or
 // attachments. If so, the document counts as hidden, and is recorded for Position.Hidden.
 func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
-	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
+	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.FoldCase(id))
 	if extensions.Flags() != 0 {
 		e.backup.markHidden(id)
 	}
@@ -153,7 +153,7 @@ func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
 // which is enough for Backup to detect the overflow.
 func (b *backupState) markHidden(id string) {
 	if len(b.hidden) <= hiddenMax {
-		b.hidden[string(docstore.Folded(id))] = true
+		b.hidden[string(docstore.FoldCase(id))] = true
 	}
 }
 
@@ -179,7 +179,7 @@ func (e *exporter) eachRecreated(kind dump.Kind, visit func(*storage.ReadTx, *do
 // isBackedUp reports whether an earlier backup of the chain has the content of an attachment. That
 // is so if the document has had this attachment since before the previous backup.
 func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment) (bool, error) {
-	if e.sinceEtag() == 0 || e.backup.wasHidden[string(docstore.Folded(id))] {
+	if e.sinceEtag() == 0 || e.backup.wasHidden[string(docstore.FoldCase(id))] {
 		return false, nil
 	}
 	current, ok, err := e.db.Store().Attachment(tx, id, a.Name)

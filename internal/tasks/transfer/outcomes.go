@@ -28,8 +28,8 @@ type outcomeCounter struct {
 }
 
 // count counts the outcome of one written document. cmd.Found says what the database had under the
-// document's ID: the same document (FoundSame), another version of it (FoundOther), or a document
-// in another collection (FoundElsewhere).
+// document's ID: the same document (FoundSame), another version of it (FoundOtherVersion), or a
+// document in another collection (FoundInOtherCollection).
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	if e.noCollection {
 		o.noCollection++
@@ -41,12 +41,12 @@ func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 		}
 	case cmd.Found == database.FoundSame:
 		o.UnchangedCount++
-	case cmd.Found == database.FoundElsewhere:
+	case cmd.Found == database.FoundInOtherCollection:
 		if o.replacedInOtherCollection++; o.replacedInOtherCollection == 1 {
 			o.firstInOtherCollection = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
 		}
 		o.ReplacedCount++
-	case cmd.Found == database.FoundOther:
+	case cmd.Found == database.FoundOtherVersion:
 		o.ReplacedCount++
 	}
 }

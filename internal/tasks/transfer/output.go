@@ -31,10 +31,10 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{
 				Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression,
 			})
-			return rowsOutput{rows, e.emptyColumns}, err
+			return csvOutput{rows, e.emptyColumns}, err
 		}
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})
-		return rowsOutput{rows, e.emptyColumns}, err
+		return csvOutput{rows, e.emptyColumns}, err
 	default:
 		e.dumpWriter = dump.NewWriter(w, dump.WriteOptions{Compression: compression})
 		return dumpOutput{e.dumpWriter}, nil
@@ -51,15 +51,15 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(func(dst []byte) []byte { return append(dst, text...) })
 }
 
-// rowsOutput writes each document as a row of a CSV file.
-type rowsOutput struct {
+// csvOutput writes each document as a row of a CSV file.
+type csvOutput struct {
 	dump.RowWriter
 	// finds the columns that are empty in all documents; nil unless the columns were chosen
 	// explicitly
 	empty *dump.EmptyColumns
 }
 
-func (o rowsOutput) add(_ dump.Kind, text []byte) error {
+func (o csvOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return err

@@ -94,7 +94,7 @@ func isClusterWide(doc jsondoc.Doc) bool {
 // Unless this is a restore, it sets three more options of the command:
 //   - Compare compares the document with the stored one, for the report's Outcomes. It is not set
 //     if the server generates the ID, since the document is then always new.
-//   - KeepOthers is set for a document with a key from another database system, which must not
+//   - RejectIDCollisions is set for a document with a key from another database system, which must not
 //     replace a document in another collection, or one whose ID differs in case.
 //   - SkipUnchanged skips the write if the stored body is the same. It is set if the attachments
 //     are inline in the document, or if the import ignores @attachments, because the file is not a
@@ -142,11 +142,11 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	if err = imp.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
 		return err
 	}
-	if e.generated {
+	if e.hasGeneratedID {
 		cmd.In.Put.Separator = 0 // 0 selects the default separator, so that the server generates the rest of the ID
 	}
 	if imp.restore == nil {
-		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipAttachments || len(item.Attachments) > 0
+		cmd.Compare, cmd.RejectIDCollisions, cmd.In.Put.SkipUnchanged = !e.hasGeneratedID, item.ForeignID, cmd.In.SkipAttachments || len(item.Attachments) > 0
 	}
 	e.noCollection = imp.file.Format() != dump.Dump && stringField(meta, "@collection") == ""
 	imp.findings.noCollection = imp.findings.noCollection || e.noCollection
@@ -322,7 +322,7 @@ func (imp *importer) prepareCompareExchange(item jsondoc.Value, e *entry) error 
 		metadata = bytes.Clone(v.Raw())
 	}
 	put, err := values.NewPutCompareExchange(imp.db.Name(), e.id, 0, bytes.Clone(object.Raw()), metadata)
-	e.exchange = &values.ExchangeWrite{Key: put.Key, Value: put.Value, Expires: put.Expires}
+	e.compareExchange = &values.ExchangeWrite{Key: put.Key, Value: put.Value, Expires: put.Expires}
 	return err
 }
 

@@ -43,7 +43,7 @@ func newTargetWithoutCluster(t *testing.T) *importTarget {
 func (tg *importTarget) importWithParams(query, file string) transfer.Report {
 	tg.t.Helper()
 	report, err := transfer.Import(tg.t.Context(), tg.DB, nil, strings.NewReader(file), parseOptions(tg.t, query), ignoreReport)
-	if _, isProblem := errors.AsType[*transfer.ProblemsError](err); !isProblem {
+	if _, isProblem := errors.AsType[*transfer.TooManyProblemsError](err); !isProblem {
 		must(tg.t, err)
 	}
 	return report

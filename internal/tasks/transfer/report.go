@@ -15,7 +15,7 @@ import (
 type Report struct {
 	Message string
 	Items   map[string]Counts // by item type, with the names that clients use, such as "Documents"
-	// Mark is the marker up to which an import has written everything; ImportOptions.Resume
+	// Mark is the marker up to which an import has written everything; ImportOptions.ResumeFrom
 	// continues from it. It is empty for an export.
 	Mark string `json:",omitempty"`
 	// Problems lists the errors of individual items, up to ReportEntriesMax.
@@ -106,15 +106,15 @@ func orCanceled(ctx context.Context, err error) error {
 	return err
 }
 
-// ProblemsError reports that an import found more problems than allowed.
-type ProblemsError struct {
+// TooManyProblemsError reports that an import found more problems than allowed.
+type TooManyProblemsError struct {
 	Last  Problem
 	Count int64
 }
 
-func (e *ProblemsError) Kind() fault.Kind { return fault.Invalid }
+func (e *TooManyProblemsError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *ProblemsError) Error() string {
+func (e *TooManyProblemsError) Error() string {
 	if e.Count == 1 {
 		return e.Last.String()
 	}

@@ -90,7 +90,7 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 // documents, and the revisions configuration after them; see importRecord.
 var recordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
-	string(state.Sorters), state.RecordBackups,
+	string(state.Sorters), state.BackupsProperty,
 }
 
 // exportRecord writes the selected parts of the database record.
@@ -111,7 +111,7 @@ func (e *exporter) exportRecord() error {
 		if part == "Client" && record.Client != nil {
 			value = record.Client.JSON
 		}
-		if part == state.RecordBackups {
+		if part == state.BackupsProperty {
 			if value, err = encodeBackupTasks(record); err != nil {
 				return err
 			}
@@ -175,7 +175,7 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, not
 				return &dump.TooLargeError{What: "bytes of the configuration of revisions", Max: recordBytesMax}
 			}
 			imp.revisionsConfiguration = slices.Clone(value.Raw())
-		case name == state.RecordBackups:
+		case name == state.BackupsProperty:
 			if err := imp.importBackupTasks(ctx, value, note); err != nil {
 				return err
 			}

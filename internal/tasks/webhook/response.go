@@ -38,11 +38,11 @@ func parseFailures(body []byte, sent []subscription.Item) ([]subscription.Failur
 	}
 	sentIDs := make(map[string]string, len(sent))
 	for i := range sent {
-		sentIDs[string(docstore.Folded(sent[i].ID))] = sent[i].ID
+		sentIDs[string(docstore.FoldCase(sent[i].ID))] = sent[i].ID
 	}
 	var failed []subscription.Failure
 	for item := range list.Items() {
-		id, ok := sentIDs[string(docstore.Folded(stringField(item, "Id")))]
+		id, ok := sentIDs[string(docstore.FoldCase(stringField(item, "Id")))]
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}

@@ -52,9 +52,9 @@ type Database struct {
 type LiveDocument struct {
 	JSON string
 	// SlotPage is the data page with the row's slot. The slot holds either the row itself or, for a
-	// large row, a pointer to its overflow run. First and Last are the first and the last page that
-	// hold the row's bytes: either SlotPage, or the ends of the run.
-	SlotPage, First, Last page.No
+	// large row, a pointer to its overflow run. FirstPage and LastPage are the first and the last
+	// page that hold the row's bytes: either SlotPage, or the ends of the run.
+	SlotPage, FirstPage, LastPage page.No
 }
 
 // Shape configures the database that Build creates.
@@ -235,7 +235,7 @@ func (d *Database) openCompressor(t testing.TB) {
 // documents that tx wrote become samples. It then trains compression dictionaries on the samples.
 func (d *Database) train(t testing.TB, tx *storage.WriteTx) {
 	t.Helper()
-	if session := d.store.TakeSession(tx); session != nil {
+	if session := d.store.TakeCompressionSession(tx); session != nil {
 		session.Committed()
 		_, err := d.compressor.Train()
 		must(t, err)
@@ -305,7 +305,7 @@ func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 		t.Fatalf("row of %q, which is not a live document", id)
 	}
 	live.SlotPage = r.ID.Page()
-	live.First, live.Last = live.SlotPage, live.SlotPage
+	live.FirstPage, live.LastPage = live.SlotPage, live.SlotPage
 	p, err := tx.Page(live.SlotPage)
 	must(t, err)
 	data, err := section.ReadDataPage(p, live.SlotPage)
@@ -313,7 +313,7 @@ func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 	if _, run, ok := data.Cell(r.ID.Slot()); ok && run != 0 {
 		p, err := tx.Page(run)
 		must(t, err)
-		live.First, live.Last = run, run+page.No(page.RunLen(p))-1
+		live.FirstPage, live.LastPage = run, run+page.No(page.RunLen(p))-1
 	}
 	d.Live[id] = live
 }

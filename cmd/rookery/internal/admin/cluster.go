@@ -71,7 +71,7 @@ func newClusterCommand() *cobra.Command {
 			cli.ServerCommand("step-down URL", "Let the leader hand its role to another node", cobra.ExactArgs(1),
 				func(cmd *cobra.Command, server cli.Remote, _ []string) error {
 					return cli.PrintIfOK(cmd,
-						server.Exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil),
+						server.SendJSON(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil),
 						"the leader has stepped down")
 				})),
 		newEventsCommand(),

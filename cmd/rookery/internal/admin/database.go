@@ -56,7 +56,7 @@ func newDatabaseCommand() *cobra.Command {
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
 			newDatabaseActionCommand("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data",
 				func(ctx context.Context, db cli.Remote) error {
-					return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
+					return db.SendJSON(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
 				})),
 		newDatabaseStatsCommand(),
 		newCollectionsCommand(),
@@ -173,7 +173,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
 		}
 		var created struct{ Topology struct{ Members []string } }
-		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases",
+		err := db.Server().SendJSON(cmd.Context(), http.MethodPut, "/admin/databases",
 			cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &created)
 		// The status 409 (Conflict) can mean that another caller has created the database since the
 		// check above.
@@ -256,7 +256,7 @@ func (d *databaseInfo) checkDeletable() error {
 func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles bool) error {
 	var deleted struct{ PendingDeletes []string }
 	body := map[string]any{"DatabaseNames": []string{db.Name}, "HardDelete": !keepFiles, "FromNodes": nodes}
-	err := db.Server().Exchange(cmd.Context(), http.MethodDelete, "/admin/databases", nil, body, &deleted)
+	err := db.Server().SendJSON(cmd.Context(), http.MethodDelete, "/admin/databases", nil, body, &deleted)
 	if len(deleted.PendingDeletes) > 0 {
 		cli.Notef(cmd, "warning: node %s has not confirmed yet, and deletes its replica when it can",
 			strings.Join(deleted.PendingDeletes, ", "))
@@ -275,7 +275,7 @@ func toggleDatabase(ctx context.Context, db cli.Remote, verb string) error {
 			Reason  string
 		}
 	}
-	err := db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil,
+	err := db.Server().SendJSON(ctx, http.MethodPost, "/admin/databases/"+verb, nil,
 		map[string]any{"DatabaseNames": []string{db.Name}}, &toggled)
 	if err == nil && len(toggled.Status) == 1 && !toggled.Status[0].Success {
 		return fmt.Errorf("cannot %s database %q: %s", verb, db.Name, toggled.Status[0].Reason)
@@ -290,7 +290,7 @@ func setLockModeAction(mode string) func(context.Context, cli.Remote) error {
 		if _, err := getDatabaseInfo(ctx, db); err != nil {
 			return err
 		}
-		return db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil,
+		return db.Server().SendJSON(ctx, http.MethodPost, "/admin/databases/set-lock", nil,
 			map[string]any{"DatabaseNames": []string{db.Name}, "Mode": mode}, nil)
 	}
 }

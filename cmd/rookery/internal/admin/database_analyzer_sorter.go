@@ -77,7 +77,7 @@ func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) erro
 		return err
 	}
 	body := map[string][]namedCode{string(k) + "s": {{args[0], strings.TrimSpace(string(code))}}}
-	return cli.PrintIfOK(cmd, target.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.noun()+"s", nil, body, nil),
+	return cli.PrintIfOK(cmd, target.SendJSON(cmd.Context(), http.MethodPut, "/admin/"+k.noun()+"s", nil, body, nil),
 		"%s %q saved.", k, args[0])
 }
 
@@ -92,7 +92,7 @@ func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) e
 	if !slices.ContainsFunc(entries, hasName) {
 		return fmt.Errorf("%s %q does not exist", k.noun(), args[0])
 	}
-	if err := target.Exchange(cmd.Context(), http.MethodDelete, "/admin/"+k.noun()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
+	if err := target.SendJSON(cmd.Context(), http.MethodDelete, "/admin/"+k.noun()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
 		return err
 	}
 	if entries, err = k.list(cmd, target); slices.ContainsFunc(entries, hasName) {

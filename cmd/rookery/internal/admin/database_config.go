@@ -67,7 +67,7 @@ func newConflictSolverCommand() *cobra.Command {
 			return record.ConflictSolverConfig, err
 		},
 		Write: func(cmd *cobra.Command, db cli.Remote, c cli.Object) error {
-			return db.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/replication/conflicts/solver",
+			return db.Server().SendJSON(cmd.Context(), http.MethodPost, "/admin/replication/conflicts/solver",
 				cli.Params("name", db.Name), c, nil)
 		},
 		Change: func(cmd *cobra.Command, c cli.Object) error {

@@ -74,7 +74,7 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 // change, and does not reload.
 func waitUntilDisabled(ctx context.Context, db cli.Remote) bool {
 	for {
-		err := db.Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
+		err := db.SendJSON(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
 		if remoteErr, ok := errors.AsType[*cli.RemoteError](err); err != nil {
 			return ok && remoteErr.IsException("DatabaseDisabled")
 		}

@@ -45,7 +45,7 @@ func newReplicaCommand() *cobra.Command {
 						"Replica on node %s promoted.", tags[0])
 				})),
 		cli.Requires(access.Operate, "POST /admin/databases/reorder",
-			cli.DatabaseCommand("reorder URL/DATABASE TAG…", "Set the order in which clients prefer the members", cli.NonEmptyArgs(2, cli.Unlimited),
+			cli.DatabaseCommand("reorder URL/DATABASE TAG…", "Set the order in which clients prefer the members", cli.NonEmptyArgs(2, cli.UnlimitedArgs),
 				func(cmd *cobra.Command, db cli.Remote, tags []string) error {
 					return cli.PrintIfOK(cmd,
 						changeDatabaseGroup(cmd, db, http.MethodPost, "reorder", map[string]any{"MembersOrder": tags}),
@@ -70,7 +70,7 @@ func newReplicaCommand() *cobra.Command {
 // and their roles. route is the part of the path after /admin/databases/. The params are
 // alternating names and values of query parameters.
 func changeDatabaseGroup(cmd *cobra.Command, db cli.Remote, method, route string, body any, params ...string) error {
-	return db.Server().Exchange(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", db.Name)...), body, nil)
+	return db.Server().SendJSON(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", db.Name)...), body, nil)
 }
 
 func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {

@@ -39,11 +39,11 @@ func newTimeSeriesPolicyCommand() *cobra.Command {
 			cli.DatabaseCommand("delete URL/DATABASE COLLECTION POLICY", "Delete a rollup policy; existing rollups stay",
 				cli.NonEmptyArgs(3, 3), deletePolicy)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/timeseries/names/config",
-			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.Unlimited),
+			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.UnlimitedArgs),
 				func(cmd *cobra.Command, db cli.Remote, args []string) error {
 					body := map[string]any{"Collection": args[0], "TimeSeries": args[1], "ValueNames": args[2:], "Update": true}
 					return cli.PrintIfOK(cmd,
-						db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil),
+						db.SendJSON(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil),
 						"Value names of %q saved.", args[1])
 				})),
 	)
@@ -170,7 +170,7 @@ func newPolicySetCommand() *cobra.Command {
 				return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
 			}
 			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil),
+				db.SendJSON(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil),
 				"Policy %q of %q saved.", p.Name, args[0])
 		})
 	cmd.Flags().Var(&aggregate, "aggregate", "interval of the rollup, such as 1h, 1d or 1mo")
@@ -189,7 +189,7 @@ func deletePolicy(cmd *cobra.Command, db cli.Remote, args []string) error {
 		return fmt.Errorf("collection %q has no policy %q: 'rookery database time-series list' shows them", args[0], args[1])
 	}
 	return cli.PrintIfOK(cmd,
-		db.Exchange(cmd.Context(), http.MethodDelete, "/admin/timeseries/policy",
+		db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/timeseries/policy",
 			cli.Params("collection", args[0], "name", p.Name), nil, nil),
 		"Policy %q deleted.", p.Name)
 }

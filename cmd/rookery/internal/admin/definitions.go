@@ -117,7 +117,7 @@ func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune 
 	if prune && len(files) == 0 {
 		return nil, plan, fmt.Errorf("%s has no JSON files, so --prune would delete all definitions", folder)
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions",
+	err = db.SendJSON(cmd.Context(), http.MethodPost, "/admin/definitions",
 		cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
 	plan.writeTo(cli.TerminalSafe(cmd.OutOrStdout()))
 	return files, plan, err
@@ -154,7 +154,7 @@ func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err := cli.Confirm(cmd, "change the definitions of database %q (%s)", db.Name, plan.summary()); err != nil {
 		return err
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/admin/definitions",
+	err = db.SendJSON(cmd.Context(), http.MethodPost, "/admin/definitions",
 		cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
 	return cli.PrintIfOK(cmd, err, "Applied: %s.",
 		strings.NewReplacer("to create", "created", "to update", "updated", "to delete", "deleted").Replace(plan.summary()))

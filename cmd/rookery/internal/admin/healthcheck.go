@@ -59,11 +59,11 @@ func newHealthcheckCommand() *cobra.Command {
 			}
 			switch address.Database = cmp.Or(database, address.Database); {
 			case local: // Of the three routes, only this one needs no credentials on a secured server.
-				err = address.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
+				err = address.Remote().SendJSON(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
 			case address.Database == "":
-				err = address.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
+				err = address.Remote().SendJSON(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
 			default:
-				err = address.Remote().Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
+				err = address.Remote().SendJSON(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
 				return fmt.Errorf("%s did not respond within %v", address.Server, timeout)

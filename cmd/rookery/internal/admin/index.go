@@ -192,7 +192,7 @@ func newIndexErrorsCommand() *cobra.Command {
 // confirms each with pastVerb. It checks that all of the indexes exist before it changes any.
 // method is the HTTP method, which may be the API's nonstandard RESET.
 func newIndexChangeCommand(verb, short, method, path, pastVerb string) *cobra.Command {
-	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited),
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.UnlimitedArgs),
 		func(cmd *cobra.Command, db cli.Remote, names []string) error {
 			for _, name := range names {
 				if _, err := getIndexDefinition(cmd, db, name); err != nil {

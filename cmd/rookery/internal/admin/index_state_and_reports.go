@@ -55,7 +55,7 @@ func newIndexModeCommand(verb, choicesUsage, short, property string, choices ...
 			if err != nil {
 				return err
 			}
-			err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil,
+			err = db.SendJSON(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil,
 				cli.Object{"IndexNames": args[:1], property: value}, nil)
 			if err == nil {
 				cli.Notef(cmd, "index %s: %s set to %s", args[0], verb, args[1])
@@ -124,7 +124,7 @@ func newIndexTestCommand() *cobra.Command {
 			definitions, err := parseIndexDefinitions(text, "Test")
 			for i := 0; err == nil && i < len(definitions); i++ {
 				var result json.RawMessage
-				if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil,
+				if err = db.SendJSON(cmd.Context(), http.MethodPost, "/indexes/test", nil,
 					cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {
 					err = cli.PrintJSON(cmd, result)
 				}

@@ -81,7 +81,7 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 		if err := cli.CallJSON(cmd.Context(), http.MethodGet, server+"/admin/cluster/status", "", &placement); err != nil {
 			return err
 		}
-		lines, lastReplicaOf := placement.describeRemoval(args[1], lastProvenBackups(cmd, server))
+		lines, lastReplicaOf := placement.describeRemoval(args[1], lastPassedDrillTimes(cmd, server))
 		for _, line := range lines {
 			fmt.Fprintln(cmd.ErrOrStderr(), cli.OneLine(line))
 		}
@@ -100,10 +100,10 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// lastProvenBackups returns, for each database, the time at which a backup last passed a restore
+// lastPassedDrillTimes returns, for each database, the time at which a backup last passed a restore
 // drill, or the zero time if none has. The times are only for display, so a failed request results
 // in an empty map rather than an error.
-func lastProvenBackups(cmd *cobra.Command, server string) map[string]time.Time {
+func lastPassedDrillTimes(cmd *cobra.Command, server string) map[string]time.Time {
 	var list struct {
 		Databases []struct {
 			Name   string

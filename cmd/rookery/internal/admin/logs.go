@@ -64,7 +64,7 @@ func showOrSetLogLevel(cmd *cobra.Command, server cli.Remote, args []string) err
 			return err
 		}
 		return cli.PrintIfOK(cmd,
-			server.Exchange(cmd.Context(), http.MethodPost, path, nil, cli.Object{"Mode": mode}, nil),
+			server.SendJSON(cmd.Context(), http.MethodPost, path, nil, cli.Object{"Mode": mode}, nil),
 			"Log level set to %s until the server restarts.", args[0])
 	}
 	var resp struct{ CurrentMode string }

@@ -57,7 +57,7 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 			cli.DatabaseCommand("kill-query URL/DATABASE ID", "Kill a running query", cli.NonEmptyArgs(2, 2),
 				func(cmd *cobra.Command, db cli.Remote, args []string) error {
 					return cli.PrintIfOK(cmd,
-						db.Exchange(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil),
+						db.SendJSON(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil),
 						"Query %s killed.", args[0])
 				})),
 	)
@@ -71,7 +71,7 @@ func newOperationIDCommand(verb, short string, run func(cmd *cobra.Command, o cl
 		if _, err := strconv.ParseUint(args[0], 10, 63); err != nil {
 			return cli.Usagef("%q is not an operation ID: 'rookery operation list' shows them", args[0])
 		}
-		if err := target.Exchange(cmd.Context(), http.MethodGet, "/operations/state", cli.Params("id", args[0]), nil, nil); err != nil {
+		if err := target.SendJSON(cmd.Context(), http.MethodGet, "/operations/state", cli.Params("id", args[0]), nil, nil); err != nil {
 			return cli.ReplaceNotFound(err,
 				"operation %s does not exist here: use the URL with which 'rookery operation list' shows it", args[0])
 		}

@@ -133,7 +133,7 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 	} else if !existed {
 		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
 	}
-	if err := target.Exchange(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, overrides, nil); err != nil {
+	if err := target.SendJSON(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, overrides, nil); err != nil {
 		return err
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {

@@ -111,8 +111,8 @@ func NonEmptyArgs(minArgs, maxArgs int) cobra.PositionalArgs {
 	}
 }
 
-// Unlimited is the maximum argument count of a command that takes a list.
-const Unlimited = math.MaxInt
+// UnlimitedArgs is the maximum argument count of a command that takes a list.
+const UnlimitedArgs = math.MaxInt
 
 // ReadKeyFile reads and validates an encryption key, and returns it in base64.
 func ReadKeyFile(cmd *cobra.Command, name string) (string, error) {

@@ -77,7 +77,7 @@ func (c Configuration) Command(extraHelp string) *cobra.Command {
 			return current, err
 		}
 		c.Write = func(cmd *cobra.Command, db Remote, changed Object) error {
-			return db.Exchange(cmd.Context(), http.MethodPost, "/admin"+c.Path, nil, changed, nil)
+			return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+c.Path, nil, changed, nil)
 		}
 	}
 	cmd := WithOutput(DatabaseCommand(c.Verb+" URL/DATABASE", c.Short, cobra.ExactArgs(1), c.run))

@@ -60,7 +60,7 @@ func (p OperationProgress) Counts() (done, total int64) {
 // Start starts the operation and returns its ID.
 func (o Operation) Start(ctx context.Context) (string, error) {
 	var started struct{ OperationID json.Number }
-	err := o.Remote.Exchange(ctx, cmp.Or(o.Method, http.MethodPost), o.Path, o.Params, o.Body, &started)
+	err := o.Remote.SendJSON(ctx, cmp.Or(o.Method, http.MethodPost), o.Path, o.Params, o.Body, &started)
 	return started.OperationID.String(), err
 }
 
@@ -125,5 +125,5 @@ func (o Operation) poll(ctx context.Context, idParams url.Values, progress *Prog
 // Cancel asks the server to cancel an operation. The query parameters in idParams contain the
 // operation's ID.
 func (o Operation) Cancel(ctx context.Context, idParams url.Values) error {
-	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), idParams, nil, nil)
+	return o.Remote.SendJSON(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), idParams, nil, nil)
 }

@@ -55,11 +55,11 @@ func (r Remote) OperationError(ctx context.Context, id string, fallback error) e
 
 // Get sends a GET request and decodes the response into result, which may be nil.
 func (r Remote) Get(ctx context.Context, path string, params url.Values, result any) error {
-	return r.Exchange(ctx, http.MethodGet, path, params, nil, result)
+	return r.SendJSON(ctx, http.MethodGet, path, params, nil, result)
 }
 
-// Exchange sends body as JSON and decodes the response into result. Both may be nil.
-func (r Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, result any) error {
+// SendJSON sends body as JSON and decodes the response into result. Both may be nil.
+func (r Remote) SendJSON(ctx context.Context, method, path string, params url.Values, body, result any) error {
 	var content io.Reader
 	contentType := ""
 	if body != nil {

@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Finish prepares a complete command tree for execution. It adds the commands "help" and
-// "completion", installs the usage checks, and completes each help text with examples and the
+// FinalizeCommandTree prepares a complete command tree for execution. It adds the commands "help"
+// and "completion", installs the usage checks, and completes each help text with examples and the
 // required permission. Call it once, after all commands are added.
-func Finish(root *cobra.Command) {
+func FinalizeCommandTree(root *cobra.Command) {
 	root.SilenceUsage = true
 	root.SilenceErrors = true
 	addBuiltinCommands(root)

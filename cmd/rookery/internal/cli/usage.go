@@ -33,7 +33,7 @@ func IsUsageError(err error) bool { return fault.Of(err) == fault.Invalid }
 // groupAnnotation marks a command that only holds subcommands.
 const groupAnnotation = "group"
 
-// IsGroup reports whether cmd only holds subcommands. It is valid after [Finish].
+// IsGroup reports whether cmd only holds subcommands. It is valid after [FinalizeCommandTree].
 func IsGroup(cmd *cobra.Command) bool { return cmd.Annotations[groupAnnotation] != "" }
 
 // installUsageChecks makes cmd and all of its descendants validate the command line before any work

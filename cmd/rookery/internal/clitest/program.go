@@ -21,7 +21,7 @@ func NewProgram(constructors ...func() []*cobra.Command) Program {
 		for _, newCommands := range constructors {
 			root.AddCommand(newCommands()...)
 		}
-		cli.Finish(root)
+		cli.FinalizeCommandTree(root)
 		return root
 	}
 }

@@ -102,7 +102,7 @@ func putCompareExchange(cmd *cobra.Command, db cli.Remote, args []string) (err e
 		v.Value.Object, _ = json.Marshal(args[1]) // Marshaling a string cannot fail.
 	}
 	var resp compareExchangeValue
-	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg",
+	if err := db.SendJSON(cmd.Context(), http.MethodPut, "/cmpxchg",
 		cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &resp); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func deleteCompareExchange(cmd *cobra.Command, db cli.Remote, args []string) err
 		v.Index, _ = cmd.Flags().GetUint64("index")
 	}
 	var resp compareExchangeValue
-	if err := db.Exchange(cmd.Context(), http.MethodDelete, "/cmpxchg",
+	if err := db.SendJSON(cmd.Context(), http.MethodDelete, "/cmpxchg",
 		cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &resp); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func newIdentityCommand() *cobra.Command {
 			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2),
 				func(cmd *cobra.Command, db cli.Remote, args []string) error {
 					var resp struct{ NewIdentityValue int64 }
-					err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &resp)
+					err := db.SendJSON(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &resp)
 					return cli.PrintIfOK(cmd, err, "%d", resp.NewIdentityValue)
 				})),
 	)
@@ -176,7 +176,7 @@ func setIdentity(cmd *cobra.Command, db cli.Remote, args []string) error {
 	}
 	var resp struct{ NewSeedValue uint64 }
 	params := cli.Params("name", args[0], "value", fmt.Sprint(value), "force", cmd.Flag("force").Value.String())
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/seed", params, nil, &resp); err != nil {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/identity/seed", params, nil, &resp); err != nil {
 		return err
 	}
 	if resp.NewSeedValue != value {

@@ -34,10 +34,10 @@ func newDocumentCommand() *cobra.Command {
 		newPatchByQueryCommand(),
 		newDeleteByQueryCommand(),
 		cli.Requires(access.ReadDatabase, "POST /databases/{db}/docs",
-			cli.DatabaseCommand("get URL/DATABASE ID…", "Print documents as JSON", cli.NonEmptyArgs(2, cli.Unlimited), getDocuments)),
+			cli.DatabaseCommand("get URL/DATABASE ID…", "Print documents as JSON", cli.NonEmptyArgs(2, cli.UnlimitedArgs), getDocuments)),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs",
 			cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete documents, all or none",
-				cli.NonEmptyArgs(2, cli.Unlimited), deleteDocuments)),
+				cli.NonEmptyArgs(2, cli.UnlimitedArgs), deleteDocuments)),
 		newAttachmentCommand(),
 		newCounterCommand(),
 		newTimeSeriesCommand(),
@@ -69,7 +69,7 @@ type metadataEnvelope struct {
 // exist.
 func loadDocuments(cmd *cobra.Command, db cli.Remote, ids []string, params url.Values) ([]json.RawMessage, error) {
 	var resp struct{ Results []json.RawMessage }
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &resp); err != nil {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &resp); err != nil {
 		return nil, cli.ReplaceNotFound(err, "document %q does not exist", ids[0])
 	}
 	for i, id := range ids {
@@ -109,7 +109,7 @@ func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 	for i, id := range ids {
 		commands[i] = cli.Object{"Type": "DELETE", "Id": id}
 	}
-	err := db.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil)
+	err := db.SendJSON(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil)
 	for _, id := range ids {
 		err = cli.PrintIfOK(cmd, err, "Document %q deleted.", id)
 	}
@@ -186,7 +186,7 @@ ID that ends with / or |. For many documents, use "rookery import".`))
 func storeDocument(cmd *cobra.Command, db cli.Remote, id string, doc json.RawMessage, expectedChangeVector *string) (string, error) {
 	var resp struct{ Results []metadata }
 	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expectedChangeVector, "Document": doc}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}},
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}},
 		&resp); err != nil || len(resp.Results) == 0 {
 		return id, err
 	}

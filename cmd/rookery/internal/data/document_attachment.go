@@ -45,7 +45,7 @@ func newAttachmentCommand() *cobra.Command {
 						return err
 					}
 					return cli.PrintIfOK(cmd,
-						db.Exchange(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil),
+						db.SendJSON(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil),
 						"Attachment %q deleted.", args[1])
 				})),
 	)

@@ -101,7 +101,7 @@ func newResolveCommand() *cobra.Command {
 			}
 			if doc == nil {
 				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil),
+					db.SendJSON(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil),
 					"Conflict in %q resolved: the document was deleted.", args[0])
 			}
 			_, err = storeDocument(cmd, db, args[0], *doc, nil)

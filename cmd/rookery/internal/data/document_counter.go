@@ -62,7 +62,7 @@ func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter,
 func changeCounter(cmd *cobra.Command, db cli.Remote, id string, change cli.Object) (int64, error) {
 	var resp struct{ Counters []remoteCounter }
 	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{change}}}}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/counters", nil, body, &resp); err != nil || len(resp.Counters) == 0 {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/counters", nil, body, &resp); err != nil || len(resp.Counters) == 0 {
 		return 0, err
 	}
 	return resp.Counters[0].TotalValue, nil

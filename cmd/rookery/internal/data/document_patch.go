@@ -61,7 +61,7 @@ func newDocumentPatchCommand() *cobra.Command {
 			}
 			var resp patchResult
 			params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
-			err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
+			err = db.SendJSON(cmd.Context(), http.MethodPatch, "/docs", params,
 				cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &resp)
 			switch resp.printScriptOutput(cmd); {
 			case err != nil:
@@ -153,7 +153,7 @@ func newPatchByQueryCommand() *cobra.Command {
 					Patched      *patchResult
 				}
 				runPreview := func() (int64, error) {
-					err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
+					err := db.SendJSON(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
 					return preview.TotalResults, err
 				}
 				if !flags.dryRun {
@@ -182,7 +182,7 @@ func newDeleteByQueryCommand() *cobra.Command {
 						"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
 						"WaitForNonStaleResults": !flags.allowStale,
 					}
-					err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
+					err := db.SendJSON(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
 					return resp.TotalResults, err
 				}
 				if flags.dryRun {

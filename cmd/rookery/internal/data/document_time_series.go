@@ -86,7 +86,7 @@ func newTimeSeriesGetCommand() *cobra.Command {
 func newTimeSeriesAppendCommand() *cobra.Command {
 	var timestamp cli.TimeFlag
 	var tag string
-	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.Unlimited),
+	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.UnlimitedArgs),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			var values []float64
 			for _, text := range args[2:] {
@@ -107,7 +107,7 @@ func newTimeSeriesAppendCommand() *cobra.Command {
 				entriesProperty = "Increments"
 			}
 			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
+				db.SendJSON(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
 					cli.Object{"Name": args[1], entriesProperty: []cli.Object{entry}}, nil),
 				"Entry saved.")
 		})
@@ -134,7 +134,7 @@ func newTimeSeriesDeleteCommand() *cobra.Command {
 				}
 				body := cli.Object{"Name": args[1], "Deletes": []*timeRange{&r}}
 				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil),
+					db.SendJSON(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil),
 					"Entries deleted: %d.", count)
 			}))))
 }

@@ -133,9 +133,9 @@ type importFile struct {
 	size     int64 // size in bytes of a regular file, which can be read twice; 0 for a stream
 	isStream bool  // standard input or a pipe, whose name does not identify its content
 
-	// retyped lists the CSV columns whose first rows suggest a different type than the whole file
-	// does.
-	retyped []dump.Column
+	// retypedColumns lists the CSV columns whose first rows suggest a different type than the whole
+	// file does.
+	retypedColumns []dump.Column
 }
 
 // resolveFiles checks all named files, chooses their sources (see importFile.source), and gives the

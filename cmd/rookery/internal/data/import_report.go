@@ -29,7 +29,7 @@ const (
 // printImportReport prints the outcome of an import. Warnings come last, so that the user notices
 // them.
 func printImportReport(w io.Writer, file importFile, r *importReport) {
-	for _, c := range file.retyped {
+	for _, c := range file.retypedColumns {
 		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
 	}
 	for _, note := range r.Notes {
@@ -155,8 +155,8 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 	if len(r.Columns) > 0 {
 		fmt.Fprintln(table, "\nCOLUMN\tFIELD\tTYPE\tEMPTY\tSAMPLES\tWHY")
 		for _, c := range r.Columns {
-			if i := slices.IndexFunc(file.retyped, func(other dump.Column) bool { return other.Header == c.Header }); i >= 0 {
-				c.Reason = retypedReason(file.retyped[i])
+			if i := slices.IndexFunc(file.retypedColumns, func(other dump.Column) bool { return other.Header == c.Header }); i >= 0 {
+				c.Reason = retypedReason(file.retypedColumns[i])
 			}
 			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", cli.OneLine(c.Header), cli.OneLine(c.Name), c.Type, c.Empty,
 				cli.Truncate(cli.OneLine(strings.Join(c.Samples, " | "))), cli.OneLine(c.Reason))

@@ -68,8 +68,8 @@ func (r *importRun) importOne(ctx context.Context, file importFile, remaining []
 	}
 	if file.size > 0 && !r.flags.singlePass {
 		err = r.withFile(file, "read", func(content *progressReader) error {
-			file.retyped, err = transfer.RetypedColumns(ctx, content, o.Read)
-			for _, c := range file.retyped {
+			file.retypedColumns, err = transfer.RetypedColumns(ctx, content, o.Read)
+			for _, c := range file.retypedColumns {
 				params.Add("column", c.Header+"="+c.Suggested.String())
 			}
 			return err

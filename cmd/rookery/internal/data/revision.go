@@ -119,7 +119,7 @@ func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if meta.isDeletion() {
 		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], meta.ID)
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil,
+	err = db.SendJSON(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil,
 		cli.Object{"IdToChangeVector": cli.Object{meta.ID: meta.ChangeVector}}, nil)
 	return cli.PrintIfOK(cmd, err, "Document %q restored to its version of %s.", meta.ID, meta.LastModified)
 }
@@ -219,13 +219,13 @@ func newEnforceCommand() *cobra.Command {
 func newRevisionDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/revisions",
-		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete the revisions of documents", cli.NonEmptyArgs(2, cli.Unlimited),
+		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete the revisions of documents", cli.NonEmptyArgs(2, cli.UnlimitedArgs),
 			func(cmd *cobra.Command, db cli.Remote, ids []string) error {
 				if err := cli.Confirm(cmd, "delete revisions of %s for good", strings.Join(ids, ", ")); err != nil {
 					return err
 				}
 				var result struct{ TotalDeletes int64 }
-				err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil,
+				err := db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/revisions", nil,
 					cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
 				return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.TotalDeletes)
 			}))))

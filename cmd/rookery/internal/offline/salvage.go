@@ -140,7 +140,7 @@ func (s *salvager) salvageAll(dir, outDir string) error {
 	damaged, failedCount := false, 0
 	for _, subdir := range subdirs {
 		report, err := s.salvageOne(path.Join(dir, subdir), path.Join(outDir, subdir))
-		if keyErr, ok := errors.AsType[*salvage.KeyError](err); ok && keyErr.Plain && subdir != "" {
+		if keyErr, ok := errors.AsType[*salvage.KeyError](err); ok && keyErr.NotEncrypted && subdir != "" {
 			plain := *s
 			plain.encryption = nil // This database is not encrypted; the key is meant for the others.
 			report, err = plain.salvageOne(path.Join(dir, subdir), path.Join(outDir, subdir))

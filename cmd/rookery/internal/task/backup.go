@@ -53,7 +53,7 @@ func newBackupCommand() *cobra.Command {
 			newScheduleToggleCommand("disable", "Disable a schedule", true)),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
 			newScheduleActionCommand("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db cli.Remote, id string) error {
-				if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
+				if err := db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/tasks",
 					url.Values{"id": {id}, "type": {"Backup"}}, nil, nil); err != nil {
 					return err
 				}
@@ -85,7 +85,7 @@ func newScheduleActionCommand(verb, short string, action func(cmd *cobra.Command
 func newScheduleToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newScheduleActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil); err != nil {
+		if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil); err != nil {
 			return err
 		}
 		_, err := fmt.Fprintf(cmd.OutOrStdout(), "Schedule %sd.\n", verb)

@@ -125,7 +125,7 @@ func (f *scheduleFlags) createOrReplaceSchedule(cmd *cobra.Command, db cli.Remot
 		}
 		body["TaskId"], outcome = existing.TaskID, "replaced"
 	}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], outcome)

@@ -26,7 +26,7 @@ func newServerWideCommand() *cobra.Command {
 	}, `Each database, also one that is created later, gets its own subfolder. "rookery backup status" shows the state of its backups.`)
 	var f scheduleFlags
 	var excluded []string
-	schedule := cli.ServerCommand("schedule URL NAME TARGET...", "Create or replace a schedule for all databases", cli.NonEmptyArgs(3, cli.Unlimited),
+	schedule := cli.ServerCommand("schedule URL NAME TARGET...", "Create or replace a schedule for all databases", cli.NonEmptyArgs(3, cli.UnlimitedArgs),
 		func(cmd *cobra.Command, server cli.Remote, args []string) error {
 			body, err := f.scheduleDefinition(cmd, server, args[0], args[1:])
 			if err != nil {
@@ -41,7 +41,7 @@ func newServerWideCommand() *cobra.Command {
 			}
 			body["ExcludedDatabases"] = excluded
 			return cli.PrintIfOK(cmd,
-				server.Exchange(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
+				server.SendJSON(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
 				"Schedule %q saved.", args[0])
 		})
 	f.register(schedule)
@@ -100,7 +100,7 @@ func newServerWideActionCommand(verb, short, method, route string) *cobra.Comman
 		if method == http.MethodPost {
 			params.Set("disable", strconv.FormatBool(verb == "disable"))
 		}
-		return cli.PrintIfOK(cmd, server.Exchange(cmd.Context(), method, serverWidePath+route, params, nil, nil),
+		return cli.PrintIfOK(cmd, server.SendJSON(cmd.Context(), method, serverWidePath+route, params, nil, nil),
 			"Schedule %q %sd.", args[0], verb)
 	})
 }

@@ -191,7 +191,7 @@ func newBackupPointsCommand() *cobra.Command {
 			}
 			var text json.RawMessage
 			var points restorePoints
-			if err := remote.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
+			if err := remote.Server().SendJSON(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
 				return err
 			}
 			if err := json.Unmarshal(text, &points); err != nil {

@@ -43,7 +43,7 @@ func newConnectionStringCommand() *cobra.Command {
 			newConnectionStringActionCommand("delete", "Delete a connection string that no task uses",
 				func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
 					return cli.PrintIfOK(cmd,
-						db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil),
+						db.SendJSON(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil),
 						"Connection string %q deleted.", name)
 				})),
 	)
@@ -123,7 +123,7 @@ func testConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) 
 	}
 	params := cli.Params("name", name, "type", kind, "taskType", cmd.Flag("for").Value.String(), "allowNonEncrypted",
 		cmd.Flag("allow-non-encrypted").Value.String())
-	if err := db.Exchange(cmd.Context(), http.MethodPost, connectionStringsPath+"/test", params, nil, &report); err != nil {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, connectionStringsPath+"/test", params, nil, &report); err != nil {
 		return err
 	}
 	if !report.Reachable {

@@ -91,7 +91,7 @@ func newConnectionStringPutCommand() *cobra.Command {
 			if err := c.Validate(); err != nil {
 				return cli.Usagef("%v", err)
 			}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil),
+			return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil),
 				"Connection string %q saved: %s", c.Name, c.Location())
 		})
 	cmd.Long = "Create or replace a connection string, without connecting. Tasks that use it start again with it.\n\n" +

@@ -132,7 +132,7 @@ func newDeadLetterChangeCommand(kind deadLetterKind, verb, short, label string) 
 			selection = map[string]any{"All": true}
 		}
 		var result struct{ Count int64 }
-		err := db.Exchange(cmd.Context(), http.MethodPost, path, url.Values{"name": {name}}, selection, &result)
+		err := db.SendJSON(cmd.Context(), http.MethodPost, path, url.Values{"name": {name}}, selection, &result)
 		return cli.PrintIfOK(cmd, err, "%s: %d.", label, result.Count)
 	}
 	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), change)

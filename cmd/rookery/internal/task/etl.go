@@ -215,7 +215,7 @@ func newETLResetCommand() *cobra.Command {
 		if transform != "" {
 			subject = fmt.Sprintf("Transform %q of %s", transform, subject)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil),
+		return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), "RESET", "/admin/etl", params, nil, nil),
 			"%s starts again from %s.", subject, cmp.Or(from, "the beginning"))
 	})
 	cmd.Flags().StringVar(&transform, "transform", "", "reset only the transform with this `name`")
@@ -228,7 +228,7 @@ func newETLDeleteCommand() *cobra.Command {
 		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays",
 			func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
 				params := url.Values{"id": {strconv.FormatUint(task.TaskID, 10)}, "type": {task.TaskType}}
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
+				return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
 					"ETL task %q deleted.", task.TaskName)
 			}))
 }

@@ -138,10 +138,10 @@ func newETLPutCommand() *cobra.Command {
 					return err
 				}
 				if id == 0 {
-					return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", nil, def, nil),
+					return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodPut, "/admin/etl", nil, def, nil),
 						"ETL task %q created.", args[0])
 				}
-				err = db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
+				err = db.SendJSON(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
 				return cli.PrintIfOK(cmd, err,
 					"ETL task %q changed. It continues from its position; rookery etl reset sends all documents again.", args[0])
 			})))

@@ -68,7 +68,7 @@ func newETLTestCommand() *cobra.Command {
 			request := etlObject{
 				"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted,
 			}
-			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
+			if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
 				return err
 			}
 			var resp struct{ Results []etlDryRunResult }
@@ -175,7 +175,7 @@ func newETLCheckCommand() *cobra.Command {
 						Missing                                   []string
 					}
 				}
-				if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &resp); err != nil {
+				if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &resp); err != nil {
 					return err
 				}
 				w := cli.TerminalSafe(cmd.OutOrStdout())

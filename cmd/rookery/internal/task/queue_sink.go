@@ -150,7 +150,7 @@ func newQueueSinkDeleteCommand() *cobra.Command {
 				return fmt.Errorf("there is no queue sink %q", args[0])
 			}
 			params := url.Values{"id": {strconv.FormatUint(id, 10)}, "type": {"QueueSink"}}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
+			return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
 				"Queue sink %q deleted.", args[0])
 		}))
 }

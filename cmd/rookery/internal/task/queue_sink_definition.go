@@ -114,7 +114,7 @@ func newQueueSinkPutCommand() *cobra.Command {
 			if def["Disabled"] == true {
 				outcome += ". It is paused until rookery task resume"
 			}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil),
+			return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil),
 				"Queue sink %q %s.", args[0], outcome)
 		})
 	cmd.Flags().BoolVar(&disabled, "disabled", false, "leave it paused, so that it takes no messages yet")
@@ -146,7 +146,7 @@ func newQueueSinkTestCommand() *cobra.Command {
 				"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": messageID, "Key": key,
 				"Headers": headers, "Tombstone": tombstone,
 			}
-			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
+			if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
 				return err
 			}
 			return result.printOrFail(cmd)

@@ -158,7 +158,7 @@ func newReplicationDeleteCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
+			if err := db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/tasks",
 				url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
 				return err
 			}

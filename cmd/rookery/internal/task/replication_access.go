@@ -105,7 +105,7 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 // paths in f.
 func (f *grantFlags) registerCertificate(cmd *cobra.Command, db cli.Remote, hub, certificate string) error {
 	f.CertificateBase64 = certificate
-	return db.Exchange(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
+	return db.SendJSON(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
 }
 
 func (f *grantFlags) registerCertificateFile(cmd *cobra.Command, db cli.Remote, hub string) error {
@@ -135,7 +135,7 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, hu
 	config := sinkConfig{Format: sinkConfigFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(hubMode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }
 	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil,
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil,
 		&generated); err != nil {
 		return err
 	}
@@ -245,7 +245,7 @@ func newHubRevokeCommand() *cobra.Command {
 					return fmt.Errorf("hub %s has no access %q: 'rookery replication hub access' shows the names", args[0], args[1])
 				}
 				for _, a := range found {
-					if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath,
+					if err := db.SendJSON(cmd.Context(), http.MethodDelete, hubAccessPath,
 						url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
 						return err
 					}

@@ -70,7 +70,7 @@ func newHubCreateCommand() *cobra.Command {
 		if node != "" {
 			hub["MentorNode"] = node
 		}
-		if err := db.Exchange(cmd.Context(), http.MethodPut, hubPath, nil, hub, nil); err != nil {
+		if err := db.SendJSON(cmd.Context(), http.MethodPut, hubPath, nil, hub, nil); err != nil {
 			return err
 		}
 		outcome, nextStep := "created", " Connect a sink with 'rookery replication sink add'."

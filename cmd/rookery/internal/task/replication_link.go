@@ -142,7 +142,7 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, task linkTask) error 
 	if f.node != "" {
 		task.definition["MentorNode"] = f.node
 	}
-	if err := db.Exchange(cmd.Context(), http.MethodPost, task.path, nil, map[string]any{task.property: task.definition}, nil); err != nil {
+	if err := db.SendJSON(cmd.Context(), http.MethodPost, task.path, nil, map[string]any{task.property: task.definition}, nil); err != nil {
 		if createdConnectionString {
 			err = errors.Join(err, deletePeerConnectionString(cmd, db, name))
 		}
@@ -186,11 +186,11 @@ func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name 
 			name)
 	}
 	peer.Name, peer.Type = name, "Raven"
-	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, peer, nil)
+	return isNew, db.SendJSON(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, peer, nil)
 }
 
 func deletePeerConnectionString(cmd *cobra.Command, db cli.Remote, name string) error {
-	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings",
+	return db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/connection-strings",
 		url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
 }
 

@@ -136,7 +136,7 @@ func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body 
 	body["Ids"], body["Collection"], body["Into"], body["Preview"], body["OnlyMissing"] = f.ids, f.collection, db.Name, f.preview, f.onlyMissing
 	if f.preview {
 		var preview json.RawMessage
-		if err := db.Server().Exchange(cmd.Context(), http.MethodPost, path, nil, body, &preview); err != nil {
+		if err := db.Server().SendJSON(cmd.Context(), http.MethodPost, path, nil, body, &preview); err != nil {
 			return err
 		}
 		return cli.PrintRows(cmd.OutOrStdout(), "ndjson", []json.RawMessage{cli.EscapeControls(preview)})
@@ -164,7 +164,7 @@ func newResumeRestoredCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all tasks that a restore has paused", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 			var result struct{ Resumed []string }
-			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
+			if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
 				return err
 			}
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "Resumed tasks: %s.\n", cli.OneLine(cli.JoinOrNone(result.Resumed)))

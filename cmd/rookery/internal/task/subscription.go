@@ -136,7 +136,7 @@ func newSubscriptionDeleteCommand() *cobra.Command {
 				return err
 			}
 			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil),
+				db.SendJSON(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil),
 				"Subscription %q deleted.", name)
 		}))
 }
@@ -144,7 +144,7 @@ func newSubscriptionDeleteCommand() *cobra.Command {
 func newSubscriptionToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newSubscriptionActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, name string) error {
 		params := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disable)}}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil),
+		return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil),
 			"Subscription %q %sd.", name, verb)
 	})
 }
@@ -159,7 +159,7 @@ func newSubscriptionDropCommand() *cobra.Command {
 			}
 			params["workerId"], subject = []string{worker}, fmt.Sprintf("Worker %q", worker)
 		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil),
+		return cli.PrintIfOK(cmd, db.SendJSON(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil),
 			"%s of subscription %q disconnected.", subject, name)
 	})
 	cmd.Flags().StringVar(&worker, "worker", "", "disconnect only the worker with this `ID`")

@@ -112,7 +112,7 @@ func newSubscriptionCreateCommand() *cobra.Command {
 					definition["Webhook"] = webhook
 				}
 				var resp struct{ Name string }
-				err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &resp)
+				err = db.SendJSON(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &resp)
 				return cli.PrintIfOK(cmd, err, "Subscription %q created.", resp.Name)
 			})))
 }
@@ -152,7 +152,7 @@ func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error 
 		maps.Copy(merged, webhook)
 		definition["Webhook"] = merged
 	}
-	err = db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/update", nil, definition, nil)
+	err = db.SendJSON(cmd.Context(), http.MethodPost, "/subscriptions/update", nil, definition, nil)
 	if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotModified {
 		return cli.PrintIfOK(cmd, nil, "Subscription %q is unchanged.", args[0])
 	}

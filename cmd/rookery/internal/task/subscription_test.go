@@ -82,9 +82,9 @@ func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 	db, err := cli.ParseDatabaseURL(address)
 	clitest.Must(t, err)
 	var batch struct{ Batch string }
-	clitest.Must(t, db.Exchange(t.Context(), http.MethodPost, "/subscriptions/next", map[string][]string{"name": {name}, "wait": {"30"}}, nil, &batch))
+	clitest.Must(t, db.SendJSON(t.Context(), http.MethodPost, "/subscriptions/next", map[string][]string{"name": {name}, "wait": {"30"}}, nil, &batch))
 	failed := json.RawMessage(`{"Failed":[{"Id":"herons/1","Error":"too\u001b[2J light"},{"Id":"herons/2","Error":"no"}]}`)
-	clitest.Must(t, db.Exchange(t.Context(), http.MethodPost, "/subscriptions/ack", map[string][]string{"name": {name}, "batch": {batch.Batch}}, failed, nil))
+	clitest.Must(t, db.SendJSON(t.Context(), http.MethodPost, "/subscriptions/ack", map[string][]string{"name": {name}, "batch": {batch.Batch}}, failed, nil))
 	wantSubscriptionMatch(`herons/1 +1 .* too \[2J light`, "dead-letters", "-o", "table")
 	wantSubscriptionMatch(`Showing 1 of 2. Continue with --start 1`, "dead-letters", "--limit", "1")
 	wantSubscriptionMatch(`^error: pass either`, "retry")

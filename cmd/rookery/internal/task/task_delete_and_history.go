@@ -21,7 +21,7 @@ func newTaskDeleteCommand() *cobra.Command {
 				return err
 			}
 			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil),
+				db.SendJSON(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil),
 				"Task %s deleted.", t.Name)
 		})
 	cmd.Long = cmd.Short + ", with its position and its dead letters.\nWhat it has sent or written stays, and so does its connection string."

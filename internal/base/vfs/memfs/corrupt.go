@@ -39,7 +39,7 @@ func (f *FS) Corrupt(name string, modify func([]byte) []byte) {
 	n, err := f.find(name)
 	invariant.Assert(err == nil && !n.isDir, "cannot corrupt %q: not a file", name)
 	bytes := modify(slices.Clone(n.current.bytes))
-	f.disk.used += int64(len(bytes)) - n.size
+	f.disk.usedBytes += int64(len(bytes)) - n.size
 	n.size = int64(len(bytes))
 	n.current.resize(n.size)
 	n.current.write(bytes, 0)

@@ -103,7 +103,7 @@ func (c crash) copyNode(result *disk, n *node, entries map[*node]map[string]*nod
 		copied.synced = copied.current.share()
 	}
 	result.nodes[copied.id] = copied
-	result.used += copied.size
+	result.usedBytes += copied.size
 	return copied
 }
 
@@ -173,7 +173,7 @@ func (c crash) survivingContent(n *node) content {
 		switch {
 		case w.shrinks:
 			result.resize(min(w.size, int64(len(result.bytes))))
-		case w.through:
+		case w.writeThrough:
 			result.write(w.data, w.off)
 		case w.data != nil:
 			p.writeSurvivingUnits(&result, w, i)

@@ -52,7 +52,7 @@ func (p *crashPlan) drawLengthPrefix(writes []pendingWrite) int {
 		if w.shrinks {
 			afterLastShrink = i + 1
 		}
-		if w.through {
+		if w.writeThrough {
 			countMin = afterLastShrink
 		}
 	}
@@ -93,7 +93,7 @@ func sizeAfter(fileBytes int64, writes []pendingWrite, lengthPrefix, writesEnd i
 		if w.shrinks {
 			durableEnd = 0
 		}
-		if w.through {
+		if w.writeThrough {
 			durableEnd = max(durableEnd, w.off+int64(len(w.data)))
 		}
 	}

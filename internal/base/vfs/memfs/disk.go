@@ -12,11 +12,11 @@ import (
 // It is a deterministic state machine, so a recorded run can be replayed. It validates nothing;
 // callers of apply must check an operation first.
 type disk struct {
-	root    *node
-	nodes   map[int]*node // by ID
-	lastID  int
-	used    int64       // total size of all files
-	pending []dirChange // directory changes that are not durable yet, oldest first
+	root      *node
+	nodes     map[int]*node // by ID
+	lastID    int
+	usedBytes int64       // total size of all files
+	pending   []dirChange // directory changes that are not durable yet, oldest first
 
 	readable bool // whether node.current is maintained; false for a disk that only replays a recording
 	// whether the durable state is maintained; false with WithoutCrashTracking, and for the live disk of
@@ -77,7 +77,7 @@ func (d *disk) applyFileChange(n *node, op *Op) {
 		n.addPending(w, op.Through)
 	}
 	if n.parent != nil {
-		d.used += w.size - n.size
+		d.usedBytes += w.size - n.size
 	}
 	n.size = w.size
 }
@@ -134,7 +134,7 @@ func (d *disk) move(op *Op) {
 // markUnlinked records that n is no longer in the tree, and no longer counts as used space. The
 // caller removes or replaces its directory entry. Open files can continue to use n.
 func (d *disk) markUnlinked(n *node) {
-	d.used -= n.size
+	d.usedBytes -= n.size
 	n.parent = nil
 }
 

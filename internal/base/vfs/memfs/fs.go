@@ -78,7 +78,7 @@ func (f *FS) SetSizeBytesMax(n int64) {
 func (f *FS) UsedBytes() int64 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.disk.used
+	return f.disk.usedBytes
 }
 
 // execute assigns op its sequence number, applies it to the disk and appends it to f.ops. It fails
@@ -399,5 +399,5 @@ func (f *FS) freeBytes() int64 {
 	if f.sizeBytesMax == 0 {
 		return math.MaxInt64
 	}
-	return f.sizeBytesMax - f.disk.used
+	return f.sizeBytesMax - f.disk.usedBytes
 }

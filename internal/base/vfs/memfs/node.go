@@ -21,11 +21,11 @@ type node struct {
 
 // A pendingWrite is a change to a file that is not yet part of node.synced.
 type pendingWrite struct {
-	off     int64
-	data    []byte // nil if only the length changes
-	size    int64  // length of the file after the change
-	shrinks bool   // the change made the file shorter
-	through bool   // a write-through write: durable, although earlier writes may not be
+	off          int64
+	data         []byte // nil if only the length changes
+	size         int64  // length of the file after the change
+	shrinks      bool   // the change made the file shorter
+	writeThrough bool   // a write-through write: durable, although earlier writes may not be
 }
 
 func newDirectory(id int) *node {
@@ -72,7 +72,7 @@ func (n *node) addPending(w pendingWrite, through bool) {
 		n.synced.write(w.data, w.off)
 		return
 	}
-	w.through = through
+	w.writeThrough = through
 	n.writes = append(n.writes, w)
 }
 

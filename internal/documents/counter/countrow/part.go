@@ -143,7 +143,7 @@ func (ps Parts) Merge(other Parts) Parts {
 // contain the additions that such a delete removed.
 func mergePart(a, b Part) Part {
 	newer, laterDelete := a, a
-	if b.Last > a.Last && !mutation.Is(mutation.LoseMerged) {
+	if b.Last > a.Last && !mutation.Is(mutation.LoseMergedIncrement) {
 		newer = b
 	}
 	if b.Removed > a.Removed {

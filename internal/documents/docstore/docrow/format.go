@@ -20,10 +20,10 @@ package docrow
 // Revision rows have the same fields as document rows. Their first field ends in a zero byte,
 // because the etag follows it in the primary key.
 //
-// A row of RemovedKind records that a revision was explicitly removed, so that the other replicas
-// remove it too (see removal_record.go in package docstore). In its first field, the zero byte is
-// followed by 16 bytes of the SHA-256 hash of the revision's change vector. Its body holds that
-// vector, a zero byte, an 8-byte time and a second change vector. The time belongs to the
+// A row of RemovalRecordKind records that a revision was explicitly removed, so that the other
+// replicas remove it too (see removal_record.go in package docstore). In its first field, the zero
+// byte is followed by 16 bytes of the SHA-256 hash of the revision's change vector. Its body holds
+// that vector, a zero byte, an 8-byte time and a second change vector. The time belongs to the
 // document's oldest revision on the removing replica, and the second vector merges all versions of
 // the document that this replica had. Other replicas also remove the revisions from before that
 // time whose version the second vector contains, because the removing replica had already dropped
@@ -49,14 +49,14 @@ const (
 const flagsBytes = 4
 
 // The row kinds. Every row has its kind in its header, where it identifies the row's table.
-// ConflictKind is for conflicting versions, and RemovedKind for the records of removed revisions.
-// kinds.go lists the kinds of the extensions' rows.
+// ConflictKind is for conflicting versions, and RemovalRecordKind for the records of removed
+// revisions. kinds.go lists the kinds of the extensions' rows.
 const (
-	DocumentKind  = 1
-	TombstoneKind = 2
-	RevisionKind  = 3
-	ConflictKind  = 10
-	RemovedKind   = 11
+	DocumentKind      = 1
+	TombstoneKind     = 2
+	RevisionKind      = 3
+	ConflictKind      = 10
+	RemovalRecordKind = 11
 )
 
 // Names of the document properties that the server interprets.

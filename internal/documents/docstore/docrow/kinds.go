@@ -18,7 +18,7 @@ var extensionKinds = map[uint8]string{
 }
 
 // DescribeExtensionKind describes what rows of the given kind hold. ok is false for DocumentKind,
-// TombstoneKind, RemovedKind and unknown kinds.
+// TombstoneKind, RemovalRecordKind and unknown kinds.
 func DescribeExtensionKind(kind uint8) (description string, ok bool) {
 	description, ok = extensionKinds[kind]
 	return description, ok

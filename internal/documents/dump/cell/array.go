@@ -11,10 +11,10 @@ const arrayDepthMax = 6
 
 // arrayParser parses an array in PostgreSQL's notation, such as {1,NULL,"a b",{2,3}}.
 type arrayParser struct {
-	rest       []byte
-	elements   Kinds // the kind to convert the elements to; 0 only classifies them
-	out        []byte
-	foundKinds Kinds
+	rest        []byte
+	elementKind Kinds // the kind to convert the elements to; 0 only classifies them
+	out         []byte
+	foundKinds  Kinds
 }
 
 // classifyArray returns the kinds of an array's elements, plus MultiElement if it has a comma. It
@@ -43,7 +43,7 @@ func ElementKind(k Kinds) Kinds {
 // AppendArray appends a PostgreSQL array as a JSON array. elements must be the result of
 // ElementKind for a set of kinds that includes the kinds of the cell.
 func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
-	a := arrayParser{rest: cell, elements: elements, out: dst}
+	a := arrayParser{rest: cell, elementKind: elements, out: dst}
 	if !a.parseList(1) || len(a.rest) > 0 {
 		return dst, false
 	}
@@ -56,7 +56,7 @@ func (a *arrayParser) accept(c, replacement byte) bool {
 	if len(a.rest) == 0 || a.rest[0] != c {
 		return false
 	}
-	if a.rest = a.rest[1:]; a.elements != 0 {
+	if a.rest = a.rest[1:]; a.elementKind != 0 {
 		a.out = append(a.out, replacement)
 	}
 	return true
@@ -92,7 +92,7 @@ func (a *arrayParser) parseQuoted() bool {
 	for i := 1; i < len(a.rest); i++ {
 		if a.rest[i] == '"' {
 			a.rest, a.foundKinds = a.rest[i+1:], a.foundKinds|TextArray
-			if a.elements != 0 {
+			if a.elementKind != 0 {
 				a.out = jsondoc.AppendString(a.out, string(text))
 			}
 			return true
@@ -123,12 +123,12 @@ func (a *arrayParser) parseUnquoted() bool {
 		a.foundKinds |= TextArray
 	}
 	switch {
-	case a.elements == 0:
+	case a.elementKind == 0:
 	case null:
 		a.out = append(a.out, "null"...)
-	case a.elements == NumberArray:
+	case a.elementKind == NumberArray:
 		a.out = append(a.out, text...)
-	case a.elements == TextArray:
+	case a.elementKind == TextArray:
 		a.out = jsondoc.AppendString(a.out, string(text))
 	case text[0] == 't':
 		a.out = append(a.out, "true"...)

@@ -24,7 +24,7 @@ func FuzzCell(f *testing.F) {
 		}
 		var c cell.Classifier
 		kind := c.Classify(text)
-		if isJSON := kind.Has(cell.JSONNumbers | cell.Boolean | cell.Null | cell.Structure | cell.EmptyBraces | cell.JSONString); isJSON != c.IsJSON(text) {
+		if isJSON := kind.Has(cell.JSONNumbers | cell.Boolean | cell.Null | cell.JSONContainer | cell.EmptyBraces | cell.JSONString); isJSON != c.IsJSON(text) {
 			t.Fatalf("Classify() = %b, which disagrees with IsJSON", kind)
 		}
 		parseOutput := func(out []byte, ok bool) jsondoc.Doc {

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
-// date is a parsed date cell. If kind is EitherFirst, day holds the first number.
+// date is a parsed date cell. If kind is AmbiguousDate, day holds the first number.
 type date struct {
 	kind                 Kinds
 	year, month, day     int
@@ -27,11 +27,11 @@ type date struct {
 func AppendDate(dst, cell []byte, order Kinds) (_ []byte, ok bool) {
 	d, ok := parseDate(cell)
 	switch {
-	case !ok, d.kind == EitherFirst && order == 0 && d.day != d.month, d.kind.Has(DayFirst|MonthFirst) && order != 0 && d.kind != order:
+	case !ok, d.kind == AmbiguousDate && order == 0 && d.day != d.month, d.kind.Has(DayFirst|MonthFirst) && order != 0 && d.kind != order:
 		return dst, false
 	case d.kind == ISODate:
 		return append(append(append(dst, '"'), cell...), '"'), true
-	case d.kind == EitherFirst && order == MonthFirst:
+	case d.kind == AmbiguousDate && order == MonthFirst:
 		d.day, d.month = d.month, d.day
 	}
 	at := time.Date(d.year, time.Month(d.month), d.day, d.hour, d.minute, d.second-d.offset, 0, time.UTC)
@@ -157,7 +157,7 @@ func (s *dateScanner) scanDateWithYearLast(d *date) {
 	if countDigits(s.rest) == 0 { // 31 Jan 2024
 		d.month = parseMonth(s.scanWord())
 	} else {
-		d.kind, d.month, s.failed = EitherFirst, s.scanNumber(1, 2), s.failed || separator == ' '
+		d.kind, d.month, s.failed = AmbiguousDate, s.scanNumber(1, 2), s.failed || separator == ' '
 		if d.day > 12 {
 			d.kind = DayFirst
 		} else if d.month > 12 {

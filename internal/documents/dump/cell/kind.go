@@ -39,18 +39,18 @@ const (
 	LetterT      // t, as PostgreSQL writes true
 	LetterF      // f, as PostgreSQL writes false
 
-	ISODate      // 2024-01-31, 2024-01-31T10:00:00Z
-	SQLTime      // 2024-01-31 10:00:00
-	PostgresTime // 2024-01-31 10:00:00+02
-	InfiniteTime // infinity, -infinity
-	DayFirst     // 31/01/2024
-	MonthFirst   // 01/31/2024
-	EitherFirst  // 01/02/2024
-	SpelledDate  // 2024/01/31, 31 Jan 2024: not ISO 8601, but the notation shows which part is the month
+	ISODate       // 2024-01-31, 2024-01-31T10:00:00Z
+	SQLTime       // 2024-01-31 10:00:00
+	PostgresTime  // 2024-01-31 10:00:00+02
+	InfiniteTime  // infinity, -infinity
+	DayFirst      // 31/01/2024
+	MonthFirst    // 01/31/2024
+	AmbiguousDate // 01/02/2024
+	SpelledDate   // 2024/01/31, 31 Jan 2024: not ISO 8601, but the notation shows which part is the month
 
-	Structure   // a JSON array or object
-	EmptyBraces // {}, which is a JSON object or a PostgreSQL array
-	JSONString  // "12", with the quotes
+	JSONContainer // a JSON array or object
+	EmptyBraces   // {}, which is a JSON object or a PostgreSQL array
+	JSONString    // "12", with the quotes
 
 	NumberArray  // {1,2}
 	BooleanArray // {t,f}
@@ -66,21 +66,21 @@ const (
 // Sets of kinds.
 const (
 	// LocaleDates are the kinds of dates whose notation depends on the locale.
-	LocaleDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
+	LocaleDates = DayFirst | MonthFirst | AmbiguousDate | SpelledDate
 	Dates       = ISODate | SQLTime | PostgresTime | LocaleDates
 	Booleans    = Boolean | SheetBoolean
 	Arrays      = NumberArray | BooleanArray | TextArray | NullArray | MultiElement
 	// JSONNumbers are the kinds that are valid JSON numbers as they are.
 	JSONNumbers = Integer | Fraction | PointOrGroup | LongDigits | Exponent
-	// Formatted are the kinds of numbers that are formatted for display.
-	Formatted = CommaOrGroup | CommaFraction | PointGroups | CommaGroups | SpaceGroups | Amount
+	// FormattedNumbers are the kinds of numbers that are formatted for display.
+	FormattedNumbers = CommaOrGroup | CommaFraction | PointGroups | CommaGroups | SpaceGroups | Amount
 )
 
 // Has reports whether k and other have a kind in common.
 func (k Kinds) Has(other Kinds) bool { return k&other != 0 }
 
-// Within reports whether k is a non-empty subset of other.
-func (k Kinds) Within(other Kinds) bool { return k != 0 && k&^other == 0 }
+// IsSubsetOf reports whether k is a non-empty subset of other.
+func (k Kinds) IsSubsetOf(other Kinds) bool { return k != 0 && k&^other == 0 }
 
 // Classifier classifies cells, and holds reusable buffers. The zero value is ready to use.
 type Classifier struct {
@@ -108,7 +108,7 @@ func (c *Classifier) Classify(cell []byte) Kinds {
 	if kind := classifyJSONNumber(cell); kind != 0 {
 		return kind
 	}
-	if len(cell) > shortBytesMax {
+	if len(cell) > dateOrNumberBytesMax {
 		return Word
 	}
 	if d, ok := parseDate(cell); ok {
@@ -120,8 +120,8 @@ func (c *Classifier) Classify(cell []byte) Kinds {
 	return classifyWord(cell)
 }
 
-// shortBytesMax exceeds the length of any date or formatted number.
-const shortBytesMax = 48
+// dateOrNumberBytesMax exceeds the length of any date or formatted number.
+const dateOrNumberBytesMax = 48
 
 // classifyWord returns the kind of a keyword such as null or TRUE, or of a date that starts with
 // the name of a month. For any other cell it returns Word.
@@ -142,7 +142,7 @@ func classifyWord(cell []byte) Kinds {
 	case "infinity", "-infinity":
 		return InfiniteTime
 	}
-	if len(cell) >= len("May 1 2024") && len(cell) <= shortBytesMax && parseMonth(cell[:3]) != 0 {
+	if len(cell) >= len("May 1 2024") && len(cell) <= dateOrNumberBytesMax && parseMonth(cell[:3]) != 0 {
 		if d, ok := parseDate(cell); ok {
 			return d.kind
 		}
@@ -159,7 +159,7 @@ func (c *Classifier) classifyDelimited(cell []byte) Kinds {
 		if cell[0] == '"' {
 			return JSONString
 		}
-		return Structure
+		return JSONContainer
 	case cell[0] == '{':
 		return classifyArray(cell)
 	}

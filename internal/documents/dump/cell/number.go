@@ -137,7 +137,7 @@ func classifyDigits(cell []byte) Kinds {
 // decimal separators. For an IP address such as 192.168.100.200, which would pass as PointGroups,
 // it returns Word.
 func classifyFormatted(cell []byte) Kinds {
-	var scratch [shortBytesMax + 2]byte
+	var scratch [dateOrNumberBytesMax + 2]byte
 	_, validWithPoint := AppendNumber(scratch[:0], cell, '.')
 	_, validWithComma := AppendNumber(scratch[:0], cell, ',')
 	hasComma := bytes.IndexByte(cell, ',') >= 0

@@ -6,8 +6,8 @@ import (
 )
 
 // Dialect converts a value in the export format of one database. It appends the converted JSON text
-// of v to c.text, or appends nothing to skip the value. It may also set the ID, Unique and
-// Attachments in d. Convert sets d.Doc from the text.
+// of v to c.text, or appends nothing to skip the value. It may also set the ID, GloballyUniqueID
+// and Attachments in d. Convert sets d.Doc from the text.
 type Dialect func(c *Converter, v jsondoc.Value, d *Document) error
 
 // Document is the result of converting a value. It points into the Converter's buffers, and is
@@ -17,9 +17,10 @@ type Document struct {
 	// ID is the ID derived from the value's key, and is also set in Doc's metadata. It is empty if
 	// the value has no key, or already has a Rookery ID.
 	ID string
-	// Unique reports that the ID is unique beyond its table or collection, as an ObjectId is.
-	Unique      bool
-	Attachments []Attachment
+	// GloballyUniqueID reports that the ID is unique beyond its table or collection, as an ObjectId
+	// is.
+	GloballyUniqueID bool
+	Attachments      []Attachment
 }
 
 // Attachment is an attachment whose content was inline in the document.
@@ -43,8 +44,8 @@ func (e *FileError) Kind() fault.Kind { return fault.Invalid }
 type Converter struct {
 	Dialect Dialect
 	Log     *Log
-	// Keys lists the paths whose values form the ID, instead of the dialect's key.
-	Keys []string
+	// IDPaths lists the paths whose values form the ID, instead of the dialect's key.
+	IDPaths []string
 	// NoIDs leaves the IDs to the caller. The keys then remain in the documents.
 	NoIDs bool
 
@@ -58,9 +59,9 @@ type Converter struct {
 const metadataName = "@metadata"
 
 // Convert converts the object v. If the file holds its documents as the properties of one object,
-// name is the name of v's property, and becomes the ID unless the dialect or Keys supply another.
-// Otherwise name is empty. Convert returns an error of kind fault.Invalid, a *FileError, or a
-// *jsondoc.SyntaxError for a result that is too large.
+// name is the name of v's property, and becomes the ID unless the dialect or IDPaths supply
+// another. Otherwise name is empty. Convert returns an error of kind fault.Invalid, a *FileError,
+// or a *jsondoc.SyntaxError for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
 	const reusedBufferBytesMax = 4 << 20 // larger buffers are released
 	if cap(c.text) > reusedBufferBytesMax {
@@ -77,9 +78,9 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 		d.ID = ""
 		return d, nil
 	}
-	if len(c.Keys) > 0 {
-		d.Unique = false
-		if d.ID, err = idFromPaths(d.Doc.Root(), c.Keys); err != nil {
+	if len(c.IDPaths) > 0 {
+		d.GloballyUniqueID = false
+		if d.ID, err = idFromPaths(d.Doc.Root(), c.IDPaths); err != nil {
 			return Document{}, err
 		}
 	}
@@ -90,7 +91,7 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 }
 
 // usesDialectKey reports whether the dialect's own key becomes the ID.
-func (c *Converter) usesDialectKey() bool { return !c.NoIDs && len(c.Keys) == 0 }
+func (c *Converter) usesDialectKey() bool { return !c.NoIDs && len(c.IDPaths) == 0 }
 
 func (c *Converter) parse() (_ jsondoc.Doc, err error) {
 	c.doc, err = c.parser.Append(c.doc[:0], c.text)
@@ -140,8 +141,8 @@ func (c *Converter) appendEach(v jsondoc.Value, convert func(*Converter, jsondoc
 	return nil
 }
 
-// Plain is the dialect that converts nothing. A value gets an ID only from Converter.Keys, or from
-// the name that is passed to Convert.
+// Plain is the dialect that converts nothing. A value gets an ID only from Converter.IDPaths, or
+// from the name that is passed to Convert.
 func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 	c.text = v.AppendJSON(c.text)
 	return nil
@@ -163,7 +164,7 @@ func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 		})
 		return nil
 	}
-	d.ID, d.Unique = escapeID(text, false), isUUID(text)
+	d.ID, d.GloballyUniqueID = escapeID(text, false), isUUID(text)
 	c.Log.Count(Finding{What: `IDs taken from the column "id"`})
 	return nil
 }

@@ -15,9 +15,9 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	doc, included := v.Field("doc")
 	switch {
 	case hasKind(v, "error", jsondoc.String):
-		c.Log.CountNamed(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, stringField(v, "key"))
+		c.Log.CountWithExample(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, stringField(v, "key"))
 	case isTrue(v, "deleted"), isTrue(v, "value.deleted"), included && doc.IsNull():
-		c.Log.Count(deletedDocuments)
+		c.Log.Count(deletedDocumentsFinding)
 	case !included:
 		return &FileError{
 			Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true",
@@ -30,7 +30,7 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-var deletedDocuments = Finding{What: "deleted documents skipped"}
+var deletedDocumentsFinding = Finding{What: "deleted documents skipped"}
 
 // isCouchRow reports whether v is a row of _all_docs, including a row that reports an error, or a
 // row of _changes.
@@ -48,13 +48,13 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 	id := stringField(v, "_id")
 	switch {
 	case isTrue(v, "_deleted"):
-		c.Log.Count(deletedDocuments)
+		c.Log.Count(deletedDocumentsFinding)
 		return nil
 	case strings.HasPrefix(id, "_design/"):
-		c.Log.CountNamed(Finding{"design documents skipped", "write their views as queries or indexes"}, id)
+		c.Log.CountWithExample(Finding{"design documents skipped", "write their views as queries or indexes"}, id)
 		return nil
 	case strings.HasPrefix(id, "_local/"):
-		c.Log.CountNamed(Finding{What: "local documents skipped"}, id)
+		c.Log.CountWithExample(Finding{What: "local documents skipped"}, id)
 		return nil
 	}
 	c.text = append(c.text, '{')
@@ -63,7 +63,7 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 		switch string(name.Raw()) {
 		case `"_id"`:
 			if _, hasMetadata := v.Field(metadataName); id != "" && c.usesDialectKey() {
-				d.ID, d.Unique = escapeID(id, false), true
+				d.ID, d.GloballyUniqueID = escapeID(id, false), true
 				if c.Log.Count(Finding{What: "IDs taken from _id"}); !hasMetadata {
 					continue
 				}
@@ -74,7 +74,7 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 		case `"_revisions"`, `"_revs_info"`, `"_local_seq"`, `"_deleted_conflicts"`:
 			continue // these only describe _rev
 		case `"_conflicts"`:
-			c.Log.CountNamed(Finding{
+			c.Log.CountWithExample(Finding{
 				"conflicted documents imported with only their winning revision",
 				"to keep the others, resolve the conflicts in CouchDB first",
 			},
@@ -109,7 +109,7 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 			}
 			c.appendName(name)
 			c.text = a.AppendJSON(c.text)
-			c.Log.CountNamed(Finding{
+			c.Log.CountWithExample(Finding{
 				"attachments not imported because the file has only their stubs", "export it again with attachments=true",
 			},
 				name.Str())

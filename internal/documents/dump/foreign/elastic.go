@@ -20,7 +20,7 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 		// Prefix the ID with the name of the Elasticsearch index, because a file can contain the
 		// same _id from several of them.
 		if index := stringField(v, "_index"); index != "" {
-			d.ID, d.Unique = escapeID(index, true)+"/"+d.ID, true
+			d.ID, d.GloballyUniqueID = escapeID(index, true)+"/"+d.ID, true
 		}
 		c.Log.Count(Finding{What: "IDs built from _index and _id"})
 	}
@@ -39,10 +39,10 @@ func IsElastic(sample []jsondoc.Value) bool {
 	return len(sample) > 0
 }
 
-// BulkAction parses the action line that precedes a document in the body of a _bulk request, such
-// as {"index":{"_id":"1"}}. verb is the name of its only property, and target is the object with
-// _index and _id. verb is empty if v is not an action.
-func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
+// ParseBulkAction parses the action line that precedes a document in the body of a _bulk request,
+// such as {"index":{"_id":"1"}}. verb is the name of its only property, and target is the object
+// with _index and _id. verb is empty if v is not an action.
+func ParseBulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return "", target
 	}

@@ -28,8 +28,8 @@ type logEntry struct {
 // Count counts one occurrence of a finding.
 func (l *Log) Count(f Finding) { l.entry(f).count++ }
 
-// CountNamed is like Count, and also keeps the first few names as examples.
-func (l *Log) CountNamed(f Finding, name string) {
+// CountWithExample is like Count, and also keeps the first few names as examples.
+func (l *Log) CountWithExample(f Finding, name string) {
 	e := l.entry(f)
 	e.count++
 	if len(e.examples) < examplesMax && name != "" && !slices.Contains(e.examples, Quote(name)) {

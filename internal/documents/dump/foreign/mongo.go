@@ -23,14 +23,14 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 		if string(name.Raw()) != `"_id"` || !c.usesDialectKey() {
 			continue
 		}
-		if d.ID, d.Unique = c.mongoID(c.text[valueStart:]); d.ID == "" {
+		if d.ID, d.GloballyUniqueID = c.mongoID(c.text[valueStart:]); d.ID == "" {
 			return invalidf("_id is %s, which cannot be converted to an ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// An _id that is an ObjectId or UUID is removed from the document, unless the document has
 		// @metadata, whose own @id would take precedence. Other keys are kept, because the ID does
 		// not preserve their type or parts.
-		if _, hasMetadata := v.Field(metadataName); d.Unique && !hasMetadata {
+		if _, hasMetadata := v.Field(metadataName); d.GloballyUniqueID && !hasMetadata {
 			c.text = c.text[:fieldStart]
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"sync"
 )
 
-// shellValue matches the non-JSON values that the MongoDB shell and old versions of mongoexport
-// write. It also matches JSON strings, so that FromShell does not replace such notation inside a
-// string.
-var shellValue = sync.OnceValue(func() *regexp.Regexp {
+// shellValuePattern matches the non-JSON values that the MongoDB shell and old versions of
+// mongoexport write. It also matches JSON strings, so that ShellToExtendedJSON does not replace
+// such notation inside a string.
+var shellValuePattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[+-]?(?:NaN|Infinity)\b|\b(ObjectId|ISODate|NumberLong|NumberInt|NumberDecimal|UUID)\(\s*"?([^"()\\\s]*)"?\s*\)`)
 })
 
@@ -20,11 +20,11 @@ var shellWrappers = map[string]string{
 	"NumberDecimal": "$numberDecimal", "UUID": "$uuid",
 }
 
-// FromShell replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in text that
-// failed to parse. It returns nil if the text has no such notation.
-func FromShell(text []byte) []byte {
+// ShellToExtendedJSON replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in
+// text that failed to parse. It returns nil if the text has no such notation.
+func ShellToExtendedJSON(text []byte) []byte {
 	changed := false
-	out := shellValue().ReplaceAllFunc(text, func(found []byte) []byte {
+	out := shellValuePattern().ReplaceAllFunc(text, func(found []byte) []byte {
 		if found[0] == '"' {
 			return found
 		}

@@ -37,12 +37,12 @@ func (c *Converter) appendNumber(text string) bool {
 	}
 	c.text = append(c.text, rest...)
 	if len(integer)+len(strings.TrimRight(fraction, "0")) > 17 || fraction == "" && rest == "" && len(integer) > 15 {
-		c.Log.Count(longNumbers)
+		c.Log.Count(longNumbersFinding)
 	}
 	return true
 }
 
-var longNumbers = Finding{What: "numbers with more than 15 digits, which are stored exactly but which JavaScript rounds"}
+var longNumbersFinding = Finding{What: "numbers with more than 15 digits, which are stored exactly but which JavaScript rounds"}
 
 func isExponent(s string) bool {
 	_, digits := cutSign(s[1:])

@@ -49,7 +49,7 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	case !hasKind(v, "Key", jsondoc.String):
 		return Plain(c, v, d)
 	case kind != "Document":
-		c.Log.CountNamed(Finding{What: "non-document tombstones skipped"}, kind)
+		c.Log.CountWithExample(Finding{What: "non-document tombstones skipped"}, kind)
 		return nil
 	}
 	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), stringField(v, "Key"))
@@ -70,7 +70,7 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	values, _ := v.Path("Values.@vals")
 	names, _ := v.Path("Values.@names")
 	if id == "" || values.Kind() != jsondoc.Object {
-		c.Log.CountNamed(unreadable, id)
+		c.Log.CountWithExample(unreadable, id)
 		return nil
 	}
 	c.text = append(jsondoc.AppendString(append(c.text, `{"Id":`...), id), `,"Counters":{`...)
@@ -81,7 +81,7 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 		}
 		total, ok := sumCounterParts(parts)
 		if !ok {
-			c.Log.CountNamed(unreadable, id)
+			c.Log.CountWithExample(unreadable, id)
 			continue
 		}
 		if originalName := stringField(names, name); originalName != "" {
@@ -123,7 +123,7 @@ func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
 	if inner, ok := v.Field("@raven-data"); ok {
 		v = inner
 	}
-	c.Log.CountNamed(Finding{
+	c.Log.CountWithExample(Finding{
 		"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client",
 	},
 		strings.TrimSpace(ravenDocumentID(v)+" "+stringField(v, "Name")))
@@ -148,10 +148,10 @@ func ravenDocumentID(v jsondoc.Value) string {
 	return ""
 }
 
-// RavenBlob reports whether raw bytes follow an item, and returns their size, which is negative if
-// the item does not declare it. If hash is set, the bytes are the content of an attachment.
+// RavenBlobSize reports whether raw bytes follow an item, and returns their size, which is negative
+// if the item does not declare it. If hash is set, the bytes are the content of an attachment.
 // Otherwise they are a time series segment.
-func RavenBlob(v jsondoc.Value) (hash string, size int64, hasBlob bool) {
+func RavenBlobSize(v jsondoc.Value) (hash string, size int64, hasBlob bool) {
 	length, hasBlob := v.Field("@raven-blob-size")
 	if kind, _ := v.Path(metadataName + ".@export-type"); kind.Str() == "Attachment" {
 		length, _ = v.Field("Size")

@@ -15,9 +15,9 @@ const RootPath = "."
 // Shape explains why the first document of a file is probably not meant as a single plain document.
 type Shape struct {
 	Finding
-	// Certain reports that the finding also applies if more documents follow. Otherwise, a list
-	// inside one of several documents is ordinary data.
-	Certain bool
+	// AppliesToMultiDocFile reports that the finding also applies if more documents follow.
+	// Otherwise, a list inside one of several documents is ordinary data.
+	AppliesToMultiDocFile bool
 }
 
 // DetectShape inspects the first document of a file that is not being converted. It returns false
@@ -25,7 +25,7 @@ type Shape struct {
 // with several attributes are always suspicious. Lists of objects are suspicious if they make up at
 // least half of the document's text, or if the document looks like the envelope of an API response.
 func DetectShape(v jsondoc.Value) (Shape, bool) {
-	if verb, _ := BulkAction(v); verb != "" {
+	if verb, _ := ParseBulkAction(v); verb != "" {
 		return Shape{
 			Finding{
 				"the file looks like an Elasticsearch bulk request, whose action lines are not documents",

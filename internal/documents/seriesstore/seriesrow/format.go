@@ -31,8 +31,8 @@ import (
 //	    3      8  first deleted time, encoded as in segment keys
 //	    4      8  last deleted time; followed by the highest deleted round in 4 bytes, unless that is 0
 const (
-	SegmentKind = 20
-	DeletedKind = 21
+	SegmentKind      = 20
+	DeletedRangeKind = 21
 
 	FieldSeriesKey = 0
 	FieldKey       = 1 // this and the next three are the fields of a segment row
@@ -46,7 +46,7 @@ const (
 	FieldFrom          = 3
 	FieldTo            = 4
 
-	Fields = 5 // number of fields in both kinds of rows
+	FieldCount = 5 // number of fields in both kinds of rows
 
 	instantBytes = 8
 	roundBytes   = 4

@@ -36,9 +36,9 @@ func SegmentProblem(r *row.Row) string {
 	return ""
 }
 
-// DeletedProblem is like SegmentProblem, for the row of a deleted range.
-func DeletedProblem(r *row.Row) string {
-	if reason := commonProblem(r, DeletedKind, FieldDeletedEtag, FieldDeletedVector); reason != "" {
+// DeletedRangeProblem is like SegmentProblem, for the row of a deleted range.
+func DeletedRangeProblem(r *row.Row) string {
+	if reason := commonProblem(r, DeletedRangeKind, FieldDeletedEtag, FieldDeletedVector); reason != "" {
 		return reason
 	}
 	from, to, err := DecodeRange(r.Field(FieldFrom), r.Field(FieldTo))
@@ -55,7 +55,7 @@ func DeletedProblem(r *row.Row) string {
 // commonProblem validates the parts common to both kinds of rows: the row kind, the number of
 // fields, the series key, the etag and the change vector. It returns the problem, or "".
 func commonProblem(r *row.Row, kind uint8, etagField, vectorField int) string {
-	if r.Kind() != kind || r.Fields() != Fields {
+	if r.Kind() != kind || r.Fields() != FieldCount {
 		return fmt.Sprintf("unexpected row of kind %d with %d fields", r.Kind(), r.Fields())
 	}
 	seriesKey := r.Field(FieldSeriesKey)

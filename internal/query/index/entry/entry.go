@@ -15,9 +15,9 @@ type Field struct {
 	Name string
 	// Value is the value to index. An array is flattened at any depth; an object is a single value.
 	Value jsondoc.Value
-	// More holds further values, if a path leads to several. It is empty for a field with
+	// ExtraValues holds further values, if a path leads to several. It is empty for a field with
 	// Options.Stored, because the index would store only Value.
-	More []jsondoc.Value
+	ExtraValues []jsondoc.Value
 	// Spatial reports that Value is a location: a WKT string, or an array of latitude and longitude
 	// in degrees.
 	Spatial bool

@@ -5,10 +5,10 @@ type Indexing uint8
 
 // Indexing modes.
 const (
-	Default Indexing = iota // one lowercase term
-	Exact                   // one term, unchanged
-	Search                  // the terms that an analyzer produces
-	No                      // no terms: the field cannot be searched, but can be read if it is stored
+	Default    Indexing = iota // one lowercase term
+	Exact                      // one term, unchanged
+	Search                     // the terms that an analyzer produces
+	NotIndexed                 // no terms: the field cannot be searched, but can be read if it is stored
 )
 
 // Options specifies how a field is indexed. The zero value means Default indexing without storage.
@@ -46,7 +46,7 @@ func ParseIndexing(indexing string) (o Options, ok bool) {
 	case "Search":
 		o.Indexing = Search
 	case "No":
-		o.Indexing = No
+		o.Indexing = NotIndexed
 	case "Highlighting":
 		o.Indexing, o.Stored, o.Positions = Search, true, true
 	default:

@@ -23,7 +23,7 @@ type analyzedField struct {
 func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
 	af.terms, af.positions = af.terms[:0], af.positions[:0]
 	af.add(a, f.Value)
-	for _, more := range f.More {
+	for _, more := range f.ExtraValues {
 		af.add(a, more)
 	}
 	if len(af.terms) == 0 { // an empty array
@@ -84,7 +84,7 @@ func appendPositions(dst []termPosition, data *fieldData, indexOf func(term []by
 		}
 		delta, size := binary.Uvarint(encoded)
 		if size <= 0 {
-			return dst, errRecord
+			return dst, errMalformedRecord
 		}
 		if delta&1 != 0 {
 			pos.value, pos.position = pos.value+1, 0

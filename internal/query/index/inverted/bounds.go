@@ -42,10 +42,10 @@ func (r *termRange) mergeBounds(other *termRange) {
 		return
 	}
 	if r.low == nil {
-		r.low, r.lowOpen = other.low, other.lowOpen
+		r.low, r.lowExclusive = other.low, other.lowExclusive
 	}
 	if r.high == nil {
-		r.high, r.highOpen = other.high, other.highOpen
+		r.high, r.highExclusive = other.high, other.highExclusive
 	}
 }
 
@@ -56,13 +56,13 @@ func (r *termRange) keyRange(mark byte) (from, to []byte) {
 	from, to = fieldKey(r.field.number, []byte{mark}), fieldKey(r.field.number, []byte{mark + 1})
 	if r.low != nil {
 		from = fieldKey(r.field.number, r.low[:min(len(r.low), termBytesMax)])
-		if r.lowOpen && !isLong(r.low) {
+		if r.lowExclusive && !isLongTerm(r.low) {
 			from = prefixEnd(from)
 		}
 	}
 	if r.high != nil {
 		to = fieldKey(r.field.number, r.high[:min(len(r.high), termBytesMax)])
-		if !r.highOpen || isLong(r.high) {
+		if !r.highExclusive || isLongTerm(r.high) {
 			to = prefixEnd(to)
 		}
 	}

@@ -190,17 +190,17 @@ func (c *checker) checkTerms() {
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		key, value := cursor.Key(), cursor.Value()
 		switch {
-		case len(key) <= fieldBytes+blockBytes:
+		case len(key) <= fieldNumberBytes+blockNumberBytes:
 			c.reportf("term", "invalid key %q", key)
-		case key[fieldBytes] == markTotalLength:
-			field := binary.BigEndian.Uint16(key[fieldBytes+1:])
+		case key[fieldNumberBytes] == markTotalLength:
+			field := binary.BigEndian.Uint16(key[fieldNumberBytes+1:])
 			total, err := decodeLengthStats(value)
 			c.report(err)
 			if total != c.lengths[field] {
 				c.reportf("field", "%d has totals %+v, but its rows add up to %+v", field, total, c.lengths[field])
 			}
 			delete(c.lengths, field)
-		case blockNumber(key[len(key)-blockBytes:]) >= countsFlag:
+		case blockNumber(key[len(key)-blockNumberBytes:]) >= countsFlag:
 			counts += len(value) / countBytes
 		default:
 			if reason := checkBlock(value); reason != "" {

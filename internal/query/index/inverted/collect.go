@@ -18,8 +18,8 @@ func (s *searcher) rowsWithMeta(mark byte, field uint16) (rowSet, error) {
 // postingKeyPrefix returns the prefix of the keys of a term's blocks. It truncates a long term.
 func postingKeyPrefix(field uint16, term []byte) []byte {
 	key := fieldKey(field, term)
-	if isLong(term) {
-		return appendTruncated(key[:fieldBytes], term)
+	if isLongTerm(term) {
+		return appendTruncated(key[:fieldNumberBytes], term)
 	}
 	return key
 }
@@ -37,7 +37,7 @@ func (s *searcher) collectPostings(builder *rowSetBuilder, key []byte) error {
 		}
 		builder.addBlock(b.number, b.rows)
 	}
-	return s.spend(lookupCost)
+	return s.chargeBudget(lookupCost)
 }
 
 // collectKeyRange adds the rows of all keys in [from, to) to builder. It skips the blocks that hold
@@ -56,12 +56,12 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 			n, last = n-1, true
 		}
 		for _, e := range leaf[:n] {
-			end := len(e.Key) - blockBytes
+			end := len(e.Key) - blockNumberBytes
 			if e.Key[end] >= countsFlag>>16 {
 				continue
 			}
-			if end > fieldBytes+termBytesMax {
-				full, err := s.fullTerm(f, e.Key[fieldBytes:end], firstRow(e.Key, e.Value))
+			if end > fieldNumberBytes+termBytesMax {
+				full, err := s.fullTerm(f, e.Key[fieldNumberBytes:end], firstRow(e.Key, e.Value))
 				if err != nil {
 					return err
 				}
@@ -71,7 +71,7 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 			}
 			builder.addBlock(blockNumber(e.Key[end:]), e.Value)
 		}
-		if err := s.spend(n); err != nil || last {
+		if err := s.chargeBudget(n); err != nil || last {
 			return errors.Join(err, cursor.Err())
 		}
 	}
@@ -117,7 +117,7 @@ func (s *searcher) fullTerm(f *Field, truncated []byte, row uint32) ([]byte, err
 		if term, rest, err = cutTerm(rest); err != nil {
 			return nil, err
 		}
-		if isLong(term) {
+		if isLongTerm(term) {
 			if candidate = appendTruncated(candidate[:0], term); bytes.Equal(candidate, truncated) {
 				return term, nil
 			}

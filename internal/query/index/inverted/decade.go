@@ -25,15 +25,15 @@ type decade struct {
 func makeDecades() []decade {
 	decades := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, integerDigits: 1},
-		{from: math.SmallestNonzeroFloat64, to: exponentBelow, scientific: true},
-		{from: exponentBelow, to: 10, integerDigits: 1},
+		{from: math.SmallestNonzeroFloat64, to: plainNotationMin, scientific: true},
+		{from: plainNotationMin, to: 10, integerDigits: 1},
 	}
 	from := 10.0
-	for digits := 2; from < exponentFrom; digits++ {
+	for digits := 2; from < plainNotationLimit; digits++ {
 		decades = append(decades, decade{from: from, to: from * 10, integerDigits: digits})
 		from *= 10
 	}
-	return append(decades, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
+	return append(decades, decade{from: plainNotationLimit, to: math.Inf(1), scientific: true})
 }
 
 // numberRuns returns the sorted runs for the numbers of a field whose text is at least minText; see

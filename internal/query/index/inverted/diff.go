@@ -14,8 +14,8 @@ type fieldChanges struct {
 	present, multiValued []postingChange
 	boosted              []postingChange
 
-	lengths []countEntry // new field lengths, for full-text fields
-	total   lengthStats  // the change to the field's length statistics
+	lengths          []countEntry // new field lengths, for full-text fields
+	lengthStatsDelta lengthStats  // the change to the field's length statistics
 }
 
 func (c *fieldChanges) reset() {
@@ -35,11 +35,11 @@ func (c *fieldChanges) hasChanges() bool {
 func (c *fieldChanges) addLengthChange(change postingChange, words int) {
 	if change.isAdd() {
 		c.lengths = append(c.lengths, countEntry{change.row(), words})
-		c.total.rows, c.total.words = c.total.rows+1, c.total.words+int64(words)
+		c.lengthStatsDelta.rows, c.lengthStatsDelta.words = c.lengthStatsDelta.rows+1, c.lengthStatsDelta.words+int64(words)
 		return
 	}
 	c.lengths = append(c.lengths, countEntry{change.row(), 0})
-	c.total.rows, c.total.words = c.total.rows-1, c.total.words-int64(words)
+	c.lengthStatsDelta.rows, c.lengthStatsDelta.words = c.lengthStatsDelta.rows-1, c.lengthStatsDelta.words-int64(words)
 }
 
 // termChange adds a row to the posting list of a term, or removes it.
@@ -71,19 +71,19 @@ func (f *flushState) diffRows() {
 // rows changes, it also updates the meta term that lists the rows of documents with several rows.
 func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
-	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
+	if (len(doc.oldRows) > 1 || len(rows) > 1) && len(doc.oldRows) != len(rows) {
 		multiValued := &f.changesByField[metaField].multiValued
-		if len(doc.old) > 1 {
-			*multiValued = appendChanges(*multiValued, doc.old, removePosting)
+		if len(doc.oldRows) > 1 {
+			*multiValued = appendChanges(*multiValued, doc.oldRows, removePosting)
 		}
 		if len(rows) > 1 {
 			*multiValued = appendChanges(*multiValued, rows, addPosting)
 		}
 	}
-	for i := range max(len(rows), len(doc.old)) {
+	for i := range max(len(rows), len(doc.oldRows)) {
 		var old, updated []byte
-		if i < len(doc.old) {
-			old = f.storedRecord(doc.old[i])
+		if i < len(doc.oldRows) {
+			old = f.storedRecord(doc.oldRows[i])
 		}
 		if i < len(rows) {
 			record := int(doc.firstRecord) + i
@@ -94,7 +94,7 @@ func (f *flushState) diffDocument(doc *replacement) {
 			f.diffRecords(rows[i], old, updated, f.w.records[record].off)
 			continue
 		}
-		f.diffRecords(doc.old[i], old, nil, 0)
+		f.diffRecords(doc.oldRows[i], old, nil, 0)
 	}
 }
 
@@ -224,7 +224,7 @@ func (f *flushState) addTermChanges(change postingChange, data *fieldData, off u
 			rest = after
 			continue
 		}
-		if isLong(term) {
+		if isLongTerm(term) {
 			start := len(f.w.arena)
 			f.w.arena = appendTruncated(f.w.arena, term)
 			termSpan = f.w.spanFrom(start)

@@ -12,9 +12,9 @@ import (
 
 // Field describes a field of the index.
 type Field struct {
-	Name    string
-	Options entry.Options
-	Arrays  bool // some row has had an array in this field; never reset
+	Name      string
+	Options   entry.Options
+	HasArrays bool // some row has had an array in this field; never reset
 
 	// number identifies the field in records and in the keys of the terms tree.
 	number   uint16
@@ -28,7 +28,7 @@ const (
 	optionPositions
 	optionSuggestions
 	optionSpatial // the spatial options follow
-	optionArrays  // Field.Arrays, which is not part of the definition
+	optionArrays  // Field.HasArrays, which is not part of the definition
 )
 
 // Flags in the stored form of the spatial options.
@@ -86,7 +86,7 @@ func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 // listed in the order of the option constants.
 func appendField(dst []byte, f *Field) []byte {
 	var flags byte
-	for i, isSet := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.Arrays} {
+	for i, isSet := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.HasArrays} {
 		if isSet {
 			flags |= 1 << i
 		}
@@ -129,10 +129,10 @@ func decodeSpatial(src []byte) *entry.Spatial {
 
 func decodeField(name, src []byte) (*Field, error) {
 	errFormat := &FormatError{What: "field " + string(name), Reason: "its options cannot be read"}
-	if len(src) < 4 || src[2] > byte(entry.No) {
+	if len(src) < 4 || src[2] > byte(entry.NotIndexed) {
 		return nil, errFormat
 	}
-	f := &Field{Name: string(name), number: binary.BigEndian.Uint16(src), Arrays: src[3]&optionArrays != 0, Options: entry.Options{
+	f := &Field{Name: string(name), number: binary.BigEndian.Uint16(src), HasArrays: src[3]&optionArrays != 0, Options: entry.Options{
 		Indexing:    entry.Indexing(src[2]),
 		Stored:      src[3]&optionStored != 0,
 		Positions:   src[3]&optionPositions != 0,

@@ -8,8 +8,8 @@ import (
 )
 
 // appendFieldData appends one field of a row's record to the arena; see
-// docs/internals/format/inverted.md. If v is the first array in f, it also sets f.Arrays and queues
-// f to be saved.
+// docs/internals/format/inverted.md. If v is the first array in f, it also sets f.HasArrays and
+// queues f to be saved.
 func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	flags := uint64(0)
 	body := w.flush.scratch[:0]
@@ -23,14 +23,14 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		body = binary.AppendUvarint(body, uint64(len(w.flush.value)))
 		body = append(body, w.flush.value...)
 	}
-	if !f.Arrays && (len(v.More) > 0 || v.Value.Kind() == jsondoc.Array) {
-		f.Arrays = true
+	if !f.HasArrays && (len(v.ExtraValues) > 0 || v.Value.Kind() == jsondoc.Array) {
+		f.HasArrays = true
 		w.changedFields = append(w.changedFields, f)
 	}
 	var err error
 	start := len(body)
 	switch {
-	case f.Options.Indexing == entry.No:
+	case f.Options.Indexing == entry.NotIndexed:
 	case f.Options.Spatial != nil:
 		body, err = f.appendSpatialTerms(body, v.Value)
 	case f.isFullText():
@@ -40,7 +40,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		body = append(append(body, w.analyzed.positions...), w.analyzed.terms...)
 	default:
 		body = appendTerms(body, v.Value, f.exact)
-		for _, more := range v.More {
+		for _, more := range v.ExtraValues {
 			body = appendTerms(body, more, f.exact)
 		}
 		if len(body) == start { // an empty array: the field still exists

@@ -24,7 +24,7 @@ type flushState struct {
 	docs       []replacement // sorted by ID, without duplicates
 	rowNumbers []uint32      // row numbers; parallel to w.records
 	unchanged  []bool        // parallel to w.records: the stored record is identical
-	old        []uint32      // backing array for the previous rows of the documents
+	oldRows    []uint32      // backing array for the previous rows of the documents
 	deleted    []uint32      // rows that this flush deletes
 	free       []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
 	freeUsed   int
@@ -44,7 +44,7 @@ type flushState struct {
 // replacement is a document whose old rows are replaced by the buffered ones.
 type replacement struct {
 	pendingDoc
-	old []uint32
+	oldRows []uint32
 }
 
 // Flush applies the buffered changes to the trees and clears the buffer. After an error, the caller
@@ -59,7 +59,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.writeRows()
 	f.writeTerms()
 	if f.err == nil {
-		w.totals.enableIfIndexIsLarge(tx)
+		w.totalCache.enableIfIndexIsLarge(tx)
 	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
 	err := f.err
@@ -82,7 +82,7 @@ func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	f.rowNumbers = slices.Grow(f.rowNumbers[:0], len(w.records))[:len(w.records)]
 	f.unchanged = slices.Grow(f.unchanged[:0], len(w.records))[:len(w.records)]
 	clear(f.unchanged)
-	f.old, f.deleted = f.old[:0], f.deleted[:0]
+	f.oldRows, f.deleted = f.oldRows[:0], f.deleted[:0]
 }
 
 // saveFields writes the new fields and the changed ones.
@@ -129,12 +129,12 @@ func (f *flushState) assignRowNumbers() {
 			f.findRows(doc, id)
 		}
 		rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
-		kept := copy(rows, doc.old)
-		f.deleted = append(f.deleted, doc.old[kept:]...)
+		kept := copy(rows, doc.oldRows)
+		f.deleted = append(f.deleted, doc.oldRows[kept:]...)
 		for k := kept; k < len(rows); k++ {
 			rows[k] = f.allocateRow()
 		}
-		if f.err == nil && len(rows) != len(doc.old) {
+		if f.err == nil && len(rows) != len(doc.oldRows) {
 			f.writeID(id, rows)
 		}
 	}
@@ -144,15 +144,15 @@ func (f *flushState) assignRowNumbers() {
 // unassignedRow is the row number of a record that a later Put in the same batch has replaced.
 const unassignedRow = RowsMax
 
-// findRows looks up the stored rows of a document, and sets doc.old to them.
+// findRows looks up the stored rows of a document, and sets doc.oldRows to them.
 func (f *flushState) findRows(doc *replacement, id []byte) {
 	stored, found, err := f.ids.Get(id)
 	if f.err = err; !found || err != nil {
 		return
 	}
-	start := len(f.old)
-	f.old, f.err = appendRows(f.old, stored)
-	doc.old = f.old[start:len(f.old):len(f.old)]
+	start := len(f.oldRows)
+	f.oldRows, f.err = appendRows(f.oldRows, stored)
+	doc.oldRows = f.oldRows[start:len(f.oldRows):len(f.oldRows)]
 }
 
 // writeID stores the row numbers of a document.

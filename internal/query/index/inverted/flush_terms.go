@@ -58,7 +58,7 @@ func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCoun
 		start = term.changeCount
 		slices.Sort(changes)
 		f.computeNetChanges(changes)
-		prefix = append(prefix[:fieldBytes], f.w.at(term.term)...)
+		prefix = append(prefix[:fieldNumberBytes], f.w.at(term.term)...)
 		f.writeBlocks(prefix, f.netPostings)
 		if withCounts {
 			f.writeCounts(prefix, f.netCounts)
@@ -109,7 +109,7 @@ func storedFrequency(n int) int {
 // writeBlocks applies changes to the posting list of the term with the given key prefix.
 func (f *flushState) writeBlocks(prefix []byte, changes []postingChange) {
 	if len(changes) > 0 {
-		f.w.totals.loadTable().invalidate(prefix, f.txID)
+		f.w.totalCache.loadTable().invalidate(prefix, f.txID)
 	}
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1
@@ -150,7 +150,7 @@ func (f *flushState) writeLengths(number uint16, c *fieldChanges) {
 	if f.err == nil {
 		f.err = err
 	}
-	total.rows, total.words = total.rows+c.total.rows, total.words+c.total.words
+	total.rows, total.words = total.rows+c.lengthStatsDelta.rows, total.words+c.lengthStatsDelta.words
 	f.value = appendLengthStats(f.value[:0], total)
 	f.storeBlock(old)
 }

@@ -36,8 +36,8 @@ const escapedZero = 0xFF
 const (
 	metaField = 0 // the reserved field number for meta terms
 
-	fieldBytes = 2 // size of a field number in a key
-	blockBytes = 3 // size of a block number in a key
+	fieldNumberBytes = 2 // size of a field number in a key
+	blockNumberBytes = 3 // size of a block number in a key
 
 	// countsFlag is set in the number of a block that holds counts rather than postings; see
 	// counts.go.

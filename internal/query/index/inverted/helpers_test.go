@@ -17,7 +17,7 @@ import (
 // testFieldOptions returns the field options for tests. The field "row" is only stored: a test puts
 // a unique value there to recognize the row in a hit.
 func testFieldOptions() map[string]entry.Options {
-	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.No, Stored: true}}
+	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.NotIndexed, Stored: true}}
 }
 
 // testIndex is an inverted index in its own storage environment.

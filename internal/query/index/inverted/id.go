@@ -47,11 +47,11 @@ func (s *searcher) idsInRange(q *Range) (rowSet, error) {
 	}
 	return s.collectIDs(low, func(id []byte) (matches, more bool) {
 		if high != nil {
-			if c := bytes.Compare(id, high); c > 0 || c == 0 && q.HighOpen {
+			if c := bytes.Compare(id, high); c > 0 || c == 0 && q.HighExclusive {
 				return false, false
 			}
 		}
-		return !q.LowOpen || low == nil || !bytes.Equal(id, low), true
+		return !q.LowExclusive || low == nil || !bytes.Equal(id, low), true
 	})
 }
 
@@ -80,7 +80,7 @@ func (s *searcher) collectIDs(startID []byte, match func(id []byte) (match, more
 		ok = cursor.First()
 	}
 	for ; ok; ok = cursor.Next() {
-		if err := s.spend(1); err != nil {
+		if err := s.chargeBudget(1); err != nil {
 			return rowSet{}, err
 		}
 		matches, more := match(trimItemSuffix(cursor.Key()))

@@ -56,7 +56,7 @@ func TestSearch_ComparesIDsAsStrings(t *testing.T) {
 	wantIDs(idRange(nil, nil), allIDs)
 	wantIDs(idRange(1, nil), "")
 	openRange := idRange("users/1", "users/2")
-	openRange.LowOpen, openRange.HighOpen = true, true
+	openRange.LowExclusive, openRange.HighExclusive = true, true
 	wantIDs(openRange, "users/10")
 	wantIDs(inverted.Match{Field: inverted.FieldID, Text: "Users/1"}, "users/1 users/10")
 	wantIDs(inverted.Match{Field: inverted.FieldID, Text: ""}, allIDs)

@@ -27,11 +27,11 @@ const (
 	// to the length of the pattern times the length of the text.
 	PatternBytesMax = 1000
 
-	// totalSlots is the number of per-term row counts in a TotalCache, which take 64 KiB plus their
-	// terms. The cache is used only for an index with at least totalRowsMin rows; in a smaller
-	// index, counting costs less than a tree lookup.
-	totalSlots   = 4096
-	totalRowsMin = 16 * blockRows
+	// totalCacheSlots is the number of per-term row counts in a TotalCache, which take 64 KiB plus
+	// their terms. The cache is used only for an index with at least totalCacheRowsMin rows; in a
+	// smaller index, counting costs less than a tree lookup.
+	totalCacheSlots   = 4096
+	totalCacheRowsMin = 16 * blockRows
 
 	// termBytesMax is the length of the longest term that is stored whole in keys. Longer terms are
 	// truncated, and compared by reading the records of their rows.

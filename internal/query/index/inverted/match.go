@@ -96,8 +96,8 @@ func (p *pattern) collectStrings(s *searcher, builder *rowSetBuilder, from, to [
 	}
 	it := s.iterateTerms(from, to, false)
 	for it.next() {
-		err, term := s.spend(matchCost), it.term
-		if err == nil && isLong(term) {
+		err, term := s.chargeBudget(matchCost), it.term
+		if err == nil && isLongTerm(term) {
 			term, err = s.fullTerm(p.field, term, it.anyRow())
 		}
 		if err != nil {

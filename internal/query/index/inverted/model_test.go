@@ -115,12 +115,12 @@ func isExact(field string) bool { return field == "exact" }
 
 func inRange(v jsondoc.Value, q *inverted.Range) bool {
 	if q.Low != nil {
-		if c, ok := compareWithQueryValue(v, *q.Low, isExact(q.Field)); !ok || c < 0 || c == 0 && q.LowOpen {
+		if c, ok := compareWithQueryValue(v, *q.Low, isExact(q.Field)); !ok || c < 0 || c == 0 && q.LowExclusive {
 			return false
 		}
 	}
 	if q.High != nil {
-		if c, ok := compareWithQueryValue(v, *q.High, isExact(q.Field)); !ok || c > 0 || c == 0 && q.HighOpen {
+		if c, ok := compareWithQueryValue(v, *q.High, isExact(q.Field)); !ok || c > 0 || c == 0 && q.HighExclusive {
 			return false
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A path that leads to several values puts the additional ones in entry.Field.More. A search finds
-// each of the values.
+// A path that leads to several values puts the additional ones in entry.Field.ExtraValues. A search
+// finds each of the values.
 func TestPut_IndexesEveryValueOfField(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)
@@ -24,7 +24,7 @@ func TestPut_IndexesEveryValueOfField(t *testing.T) {
 	}
 	var fields []entry.Field
 	for _, name := range []string{"plain", "exact", "text"} {
-		fields = append(fields, entry.Field{Name: name, Value: values[0], More: values[1:]})
+		fields = append(fields, entry.Field{Name: name, Value: values[0], ExtraValues: values[1:]})
 	}
 	if err := idx.writer.Put("a", []entry.Entry{{Fields: fields}}); err != nil {
 		t.Fatal(err)

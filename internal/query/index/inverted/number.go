@@ -10,17 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// exactBelow is the magnitude from which a float64 cannot represent every integer.
-const exactBelow = 1 << 53
+// exactIntegerLimit is the magnitude from which a float64 cannot represent every integer.
+const exactIntegerLimit = 1 << 53
 
 // Numbers outside these magnitudes are written with an exponent, as in JavaScript.
 const (
-	exponentBelow = 1e-6
-	exponentFrom  = 1e21
+	plainNotationMin   = 1e-6
+	plainNotationLimit = 1e21
 )
 
 // number represents any int64 or float64 exactly, as the nearest float64 plus an integer residual.
-// The residual is between -512 and 512, and is 0 below exactBelow.
+// The residual is between -512 and 512, and is 0 below exactIntegerLimit.
 type number struct {
 	approx   float64
 	residual int16
@@ -28,7 +28,7 @@ type number struct {
 
 func intNumber(i int64) number {
 	approx := float64(i)
-	if -exactBelow <= i && i <= exactBelow {
+	if -exactIntegerLimit <= i && i <= exactIntegerLimit {
 		return number{approx: approx}
 	}
 	if approx == math.MaxInt64+1 { // rounded up beyond the range of int64
@@ -69,7 +69,7 @@ func (n number) negated() number { return number{floatNumber(-n.approx).approx, 
 
 // truncated returns n without its fraction.
 func (n number) truncated() number {
-	if math.Abs(n.approx) < exactBelow {
+	if math.Abs(n.approx) < exactIntegerLimit {
 		return floatNumber(math.Trunc(n.approx))
 	}
 	return n
@@ -91,7 +91,7 @@ func (n number) appendText(dst []byte) []byte {
 	if i, ok := n.int64(); ok {
 		return strconv.AppendInt(dst, i, 10)
 	}
-	if magnitude := math.Abs(n.approx); magnitude >= exponentBelow && magnitude < exponentFrom {
+	if magnitude := math.Abs(n.approx); magnitude >= plainNotationMin && magnitude < plainNotationLimit {
 		return strconv.AppendFloat(dst, n.approx, 'f', -1, 64)
 	}
 	dst = strconv.AppendFloat(dst, n.approx, 'e', -1, 64)
@@ -102,10 +102,10 @@ func (n number) appendText(dst []byte) []byte {
 }
 
 // appendNumber appends an order-preserving encoding of n: eight bytes, plus two for the residual if
-// the magnitude is at least exactBelow.
+// the magnitude is at least exactIntegerLimit.
 func appendNumber(dst []byte, n number) []byte {
 	dst = sortkey.AppendFloat64(dst, n.approx)
-	if math.Abs(n.approx) < exactBelow {
+	if math.Abs(n.approx) < exactIntegerLimit {
 		return dst
 	}
 	return binary.BigEndian.AppendUint16(dst, uint16(int(n.residual)+residualBias))
@@ -117,7 +117,7 @@ const residualBias = 1 << 15
 // decodeNumber decodes the output of appendNumber at the start of src.
 func decodeNumber(src []byte) (n number, rest []byte, err error) {
 	approx, rest, err := sortkey.DecodeFloat64(src)
-	if err != nil || math.Abs(approx) < exactBelow {
+	if err != nil || math.Abs(approx) < exactIntegerLimit {
 		return number{approx: approx}, rest, err
 	}
 	if len(rest) < 2 {

@@ -77,7 +77,7 @@ func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 // first, and 1 for the others.
 func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
 	var r record
-	err := s.spend(1)
+	err := s.chargeBudget(1)
 	if o.needsRecord() && err == nil {
 		r, err = s.loadRecord(row)
 	}

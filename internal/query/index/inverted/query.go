@@ -37,10 +37,10 @@ type Equal struct {
 // Range matches the rows that have a value within the bounds. A nil or null bound leaves that side
 // unbounded. The bounds must both be numbers or both be strings.
 type Range struct {
-	Field     string
-	Low, High *jsondoc.Value
-	LowOpen   bool // Low itself is excluded
-	HighOpen  bool
+	Field         string
+	Low, High     *jsondoc.Value
+	LowExclusive  bool // Low itself is excluded
+	HighExclusive bool
 }
 
 // Exists matches the rows that have any value in Field, including null and an empty array.
@@ -103,7 +103,7 @@ type Unit uint8
 
 // Units of distance. They do not apply to a Cartesian plane.
 const (
-	UnitOfField Unit = iota // kilometers, unless the field's options specify miles
+	UnitDefault Unit = iota // kilometers, unless the field's options specify miles
 	Kilometers
 	Miles
 )

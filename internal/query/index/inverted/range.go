@@ -2,17 +2,17 @@ package inverted
 
 import "bytes"
 
-// termRange is a Range query, prepared for its field: the terms between two bounds. lowOpen and
-// highOpen exclude the bound itself from the range.
+// termRange is a Range query, prepared for its field: the terms between two bounds. lowExclusive
+// and highExclusive exclude the bound itself from the range.
 type termRange struct {
-	field             *Field
-	low, high         []byte // nil if unbounded
-	lowOpen, highOpen bool
-	buf               []byte
+	field                       *Field
+	low, high                   []byte // nil if unbounded
+	lowExclusive, highExclusive bool
+	buf                         []byte
 }
 
 func newTermRange(f *Field, q *Range) *termRange {
-	r := &termRange{field: f, lowOpen: q.LowOpen, highOpen: q.HighOpen}
+	r := &termRange{field: f, lowExclusive: q.LowExclusive, highExclusive: q.HighExclusive}
 	if q.Low != nil && !q.Low.IsNull() {
 		r.low = f.appendQueryTerm(nil, *q.Low)
 	}
@@ -49,7 +49,7 @@ func (r *termRange) isNumeric() bool {
 // checks the kind of the term nor converts a number to text.
 func (r *termRange) containsTerm(term []byte) bool {
 	if r.low != nil {
-		if c := bytes.Compare(term, r.low); c < 0 || c == 0 && r.lowOpen {
+		if c := bytes.Compare(term, r.low); c < 0 || c == 0 && r.lowExclusive {
 			return false
 		}
 	}
@@ -62,7 +62,7 @@ func (r *termRange) isAbove(term []byte) bool {
 		return false
 	}
 	c := bytes.Compare(term, r.high)
-	return c > 0 || c == 0 && r.highOpen
+	return c > 0 || c == 0 && r.highExclusive
 }
 
 // collect adds the rows that have a value in the range to builder. If the bounds are strings, that

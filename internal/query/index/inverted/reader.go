@@ -14,8 +14,8 @@ type Reader struct {
 	fields, ids, rows, terms btree.View
 	rowLimit                 uint32 // all row numbers are less than this
 
-	totals *totalTable // cached number of rows per term, or nil; see TotalCache
-	txID   storage.TxID
+	totalCache *totalTable // cached number of rows per term, or nil; see TotalCache
+	txID       storage.TxID
 }
 
 // NewReader returns a Reader for the index in tx, which may be empty.

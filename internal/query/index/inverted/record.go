@@ -54,7 +54,7 @@ func appendFloat(dst []byte, f float64) []byte {
 func decodeRecord(src []byte) (r record, err error) {
 	r.id, src, err = cutBytes(src)
 	if err != nil || len(src) == 0 {
-		return r, errRecord
+		return r, errMalformedRecord
 	}
 	flags := src[0]
 	if r.boost, src, err = cutBoost(src[1:], flags); err != nil {
@@ -64,13 +64,13 @@ func decodeRecord(src []byte) (r record, err error) {
 	return r, nil
 }
 
-var errRecord = &FormatError{What: "row", Reason: "it is truncated"}
+var errMalformedRecord = &FormatError{What: "row", Reason: "it is truncated"}
 
 // cutBytes splits a length-prefixed byte string off src.
 func cutBytes(src []byte) (b, rest []byte, err error) {
 	n, size := binary.Uvarint(src)
 	if size <= 0 || n > uint64(len(src)-size) {
-		return nil, nil, errRecord
+		return nil, nil, errMalformedRecord
 	}
 	end := size + int(n)
 	return src[size:end:end], src[end:], nil
@@ -81,7 +81,7 @@ func cutBoost(src []byte, flags byte) (boost float64, rest []byte, err error) {
 		return 0, src, nil
 	}
 	if len(src) < 8 {
-		return 0, nil, errRecord
+		return 0, nil, errMalformedRecord
 	}
 	return math.Float64frombits(binary.LittleEndian.Uint64(src)), src[8:], nil
 }
@@ -90,7 +90,7 @@ func cutBoost(src []byte, flags byte) (boost float64, rest []byte, err error) {
 func cutField(fields []byte) (data fieldData, rest []byte, err error) {
 	head, size := binary.Uvarint(fields)
 	if size <= 0 || head>>fieldFlagBits > FieldsMax {
-		return data, nil, errRecord
+		return data, nil, errMalformedRecord
 	}
 	body, rest, err := cutBytes(fields[size:])
 	if err != nil {

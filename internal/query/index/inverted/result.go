@@ -53,7 +53,7 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
-		result.sortedRows = result.scores.ranked(req.ExpectedHits)
+		result.sortedRows = result.scores.rowsByScore(req.ExpectedHits)
 	} else {
 		result.sortedRows = s.sortRows(rows, order)
 	}

@@ -31,7 +31,7 @@ type scorer struct {
 	windowNumber uint32 // number of the current window, to which scores belongs
 	windowScored bool   // scores is filled for all rows of the current window
 	scores       [windowRows]float64
-	last         scoredRow // the last row that scorer.ranked has yielded, with its score
+	last         scoredRow // the last row that scorer.rowsByScore has yielded, with its score
 }
 
 // clauseScorer scores one word of a search, or one clause that is not a full-text search. Its

@@ -99,7 +99,7 @@ func drawQuery(t *rapid.T, depth int) inverted.Query {
 // upper bound is drawn so that either both bounds are numbers or neither is. If low is null or an
 // object, the Range has no bounds.
 func drawRange(t *rapid.T, field string, low jsondoc.Value) inverted.Query {
-	q := inverted.Range{Field: field, LowOpen: rapid.Bool().Draw(t, "low open"), HighOpen: rapid.Bool().Draw(t, "high open")}
+	q := inverted.Range{Field: field, LowExclusive: rapid.Bool().Draw(t, "low open"), HighExclusive: rapid.Bool().Draw(t, "high open")}
 	if k := low.Kind(); k == jsondoc.Null || k == jsondoc.Object {
 		return q
 	}

@@ -12,8 +12,8 @@ import (
 // searcher holds the state of one search.
 type searcher struct {
 	*Reader
-	ctx       context.Context //nolint:containedctx // the struct lives for one call
-	remaining int             // the unspent part of budget
+	ctx             context.Context //nolint:containedctx // the struct lives for one call
+	remainingBudget int             // the unspent part of budget
 	// budget is the number of terms that the search may scan in total; see Request.TermsMax.
 	budget int
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
@@ -27,23 +27,23 @@ func newSearcher(ctx context.Context, r *Reader, termsMax int) *searcher {
 	if termsMax == 0 {
 		termsMax = TermsMax
 	}
-	return &searcher{Reader: r, ctx: ctx, remaining: termsMax, budget: termsMax}
+	return &searcher{Reader: r, ctx: ctx, remainingBudget: termsMax, budget: termsMax}
 }
 
-// spend charges n terms to the budget, and periodically checks for cancellation.
-func (s *searcher) spend(n int) error {
+// chargeBudget charges n terms to the budget, and periodically checks for cancellation.
+func (s *searcher) chargeBudget(n int) error {
 	const checkEvery = 1 << 12
 	if s.scanAllowance > 0 {
 		if s.scanAllowance -= n; s.scanAllowance <= 0 {
 			return errRecordsCheaper
 		}
 	}
-	before := s.remaining
-	s.remaining -= n
-	if s.remaining < 0 {
+	before := s.remainingBudget
+	s.remainingBudget -= n
+	if s.remainingBudget < 0 {
 		return &BudgetError{Terms: s.budget}
 	}
-	if before/checkEvery != s.remaining/checkEvery {
+	if before/checkEvery != s.remainingBudget/checkEvery {
 		return s.ctx.Err()
 	}
 	return nil
@@ -54,7 +54,7 @@ const lookupCost = 16
 
 // loadRecord returns the record of a row that must exist, and charges the lookup to the budget.
 func (s *searcher) loadRecord(row uint32) (record, error) {
-	if err := s.spend(lookupCost); err != nil {
+	if err := s.chargeBudget(lookupCost); err != nil {
 		return record{}, err
 	}
 	return s.record(row)
@@ -70,7 +70,7 @@ func (s *searcher) field(name string) (*Field, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f != nil && f.Options.Indexing == entry.No {
+	if f != nil && f.Options.Indexing == entry.NotIndexed {
 		return nil, &QueryError{Field: name, Reason: "it is not indexed, only stored: it can be read, but not searched or ordered by"}
 	}
 	if s.fieldCache == nil {
@@ -173,7 +173,7 @@ func (s *searcher) evalNot(q Not) (rowSet, error) {
 		return s.evalQuery(inner.Term)
 	}
 	const rowsPerTerm = 100 // rows that can be processed in the time of one term
-	if err := s.spend(int(s.rowLimit / rowsPerTerm)); err != nil {
+	if err := s.chargeBudget(int(s.rowLimit / rowsPerTerm)); err != nil {
 		return rowSet{}, err
 	}
 	all, err := s.evalQuery(All{})
@@ -191,7 +191,7 @@ func (s *searcher) rowsWithIDs(ids []string) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32
 	for _, id := range ids {
-		if err := s.spend(lookupCost); err != nil {
+		if err := s.chargeBudget(lookupCost); err != nil {
 			return rowSet{}, err
 		}
 		if len(id) == 0 || len(id) > IDBytesMax {

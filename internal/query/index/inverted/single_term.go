@@ -39,12 +39,12 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, sortedRows: s.postings(key)}, s.spend(lookupCost)
+	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, sortedRows: s.postings(key)}, s.chargeBudget(lookupCost)
 }
 
 // countPostings returns the number of rows of the term with the given key prefix.
 func (s *searcher) countPostings(key []byte) (int, error) {
-	rows, ok := s.totals.get(key, s.txID)
+	rows, ok := s.totalCache.get(key, s.txID)
 	if ok {
 		return rows, nil
 	}
@@ -56,7 +56,7 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 		rows, blocks = rows+countBlockRows(b.rows), blocks+1
 	}
 	if blocks > 1 { // caching rare terms would evict the terms that are expensive to count
-		s.totals.put(key, s.txID, rows)
+		s.totalCache.put(key, s.txID, rows)
 	}
 	return rows, nil
 }
@@ -84,7 +84,7 @@ func (s *searcher) postingBlocks(key []byte) iter.Seq2[postingBlock, error] {
 		var leaf [32]btree.Pair
 		for ok := cursor.Seek(key); ok; ok = cursor.Next() {
 			for _, e := range leaf[:cursor.NextBatch(leaf[:], 1)] {
-				if len(e.Key) != len(key)+blockBytes || !bytes.HasPrefix(e.Key, key) {
+				if len(e.Key) != len(key)+blockNumberBytes || !bytes.HasPrefix(e.Key, key) {
 					return
 				}
 				number := blockNumber(e.Key[len(key):])

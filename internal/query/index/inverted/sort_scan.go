@@ -146,7 +146,7 @@ func (o *orderedScan) emit(rows rowSet) error {
 // emitGroup yields the matching rows in blocks, except for rows whose first value belongs to
 // another group. key is the sort key that the group's rows have under the first Order.
 func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
-	if err := o.spend(1); err != nil {
+	if err := o.chargeBudget(1); err != nil {
 		return err
 	}
 	rows := o.matchingRows(blocks)
@@ -201,7 +201,7 @@ func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 	for _, kind := range kinds {
 		others := o.iterateTerms(fieldKey(f.number, []byte{kind}), fieldKey(f.number, []byte{kind + 1}), false)
 		for others.next() {
-			if err := o.spend(1); err != nil {
+			if err := o.chargeBudget(1); err != nil {
 				return rowSet{}, err
 			}
 			rows := o.matchingRows(others.blocks)
@@ -297,7 +297,7 @@ func (o *orderedScan) scanIDs() error {
 	var rows []uint32 // the rows of one document, or of all its extension items
 	var document []byte
 	for ok := first(); ok && !o.stopped; ok = next() {
-		err := o.spend(1)
+		err := o.chargeBudget(1)
 		if id := trimItemSuffix(ids.Key()); err == nil && !bytes.Equal(id, document) {
 			err = o.emitMatching(rows)
 			rows, document = rows[:0], append(document[:0], id...)

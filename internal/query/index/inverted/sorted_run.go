@@ -39,7 +39,7 @@ func (r *sortedRun) next() bool {
 	if !r.advance() {
 		return false
 	}
-	if isLong(r.terms.term) {
+	if isLongTerm(r.terms.term) {
 		return r.bufferLongTerms() && r.next()
 	}
 	if r.buf == nil {
@@ -62,7 +62,7 @@ func (r *sortedRun) advance() bool {
 		return true
 	}
 	if r.terms.err == nil {
-		r.terms.err = r.searcher.spend(1)
+		r.terms.err = r.searcher.chargeBudget(1)
 	}
 	return r.terms.err == nil && r.terms.next()
 }
@@ -82,7 +82,7 @@ func (r *sortedRun) bufferLongTerms() bool {
 		if !r.advance() {
 			break
 		}
-		if !isLong(r.terms.term) || !bytes.HasPrefix(r.terms.term, prefix) {
+		if !isLongTerm(r.terms.term) || !bytes.HasPrefix(r.terms.term, prefix) {
 			r.peeked = true
 			break
 		}

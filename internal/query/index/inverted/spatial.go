@@ -82,7 +82,7 @@ func (s *searcher) collectPoints(matches *rowSetBuilder, filter *spatialFilter, 
 		from, to := s.cellKey(filter.field, markPoint, c.First), s.cellKey(filter.field, markPoint, c.Last())
 		iter := s.iterateTerms(from, prefixEnd(to), false)
 		for iter.next() {
-			if err := s.spend(1); err != nil {
+			if err := s.chargeBudget(1); err != nil {
 				return err
 			}
 			if filter.matchesPoint(decodePoint(iter.term)) {
@@ -116,7 +116,7 @@ func (s *searcher) collectShapes(matches *rowSetBuilder, filter *spatialFilter, 
 	for _, c := range cells {
 		iter := s.iterateTerms(s.cellKey(filter.field, markCell, c.First), prefixEnd(s.cellKey(filter.field, markCell, c.Last())), false)
 		for iter.next() {
-			if err := s.spend(1); err != nil {
+			if err := s.chargeBudget(1); err != nil {
 				return err
 			}
 			candidates.addBlocks(iter.blocks)

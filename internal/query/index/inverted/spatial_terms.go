@@ -12,7 +12,7 @@ import (
 
 // Lengths of spatial terms. The term of a point consists of a marker, the point's grid position, X
 // and Y. The term of a cell consists of a marker, the first grid position in the cell, and the
-// cell's level. A grid position is the number of a leaf cell of the grid; see geo.Grid.At.
+// cell's level. A grid position is the number of a leaf cell of the grid; see geo.Grid.LeafCellAt.
 const (
 	pointBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1
@@ -26,7 +26,7 @@ func (f *Field) grid() geo.Grid {
 	if o := f.Options.Spatial; o.MinX < o.MaxX && o.MinY < o.MaxY {
 		return geo.Grid{Box: geo.Box{MinX: o.MinX, MinY: o.MinY, MaxX: o.MaxX, MaxY: o.MaxY}}
 	}
-	return geo.Earth()
+	return geo.EarthGrid()
 }
 
 // appendSpatialTerms appends the terms for v, which is a WKT string, a [latitude, longitude] array,
@@ -80,7 +80,7 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	if !f.Options.Spatial.Cartesian && (math.Abs(p.Y) > 90 || math.Abs(p.X) > 180) {
 		return dst, fmt.Errorf("latitude %v or longitude %v is out of range", p.Y, p.X)
 	}
-	dst = binary.BigEndian.AppendUint64(append(dst, markPoint), f.grid().At(p))
+	dst = binary.BigEndian.AppendUint64(append(dst, markPoint), f.grid().LeafCellAt(p))
 	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(p.X))
 	return binary.BigEndian.AppendUint64(dst, math.Float64bits(p.Y)), nil
 }
@@ -95,7 +95,7 @@ func decodePoint(term []byte) geo.Point {
 // appendShape appends the terms of a shape that is not a point: a markCell term for each grid cell
 // that covers part of it, and a markShape term with text, which is the shape in WKT.
 func (f *Field) appendShape(dst []byte, shape *geo.Shape, text string) []byte {
-	for _, box := range f.space().Boxes(f.normalizeShape(shape, UnitOfField)) {
+	for _, box := range f.space().Boxes(f.normalizeShape(shape, UnitDefault)) {
 		for _, c := range f.grid().CellsAround(box) {
 			dst = appendCellTerm(dst, c)
 		}
@@ -113,8 +113,8 @@ func appendCellTerm(dst []byte, c geo.Cell) []byte {
 func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 	o := f.Options.Spatial
 	if !o.Cartesian {
-		s = s.OnGlobe()
-		if unit == Miles || unit == UnitOfField && o.Miles {
+		s = s.SplitAtAntimeridian()
+		if unit == Miles || unit == UnitDefault && o.Miles {
 			s = s.WithRadiiInKM(geo.KMPerMile)
 		}
 	}
@@ -138,7 +138,7 @@ func (f *Field) decodeShape(term []byte) (*geo.Shape, error) {
 		if err != nil {
 			return nil, err
 		}
-		return f.normalizeShape(shape, UnitOfField), nil
+		return f.normalizeShape(shape, UnitDefault), nil
 	default:
 		return nil, nil //nolint:nilnil // a missing shape is not an error
 	}

@@ -170,7 +170,7 @@ func TestSearch_SpatialUnits(t *testing.T) {
 	// at this latitude, a degree of longitude is 71.5 km or 44.4 miles
 	wantWithinRadius(72, inverted.Kilometers, "here near")
 	wantWithinRadius(71, inverted.Kilometers, "here")
-	wantWithinRadius(45, inverted.UnitOfField, "here near")
+	wantWithinRadius(45, inverted.UnitDefault, "here near")
 	wantWithinRadius(44, inverted.Miles, "here")
 	rounded := []inverted.Order{{By: inverted.ByDistance, Field: "place", Latitude: 50, Longitude: 8, RoundTo: 100}, {By: inverted.ByID, Descending: true}}
 	if got, want := strings.ReplaceAll(idx.rankedIDs(t, inverted.All{}, rounded...), "+", ""), "near here far null none"; got != want {

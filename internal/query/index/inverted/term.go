@@ -124,8 +124,8 @@ func termNumber(term []byte) (n number, ok bool) {
 	return n, err == nil
 }
 
-// isLong reports whether a term is too long to be stored whole in a key.
-func isLong(term []byte) bool { return len(term) > termBytesMax }
+// isLongTerm reports whether a term is too long to be stored whole in a key.
+func isLongTerm(term []byte) bool { return len(term) > termBytesMax }
 
 // appendTruncated appends a long term as it is stored in a key: its first bytes and a hash of the
 // whole term.

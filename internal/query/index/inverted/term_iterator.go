@@ -28,7 +28,7 @@ type postingBlock struct {
 // fieldKey returns the key prefix for a term in a field. Given a prefix of a term, it returns the
 // key at which the terms with that prefix start.
 func fieldKey(field uint16, term []byte) []byte {
-	key := binary.BigEndian.AppendUint16(make([]byte, 0, fieldBytes+len(term)+blockBytes), field)
+	key := binary.BigEndian.AppendUint16(make([]byte, 0, fieldNumberBytes+len(term)+blockNumberBytes), field)
 	return append(key, term...)
 }
 
@@ -61,14 +61,14 @@ func (i *termIterator) next() bool {
 		if !i.inRange(key) {
 			break
 		}
-		if len(key) <= fieldBytes+blockBytes {
+		if len(key) <= fieldNumberBytes+blockNumberBytes {
 			i.err = errMalformedTerm
 			return false
 		}
-		end := len(key) - blockBytes
+		end := len(key) - blockNumberBytes
 		if i.term == nil {
-			i.term = key[fieldBytes:end]
-		} else if !bytes.Equal(i.term, key[fieldBytes:end]) {
+			i.term = key[fieldNumberBytes:end]
+		} else if !bytes.Equal(i.term, key[fieldNumberBytes:end]) {
 			break
 		}
 		if number := blockNumber(key[end:]); number < countsFlag {
@@ -104,5 +104,5 @@ func (i *termIterator) anyRow() uint32 {
 
 // firstRow returns the first row in an entry of the terms tree.
 func firstRow(key, value []byte) uint32 {
-	return blockNumber(key[len(key)-blockBytes:])<<blockBits | uint32(firstInBlock(value))
+	return blockNumber(key[len(key)-blockNumberBytes:])<<blockBits | uint32(firstInBlock(value))
 }

@@ -54,9 +54,10 @@ func defaultTopK() int {
 	return 128
 }
 
-// ranked yields the rows by descending score, with ties in row order. The argument is the number of
-// rows that the caller will probably take, or 0 if unknown. Taking more causes further passes.
-func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
+// rowsByScore yields the rows by descending score, with ties in row order. The argument is the
+// number of rows that the caller will probably take, or 0 if unknown. Taking more causes further
+// passes.
+func (s *scorer) rowsByScore(expected int) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		n := expected
 		if n <= 0 {
@@ -93,7 +94,7 @@ func (s *scorer) nextBest(last scoredRow, n int) ([]scoredRow, error) {
 		s.moveToWindow(windowNumber)
 		rows := s.rows.window(windowNumber)
 		pruner.prune(&rows)
-		if err := s.spend(1 + countBits(rows[:])); err != nil {
+		if err := s.chargeBudget(1 + countBits(rows[:])); err != nil {
 			return nil, err
 		}
 		if rows == (window{}) {
@@ -129,18 +130,18 @@ type topKPruner struct {
 	threshold scoredRow       // the kth best row so far; not valid until enough rows were seen
 	clauses   []*clauseScorer // the clauses with the highest bounds; the bounds of the others sum to restMax
 	restMax   float64
-	// sufficient holds the minimal subsets of clauses, as bit masks, whose bounds can exceed the
-	// threshold. A row is scored only if it matches all clauses of one of them. The empty subset,
-	// 0, admits every row.
-	sufficient []uint
+	// competitiveSubsets holds the minimal subsets of clauses, as bit masks, whose bounds can
+	// exceed the threshold. A row is scored only if it matches all clauses of one of them. The
+	// empty subset, 0, admits every row.
+	competitiveSubsets []uint
 }
 
 // prunerClausesMax limits the clauses that are tracked individually. With six clauses,
-// topKPruner.sufficient holds at most 20 subsets.
+// topKPruner.competitiveSubsets holds at most 20 subsets.
 const prunerClausesMax = 6
 
 func (s *scorer) newPruner() *topKPruner {
-	pruner := &topKPruner{sufficient: []uint{0}}
+	pruner := &topKPruner{competitiveSubsets: []uint{0}}
 	for i := range s.clauses {
 		pruner.clauses = append(pruner.clauses, &s.clauses[i])
 	}
@@ -156,14 +157,14 @@ func (s *scorer) newPruner() *topKPruner {
 
 // raiseThreshold sets a new kth best row and recomputes the minimal sufficient subsets.
 func (p *topKPruner) raiseThreshold(threshold scoredRow) {
-	p.threshold, p.sufficient = threshold, p.sufficient[:0]
+	p.threshold, p.competitiveSubsets = threshold, p.competitiveSubsets[:0]
 	for subset := range uint(1) << len(p.clauses) {
 		minimal := p.canCompete(subset)
 		for remaining := subset; remaining != 0; remaining &= remaining - 1 {
 			minimal = minimal && !p.canCompete(subset&^(remaining&-remaining))
 		}
 		if minimal {
-			p.sufficient = append(p.sufficient, subset)
+			p.competitiveSubsets = append(p.competitiveSubsets, subset)
 		}
 	}
 }
@@ -184,12 +185,12 @@ func (p *topKPruner) canCompete(subset uint) bool {
 // prune removes the non-competitive rows from rows, which must belong to the current window of the
 // clauses.
 func (p *topKPruner) prune(rows *window) {
-	if len(p.sufficient) == 1 && p.sufficient[0] == 0 {
+	if len(p.competitiveSubsets) == 1 && p.competitiveSubsets[0] == 0 {
 		return
 	}
 	for i := range rows {
 		competitive := uint64(0)
-		for _, subset := range p.sufficient {
+		for _, subset := range p.competitiveSubsets {
 			intersection := rows[i]
 			for ; subset != 0; subset &= subset - 1 {
 				intersection &= p.clauses[bits.TrailingZeros(subset)].current[i]

@@ -27,7 +27,7 @@ type TotalCache struct {
 
 type totalTable struct {
 	since storage.TxID // changes up to this transaction were not recorded
-	slots [totalSlots]totalSlot
+	slots [totalCacheSlots]totalSlot
 }
 
 type totalSlot struct {
@@ -44,13 +44,13 @@ type cachedTotal struct {
 // UseCache makes w invalidate entries of c. tx is the transaction that w was created from. From
 // then on, every Writer of the environment must use c.
 func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
-	w.totals = c
+	w.totalCache = c
 	c.enableIfIndexIsLarge(tx)
 }
 
 // UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) {
-	r.totals, r.txID = c.loadTable(), tx.ID()
+	r.totalCache, r.txID = c.loadTable(), tx.ID()
 }
 
 // enableIfIndexIsLarge allocates the table once the index is large enough. The caller must ensure that
@@ -60,7 +60,7 @@ func (c *TotalCache) enableIfIndexIsLarge(tx storage.Tx) {
 	if c == nil || c.loadTable() != nil {
 		return
 	}
-	if rows, _ := tx.Tree(rowsName); c.eager || rows.Entries() >= totalRowsMin {
+	if rows, _ := tx.Tree(rowsName); c.eager || rows.Entries() >= totalCacheRowsMin {
 		c.table.Store(&totalTable{since: tx.ID()})
 	}
 }
@@ -73,7 +73,7 @@ func (c *TotalCache) loadTable() *totalTable {
 	return c.table.Load()
 }
 
-func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key)%totalSlots] }
+func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key)%totalCacheSlots] }
 
 // invalidate records that a transaction changes the rows of a term.
 func (t *totalTable) invalidate(key []byte, txID storage.TxID) {

@@ -144,7 +144,7 @@ func lookupCount(stored []byte, offset uint32) uint16 {
 // findBlock first tries the cursor's current and next entry, and seeks only if that fails.
 func (r *countReader) findBlock(windowNumber uint32) ([]byte, error) {
 	c, forward := &r.cursor, r.loaded && r.windowNumber < windowNumber
-	r.key = appendBlockNumber(r.key[:len(r.key)-blockBytes], windowNumber|countsFlag)
+	r.key = appendBlockNumber(r.key[:len(r.key)-blockNumberBytes], windowNumber|countsFlag)
 	if forward && c.Valid() && bytes.Compare(c.Key(), r.key) < 0 {
 		forward = c.Next() && bytes.Compare(c.Key(), r.key) >= 0
 	}

@@ -27,7 +27,7 @@ type Writer struct {
 	// records locates the buffered records in the arena, in call order.
 	records []span
 
-	totals *TotalCache // may be nil
+	totalCache *TotalCache // may be nil
 
 	parser   jsondoc.Parser
 	analyzed analyzedField
@@ -82,7 +82,7 @@ func (w *Writer) Detach(chunk *Writer) *Writer {
 	chunk.arena, w.arena = w.arena, chunk.arena
 	chunk.docs, w.docs = w.docs, chunk.docs
 	chunk.records, w.records = w.records, chunk.records
-	chunk.totals = w.totals
+	chunk.totalCache = w.totalCache
 	// The chunk treats all fields as saved. Only w saves them, since w may still change them.
 	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
 	return chunk

@@ -9,9 +9,9 @@ import (
 
 // Aggregates is like Totals, but supports every Operator.
 type Aggregates struct {
-	Keys   []Key
-	Count  string // name of the field with the row count
-	Fields []Aggregate
+	Keys       []Key
+	CountField string // name of the field with the row count
+	Fields     []Aggregate
 }
 
 // Aggregate applies an operator to the values at a path, which it resolves as Sum does.
@@ -46,7 +46,7 @@ func NewAggregatesWriter(def Aggregates) *AggregatesWriter {
 
 // PutDocument is like TotalsWriter.Put.
 func (w *AggregatesWriter) PutDocument(ctx context.Context, id string, doc, meta jsondoc.Value) (rows int, err error) {
-	err = w.replaceRowsOf(ctx, id, func() (err error) {
+	err = w.replaceDocumentRows(ctx, id, func() (err error) {
 		rows, err = w.expander.run(doc, meta)
 		return err
 	})
@@ -133,7 +133,7 @@ func (f *aggregatesFunction) appendResult(dst, key []byte, count int64) (result 
 			return dst, err
 		}
 	}
-	text = strconv.AppendInt(appendFieldName(text, f.def.Count), count, 10)
+	text = strconv.AppendInt(appendFieldName(text, f.def.CountField), count, 10)
 	for i, field := range f.def.Fields {
 		text = f.accumulators[i].AppendJSON(appendFieldName(text, field.Name))
 	}

@@ -48,7 +48,7 @@ func TestAccumulator_ComputesEachOperatorInAnyOrder(t *testing.T) {
 
 // The group is large enough to be reduced in steps, and loses its extremes to updates and deletes.
 func TestAggregates_MatchModel(t *testing.T) {
-	def := reduce.Aggregates{Keys: []reduce.Key{{Name: "K", Path: "K"}}, Count: "Count", Fields: []reduce.Aggregate{
+	def := reduce.Aggregates{Keys: []reduce.Key{{Name: "K", Path: "K"}}, CountField: "Count", Fields: []reduce.Aggregate{
 		{Op: reduce.OpMin, Name: "Min", Path: "N"},
 		{Op: reduce.OpAvg, Name: "Avg", Path: "N"},
 		{Op: reduce.OpMax, Name: "Max", Path: "N"},

@@ -32,7 +32,7 @@ type pathSegment struct {
 }
 
 // valueSource locates values by a path relative to an element of rowExpander.boundValues. For a
-// key that is not Whole, the path is empty.
+// key without WholeArray, the path is empty.
 type valueSource struct {
 	valueIndex int
 	path       string
@@ -47,7 +47,7 @@ func newRowExpander(keys []Key, fieldPaths []string, emit func(encodedKey []byte
 	e := &rowExpander{keys: keys, emit: emit}
 	for _, k := range keys {
 		source := e.pathRoot(k.Path)
-		for name := ""; source.path != "" && !k.Whole; {
+		for name := ""; source.path != "" && !k.WholeArray; {
 			name, source.path = jsondoc.CutPath(source.path)
 			source.valueIndex = e.addSegment(source.valueIndex, name)
 		}
@@ -151,7 +151,7 @@ func (e *rowExpander) emitRow() error {
 	e.rowCount++
 	e.encodedKey = e.encodedKey[:0]
 	for i, source := range e.keySources {
-		if e.keys[i].Whole {
+		if e.keys[i].WholeArray {
 			e.encodedKey = appendWholeArrayKey(e.encodedKey, e.boundValues[source.valueIndex], source.path)
 		} else {
 			e.encodedKey = AppendKey(e.encodedKey, e.boundValues[source.valueIndex])

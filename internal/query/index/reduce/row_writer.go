@@ -33,11 +33,11 @@ func NewRowWriter(f Function) *RowWriter {
 // Rows of one document with the same key are reduced immediately. If the reduce function fails, Put
 // returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
-	return w.replaceRowsOf(ctx, id, func() error { return w.putRows(rows) })
+	return w.replaceDocumentRows(ctx, id, func() error { return w.putRows(rows) })
 }
 
-// replaceRowsOf replaces the rows of a document with the rows that addRows buffers.
-func (w *RowWriter) replaceRowsOf(ctx context.Context, id string, addRows func() error) error {
+// replaceDocumentRows replaces the rows of a document with the rows that addRows buffers.
+func (w *RowWriter) replaceDocumentRows(ctx context.Context, id string, addRows func() error) error {
 	firstRow := len(w.rows)
 	err := addRows()
 	if err == nil && len(w.rows) > firstRow+1 {

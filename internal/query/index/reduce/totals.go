@@ -9,21 +9,21 @@ import (
 )
 
 // Totals defines a reduce that counts and sums by key. Each result is an object with one field for
-// each Key, one for Count and one for each Sum, so all their names must be distinct.
+// each Key, one for CountField and one for each Sum, so all their names must be distinct.
 type Totals struct {
-	Keys  []Key  // at least one
-	Count string // name of the field with the row count; empty for none
-	Sums  []Sum
+	Keys       []Key  // at least one
+	CountField string // name of the field with the row count; empty for none
+	Sums       []Sum
 }
 
 // Key is a path by whose values documents are grouped, in the syntax of jsondoc.Value.Walk.
 //
 // An array on the path produces one row per item. Keys that pass through the same array take their
-// values from the same item. A missing value gives a null key. If Whole is set, all values at the
-// path form one array, which is the key.
+// values from the same item. A missing value gives a null key. If WholeArray is set, all values at
+// the path form one array, which is the key.
 type Key struct {
 	Name, Path string
-	Whole      bool
+	WholeArray bool
 }
 
 // Sum adds the numbers at a path and ignores other values. If a key produces one row per array
@@ -127,8 +127,8 @@ func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (json
 			return nil, err
 		}
 	}
-	if t.def.Count != "" {
-		text = appendFieldName(text, t.def.Count)
+	if t.def.CountField != "" {
+		text = appendFieldName(text, t.def.CountField)
 		text = strconv.AppendInt(text, count, 10)
 	}
 	for i, s := range t.def.Sums {

@@ -18,7 +18,7 @@ import (
 
 // newTotals returns a definition with the given key paths, a count, and a sum for each of sums.
 func newTotals(keys []string, sums ...string) reduce.Totals {
-	def := reduce.Totals{Count: "Count"}
+	def := reduce.Totals{CountField: "Count"}
 	for _, k := range keys {
 		def.Keys = append(def.Keys, reduce.Key{Name: k, Path: k})
 	}
@@ -81,7 +81,7 @@ func TestTotals_CountsAndSumsByKey(t *testing.T) {
 		`{"A":1,"B.C":"x","Count":1}`, `{"A":1,"B.C":"y","Count":1}`, `{"A":2,"B.C":"x","Count":1}`, `{"A":2,"B.C":"y","Count":1}`)
 
 	// A whole array is one key.
-	wantResults(reduce.Totals{Keys: []reduce.Key{{Name: "Tags", Path: "Lines[].P", Whole: true}, {Name: "K", Path: "K"}}, Count: "n"},
+	wantResults(reduce.Totals{Keys: []reduce.Key{{Name: "Tags", Path: "Lines[].P", WholeArray: true}, {Name: "K", Path: "K"}}, CountField: "n"},
 		[]string{`{"K":1,"Lines":[{"P":"a"},{"P":2.0}]}`, `{"K":1,"Lines":[{"P":"a"},{"P":2}]}`, `{"K":1,"Lines":[{"P":2},{"P":"a"}]}`, `{"K":1}`},
 		`{"Tags":["a",2],"K":1,"n":2}`, `{"Tags":[2,"a"],"K":1,"n":1}`, `{"Tags":null,"K":1,"n":1}`)
 }

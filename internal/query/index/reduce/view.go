@@ -40,9 +40,9 @@ func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
 	return r.result, len(r.result) > 0, err
 }
 
-// Finder returns a function that is equivalent to Result, but faster if groups are requested in ID
-// order. The function is not safe for concurrent use.
-func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
+// ResultFinder returns a function that is equivalent to Result, but faster if groups are requested
+// in ID order. The function is not safe for concurrent use.
+func (v View) ResultFinder() func(GroupID) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
 	var key [groupIDBytes]byte
 	return func(g GroupID) (jsondoc.Doc, bool, error) {

@@ -101,7 +101,7 @@ func (h *handler) getClusterStatus(r *web.Request) error {
 		NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(overview.Leader), Term: overview.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{},
 	}
 	status.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEventsMax})
-	status.Upgrade = h.server.Cluster().Upgrade()
+	status.Upgrade = h.server.Cluster().UpgradeStatus()
 	for _, n := range overview.Nodes {
 		node := clusterNode{
 			Tag: n.Tag, URL: h.nodeURL(r, overview.State, n.Tag), Role: roleName(overview.State, n.Tag), Responds: n.Responsive,

@@ -51,7 +51,7 @@ func (h *handler) getHealth(r *web.Request) error {
 	if err := h.monitor.DiskProblem(); err != nil {
 		return err
 	}
-	if err := r.DB.CanWrite(); err != nil {
+	if err := r.DB.CheckWritable(); err != nil {
 		return err
 	}
 	r.NoContent()

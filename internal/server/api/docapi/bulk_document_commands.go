@@ -38,7 +38,7 @@ func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 		return bulkCommand{}, web.FieldError("Document", doc, "a JSON object")
 	}
 	c := &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: b.buffers.document(doc), SaveBefore: strategy == "Before"}}
-	if executor.MayBeIncomplete(id) {
+	if executor.MayBeIDPrefix(id) {
 		b.generatedPuts[id] = c
 	}
 	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil

@@ -311,7 +311,7 @@ func (b *bulkInsert) readBatches() {
 }
 
 // Read reads from the request body for the bulkinsert.Reader of readBatches. While it blocks, the
-// current batch is offered on b.partialBatch so that it can be stored. b.filling may therefore be a
+// current batch is offered on b.partialBatch so that it can be stored. b.currentBatch may thus be a
 // different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
 	b.partialBatch <- b.filling

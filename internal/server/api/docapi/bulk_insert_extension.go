@@ -117,7 +117,7 @@ func (b *bulkInsert) addAttachment(stream *bulkinsert.Reader, c bulkinsert.Comma
 		uploads.Close()
 		return err
 	}
-	// The uploads are added only now, because reading the content may have replaced b.filling (see
+	// The uploads are added only now, as reading the content may have replaced b.currentBatch (see
 	// bulkInsert.Read).
 	b.filling.uploads = append(b.filling.uploads, uploads)
 	b.filling.add(c, insertAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{

@@ -33,9 +33,9 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 	ctx := r.HTTP.Context()
 	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
 	return &database.Idempotency{
-		ID:    receipt.ID{Writer: writer, Number: number},
-		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
-		Respond: func() ([]byte, error) {
+		ID:             receipt.ID{Writer: writer, Number: number},
+		AttemptedNodes: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
+		BuildResponse: func() ([]byte, error) {
 			// Roll the write back if the client has disconnected. The client may have retried on
 			// another node, and this attempt must not get a later timestamp than that retry. The
 			// database has already assigned this write's modification time when it calls Respond,

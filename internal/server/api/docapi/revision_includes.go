@@ -35,7 +35,7 @@ func includeRevisions(
 				}
 				seen[v.Str()] = true
 				var revision render.IncludedRevision
-				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.RevisionAt(tx, v.Str()); revision.Revision.Found {
+				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.RevisionByVector(tx, v.Str()); revision.Revision.Found {
 					list = append(list, revision)
 				}
 				return loadErr == nil

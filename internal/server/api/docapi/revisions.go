@@ -46,7 +46,7 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 		anyFound := false
 		for i, v := range vectors {
 			var err error
-			if loaded[i].Doc, loaded[i].Found, err = store.RevisionAt(tx, v); err != nil {
+			if loaded[i].Doc, loaded[i].Found, err = store.RevisionByVector(tx, v); err != nil {
 				return err
 			}
 			anyFound = anyFound || loaded[i].Found

@@ -87,7 +87,7 @@ func (h *handler) postTimeSeriesNames(r *web.Request) error {
 		}
 	}
 	return h.updateSeriesConfiguration(r, func(c *timeseries.Configuration) error {
-		return c.NameValues(request.Collection, request.TimeSeries, request.ValueNames, request.Update)
+		return c.SetValueNames(request.Collection, request.TimeSeries, request.ValueNames, request.Update)
 	})
 }
 

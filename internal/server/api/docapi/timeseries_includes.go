@@ -60,7 +60,7 @@ func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 	if err == nil {
 		err = include.lastPeriod.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
 	}
-	if err == nil && include.lastPeriod.Unit == timeseries.None {
+	if err == nil && include.lastPeriod.Unit == timeseries.UnitNone {
 		include.lastPeriod = timeseries.Unlimited()
 	}
 	return include, err

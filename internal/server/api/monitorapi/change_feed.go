@@ -15,7 +15,7 @@ func (h *handler) getChangeFeed(r *web.Request) error {
 		r.Str(`{"Name":`)
 		r.Quote(c.Name)
 		r.IntField(`,"Position":`, c.Position)
-		r.IntField(`,"TombstonesHeldBack":`, c.HeldBack)
+		r.IntField(`,"TombstonesHeldBack":`, c.RetainedMarkers)
 		r.Str(`,"Status":`)
 		r.Quote(c.Status)
 		r.Str(`}`)

@@ -20,9 +20,9 @@ func (h *handler) getJobs(r *web.Request) error {
 		r.Quote(string(s.Placement))
 		r.Str(`,"Enabled":`)
 		r.Bool(s.Enabled)
-		r.TimeField(`,"NextRun":`, s.Next)
-		writeJobRun(r.Response, `,"LastRun":`, s.Last)
-		writeJobRun(r.Response, `,"LastFailure":`, s.LastFailed)
+		r.TimeField(`,"NextRun":`, s.NextRunAt)
+		writeJobRun(r.Response, `,"LastRun":`, s.LastRun)
+		writeJobRun(r.Response, `,"LastFailure":`, s.LastFailedRun)
 		r.Str(`}`)
 	}
 	r.Str(`]}`)
@@ -39,7 +39,7 @@ func writeJobRun(r *web.Response, prefix string, run job.Run) {
 	}
 	r.TimeField(`{"Start":`, run.Start)
 	writeDuration(r, `,"Duration":`, run.Duration)
-	r.IntField(`,"Processed":`, run.Done)
+	r.IntField(`,"Processed":`, run.ItemsProcessed)
 	if run.Err != nil {
 		r.Str(`,"Error":`)
 		r.Quote(run.Err.Error())

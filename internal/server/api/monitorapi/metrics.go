@@ -343,7 +343,7 @@ func readDatabaseProgress(db *database.DB) (progressMetrics, error) {
 		return progressMetrics{}, err
 	}
 	p := progressMetrics{
-		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(),
+		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().MappedCount(),
 		WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
 	}
 	for _, idx := range db.Indexes().All() {

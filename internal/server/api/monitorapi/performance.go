@@ -16,7 +16,7 @@ func (h *handler) getPerfMetrics(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	batches := r.DB.Batches()
+	batches := r.DB.BatchStats()
 	r.IntField(`{"Transactions":{"Count":`, int64(stats.Storage.Commits))
 	r.IntField(`,"Size":`, stats.Storage.JournaledBytes)
 	r.IntField(`},"Queue":{"Waiting":`, int64(stats.WritesQueued))
@@ -76,7 +76,7 @@ func (h *handler) getTransactionInfo(r *web.Request) error {
 		r.Str(`]}`)
 	}
 	r.Str(`],"Readers":[`)
-	for i, holder := range r.DB.Holders() {
+	for i, holder := range r.DB.SnapshotHolders() {
 		r.Comma(i)
 		r.Str(`{"Request":`)
 		r.Quote(holder.Description)

@@ -92,8 +92,8 @@ func (h *handler) getStorageReport(r *web.Request) error {
 		return err
 	}
 	for _, c := range consumers {
-		if c.HeldBack > 0 {
-			resp.HeldTombstones = append(resp.HeldTombstones, heldTombstones{For: c.Name, Count: c.HeldBack})
+		if c.RetainedMarkers > 0 {
+			resp.HeldTombstones = append(resp.HeldTombstones, heldTombstones{For: c.Name, Count: c.RetainedMarkers})
 		}
 	}
 	for _, env := range r.DB.Environments() {

@@ -83,13 +83,13 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 func writeDryRun(r *web.Request, dryRun *index.DryRun) error {
 	r.IntField(`{"Documents":`, int64(dryRun.Documents))
 	r.Str(`,"EndedBy":`)
-	r.Quote(dryRun.End.String())
+	r.Quote(dryRun.EndReason.String())
 	r.Str(`,"Fields":`)
 	if err := r.JSON(dryRun.FieldNames); err != nil {
 		return err
 	}
 	r.Str(`,"MapResults":[`)
-	for i, d := range dryRun.Mapped {
+	for i, d := range dryRun.MapResults {
 		r.Comma(i)
 		r.Str(`{"Document":`)
 		r.Quote(d.ID)
@@ -99,12 +99,12 @@ func writeDryRun(r *web.Request, dryRun *index.DryRun) error {
 	}
 	r.Str(`],"ReduceResults":`)
 	if dryRun.IsMapReduce() {
-		writeRawArray(r.Response, dryRun.Reduced)
+		writeRawArray(r.Response, dryRun.ReduceResults)
 	} else {
 		r.Str(`null`)
 	}
 	r.Str(`,"AllReduceResults":`)
-	r.Bool(dryRun.AllReduced)
+	r.Bool(dryRun.ReduceResultsComplete)
 	r.Str(`,"Errors":`)
 	writeFailures(r.Response, dryRun.Failures)
 	return nil

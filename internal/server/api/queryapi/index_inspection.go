@@ -34,7 +34,7 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 
 // requestedIndexes returns the indexes in the "name" parameters, or all indexes if the request
 // names none.
-func requestedIndexes(r *web.Request) ([]index.Listed, error) {
+func requestedIndexes(r *web.Request) ([]index.ListedIndex, error) {
 	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
 
@@ -225,7 +225,7 @@ func writeTerms(r *web.Request, reader *inverted.Reader, field string, limit int
 	if baseField, ok := strings.CutSuffix(field, isArraySuffix); ok {
 		info, err := reader.Field(field)
 		if err == nil && info == nil {
-			if info, err = reader.Field(baseField); info != nil && info.Arrays && r.Params.Get("fromValue") == "" {
+			if info, err = reader.Field(baseField); info != nil && info.HasArrays && r.Params.Get("fromValue") == "" {
 				r.Str(`"true"`)
 			}
 			return err

@@ -49,7 +49,7 @@ type stepPerformance struct {
 
 // readIndexPerformance returns up to limit entries of an index's batch history with sequence
 // numbers above afterID, oldest first.
-func readIndexPerformance(idx index.Listed, afterID uint64, limit int) indexPerformance {
+func readIndexPerformance(idx index.ListedIndex, afterID uint64, limit int) indexPerformance {
 	list, lost := idx.Batches(afterID, limit, nil)
 	perf := indexPerformance{Name: idx.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
 	for i := range list {
@@ -63,14 +63,14 @@ func newBatchPerformance(id uint64, s *index.BatchStats) batchPerformance {
 	perf := batchPerformance{
 		ID: id, Batches: s.Batches, Started: s.Started.UTC(), Completed: s.Ended.UTC(), DurationInMs: elapsed,
 		InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
-		OutputCount: s.Entries, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.End.String(),
+		OutputCount: s.Entries, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.EndReason.String(),
 		Details: stepPerformance{Name: "Indexing", DurationInMs: elapsed, Operations: []stepPerformance{}},
 	}
 	if s.Err != nil {
 		text := s.Err.Error()
 		perf.Error = &text
 	}
-	for step, elapsed := range s.Steps {
+	for step, elapsed := range s.StepDurations {
 		if elapsed > 0 {
 			perf.Details.Operations = append(perf.Details.Operations, stepPerformance{
 				index.Step(step).String(), web.Milliseconds(elapsed), []stepPerformance{},

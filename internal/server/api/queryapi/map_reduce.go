@@ -61,7 +61,7 @@ func (h *handler) getMapReduce(r *web.Request) error {
 // item from an earlier response as the parameter "through"; the path then leads through that item.
 func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePath, error) {
 	if id := r.Params.Get("docId"); id != "" {
-		return inspector.PathsFromDocument(string(docstore.Folded(id)))
+		return inspector.PathsFromDocument(string(docstore.FoldCase(id)))
 	}
 	text := r.Params.Get("key")
 	if text == "" {

@@ -60,7 +60,7 @@ func readQuery(body jsondoc.Value) (req executor.Request, err error) {
 		return req, err
 	}
 	behavior, err := web.StringField(body, "ProjectionBehavior")
-	if err == nil && req.Page.Fields.UnmarshalText([]byte(behavior)) != nil {
+	if err == nil && req.Page.FieldSource.UnmarshalText([]byte(behavior)) != nil {
 		err = &web.InvalidError{
 			What: "property ProjectionBehavior of the body", Value: behavior,
 			Want: "Default, FromIndex, FromIndexOrThrow, FromDocument or FromDocumentOrThrow",
@@ -99,7 +99,7 @@ func ReadQueryFromURL(r *web.Request) (req executor.Request, err error) {
 
 // querySource returns the database, snapshot and index from which the queries of r read.
 func querySource(r *web.Request) executor.Source {
-	return executor.Source{DB: r.DB, View: r.View, Past: r.SnapshotToken != "", Index: r.QueryIndex}
+	return executor.Source{DB: r.DB, View: r.View, IsHistorical: r.SnapshotToken != "", Index: r.QueryIndex}
 }
 
 // PlanQuery parses a query and plans its execution. It also stores the query text in r, where
@@ -153,7 +153,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 				What: "parameter debug", Value: debug, Want: "a query that uses an index; this one reads the documents directly",
 			}
 		}
-		q.Page.Entries, q.Page.KeepDuplicates = true, true
+		q.Page.ReturnIndexEntries, q.Page.KeepDuplicates = true, true
 	default:
 		return &web.UnsupportedError{What: "a query with debug=" + debug}
 	}

@@ -44,8 +44,8 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 			return err
 		}
 	}
-	if included.Keys != nil {
-		return h.writeCompareExchangeIncludes(r, included.Keys)
+	if included.CompareExchangeKeys != nil {
+		return h.writeCompareExchangeIncludes(r, included.CompareExchangeKeys)
 	}
 	return nil
 }

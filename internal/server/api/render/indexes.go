@@ -27,7 +27,7 @@ func IndexState(r *web.Response, s *index.Stats) {
 
 // IndexList appends a comma and the property Indexes of the database statistics. It returns the
 // latest time at which any of the indexes has indexed.
-func IndexList(r *web.Response, list []index.Listed) (last time.Time, err error) {
+func IndexList(r *web.Response, list []index.ListedIndex) (last time.Time, err error) {
 	r.Str(`,"Indexes":[`)
 	for i, idx := range list {
 		if i > 0 {

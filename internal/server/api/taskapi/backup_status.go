@@ -54,7 +54,7 @@ func (h *handler) getBackups(r *web.Request) error {
 		}
 		result := &tasks[i]
 		if timetable, err := def.Timetable(); err == nil && !def.Disabled {
-			next := s.AfterRunning()
+			next := s.AssumeRunSucceeded()
 			result.NextFull = web.NilIfZero(next.Due(timetable, schedule.Full))
 			result.NextIncremental = web.NilIfZero(next.Due(timetable, schedule.Incremental))
 			if result.DelayUntil = web.NilIfZero(next.DelayUntil); next.Failures > 0 {
@@ -110,7 +110,7 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": formatClientTime(s.Error.At)}
 	}
 	for _, dest := range s.Targets {
-		if newest := dest.Newest(); newest != nil && status["FolderName"] == nil {
+		if newest := dest.NewestBackup(); newest != nil && status["FolderName"] == nil {
 			status["FolderName"], status["LastEtag"] = newest.Folder, newest.Etag
 		}
 		name := "UploadTo" + dest.Target
@@ -126,7 +126,7 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 // newest backup as a file for a local target, and as a finished upload for any other target.
 func periodicTargetStatus(t schedule.Target) map[string]any {
 	status := map[string]any{
-		"LastFullBackup": formatClientTime(schedule.TimeOf(t.LastFull)), "LastIncrementalBackup": formatClientTime(schedule.TimeOf(t.LastIncremental)),
+		"LastFullBackup": formatClientTime(schedule.BackupTime(t.LastFull)), "LastIncrementalBackup": formatClientTime(schedule.BackupTime(t.LastIncremental)),
 		"FullBackupDurationInMs": nil, "IncrementalBackupDurationInMs": nil, "Exception": web.NilIfEmpty(t.Error),
 	}
 	if t.LastFull != nil {
@@ -137,7 +137,7 @@ func periodicTargetStatus(t schedule.Target) map[string]any {
 	}
 	// Some clients expect this property under a misspelled name, with "IsMs" in place of "InMs".
 	status["IncrementalBackupDurationIsMs"] = status["IncrementalBackupDurationInMs"]
-	switch file, last := t.LocalFile(), t.Newest(); {
+	switch file, last := t.LocalFile(), t.NewestBackup(); {
 	case file != nil:
 		status["BackupDirectory"], status["FileName"], status["TempFolderUsed"] = file.BackupDirectory, file.FileName, false
 	case last != nil:
@@ -196,7 +196,7 @@ func (h *handler) backupAsOngoingTask(d *state.Database, t backups.Task) map[str
 		}
 	}
 	if timetable, err := def.Timetable(); err == nil && !def.Disabled {
-		if kind, at := s.AfterRunning().Next(timetable, now); !at.IsZero() {
+		if kind, at := s.AssumeRunSucceeded().Next(timetable, now); !at.IsZero() {
 			info["NextBackup"] = map[string]any{
 				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": formatClientTime(at), "IsFull": kind == schedule.Full,
 				"OriginalBackupTime": formatClientTime(s.DelayedFrom),

@@ -107,14 +107,14 @@ func (d deployment) codeKind(analyzersOrSorters state.CodeKind, check func(state
 
 // indexKind returns the kind for static indexes. Administrators set the lock mode to protect an
 // index of one installation, such as production, from deployments. The lock mode is therefore a
-// local property (deploy.Kind.Local): exported files omit it, and an update preserves it. A file
-// can set it only for a new index.
+// local property (deploy.Kind.LocalProperties): exported files omit it, and an update preserves it.
+// A file can set it only for a new index.
 func (d deployment) indexKind() *deploy.Kind {
 	indexes := d.r.DB.Indexes()
 	return &deploy.Kind{
-		Name: "Index", Folder: "indexes", OmitZero: true, Local: []string{"LockMode", "State", "Type", "SourceType"},
-		Initial:  []string{"LockMode"},
-		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
+		Name: "Index", Folder: "indexes", OmitZero: true, LocalProperties: []string{"LockMode", "State", "Type", "SourceType"},
+		CreateOnlyProperties: []string{"LockMode"},
+		Defaults:             map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
 			// A record that a client supplied may contain anything in this field. Whatever is not a

@@ -21,8 +21,8 @@ import (
 var (
 	// taskLocalProperties are the properties of a task that belong to one installation, such as
 	// staging or production: definition files omit them, and an update preserves them
-	// (deploy.Kind.Local). taskInitialProperties are the local properties that a file may still set
-	// when it creates a task (deploy.Kind.Initial).
+	// (deploy.Kind.LocalProperties). taskInitialProperties are the local properties that a file may
+	// still set when it creates a task (deploy.Kind.CreateOnlyProperties).
 	taskLocalProperties   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
 	taskInitialProperties = []string{"Disabled"}
 )
@@ -32,7 +32,7 @@ var (
 // destinations on its own. toReview names what the user should check before enabling the task.
 func startDisabled(c *deploy.Change, toReview string) {
 	if c.Action == deploy.Create {
-		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+toReview+" for this environment, then resume it"
+		c.Desired["Disabled"], c.Note = true, "it starts disabled: check "+toReview+" for this environment, then resume it"
 	}
 }
 
@@ -94,8 +94,8 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 func (d deployment) subscriptionKind() *deploy.Kind {
 	ctx := d.r.HTTP.Context()
 	return &deploy.Kind{
-		Name: "Subscription", Folder: "subscriptions", OmitZero: true, Local: taskLocalProperties,
-		Initial: taskInitialProperties, Redact: redactWebhook,
+		Name: "Subscription", Folder: "subscriptions", OmitZero: true, LocalProperties: taskLocalProperties,
+		CreateOnlyProperties: taskInitialProperties, Redact: redactWebhook,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, def := range d.record.Subscriptions {
 				list = append(list, deploy.Stored{Name: def.Name, Text: d.encodeSubscription(def)})
@@ -128,7 +128,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 				return def, nil
 			}
 			if c.Action == deploy.Create {
-				change.Disabled = new(c.Wanted["Disabled"] == true)
+				change.Disabled = new(c.Desired["Disabled"] == true)
 			}
 			_, err = d.subscriptions.Update(ctx, "", d.record.Name, change, c.Action == deploy.Create)
 			return err
@@ -151,7 +151,7 @@ func (d deployment) backupKind() *deploy.Kind {
 		return err
 	}
 	return &deploy.Kind{
-		Name: "Backup", Folder: "backups", OmitZero: true, Local: taskLocalProperties,
+		Name: "Backup", Folder: "backups", OmitZero: true, LocalProperties: taskLocalProperties,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, b := range d.record.Backups {
 				if !b.ServerWide {
@@ -201,7 +201,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 		return ongoing.Parse(kind, text)
 	}
 	return &deploy.Kind{
-		Name: name, Folder: folder, Local: taskLocalProperties, Initial: taskInitialProperties,
+		Name: name, Folder: folder, LocalProperties: taskLocalProperties, CreateOnlyProperties: taskInitialProperties,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, t := range d.record.Ongoing {
 				if slices.Contains(types, t.Kind) && !t.ServerWide {
@@ -221,7 +221,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 			if c.Action == deploy.Delete {
 				return nil
 			}
-			if other, taken := d.record.OngoingByName(c.Name); taken && c.Old == nil {
+			if other, taken := d.record.OngoingTaskByName(c.Name); taken && c.Old == nil {
 				return &state.OngoingConflictError{
 					Name: other.Name, Reason: "exists with the type " + other.Kind + ": delete it first, or choose another name",
 				}

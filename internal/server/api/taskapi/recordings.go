@@ -57,7 +57,7 @@ func (h *handler) postReplay(r *web.Request) error {
 		return err
 	}
 	var replayed database.ReplayResult
-	err = r.DB.RunLoad(r.HTTP.Context(), func(ctx context.Context) (err error) {
+	err = r.DB.RunBulkLoad(r.HTTP.Context(), func(ctx context.Context) (err error) {
 		replayed, err = r.DB.Replay(ctx, bufio.NewReaderSize(content, replayBufferBytes))
 		return err
 	})
@@ -68,7 +68,7 @@ func (h *handler) postReplay(r *web.Request) error {
 	r.IntField(`,"Transactions":`, int64(replayed.Transactions))
 	r.IntField(`,"SkippedCommands":`, int64(replayed.Skipped))
 	r.Str(`,"CutShort":`)
-	r.Bool(replayed.CutShort)
+	r.Bool(replayed.Truncated)
 	r.Str(`}`)
 	return nil
 }

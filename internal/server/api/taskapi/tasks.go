@@ -65,7 +65,7 @@ func (h *handler) describeTask(d *state.Database, s job.TaskStatus) taskStatusRe
 	if task.IsOngoing() {
 		m.Position = nil // set below if the task's kind can display its position
 	}
-	if def, _ := d.OngoingByName(task.Name); def.Task() == task.TaskName {
+	if def, _ := d.OngoingTaskByName(task.Name); def.Task() == task.TaskName {
 		ongoing := h.ongoing.Describe(d, def, s)
 		m.ongoingStatusResponse, m.Position, m.Seekable = newOngoingStatusResponse(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
 	}

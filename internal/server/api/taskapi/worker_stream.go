@@ -212,7 +212,7 @@ func (s *workerStream) sendHeartbeats(ctx context.Context, cancel context.Cancel
 }
 
 // watch ends the stream if the worker's host stops responding. After the stream has ended for
-// another reason, watch interrupts any blocked write, unless writesDone is closed within
+// another reason, watchConnection interrupts any blocked write, unless writesDone is closed within
 // streamCloseTimeout. It never writes itself, because a write may block.
 func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc, writesDone <-chan struct{}) {
 	ticker := time.NewTicker(heartbeatInterval / 2)

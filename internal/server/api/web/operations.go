@@ -64,13 +64,13 @@ func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
 }
 
 // Throttled returns a function that runs work, an operation that writes to db, inside
-// database.DB.RunLoad. The writes of the operation then slow down while the majority of the
+// database.DB.RunBulkLoad. The writes of the operation then slow down while the majority of the
 // replicas lags, and the operation completes only when the write concern is satisfied.
 func Throttled[Progress, Result any](
 	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
 ) func(context.Context, func(Progress)) (Result, error) {
 	return func(ctx context.Context, report func(Progress)) (result Result, err error) {
-		err = db.RunLoad(ctx, func(ctx context.Context) (err error) {
+		err = db.RunBulkLoad(ctx, func(ctx context.Context) (err error) {
 			result, err = work(ctx, report)
 			return err
 		})

@@ -153,5 +153,5 @@ func (r *Request) View(fn func(tx *storage.ReadTx) error) error {
 	case r.Tx != nil:
 		return fn(r.Tx)
 	}
-	return r.DB.ViewHeld(&r.SnapshotHold, r.SnapshotToken, fn)
+	return r.DB.ViewWithHold(&r.SnapshotHold, r.SnapshotToken, fn)
 }

@@ -106,7 +106,7 @@ func newSampleTarget(t testing.TB, p Packing) *sampleTarget {
 	s.full.Documents, s.full.Indexes = s.putEnvironment(t, &s.full, "", 0, 3), []Environment{*s.putEnvironment(t, &s.full, "orders.1f", 0, 1)}
 	s.full.Cluster = s.putStream(t, func(f Stream) string { return s.full.ClusterName(f) })
 	noError(t, s.full.Put(t.Context(), s, p.Key))
-	s.incremental.Follow(&s.full, noon, nil)
+	s.incremental.ExtendChain(&s.full, noon, nil)
 	s.incremental.Documents = s.putEnvironment(t, &s.incremental, "", 3, 6)
 	noError(t, s.incremental.Put(t.Context(), s, p.Key))
 	s.logical.Kind, s.logical.Timeline = Logical, ""
@@ -214,7 +214,7 @@ func TestPart_RangeReadsDetectEachChangedByte(t *testing.T) {
 
 func TestStages_KeepOverlappingPartsApart(t *testing.T) {
 	parts := []Part{{First: 0, Last: 9}, {First: 10, Last: 19}, {First: 19, Last: 30}, {First: 2, Last: 3}, {First: 8, Last: 40}}
-	if diff := cmp.Diff([][]Part{parts[:2], parts[2:3], parts[3:]}, Stages(parts)); diff != "" {
+	if diff := cmp.Diff([][]Part{parts[:2], parts[2:3], parts[3:]}, GroupDisjointParts(parts)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -356,11 +356,11 @@ func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
 	}
 	noError(t, PutBytes(t.Context(), s, Describe(name, b), b, time.Time{}))
-	s.SetFaults(targettest.Every(targettest.List, targettest.Stale))
+	s.SetFaults(targettest.InjectEvery(targettest.List, targettest.Stale))
 	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) > 0 {
 		t.Errorf("Faults = %v, want the part reported as missing only while it does not exist", faults)
 	}
-	s.SetFaults(targettest.Every(targettest.Get, targettest.FailAfter))
+	s.SetFaults(targettest.InjectEvery(targettest.Get, targettest.FailAfter))
 	if _, err := List(t.Context(), s, nil); !errors.Is(err, targettest.ErrInjected) {
 		t.Errorf("List with a lost connection = %v, want the injected error", err)
 	}
@@ -369,7 +369,7 @@ func TestList_ConfirmsMissingFilesByName(t *testing.T) {
 func TestPutVerified_DetectsLostAndChangedFiles(t *testing.T) {
 	for _, f := range []targettest.Fault{targettest.Lose, targettest.Shorten, targettest.Flip} {
 		target, b := targettest.New(), []byte(secretText)
-		target.SetFaults(targettest.At(0, f))
+		target.SetFaults(targettest.InjectAt(0, f))
 		wantDamage(t, PutBytes(t.Context(), target, Describe("f", b), b, time.Time{}), "f")
 	}
 }
@@ -460,7 +460,7 @@ func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
 	for i := range 100 {
 		parent.StartChain(noon, random)
 		child := parent
-		child.Follow(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
+		child.ExtendChain(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
 		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isSafeElement(parent.Folder) ||
 			!parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
 			t.Fatalf("parent %s, child %s: want a unique, safe folder and an incremental backup that sorts after its parent", parent.ExportName(), child.ExportName())

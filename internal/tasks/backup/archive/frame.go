@@ -64,12 +64,12 @@ func (p *packer) start(dst []byte, packing Packing, content contentType) []byte 
 	le.PutUint16(header[versionOff:], Version)
 	header[contentOff] = byte(content)
 	if k := packing.Key; k != nil {
-		header[cipherOff] = byte(crypt.Preferred())
+		header[cipherOff] = byte(crypt.PreferredAlgorithm())
 		copy(header[keyIDOff:], k.id[:])
 		// The salt always comes from crypto/rand, never from a seeded source. Two files with the
 		// same salt would share their key and nonces, which would reveal their contents.
 		fillRandom(nil, header[saltOff:headerSumOff])
-		p.aead = k.fileCipher(crypt.Preferred(), header[:headerSumOff])
+		p.aead = k.fileCipher(crypt.PreferredAlgorithm(), header[:headerSumOff])
 	}
 	le.PutUint64(header[headerSumOff:], xxh3.Hash(header[:headerSumOff]))
 	return append(dst, header[:]...)

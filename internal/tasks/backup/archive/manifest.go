@@ -26,8 +26,8 @@ const (
 // Manifest describes one backup: a full backup, or an incremental backup that builds on its parent.
 // A full backup and its incremental backups form a chain, which is stored in one folder.
 //
-// To write a backup, set Kind, Owner, Database, Node and Encrypted, and call StartChain or Follow.
-// Name the files with PartName and the related methods, store them, and then call Put.
+// To write a backup, set Kind, Owner, Database, Node and Encrypted, and call StartChain or
+// ExtendChain. Name the files with PartName and the related methods, store them, and then call Put.
 //
 // In memory, file names are relative to the root of the target. In the stored manifest they are
 // relative to the chain's folder, which can therefore be moved or renamed.
@@ -104,9 +104,9 @@ func (m *Manifest) StartChain(now time.Time, random io.Reader) {
 	m.Folder = folderName(m.ID, m.Database, m.Node, suffix)
 }
 
-// Follow makes m an incremental backup that builds on parent. Its ID sorts after the parent's, even
-// if the clock went back.
-func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
+// ExtendChain makes m an incremental backup that builds on parent. Its ID sorts after the parent's,
+// even if the clock went back.
+func (m *Manifest) ExtendChain(parent *Manifest, now time.Time, random io.Reader) {
 	if earliest := parent.ID.Time().Add(time.Millisecond); now.Before(earliest) {
 		now = earliest
 	}

@@ -204,8 +204,8 @@ func FolderID(folder string) ID {
 	return id
 }
 
-// MissingManifest returns the error for the missing manifest of a backup of which only the ID is
-// known.
-func MissingManifest(folder string, id ID) *DamagedError {
+// MissingManifestError returns the error for the missing manifest of a backup of which only the ID
+// is known.
+func MissingManifestError(folder string, id ID) *DamagedError {
 	return &DamagedError{Name: join(folder, string(id)+".*"), Damage: Missing, Detail: "it is the manifest of backup " + string(id)}
 }

@@ -99,9 +99,9 @@ func (p Part) check() error {
 	return nil
 }
 
-// Stages splits parts, keeping their order, into groups within which no two parts share a page. The
-// parts of a group can be restored concurrently; the groups must be restored in order.
-func Stages(parts []Part) [][]Part {
+// GroupDisjointParts splits parts, keeping their order, into groups within which no two parts share
+// a page. The parts of a group can be restored concurrently; the groups must be restored in order.
+func GroupDisjointParts(parts []Part) [][]Part {
 	var stages [][]Part
 	from := 0
 	for i := range parts {

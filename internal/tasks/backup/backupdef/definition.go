@@ -86,8 +86,8 @@ type Retention struct {
 }
 
 // SnapshotSettings specifies how files are compressed, and whether a snapshot includes the pages of
-// indexes. It accepts the algorithms and levels that official clients send, and schedule.ConfigOf
-// maps them to S2, Zstd or no compression.
+// indexes. It accepts the algorithms and levels that official clients send, and
+// schedule.RunnerConfig maps them to S2, Zstd or no compression.
 type SnapshotSettings struct {
 	CompressionAlgorithm string `json:",omitempty"`
 	CompressionLevel     string `json:",omitempty"`

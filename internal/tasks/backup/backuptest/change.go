@@ -73,7 +73,7 @@ func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
 	}
 	err = db.Do(ctx, cmd)
 	if isErrorType[*docstore.CollectionMismatchError](err) || isErrorType[*docstore.MissingDocumentError](err) ||
-		isErrorType[*docstore.UnsavedError](err) || isErrorType[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
+		isErrorType[*docstore.MissingRevisionSourceError](err) || isErrorType[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
 		return nil
 	}
 	return err

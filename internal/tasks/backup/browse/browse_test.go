@@ -45,7 +45,7 @@ func takeSnapshot(t *testing.T, db *database.DB, target *targettest.Memory, pare
 		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: env,
 	}
 	if manifest.StartChain(manifest.Time, nil); parent != nil {
-		manifest.Follow(parent, manifest.Time, nil)
+		manifest.ExtendChain(parent, manifest.Time, nil)
 		env.Since = parent.Documents.Start.Tx
 	}
 	parts, log := archive.NewPartWriter(archive.Packing{}), archive.NewLogWriter(archive.Packing{})
@@ -111,7 +111,7 @@ func forEachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *ran
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			var encryption *storage.Encryption
 			if seed%2 == 1 {
-				encryption = storagetest.Encryption(crypt.Preferred(), 1)
+				encryption = storagetest.Encryption(crypt.PreferredAlgorithm(), 1)
 			}
 			db := backuptest.Open(t, memfs.New(memfs.WithoutCrashTracking()), "Shop", func(o *database.Options) { o.Encryption = encryption })
 			rng, target := rand.New(rand.NewPCG(seed, 2)), targettest.New()
@@ -287,7 +287,7 @@ func TestOpen_MakesFewRequestsAndReportsDamage(t *testing.T) {
 		t.Errorf("recovering one document took %d requests, want at most 20", calls)
 	}
 	for no := range calls {
-		target.SetFaults(targettest.From(len(target.Calls())+no, targettest.FailBefore))
+		target.SetFaults(targettest.InjectFrom(len(target.Calls())+no, targettest.FailBefore))
 		if err := openAndRecover(oneDocument); err == nil {
 			t.Errorf("no error although the target fails from request %d on", no)
 		}

@@ -23,9 +23,9 @@ type recoverCommand struct {
 	onlyMissing bool
 	contents    bundle.ContentLookup
 
-	// kept is set by Run if the live document was left alone because of onlyMissing. changed is set
-	// if anything was written.
-	kept, changed bool
+	// keptExisting is set by Run if the live document was left alone because of onlyMissing.
+	// changed is set if anything was written.
+	keptExisting, changed bool
 }
 
 // Run writes the backup's version unless the live document is to be kept or is already equal. It
@@ -36,7 +36,7 @@ func (c *recoverCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil && !inConflict {
 		return err
 	}
-	if c.kept, c.changed = c.onlyMissing && (exists || inConflict), false; c.kept {
+	if c.keptExisting, c.changed = c.onlyMissing && (exists || inConflict), false; c.keptExisting {
 		return nil
 	}
 	ops, err := c.counterOps(tx, store)
@@ -88,13 +88,13 @@ func (c *recoverCommand) equals(live *docstore.Document) (bool, error) {
 func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.Op, err error) {
 	wanted := make(map[string]int64, len(c.counters))
 	for _, op := range c.counters {
-		wanted[string(docstore.Folded(op.Name))] = op.Value
+		wanted[string(docstore.FoldCase(op.Name))] = op.Value
 	}
 	for live, err := range store.Counters(tx, c.ID) {
 		if err != nil {
 			return nil, err
 		}
-		name := string(docstore.Folded(live.Name))
+		name := string(docstore.FoldCase(live.Name))
 		if value, ok := wanted[name]; !ok {
 			ops = append(ops, counter.Op{Kind: counter.Delete, Name: live.Name})
 		} else if value == live.Total {
@@ -102,7 +102,7 @@ func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []c
 		}
 	}
 	for _, op := range c.counters {
-		if _, ok := wanted[string(docstore.Folded(op.Name))]; ok {
+		if _, ok := wanted[string(docstore.FoldCase(op.Name))]; ok {
 			ops = append(ops, op)
 		}
 	}
@@ -122,7 +122,7 @@ type putEntriesCommand struct {
 
 // Run writes the entries that differ from the live series, unless the live document was kept.
 func (c *putEntriesCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	if c.document.kept {
+	if c.document.keptExisting {
 		return nil
 	}
 	entries, err := c.differences(tx, store)

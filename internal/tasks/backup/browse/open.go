@@ -75,7 +75,7 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 	options.Storage.NoMmap = true
 	options.FS = &remoteFS{
 		FS: options.FS, dataName: path.Join(options.Dir, storage.DataFileName),
-		backup: newPageReader(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},
+		backup: newPageReader(ctx, o.Target, o.Key, documents.Parts), scratchOffsets: map[storage.PageNo]int64{},
 	}
 	assembly, err := storage.NewAssembly(options.FS, options.Dir)
 	if err != nil {

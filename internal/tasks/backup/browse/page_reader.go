@@ -21,10 +21,11 @@ type pageReader struct {
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
 	mu sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
-	// opened holds the parts whose archive.PartIndex has been fetched, by their position in parts.
-	opened map[int]*openPart
-	frames map[frameID]*list.Element // elements of lru
-	lru    list.List                 // holds *frame values, most recently used first
+	// openParts holds the parts whose archive.PartIndex has been fetched, by their position in
+	// parts.
+	openParts map[int]*openPart
+	frames    map[frameID]*list.Element // elements of lru
+	lru       list.List                 // holds *frame values, most recently used first
 }
 
 // openPart is a part whose index, the table that locates its pages, has been fetched.
@@ -41,7 +42,7 @@ type frame struct {
 }
 
 func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, parts []archive.Part) *pageReader {
-	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
+	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, openParts: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
 }
 
 // readPage fills p with the page numbered no. A page that no part contains was free, and reads as
@@ -71,14 +72,14 @@ func (r *pageReader) readPage(p []byte, no storage.PageNo) error {
 
 // loadPartIndex returns part i, and fetches its index on first use.
 func (r *pageReader) loadPartIndex(i int) (*openPart, error) {
-	if r.opened[i] == nil {
+	if r.openParts[i] == nil {
 		index, err := archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
 		if err != nil {
 			return nil, err
 		}
-		r.opened[i] = &openPart{PartIndex: index}
+		r.openParts[i] = &openPart{PartIndex: index}
 	}
-	return r.opened[i], nil
+	return r.openParts[i], nil
 }
 
 // loadFrame returns the pages of a frame. On a cache miss it also fetches some of the following

@@ -133,7 +133,7 @@ func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (doc *bac
 func distinctIDs(ids []string) (list []string) {
 	seen := map[string]bool{}
 	for _, id := range ids {
-		if key := string(docstore.Folded(id)); !seen[key] {
+		if key := string(docstore.FoldCase(id)); !seen[key] {
 			seen[key], list = true, append(list, id)
 		}
 	}

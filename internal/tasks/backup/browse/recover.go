@@ -19,14 +19,14 @@ type Recovery struct {
 	Selection
 	OnlyMissing bool         // leave existing documents unchanged
 	Progress    func(Result) // called after each transaction; may be nil
-	// Guard, if not nil, creates atomic guards: the compare-exchange values that cluster-wide
-	// transactions keep for the documents that they write. It is called before each write
-	// transaction, with the IDs of the documents in that transaction whose version in the backup
-	// was written by a cluster-wide transaction.
-	Guard func(ids []string) error
+	// CreateGuards, if not nil, creates atomic guards: the compare-exchange values that
+	// cluster-wide transactions keep for the documents that they write. It is called before each
+	// write transaction, with the IDs of the documents in that transaction whose version in the
+	// backup was written by a cluster-wide transaction.
+	CreateGuards func(ids []string) error
 	// HadGuard, if not nil, reports whether a document had an atomic guard although its change
 	// vector does not show that, as with imported documents. Such documents are also passed to
-	// Guard.
+	// CreateGuards.
 	HadGuard func(id string) bool
 }
 
@@ -82,7 +82,7 @@ type recoverer struct {
 	// The fields below collect the work for the next transaction, and are reset by commit.
 	batch       database.Batch
 	batchBytes  int
-	guarded     []string          // IDs for Recovery.Guard
+	idsToGuard  []string          // IDs for Recovery.CreateGuards
 	fullyQueued []*recoverCommand // documents whose last command is in batch
 	// uploads stages the contents of attachments in dst, before commands attach them.
 	uploads *database.Uploads
@@ -124,8 +124,8 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 		}
 	}
 	r.enqueue(cmd)
-	if r.Guard != nil && (d.clusterWide || r.HadGuard != nil && r.HadGuard(d.ID)) {
-		r.guarded = append(r.guarded, d.ID)
+	if r.CreateGuards != nil && (d.clusterWide || r.HadGuard != nil && r.HadGuard(d.ID)) {
+		r.idsToGuard = append(r.idsToGuard, d.ID)
 	}
 	for _, name := range d.seriesNames {
 		if err := r.addSeries(ctx, cmd, name); err != nil {
@@ -221,9 +221,9 @@ func (r *recoverer) commit(ctx context.Context) error {
 		contents = append(contents, c)
 	}
 	err := r.uploads.Flush(ctx, contents)
-	if err == nil && len(r.guarded) > 0 {
-		err = r.Guard(r.guarded)
-		r.guarded = nil
+	if err == nil && len(r.idsToGuard) > 0 {
+		err = r.CreateGuards(r.idsToGuard)
+		r.idsToGuard = nil
 	}
 	if err == nil && len(r.batch.Commands) > 0 {
 		err = r.dst.Do(ctx, &r.batch)
@@ -233,7 +233,7 @@ func (r *recoverer) commit(ctx context.Context) error {
 	}
 	for _, cmd := range r.fullyQueued {
 		switch {
-		case cmd.kept:
+		case cmd.keptExisting:
 			r.result.Kept++
 		case cmd.changed:
 			r.result.Restored++

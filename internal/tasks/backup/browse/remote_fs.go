@@ -25,8 +25,8 @@ type remoteFS struct {
 
 	mu sync.RWMutex // guards the fields below
 	// size is the length of the data file as the storage engine sees it.
-	size    int64
-	written map[storage.PageNo]int64 // for each page that was written, its offset in the scratch file
+	size           int64
+	scratchOffsets map[storage.PageNo]int64 // for each page that was written, its offset in the scratch file
 }
 
 // Open opens a file. For the data file it returns a *remoteFile.
@@ -66,7 +66,7 @@ func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
 		if int64(no)*pageBytes >= f.size {
 			return io.EOF
 		}
-		if offset, ok := f.written[no]; ok {
+		if offset, ok := f.scratchOffsets[no]; ok {
 			_, err := f.scratch.ReadAt(page, offset)
 			return err
 		}
@@ -87,14 +87,14 @@ func (f *remoteFile) WriteAt(p []byte, off int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return forEachPage(p, off, func(page []byte, no storage.PageNo) error {
-		offset, ok := f.written[no]
+		offset, ok := f.scratchOffsets[no]
 		if !ok {
-			offset = int64(len(f.written)) * pageBytes
+			offset = int64(len(f.scratchOffsets)) * pageBytes
 		}
 		if _, err := f.scratch.WriteAt(page, offset); err != nil {
 			return err
 		}
-		f.written[no], f.size = offset, max(f.size, int64(no+1)*pageBytes)
+		f.scratchOffsets[no], f.size = offset, max(f.size, int64(no+1)*pageBytes)
 		return nil
 	})
 }

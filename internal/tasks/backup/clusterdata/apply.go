@@ -41,12 +41,12 @@ type ApplyOptions struct {
 	// only the original cluster had are added to the database itself.
 	State       *state.State
 	SkipIndexes bool
-	// Point selects the changes of later captures that are restored; see Data.AddLater.
+	// Point selects the changes of later captures that are restored; see Data.AddLaterCapture.
 	Point Point
-	// OlderNodes is set if the cluster may have nodes whose build does not support the cluster
-	// version state.DurabilityVersion. Apply then does not record that the database contains the
-	// original's cluster-wide transactions; see markTransactionsKnown.
-	OlderNodes bool
+	// MayHaveOlderNodes is set if the cluster may have nodes whose build does not support the
+	// cluster version state.DurabilityVersion. Apply then does not record that the database
+	// contains the original's cluster-wide transactions; see markTransactionsKnown.
+	MayHaveOlderNodes bool
 }
 
 // Apply writes the data to a restored database. Tasks that were paused stay paused, and backup
@@ -291,7 +291,7 @@ func (a *applier) restoreOngoingTasks(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		created, ok := record.OngoingByName(def.Name)
+		created, ok := record.OngoingTaskByName(def.Name)
 		if !ok {
 			return &state.OngoingMissingError{TaskName: def.Task()}
 		}

@@ -73,7 +73,7 @@ func Capture(src Source, prevMark *Mark, lastClusterTx uint64, w io.Writer) (*Ma
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
 	err := src.view(func(current *state.State, record *state.Database, v *values.View) (err error) {
 		if record.Encrypted && !src.Encrypted && !src.ClearText {
-			return KeyRequired(record.Name)
+			return KeyRequiredError(record.Name)
 		}
 		if prevMark == nil || prevMark.databaseID != record.ID {
 			prevMark = &Mark{}

@@ -130,7 +130,7 @@ func (a *applier) restoreGuards(ctx context.Context) error {
 // its change vector. No further transactions will arrive under the original's ID, so without this
 // step the tombstones of those transactions would never be purged.
 func (a *applier) markTransactionsKnown(ctx context.Context) error {
-	if a.OlderNodes {
+	if a.MayHaveOlderNodes {
 		return nil
 	}
 	known := a.inventory.newest

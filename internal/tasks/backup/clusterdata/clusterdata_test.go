@@ -302,7 +302,7 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	}
 	c, notes := f.restore(clusterdata.ApplyOptions{DB: db})
 	record := findRecord(t, c, "copy")
-	got, _ := record.OngoingByName("etl")
+	got, _ := record.OngoingTaskByName("etl")
 	if task := record.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != connection || !task.Paused ||
 		string(task.Progress) != `{"Position":"p"}` ||
 		!strings.Contains(fmt.Sprint(notes), `needs the connection string "dw"`) {

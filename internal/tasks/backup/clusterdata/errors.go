@@ -26,8 +26,8 @@ func (e *NewerFormatError) Error() string {
 		e.Version, version)
 }
 
-// KeyRequired returns the error for an unencrypted backup of an encrypted database.
-func KeyRequired(database string) error {
+// KeyRequiredError returns the error for an unencrypted backup of an encrypted database.
+func KeyRequiredError(database string) error {
 	return fault.Errorf(fault.Invalid,
 		"database %q is encrypted, and the backup is not: give the backup a key",
 		database)

@@ -18,14 +18,14 @@ import (
 // Data is the result of applying a full capture and the deltas that follow it. It is held entirely
 // in memory. The zero value is ready for Add.
 type Data struct {
-	head     head
-	checksum string
-	entries  map[entryID]entry
-	later    []*Data // captures after the restore point; see AddLater
+	head          head
+	checksum      string
+	entries       map[entryID]entry
+	laterCaptures []*Data // captures after the restore point; see AddLaterCapture
 
-	// These fields are set only in an element of Data.later. Such a capture is read by itself,
-	// without the captures that it builds on. Data.changes holds the changes that the capture
-	// lists, and Data.removed holds the IDs of the entries that it removes.
+	// These fields are set only in an element of Data.laterCaptures. Such a capture is read by
+	// itself, without the captures that it builds on. Data.changes holds the changes that the
+	// capture lists, and Data.removed holds the IDs of the entries that it removes.
 	isLater bool
 	changes []values.Change
 	removed map[entryID]bool

@@ -31,7 +31,7 @@ var secretFields = []string{
 }
 
 // excludedFields maps the properties that no backup includes to the reason, which only serves as
-// documentation. state.RecordBackups is excluded because the real backup tasks are entries of
+// documentation. state.BackupsProperty is excluded because the real backup tasks are entries of
 // backupKind; schedules that a client puts into that property are stored but never run.
 var excludedFields = map[string]string{
 	"DatabaseName":                     "the restore chooses it",
@@ -46,7 +46,7 @@ var excludedFields = map[string]string{
 	"Etag":                             "it is an index in the log of the original's cluster",
 	"EtagForBackup":                    "it is an index in the log of the original's cluster",
 	"TruncatedClusterTransactionIndex": "it is an index in the log of the original's cluster",
-	state.RecordBackups:                "schedules are entries of their own; this text never runs, and may have credentials",
+	state.BackupsProperty:              "schedules are entries of their own; this text never runs, and may have credentials",
 }
 
 // recordEntries returns the entries for the record's properties. It skips an empty value that

@@ -33,22 +33,24 @@ func (p Point) includes(commit values.CommitPoint) bool {
 	return commit.Tx < p.BeforeTx && (p.Time.IsZero() || !commit.Time.After(p.Time))
 }
 
-// AddLater reads a capture that follows the restore point, for the changes that it lists. The
-// caller adds captures in order. After an error d is unchanged. It returns the same errors as Add.
-func (d *Data) AddLater(r io.Reader) error {
+// AddLaterCapture reads a capture that follows the restore point, for the changes that it lists.
+// The caller adds captures in order. After an error d is unchanged. It returns the same errors as
+// Add.
+func (d *Data) AddLaterCapture(r io.Reader) error {
 	next := &Data{isLater: true}
 	if err := next.Add(r); err != nil {
 		return err
 	}
 	if next.head.DatabaseID == d.head.DatabaseID {
-		d.later = append(d.later, next)
+		d.laterCaptures = append(d.laterCaptures, next)
 	}
 	return nil
 }
 
-// changesAfter returns the Raft log index after which the capture lists every change. For a capture
-// that was taken without recording changes, that is the index at which it was taken (head.Index).
-func (d *Data) changesAfter() uint64 {
+// changesStartIndex returns the Raft log index after which the capture lists every change. For a
+// capture that was taken without recording changes, that is the index at which it was taken
+// (head.Index).
+func (d *Data) changesStartIndex() uint64 {
 	if d.head.ChangesAfter == nil {
 		return d.head.Index
 	}
@@ -63,7 +65,7 @@ func (a *applier) rollForward(context.Context) error {
 		return err
 	}
 	end := uint64(max(last, a.inventory.newest.Etag(docstore.ClusterTxTag, a.head.DecisionID)))
-	for _, next := range a.later {
+	for _, next := range a.laterCaptures {
 		for i := range next.changes {
 			if a.Point.includes(next.changes[i].Applied) {
 				end = max(end, next.changes[i].Index)
@@ -72,8 +74,8 @@ func (a *applier) rollForward(context.Context) error {
 	}
 	replayed := map[uint64]bool{}
 	reached := a.head.Index
-	for _, next := range a.later {
-		if reached < next.changesAfter() && reached < end {
+	for _, next := range a.laterCaptures {
+		if reached < next.changesStartIndex() && reached < end {
 			a.bridgeGap(next, end)
 		}
 		for i := range next.changes {
@@ -115,7 +117,7 @@ func (d *Data) replay(c *values.Change) {
 // because it contains their state from after the gap. The result is exact unless a key changed
 // again before nextCapture was taken, or was deleted in a gap that reaches beyond end.
 func (d *Data) bridgeGap(nextCapture *Data, end uint64) {
-	gapEnd := nextCapture.changesAfter()
+	gapEnd := nextCapture.changesStartIndex()
 	changedLater := map[entryID]bool{}
 	for i := range nextCapture.changes {
 		for j := range nextCapture.changes[i].Values {

@@ -22,7 +22,7 @@ import (
 // after commit n, at Unix time n.
 func (f *fixture) recordChanges() {
 	var tx storage.TxID
-	f.Changes = f.Cluster.RecordValues(findRecord(f.t, f.Cluster, "shop").ID, func() values.CommitPoint {
+	f.Changes = f.Cluster.RecordValueChanges(findRecord(f.t, f.Cluster, "shop").ID, func() values.CommitPoint {
 		tx++
 		return values.CommitPoint{Tx: tx, Time: time.Unix(int64(tx), 0).UTC()}
 	})
@@ -61,7 +61,7 @@ func (f *fixture) restoreAndRollForward(options clusterdata.ApplyOptions) (keys 
 	data, err := readCaptures(f.captures[0])
 	must(f.t, err)
 	for _, file := range f.captures[1:] {
-		must(f.t, data.AddLater(bytes.NewReader(file)))
+		must(f.t, data.AddLaterCapture(bytes.NewReader(file)))
 	}
 	c := backuptest.Cluster(f.t)
 	backuptest.Propose(f.t, c, state.CreateDatabase{Name: "copy"})

@@ -98,7 +98,7 @@ func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error
 	v, err := changevector.Parse(d.ChangeVector)
 	if err == nil {
 		_, err = store.Documents().Apply(tx,
-			docstore.Incoming{ID: c.id, ChangeVector: v.With("B", 1, strings.Repeat("B", 22)).String(), At: time.Now(), Collection: "Users"},
+			docstore.IncomingVersion{ID: c.id, ChangeVector: v.With("B", 1, strings.Repeat("B", 22)).String(), At: time.Now(), Collection: "Users"},
 			nil)
 	}
 	return err
@@ -132,8 +132,8 @@ func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 
 // Each case disrupts a chain, expects a *logical.FullNeededError with the given reason, and then
 // checks that a new chain works. A replica ID has 22 characters. In the last case, backups may
-// retain only one tombstone (BackupHeldMax), so the cleaner purges the two despite the hold. It
-// needs two passes, because a pass purges only tombstones that existed at the previous one.
+// retain only one tombstone (BackupTombstonesMax), so the cleaner purges the two despite the hold.
+// It needs two passes, because a pass purges only tombstones that existed at the previous one.
 func TestWrite_RequiresFullBackup(t *testing.T) {
 	wantFullNeeded := func(reason string, disrupt func(c *chain)) {
 		t.Helper()
@@ -155,9 +155,11 @@ func TestWrite_RequiresFullBackup(t *testing.T) {
 	wantFullNeeded("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
 	// as if older files had been copied back
 	wantFullNeeded("does not know the last backup", func(c *chain) { c.point.Etag++ })
-	wantFullNeeded("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
 	wantFullNeeded("no longer known", func(c *chain) {
-		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
+		must(t, logical.ReleaseHolds(t.Context(), c.src.DB, func(string) bool { return true }))
+	})
+	wantFullNeeded("no longer known", func(c *chain) {
+		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupTombstonesMax: 1}
 		_, _ = cleaner.Pass(t.Context())
 		if removed, err := cleaner.Pass(t.Context()); err != nil || removed != 2 {
 			t.Errorf("Pass() over the limit = %d, %v; want 2 tombstones purged", removed, err)
@@ -175,7 +177,7 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 20 MB")
 	}
-	for _, encryption := range []*storage.Encryption{nil, storagetest.Encryption(crypt.Preferred(), 1)} {
+	for _, encryption := range []*storage.Encryption{nil, storagetest.Encryption(crypt.PreferredAlgorithm(), 1)} {
 		c := newChain(t, func(o *database.Options) { o.Storage.MaxUnflushedBytes, o.Encryption = 8<<20, encryption })
 		backuptest.Fill(t, c.src.DB, rand.New(rand.NewPCG(1, 2)))
 		noise := make([]byte, 15_000) // so that nothing can be compressed

@@ -23,10 +23,10 @@ func (*FullNeededError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Reason }
 
-// Advance moves a hold to the end of a backup that is complete in its target. Only then can an
-// incremental backup follow. A hold that was released in the meantime stays released. Advance does
-// nothing if the backup is of another replica, whose etags mean nothing here.
-func Advance(ctx context.Context, db *database.DB, hold string, to Point) error {
+// AdvanceHold moves a hold to the end of a backup that is complete in its target. Only then can an
+// incremental backup follow. A hold that was released in the meantime stays released. AdvanceHold
+// does nothing if the backup is of another replica, whose etags mean nothing here.
+func AdvanceHold(ctx context.Context, db *database.DB, hold string, to Point) error {
 	if to.Replica != db.ID() {
 		return nil
 	}
@@ -42,15 +42,15 @@ func ignoreDiskFull(err error) error {
 	return err
 }
 
-// Release drops the holds for which shouldRelease returns true.
-func Release(ctx context.Context, db *database.DB, shouldRelease func(hold string) bool) error {
+// ReleaseHolds drops the holds for which shouldRelease returns true.
+func ReleaseHolds(ctx context.Context, db *database.DB, shouldRelease func(hold string) bool) error {
 	return db.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, func(name string, _ int64) bool {
 		return shouldRelease(strings.TrimPrefix(name, bundle.BackupConsumerPrefix))
 	})
 }
 
 // createMissingHolds creates the holds that do not exist yet. A new hold retains all tombstones
-// until its first Advance.
+// until its first AdvanceHold.
 func createMissingHolds(ctx context.Context, db *database.DB, holds []string) error {
 	var positions map[string]int64
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
@@ -117,7 +117,7 @@ func checkIncremental(tx storage.Tx, db *database.DB, holds []string, previous *
 	return nil
 }
 
-// advanceCommand is the database command behind Advance.
+// advanceCommand is the database command behind AdvanceHold.
 type advanceCommand struct {
 	name string
 	etag int64

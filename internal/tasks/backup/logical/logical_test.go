@@ -72,7 +72,7 @@ func (c *chain) tryBackUp() (logical.Result, error) {
 		return r, err
 	}
 	c.point, c.files = r.Point, append(c.files, file.Bytes())
-	return r, logical.Advance(c.t.Context(), c.src.DB, c.src.Holds[0], r.Point)
+	return r, logical.AdvanceHold(c.t.Context(), c.src.DB, c.src.Holds[0], r.Point)
 }
 
 // backUp purges all tombstones that are not held, and then takes the next backup.
@@ -119,13 +119,13 @@ func forEachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand))
 
 // Each seed writes a chain of seven backups, and restores both the whole chain and a random prefix
 // of it (the variable middle is its length). One database in four behaves as if it had other
-// replicas (SetGrouped).
+// replicas (SetHasOtherReplicas).
 func TestRestore_EqualsRandomDatabase(t *testing.T) {
 	forEachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
 		c := newChain(t)
 		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
-		c.src.DB.Store().SetGrouped(r.IntN(4) == 0)
+		c.src.DB.Store().SetHasOtherReplicas(r.IntN(4) == 0)
 		if r.IntN(10) == 0 {
 			c.backUp() // a backup of the empty database
 		}

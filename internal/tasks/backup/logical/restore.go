@@ -31,7 +31,7 @@ type RestoreOptions struct {
 	SkipIndexes   bool
 
 	Progress func(Progress) // may be nil; called from another goroutine, with counts that start at 0 for each file
-	Note     func(string)   // receives notes about skipped data; may be nil
+	OnNote   func(string)   // receives notes about skipped data; may be nil
 }
 
 // FileError reports the file of a chain that could not be restored.
@@ -62,7 +62,7 @@ func Restore(ctx context.Context, into *database.DB, options RestoreOptions, fil
 		}
 		fileOptions.Keep = s.filter()
 	}
-	note := options.Note
+	note := options.OnNote
 	if note == nil {
 		note = func(string) {}
 	}

@@ -25,7 +25,7 @@ type selection struct {
 func newSelection(ids []string, collection string) *selection {
 	s := &selection{collection: collection, ids: map[string]bool{}, attachmentHashes: map[string]map[string]bool{}}
 	for _, id := range ids {
-		s.ids[string(docstore.Folded(id))] = true
+		s.ids[string(docstore.FoldCase(id))] = true
 	}
 	return s
 }
@@ -99,5 +99,5 @@ func documentID(item *dump.Item) string {
 		path = "@metadata.@id"
 	}
 	id, _ := item.Doc.Root().Path(path)
-	return string(docstore.Folded(id.Str()))
+	return string(docstore.FoldCase(id.Str()))
 }

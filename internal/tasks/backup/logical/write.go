@@ -24,7 +24,7 @@ type Source struct {
 	Cluster *cluster.Cluster
 	// Holds names the holds that retain tombstones for the next incremental backup (see hold.go):
 	// one for each target that receives this file and will receive incremental backups after it.
-	// The caller calls Advance for each hold once its target has the file.
+	// The caller calls AdvanceHold for each hold once its target has the file.
 	Holds []string
 	// Encrypted is set if the caller encrypts the file, and ClearText if the user wants it
 	// unencrypted. An encrypted database requires one of them.
@@ -75,7 +75,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		return Result{}, err
 	}
 	if record.Encrypted && !src.Encrypted && !src.ClearText {
-		return Result{}, clusterdata.KeyRequired(record.Name)
+		return Result{}, clusterdata.KeyRequiredError(record.Name)
 	}
 	if after.IsZero() {
 		if err := createMissingHolds(ctx, src.DB, src.Holds); err != nil {

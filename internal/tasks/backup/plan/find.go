@@ -35,8 +35,8 @@ type RestorePath struct {
 	Point Point
 
 	// The fields from Documents to LaterCluster are set only for a snapshot. Documents is the
-	// storage environment of the documents, with the parts of all Backups in order; archive.Stages
-	// groups them for concurrent writing.
+	// storage environment of the documents, with the parts of all Backups in order;
+	// archive.GroupDisjointParts groups them for concurrent writing.
 	Documents archive.Environment
 	// Indexes holds the storage environment of each index, likewise with the parts of all Backups.
 	// It omits indexes whose files are known to be damaged.
@@ -183,7 +183,7 @@ func (t *timeline) routeToTx(tx storage.TxID) (route, bool) {
 	if i < 0 {
 		return route{}, false
 	}
-	r := route{link: t.usable[i], timeline: t, point: t.usable[i].point()}
+	r := route{link: t.restorableLinks[i], timeline: t, point: t.restorableLinks[i].point()}
 	var ok bool
 	if r.files, ok = t.coveringLogFiles(r.link.lastTx(), tx); len(r.files) > 0 {
 		r.point = Point{Timeline: t.name, Tx: tx}
@@ -315,10 +315,10 @@ func (t *timeline) routeToTime(when time.Time) (route, bool) {
 // The route starts from the newest snapshot that cannot be beyond that transaction: one that ends
 // at or before file.First, or that ends inside the file but not after the given time.
 func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, bool) {
-	if !slices.ContainsFunc(t.intact, func(f archive.LogFile) bool { return f.Name == file.Name }) {
+	if !slices.ContainsFunc(t.intactLogFiles, func(f archive.LogFile) bool { return f.Name == file.Name }) {
 		return route{}, false
 	}
-	for _, l := range slices.Backward(t.usable) {
+	for _, l := range slices.Backward(t.restorableLinks) {
 		if l.lastTx() <= file.First || l.lastTx() < file.Last && !l.stateTime().After(when) {
 			files, ok := t.coveringLogFiles(l.lastTx(), file.First-1)
 			return route{
@@ -373,8 +373,8 @@ func (v *view) newestPoint() *Point {
 		}
 	}
 	for _, t := range v.timelines {
-		if len(t.usable) > 0 {
-			consider(t.furthestPoint(t.usable[len(t.usable)-1]))
+		if len(t.restorableLinks) > 0 {
+			consider(t.furthestPoint(t.restorableLinks[len(t.restorableLinks)-1]))
 		}
 	}
 	return best
@@ -427,7 +427,7 @@ func (f *finder) findNewest() (route, *UnrestorableError) {
 
 func (t *timeline) canRestore(tx storage.TxID) bool {
 	i := t.baseIndex(tx)
-	return i >= 0 && t.furthestPoint(t.usable[i]).Tx >= tx
+	return i >= 0 && t.furthestPoint(t.restorableLinks[i]).Tx >= tx
 }
 
 // noteUnfinished adds notes about files that are later than the newest point, but apparently never

@@ -148,7 +148,7 @@ func (h *history) addBackup(kind archive.Kind, full bool, concurrentCommits int)
 		b.StartChain(h.now, h.idRandom)
 		h.Other = append(h.Other, objstore.Object{Name: archive.ReadmeName(b.Folder)})
 	} else {
-		b.Follow(&parent.Manifest, h.now, h.idRandom)
+		b.ExtendChain(&parent.Manifest, h.now, h.idRandom)
 	}
 	first := h.lastTx()
 	h.commit(concurrentCommits)

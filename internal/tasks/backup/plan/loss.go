@@ -36,9 +36,9 @@ func (l Loss) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// LossOf returns the restore points that become unrestorable because of one damaged file, assuming
-// that no other file of a backup or log is damaged.
-func LossOf(c *archive.Catalog, damage *archive.DamagedError) Loss {
+// FileLoss returns the restore points that become unrestorable because of one damaged file,
+// assuming that no other file of a backup or log is damaged.
+func FileLoss(c *archive.Catalog, damage *archive.DamagedError) Loss {
 	before, after := Points(c.WithFaults()), Points(c.WithFaults(damage))
 	var loss Loss
 	for i, b := range after.Backups {
@@ -64,9 +64,9 @@ func LossOf(c *archive.Catalog, damage *archive.DamagedError) Loss {
 	return loss
 }
 
-// LossOfManifest returns the backups that cannot be restored without the manifest of the backup
+// ManifestLoss returns the backups that cannot be restored without the manifest of the backup
 // with this ID. That backup itself is listed first, by its ID, because its file name is unknown.
-func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
+func ManifestLoss(c *archive.Catalog, id archive.ID) Loss {
 	lost := []archive.ID{id}
 	loss := Loss{Backups: []string{string(id)}}
 	for _, b := range c.Backups {
@@ -77,10 +77,10 @@ func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
 	return loss
 }
 
-// LossOfLog returns the transactions that cannot be restored because the log of a timeline lacks
+// LogLoss returns the transactions that cannot be restored because the log of a timeline lacks
 // the transactions from first to last. The loss extends beyond last, up to the next snapshot or the
 // end of the log.
-func LossOfLog(c *archive.Catalog, log *archive.LogFolder, first, last storage.TxID) Loss {
+func LogLoss(c *archive.Catalog, log *archive.LogFolder, first, last storage.TxID) Loss {
 	for _, f := range log.Files {
 		last = max(last, f.Last)
 	}

@@ -101,13 +101,13 @@ func (f *finder) clusterFiles(r route) ([]archive.ClusterFile, error) {
 			i--
 		}
 		if i < 0 || all[i].Index != file.Previous {
-			return nil, MissingCluster(r.timeline.log, file)
+			return nil, MissingClusterFileError(r.timeline.log, file)
 		}
 	}
 }
 
-// MissingCluster returns the error for the missing cluster data file that should precede f. Only
-// the prefix of its name is known.
-func MissingCluster(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
+// MissingClusterFileError returns the error for the missing cluster data file that should precede
+// f. Only the prefix of its name is known.
+func MissingClusterFileError(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
 	return &archive.DamagedError{Name: fmt.Sprintf("%s/cluster/%016d-*", log.Folder, f.Previous), Damage: archive.Missing}
 }

@@ -111,7 +111,7 @@ func Points(c *archive.Catalog) Overview {
 // span that extends as far as the log leads from it, and spans that overlap are merged.
 func (t *timeline) spans() []Span {
 	var spans []Span
-	for _, l := range t.usable {
+	for _, l := range t.restorableLinks {
 		to := t.furthestPoint(l)
 		if n := len(spans); n > 0 && l.lastTx() <= spans[n-1].To.Tx {
 			if to.Tx >= spans[n-1].To.Tx {

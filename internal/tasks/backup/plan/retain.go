@@ -171,28 +171,28 @@ func (r *retainer) keepByRule(chains []*chain) {
 // log is needed. If the rule has no recovery window, that is the oldest restorable snapshot of any
 // kept chain.
 func (r *retainer) keepChainsForLog(t *timeline, withNewest bool) *chainLink {
-	from := len(t.usable)
+	from := len(t.restorableLinks)
 	if withNewest {
 		from = max(from-1, 0)
 	}
 	if i := slices.IndexFunc(t.log.Files, r.inRecoveryWindow); i >= 0 {
 		from = min(from, max(t.baseIndex(t.log.Files[i].First-1), 0))
 	}
-	if i := slices.IndexFunc(t.usable, r.isPinned); i >= 0 {
+	if i := slices.IndexFunc(t.restorableLinks, r.isPinned); i >= 0 {
 		from = min(from, i)
 	}
-	for _, l := range t.usable[from:] {
+	for _, l := range t.restorableLinks[from:] {
 		r.chains[l.Folder].kept = true
 	}
 	if r.rule.PointInTimeFor <= 0 {
-		if i := slices.IndexFunc(t.usable, func(l *chainLink) bool { return r.chains[l.Folder].kept }); i >= 0 {
+		if i := slices.IndexFunc(t.restorableLinks, func(l *chainLink) bool { return r.chains[l.Folder].kept }); i >= 0 {
 			from = i
 		}
 	}
-	if from == len(t.usable) {
+	if from == len(t.restorableLinks) {
 		return nil
 	}
-	return t.usable[from]
+	return t.restorableLinks[from]
 }
 
 func (r *retainer) isPinned(l *chainLink) bool { return slices.Contains(r.task.Pinned, l.ID) }
@@ -271,7 +271,7 @@ func (r *retainer) trimLog(log *archive.LogFolder, base *chainLink) {
 	if len(removal.Files) > 0 {
 		r.Remove = append(r.Remove, removal)
 	}
-	r.trimCluster(log, base)
+	r.trimClusterFiles(log, base)
 	if base == nil && log.File.Name != "" && !r.hasKeptChain(log.ID.Short()) {
 		r.Remove = append(r.Remove, Removal{What: "the timeline " + log.ID.Short(), Files: []string{log.File.Name}})
 	}
@@ -333,9 +333,9 @@ func (r *retainer) hasKeptChain(timeline string) bool {
 	return slices.ContainsFunc(r.links, func(l *chainLink) bool { return l.Timeline == timeline && r.chains[l.Folder].kept })
 }
 
-// trimCluster plans the removal of the cluster data before the last full file that is older than
-// all points that must stay restorable. A delta is deleted before the file that it builds on.
-func (r *retainer) trimCluster(log *archive.LogFolder, base *chainLink) {
+// trimClusterFiles plans the removal of the cluster data before the last full file that is older
+// than all points that must stay restorable. A delta is deleted before the file that it builds on.
+func (r *retainer) trimClusterFiles(log *archive.LogFolder, base *chainLink) {
 	files := log.Cluster
 	if base != nil {
 		n := len(files) - 1

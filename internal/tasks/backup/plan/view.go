@@ -27,12 +27,12 @@ type chainLink struct {
 
 // timeline holds the snapshots and the log of one timeline.
 type timeline struct {
-	name   string
-	links  []*chainLink // sorted by their last transaction
-	usable []*chainLink // the links that can be restored
+	name            string
+	links           []*chainLink // sorted by their last transaction
+	restorableLinks []*chainLink // the links that can be restored
 	// log is the timeline's shipped log. It is empty, but not nil, if there is none.
-	log    *archive.LogFolder
-	intact []archive.LogFile // the log files that have the right size
+	log            *archive.LogFolder
+	intactLogFiles []archive.LogFile // the log files that have the right size
 	// runs groups the intact log files into sequences without holes, in transaction order.
 	runs []logRun
 	// idleUntil maps a transaction to the time until which it is known to have been the latest
@@ -99,7 +99,7 @@ func (v *view) checkLink(l *chainLink, parentUnreadable error) {
 	switch {
 	case l.Full():
 	case l.parent == nil || l.parent.Kind != l.Kind:
-		l.chainErr = cmp.Or(parentUnreadable, error(archive.MissingManifest(l.Folder, l.Parent)))
+		l.chainErr = cmp.Or(parentUnreadable, error(archive.MissingManifestError(l.Folder, l.Parent)))
 	default:
 		l.chainErr = l.parent.chainErr
 	}
@@ -141,25 +141,25 @@ func (v *view) tailDamage(e *archive.Environment) error {
 	return nil
 }
 
-// analyze sorts t.links, and derives the fields usable, intact, runs and idleUntil from the links
-// and the log. faults holds the damaged files by name.
+// analyze sorts t.links, and derives the fields restorableLinks, intactLogFiles, runs and idleUntil
+// from the links and the log. faults holds the damaged files by name.
 func (t *timeline) analyze(faults map[string]*archive.DamagedError) {
 	slices.SortStableFunc(t.links, func(a, b *chainLink) int { return cmp.Compare(a.lastTx(), b.lastTx()) })
 	t.idleUntil = map[storage.TxID]time.Time{}
 	for _, l := range t.links {
 		t.idleUntil[l.lastTx()] = maxTime(t.idleUntil[l.lastTx()], l.Time)
 		if l.restoreErr == nil {
-			t.usable = append(t.usable, l)
+			t.restorableLinks = append(t.restorableLinks, l)
 		}
 	}
 	for _, f := range t.log.Cluster {
 		t.idleUntil[f.Tx] = maxTime(t.idleUntil[f.Tx], f.Time)
 	}
-	t.intact = t.log.Files
+	t.intactLogFiles = t.log.Files
 	if len(t.log.Faults) > 0 {
-		t.intact = slices.DeleteFunc(slices.Clone(t.intact), func(f archive.LogFile) bool { return faults[f.Name] != nil })
+		t.intactLogFiles = slices.DeleteFunc(slices.Clone(t.intactLogFiles), func(f archive.LogFile) bool { return faults[f.Name] != nil })
 	}
-	for _, f := range t.intact {
+	for _, f := range t.intactLogFiles {
 		if n := len(t.runs); n == 0 || f.First > t.runs[n-1].last.Last+1 {
 			t.runs = append(t.runs, logRun{f.First, f})
 		} else if f.Last > t.runs[n-1].last.Last {
@@ -206,11 +206,11 @@ func (l *chainLink) chain() []*archive.Backup {
 	return chain
 }
 
-// baseIndex returns the index in usable of the last snapshot that ends at or before tx, or -1 if
-// all snapshots are later. That is the best snapshot from which to restore tx: if the log leads to
-// tx from any snapshot, it also leads there from this one.
+// baseIndex returns the index in restorableLinks of the last snapshot that ends at or before tx, or
+// -1 if all snapshots are later. That is the best snapshot from which to restore tx: if the log
+// leads to tx from any snapshot, it also leads there from this one.
 func (t *timeline) baseIndex(tx storage.TxID) int {
-	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].lastTx() > tx }) - 1
+	return sort.Search(len(t.restorableLinks), func(i int) bool { return t.restorableLinks[i].lastTx() > tx }) - 1
 }
 
 // furthestPoint returns the last point to which the log leads from a snapshot.
@@ -229,9 +229,9 @@ func (t *timeline) furthestPoint(l *chainLink) Point {
 func (t *timeline) coveringLogFiles(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
 	for i := 0; after < upTo; {
 		best := archive.LogFile{Last: after}
-		for ; i < len(t.intact) && t.intact[i].First <= after+1; i++ {
-			if t.intact[i].Last > best.Last {
-				best = t.intact[i]
+		for ; i < len(t.intactLogFiles) && t.intactLogFiles[i].First <= after+1; i++ {
+			if t.intactLogFiles[i].Last > best.Last {
+				best = t.intactLogFiles[i]
 			}
 		}
 		if best.Last == after {

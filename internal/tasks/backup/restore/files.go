@@ -164,7 +164,7 @@ func (c *copier) writeEnvironment(
 			fail(err)
 		}
 	})
-	for _, parts := range archive.Stages(e.Parts) {
+	for _, parts := range archive.GroupDisjointParts(e.Parts) {
 		c.writePages(ctx, fail, assembly, parts)
 	}
 	records.Wait()

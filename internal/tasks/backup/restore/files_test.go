@@ -40,7 +40,7 @@ func takeSnapshot(t testing.TB, env *storage.Env, target objstore.Target, parent
 		Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: archived,
 	}
 	if manifest.StartChain(manifest.Time, nil); parent != nil {
-		manifest.Follow(parent, manifest.Time, nil)
+		manifest.ExtendChain(parent, manifest.Time, nil)
 		archived.Since = parent.Documents.Start.Tx
 	}
 	parts, log := archive.NewPartWriter(archive.Packing{}), archive.NewLogWriter(archive.Packing{})

@@ -30,9 +30,9 @@ type Location struct {
 // Options specifies how to access a Source.
 type Options struct {
 	Open objstore.Opener
-	// Task returns the target and the key of a backup task, and the ID of its database. If Task is
-	// nil, Source.FromTask is rejected.
-	Task func(ctx context.Context, from TaskSource) (d objstore.Destination, key *archive.Key, databaseID string, err error)
+	// ResolveTask returns the target and the key of a backup task, and the ID of its database. If
+	// Task is nil, Source.FromTask is rejected.
+	ResolveTask func(ctx context.Context, from TaskSource) (d objstore.Destination, key *archive.Key, databaseID string, err error)
 	// If Pins is not nil, the backup that Location.Find chooses is pinned there until
 	// Location.Close, so that retention does not delete it.
 	Pins *Pins
@@ -71,11 +71,11 @@ func (loc *Location) locate(ctx context.Context, o Options) (d objstore.Destinat
 	switch {
 	case loc.source.FromTask == nil:
 		d, loc.file, err = loc.source.Destination()
-	case o.Task == nil:
+	case o.ResolveTask == nil:
 		err = Invalidf("FromTask needs a server")
 	default:
 		var id string
-		d, loc.Key, id, err = o.Task(ctx, *loc.source.FromTask)
+		d, loc.Key, id, err = o.ResolveTask(ctx, *loc.source.FromTask)
 		loc.source.SourceDatabase = cmp.Or(loc.source.SourceDatabase, id)
 	}
 	return d, err

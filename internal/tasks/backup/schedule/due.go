@@ -91,12 +91,12 @@ func (s *Status) scheduleRetry(kind Kind, at time.Time) {
 
 // retryDelay returns the exponential backoff for the consecutive failures so far.
 func (s *Status) retryDelay() time.Duration {
-	return retry.Backoff{Min: retryMin, Max: retryMax}.Delay(s.Failures)
+	return retry.Backoff{Min: backoffMin, Max: backoffMax}.Delay(s.Failures)
 }
 
-// AfterRunning returns the status as it will be once the running backup has succeeded. Use it to
-// compute the backup that follows.
-func (s Status) AfterRunning() *Status {
+// AssumeRunSucceeded returns the status as it will be once the running backup has succeeded. Use it
+// to compute the backup that follows.
+func (s Status) AssumeRunSucceeded() *Status {
 	if s.Running != nil && s.Running.Kind.isBackup() {
 		s.markDone(s.Running.Kind, s.Running.Started)
 	}

@@ -3,10 +3,10 @@ package schedule
 import "time"
 
 const (
-	// retryMin and retryMax bound the delay after a scheduled backup has failed. The delay doubles
-	// with each consecutive failure.
-	retryMin = 10 * time.Second
-	retryMax = 30 * time.Minute
+	// backoffMin and backoffMax bound the delay after a scheduled backup has failed. The delay
+	// doubles with each consecutive failure.
+	backoffMin = 10 * time.Second
+	backoffMax = 30 * time.Minute
 	// sleepMax is the longest sleep before the clock is read again, since it may have been
 	// adjusted. It is also the retry interval for a task that cannot be opened.
 	sleepMax = time.Minute
@@ -18,16 +18,16 @@ const (
 	saveInterval = time.Minute
 	// staleAfter is the age of a saved status at which its owner is assumed to have stopped.
 	staleAfter = 3 * saveInterval
-	// unprotectedMax is how far the continuous log may lag without a warning.
-	unprotectedMax = 10 * time.Second
+	// unprotectedTimeMax is how far the continuous log may lag without a warning.
+	unprotectedTimeMax = 10 * time.Second
 	// gapWarningPeriod is how long a gap is still reported as a warning after it was closed.
 	gapWarningPeriod = 24 * time.Hour
 
 	// These limit what a Status holds: the drills of the task, the gaps and the names of damaged
 	// files per target, and the length of each message or name. They keep a status with four
 	// targets well below state.TaskProgressBytesMax.
-	drillsMax    = 5
-	gapsMax      = 5
-	damagedMax   = 5
-	textBytesMax = 400
+	drillsMax       = 5
+	gapsMax         = 5
+	damagedFilesMax = 5
+	textBytesMax    = 400
 )

@@ -48,11 +48,11 @@ func (s *Status) Report() []TargetReport {
 	list := make([]TargetReport, len(s.Targets))
 	for i, t := range s.Targets {
 		r := TargetReport{
-			Target: t.Target, Location: t.Location, LastFull: nilIfZero(TimeOf(t.LastFull)),
-			LastIncremental: nilIfZero(TimeOf(t.LastIncremental)), RestorableUntil: nilIfZero(t.RestorableUntil),
+			Target: t.Target, Location: t.Location, LastFull: nilIfZero(BackupTime(t.LastFull)),
+			LastIncremental: nilIfZero(BackupTime(t.LastIncremental)), RestorableUntil: nilIfZero(t.RestorableUntil),
 			Gaps: []GapReport{}, Bytes: t.SentBytes, Error: nilIfZero(t.Error),
 		}
-		if last := t.Newest(); last != nil {
+		if last := t.NewestBackup(); last != nil {
 			r.Folder, r.FileName = nilIfZero(last.Folder), nilIfZero(last.File)
 		}
 		if t.Continuous {
@@ -69,7 +69,7 @@ func (s *Status) Report() []TargetReport {
 // LocalFile returns the location of the last backup, or nil if t is not a local folder or has no
 // backup.
 func (t *Target) LocalFile() *LocalFile {
-	last := t.Newest()
+	last := t.NewestBackup()
 	if t.Target != string(objstore.Local) || last == nil {
 		return nil
 	}

@@ -23,13 +23,13 @@ type Runner interface {
 	Close()
 }
 
-// ConfigOf returns the Runner configuration for a valid definition, without the task's ID, name,
-// key and targets.
+// RunnerConfig returns the Runner configuration for a valid definition, without the task's ID,
+// name, key and targets.
 //
 // Compression is S2 by default. Any other algorithm (Zstd, Deflate or Gzip) means Zstd, and so does
 // the level SmallestSize without an algorithm. AllowClearText, which permits unencrypted backups of
 // an encrypted database, is set only if the definition explicitly turns encryption off.
-func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
+func RunnerConfig(d backupdef.Definition, now time.Time) backup.Config {
 	timetable, _ := d.Timetable()
 	c := backup.Config{
 		Kind: archive.Logical, Continuous: d.Continuous, Incremental: timetable.Incremental != nil,

@@ -66,16 +66,16 @@ type Set struct {
 	running  sync.WaitGroup // one-time backups and sweeps
 
 	mu sync.Mutex // guards the fields below
-	// owned holds the tasks that this node is running, by ID.
-	owned    map[uint64]*task
-	changed  chan struct{} // closed and replaced when owned or sweeping changes
-	sweeping bool          // a sweep is running, and no task may start
-	lastKept []uint64      // the IDs that the last sweep kept; nil if a task has started since
+	// ownedTasks holds the tasks that this node is running, by ID.
+	ownedTasks      map[uint64]*task
+	changed         chan struct{} // closed and replaced when ownedTasks or sweeping changes
+	sweeping        bool          // a sweep is running, and no task may start
+	lastKeptTaskIDs []uint64      // the IDs that the last sweep kept; nil if a task has started since
 }
 
 // New returns a Set with no running tasks.
 func New(o Options) *Set {
-	s := &Set{options: o, owned: map[uint64]*task{}, changed: make(chan struct{})}
+	s := &Set{options: o, ownedTasks: map[uint64]*task{}, changed: make(chan struct{})}
 	s.closeCtx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
@@ -94,10 +94,10 @@ func (s *Set) Close() {
 func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) error {
 	t := newTask(&s.options, b, ownership)
 	err := s.waitUntil(ctx, func() bool {
-		if s.sweeping || s.owned[b.ID] != nil {
+		if s.sweeping || s.ownedTasks[b.ID] != nil {
 			return false
 		}
-		s.owned[b.ID], s.lastKept = t, nil
+		s.ownedTasks[b.ID], s.lastKeptTaskIDs = t, nil
 		s.notifyLocked()
 		return true
 	})
@@ -107,7 +107,7 @@ func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) erro
 	t.run(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.owned, b.ID)
+	delete(s.ownedTasks, b.ID)
 	s.notifyLocked()
 	return nil
 }
@@ -146,7 +146,7 @@ func (s *Set) Start(ctx context.Context, taskID, definitionEtag uint64, kind Kin
 	var t *task
 	for previous := t; ; previous = t {
 		err := s.waitUntil(ctx, func() bool {
-			t = s.owned[taskID]
+			t = s.ownedTasks[taskID]
 			return t != nil && t != previous && t.def.Etag >= definitionEtag
 		})
 		if err == nil {
@@ -157,7 +157,7 @@ func (s *Set) Start(ctx context.Context, taskID, definitionEtag uint64, kind Kin
 			}
 		}
 		if err != nil {
-			return 0, NotStarted(s.options.NodeTag)
+			return 0, NotStartedError(s.options.NodeTag)
 		}
 		if operation, err := t.enqueue(kind); operation != 0 || err != nil {
 			return operation, err
@@ -169,7 +169,7 @@ func (s *Set) Start(ctx context.Context, taskID, definitionEtag uint64, kind Kin
 // that a task took from its queue. The latter may be about to start, running, or already finished.
 func (s *Set) IsPending(operation int64) bool {
 	s.mu.Lock()
-	owned := slices.Collect(maps.Values(s.owned))
+	owned := slices.Collect(maps.Values(s.ownedTasks))
 	s.mu.Unlock()
 	return slices.ContainsFunc(owned, func(t *task) bool {
 		t.mu.Lock()
@@ -197,7 +197,7 @@ func (s *Set) Status(taskID uint64) (Status, bool) {
 func (s *Set) ownedTask(taskID uint64) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.owned[taskID]
+	return s.ownedTasks[taskID]
 }
 
 // ReleaseExcept releases the journals and tombstones held for all tasks except the running tasks
@@ -206,9 +206,9 @@ func (s *Set) ownedTask(taskID uint64) *task {
 func (s *Set) ReleaseExcept(taskIDs []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keep := slices.AppendSeq(append([]uint64{0}, taskIDs...), maps.Keys(s.owned)) // one-time backups have the ID 0
+	keep := slices.AppendSeq(append([]uint64{0}, taskIDs...), maps.Keys(s.ownedTasks)) // one-time backups have the ID 0
 	slices.Sort(keep)
-	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKept) || s.closeCtx.Err() != nil {
+	if keep = slices.Compact(keep); s.sweeping || slices.Equal(keep, s.lastKeptTaskIDs) || s.closeCtx.Err() != nil {
 		return
 	}
 	s.sweeping = true
@@ -220,7 +220,7 @@ func (s *Set) ReleaseExcept(taskIDs []uint64) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.sweeping = false; err == nil {
-			s.lastKept = keep
+			s.lastKeptTaskIDs = keep
 		}
 		s.notifyLocked()
 	})
@@ -251,8 +251,8 @@ func (s *Set) RunOnce(operation int64, r Runner) {
 	})
 }
 
-// NotStarted returns the error for a backup task that its owner has not started yet.
-func NotStarted(node string) error {
+// NotStartedError returns the error for a backup task that its owner has not started yet.
+func NotStartedError(node string) error {
 	return fault.Errorf(fault.Unavailable,
 		"node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again",
 		node)

@@ -224,7 +224,7 @@ func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 	})
 }
 
-// The delay before a retry doubles from retryMin to retryMax, and survives a change of owner. A
+// The delay before a retry doubles from backoffMin to backoffMax, and survives a change of owner. A
 // changed definition is tried at once. A full backup that fails in only some targets, here at
 // 04:00, is retried as an incremental one.
 func TestTask_RetriesWithBackoff(t *testing.T) {

@@ -143,8 +143,8 @@ func (s *Status) encode() string {
 }
 
 // fingerprint is like encode, but omits the metrics that change constantly. It reduces
-// UnprotectedFor to 0 or 1, so that only crossing unprotectedMax counts as a change. A status is
-// saved immediately when its fingerprint changes.
+// UnprotectedFor to 0 or 1, so that only crossing unprotectedTimeMax counts as a change. A status
+// is saved immediately when its fingerprint changes.
 func (s Status) fingerprint() string {
 	if s.Running != nil {
 		s.Running = &Run{OperationID: s.Running.OperationID}
@@ -152,7 +152,7 @@ func (s Status) fingerprint() string {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
 		t := &s.Targets[i]
-		t.RestorableUntil, t.SentBytes, t.UnprotectedFor = time.Time{}, 0, min(t.UnprotectedFor/unprotectedMax, 1)
+		t.RestorableUntil, t.SentBytes, t.UnprotectedFor = time.Time{}, 0, min(t.UnprotectedFor/unprotectedTimeMax, 1)
 		t.UnprotectedSince = time.Time{}
 	}
 	return s.encode()
@@ -182,7 +182,7 @@ func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 		if isStopped || s.Unopened || savedAgo > staleAfter {
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 			t.Error = cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
-		} else if t.UnprotectedFor >= unprotectedMax {
+		} else if t.UnprotectedFor >= unprotectedTimeMax {
 			// The log was lagging when the status was saved. It must still be lagging, because the
 			// owner saves the status as soon as the log catches up.
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
@@ -201,10 +201,10 @@ func (t *Target) unprotectedSince() time.Time {
 	return t.UnprotectedSince
 }
 
-// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that have been
-// removed, or zero. A new target inherits that time, because replacing a broken target does not yet
-// protect any commit.
-func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earliest time.Time) {
+// removedTargetsUnprotectedSince returns the earliest unprotectedSince of the targets that have
+// been removed, or zero. A new target inherits that time, because replacing a broken target does
+// not yet protect any commit.
+func (s *Status) removedTargetsUnprotectedSince(current []backup.TargetStatus) (earliest time.Time) {
 	for _, t := range s.Targets {
 		since := t.unprotectedSince()
 		if since.IsZero() || slices.ContainsFunc(current, t.matches) {
@@ -228,12 +228,12 @@ func (s *Status) LastProven() time.Time {
 
 // LastFull returns the time of the newest full backup.
 func (s *Status) LastFull() time.Time {
-	return s.latestTargetTime(func(t *Target) time.Time { return TimeOf(t.LastFull) })
+	return s.latestTargetTime(func(t *Target) time.Time { return BackupTime(t.LastFull) })
 }
 
 // LastIncremental returns the time of the newest incremental backup.
 func (s *Status) LastIncremental() time.Time {
-	return s.latestTargetTime(func(t *Target) time.Time { return TimeOf(t.LastIncremental) })
+	return s.latestTargetTime(func(t *Target) time.Time { return BackupTime(t.LastIncremental) })
 }
 
 func (s *Status) latestTargetTime(timeOf func(*Target) time.Time) (newest time.Time) {
@@ -243,17 +243,17 @@ func (s *Status) latestTargetTime(timeOf func(*Target) time.Time) (newest time.T
 	return newest
 }
 
-// TimeOf returns the time of a backup, or zero if s is nil.
-func TimeOf(s *backup.Summary) time.Time {
+// BackupTime returns the time of a backup, or zero if s is nil.
+func BackupTime(s *backup.Summary) time.Time {
 	if s == nil {
 		return time.Time{}
 	}
 	return s.Time
 }
 
-// Newest returns the last backup in t, or nil.
-func (t *Target) Newest() *backup.Summary {
-	if t.LastIncremental != nil && !t.LastIncremental.Time.Before(TimeOf(t.LastFull)) {
+// NewestBackup returns the last backup in t, or nil.
+func (t *Target) NewestBackup() *backup.Summary {
+	if t.LastIncremental != nil && !t.LastIncremental.Time.Before(BackupTime(t.LastFull)) {
 		return t.LastIncremental
 	}
 	return t.LastFull
@@ -268,7 +268,7 @@ func (s *Status) mergeRunnerStatus(runnerStatus backup.Status, at time.Time) {
 		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.matches(reported) }); j >= 0 {
 			*t = s.Targets[j]
 		} else {
-			t.UnprotectedSince = s.unprotectedSinceOfRemoved(runnerStatus.Targets)
+			t.UnprotectedSince = s.removedTargetsUnprotectedSince(runnerStatus.Targets)
 		}
 		t.mergeTargetStatus(reported)
 		t.updateUnprotectedTime(reported.Log, at)
@@ -291,13 +291,13 @@ func (t *Target) mergeTargetStatus(reported backup.TargetStatus) {
 	t.Location = truncate(reported.Location)
 	t.SentBytes = reported.SentBytes
 	t.LastProven = maxTime(t.LastProven, reported.LastProven)
-	if !TimeOf(reported.LastFull).Before(TimeOf(t.LastFull)) {
+	if !BackupTime(reported.LastFull).Before(BackupTime(t.LastFull)) {
 		t.LastFull = reported.LastFull
 	}
-	if !TimeOf(reported.LastIncremental).Before(TimeOf(t.LastIncremental)) {
+	if !BackupTime(reported.LastIncremental).Before(BackupTime(t.LastIncremental)) {
 		t.LastIncremental = reported.LastIncremental
 	}
-	t.RestorableUntil, t.Damaged = maxTime(t.RestorableUntil, TimeOf(t.Newest())), truncateNames(reported.Damaged)
+	t.RestorableUntil, t.Damaged = maxTime(t.RestorableUntil, BackupTime(t.NewestBackup())), truncateNames(reported.Damaged)
 	t.Continuous, t.Gaps, t.Error, t.LogFailsSince = reported.Log != nil, nil, "", time.Time{}
 	failure := reported.Error
 	if log := reported.Log; log != nil {
@@ -356,9 +356,9 @@ func newVerification(v *backup.Verification) Verification {
 	}
 }
 
-// truncateNames returns the first damagedMax names, each truncated to textBytesMax.
+// truncateNames returns the first damagedFilesMax names, each truncated to textBytesMax.
 func truncateNames(names []string) (first []string) {
-	for _, name := range names[:min(len(names), damagedMax)] {
+	for _, name := range names[:min(len(names), damagedFilesMax)] {
 		first = append(first, truncate(name))
 	}
 	return first

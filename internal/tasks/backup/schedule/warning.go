@@ -15,7 +15,7 @@ type WarningKind string
 //   - Failed: the task cannot start, its last backup failed, or it cannot ship the log.
 //   - DrillFailed: the last restore drill from a target failed.
 //   - VerifyFailed: a target has damaged or missing files, or could not be verified.
-//   - Unprotected: a target of a continuous task lags by at least unprotectedMax.
+//   - Unprotected: a target of a continuous task lags by at least unprotectedTimeMax.
 //   - Gap: the log in a target omits a range of time, which is still growing or ended recently.
 //
 // Package backups adds the other kinds:
@@ -78,7 +78,7 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 		} else if t.VerifyError != "" {
 			add(VerifyFailed, "the verification of %s failed: %s", t.Location, t.VerifyError)
 		}
-		if t.UnprotectedFor >= unprotectedMax {
+		if t.UnprotectedFor >= unprotectedTimeMax {
 			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second),
 				t.Location, cmp.Or(t.Error, s.lagHint()))
 		}
@@ -97,13 +97,13 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 
 // Failure returns why the task is failing, or nil. The result is s.Error if that is set, and
 // otherwise a failure to ship the log to a target. A shipping failure is ignored until it has
-// lasted unprotectedMax, unless the target has never had a full backup.
+// lasted unprotectedTimeMax, unless the target has never had a full backup.
 func (s *Status) Failure(now time.Time) *Failure {
 	if s.Error != nil {
 		return s.Error
 	}
 	for _, t := range s.Targets {
-		if !t.LogFailsSince.IsZero() && (t.LastFull == nil || now.Sub(t.LogFailsSince) >= unprotectedMax) {
+		if !t.LogFailsSince.IsZero() && (t.LastFull == nil || now.Sub(t.LogFailsSince) >= unprotectedTimeMax) {
 			return &Failure{At: t.LogFailsSince, Node: s.Node, Message: t.Error}
 		}
 	}

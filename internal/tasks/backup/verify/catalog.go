@@ -21,11 +21,11 @@ type finding struct {
 }
 
 func fileFinding(d *archive.DamagedError) finding {
-	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOf(c, d) }}
+	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.FileLoss(c, d) }}
 }
 
 func manifestFinding(d *archive.DamagedError, id archive.ID) finding {
-	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfManifest(c, id) }}
+	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.ManifestLoss(c, id) }}
 }
 
 // findingWithoutLoss returns a finding that lists no lost restore points. It is for a file that no
@@ -61,7 +61,7 @@ func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.
 	}
 	for _, b := range c.Backups {
 		if !b.Full() && !listedOrReported[b.Parent] {
-			found = append(found, manifestFinding(archive.MissingManifest(b.Folder, b.Parent), b.Parent))
+			found = append(found, manifestFinding(archive.MissingManifestError(b.Folder, b.Parent), b.Parent))
 		}
 		listedOrReported[b.ID] = true
 		for _, f := range b.Faults {
@@ -96,7 +96,7 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 			Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing,
 			Detail: fmt.Sprintf("no file contains transactions %d to %d", first, last),
 		}
-		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
+		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LogLoss(c, log, first, last) }})
 	}
 	// covered is the highest transaction accounted for: found in a log file, or included in a
 	// snapshot. Retention deletes the log only up to a snapshot that is not newer than LogSince. So
@@ -142,12 +142,12 @@ func (e Expect) checkClusterFiles(log *archive.LogFolder) []finding {
 	present := map[uint64]bool{0: true}
 	for i, f := range log.Cluster {
 		if !present[f.Previous] && (f.Delta || i > 0) {
-			found = append(found, findingWithoutLoss(plan.MissingCluster(log, f)))
+			found = append(found, findingWithoutLoss(plan.MissingClusterFileError(log, f)))
 		}
 		present[f.Index] = true
 	}
 	if n := len(log.Cluster); log.ID.Short() == e.Timeline && e.ClusterIndex > 0 && (n == 0 || log.Cluster[n-1].Index < e.ClusterIndex) {
-		found = append(found, findingWithoutLoss(plan.MissingCluster(log, archive.ClusterFile{Previous: e.ClusterIndex})))
+		found = append(found, findingWithoutLoss(plan.MissingClusterFileError(log, archive.ClusterFile{Previous: e.ClusterIndex})))
 	}
 	return found
 }

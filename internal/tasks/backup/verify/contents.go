@@ -35,16 +35,16 @@ func (d *drill) verifyAttachments(ctx context.Context, lists [][]byte) error {
 			return mismatchf("a list of attachments cannot be read")
 		}
 		for _, a := range list {
-			if d.verified[a.Hash] {
+			if d.verifiedHashes[a.Hash] {
 				continue
 			}
-			if err := d.restored.View(func(tx *storage.ReadTx) error { return d.verifyContent(ctx, tx, a.Hash) }); err != nil {
+			if err := d.restoredDB.View(func(tx *storage.ReadTx) error { return d.verifyContent(ctx, tx, a.Hash) }); err != nil {
 				return err
 			}
-			if len(d.verified) == verifiedHashesMax {
-				clear(d.verified)
+			if len(d.verifiedHashes) == verifiedHashesMax {
+				clear(d.verifiedHashes)
 			}
-			d.verified[a.Hash] = true
+			d.verifiedHashes[a.Hash] = true
 		}
 	}
 	return ctx.Err()
@@ -53,7 +53,7 @@ func (d *drill) verifyAttachments(ctx context.Context, lists [][]byte) error {
 // verifyContent checks that the restored copy, which tx reads, contains the attachment content with
 // the given hash, and that the stored bytes match the hash.
 func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob.Hash) error {
-	blobs := d.restored.Store().Blobs()
+	blobs := d.restoredDB.Store().Blobs()
 	b, ok, err := blobs.Get(tx, hash)
 	if err != nil {
 		return err

@@ -92,8 +92,8 @@ type drill struct {
 	// copyOptions are the options with which the restored copy is opened.
 	copyOptions    database.Options
 	limiter        *objstore.Limiter
-	restored       *database.DB
-	verified       map[[32]byte]bool // hashes of the attachment contents verified so far
+	restoredDB     *database.DB
+	verifiedHashes map[[32]byte]bool // hashes of the attachment contents verified so far
 	unprovenReason string            // why nothing could be compared
 }
 
@@ -104,7 +104,7 @@ func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	d := &drill{DrillOptions: o, limiter: objstore.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verified: map[[32]byte]bool{}}
+	d := &drill{DrillOptions: o, limiter: objstore.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verifiedHashes: map[[32]byte]bool{}}
 	d.Started = o.Now()
 	err := d.run(ctx)
 	if err != nil && ctx.Err() != nil { // a canceled read looks like damage
@@ -132,8 +132,8 @@ func (d *drill) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		if d.restored != nil {
-			_ = d.restored.Close() // errors of the scratch copy no longer matter
+		if d.restoredDB != nil {
+			_ = d.restoredDB.Close() // errors of the scratch copy no longer matter
 		}
 		err = errors.Join(err, scratchDir.close())
 	}()
@@ -204,7 +204,7 @@ func (d *drill) decideSampling(dir string) error {
 	return nil
 }
 
-// restore creates the copy and opens it as d.restored. The copy of a snapshot must end at the
+// restore creates the copy and opens it as d.restoredDB. The copy of a snapshot must end at the
 // transaction that the plan names, unless the log was cut off at a time (Log.NotAfter). In that
 // case the plan has only an upper bound, and restore records the actual transaction in d.Point.
 func (d *drill) restore(ctx context.Context) (err error) {
@@ -214,10 +214,10 @@ func (d *drill) restore(ctx context.Context) (err error) {
 		for _, b := range d.restorePath.Backups {
 			files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, d.Target, d.Key, *b.Export) })
 		}
-		if d.restored, err = database.Open(d.copyOptions); err != nil {
+		if d.restoredDB, err = database.Open(d.copyOptions); err != nil {
 			return err
 		}
-		return logical.Restore(ctx, d.restored, logical.RestoreOptions{}, files...)
+		return logical.Restore(ctx, d.restoredDB, logical.RestoreOptions{}, files...)
 	case d.Sampled:
 		b, err := browse.Open(ctx, browse.Options{
 			Target: objstore.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.restorePath, Database: d.copyOptions,
@@ -225,16 +225,16 @@ func (d *drill) restore(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		d.restored = b.DB
+		d.restoredDB = b.DB
 	default:
 		if _, err := restore.Files(ctx, d.Target, d.restorePath, d.Key, d.copyOptions.FS, d.copyOptions.Dir, nil); err != nil {
 			return err
 		}
-		if d.restored, err = database.OpenReadOnly(d.copyOptions); err != nil {
+		if d.restoredDB, err = database.OpenReadOnly(d.copyOptions); err != nil {
 			return err
 		}
 	}
-	tx := d.restored.Env().LastCommit().Tx
+	tx := d.restoredDB.Env().LastCommit().Tx
 	if tx != d.Point.Tx && d.restorePath.Log.NotAfter.IsZero() {
 		return mismatchf("it ends with transaction %d instead of %d", tx, d.Point.Tx)
 	}
@@ -248,7 +248,7 @@ func (d *drill) checkAllPages() error {
 	if d.Sampled {
 		return nil
 	}
-	if err := checkPages(d.restored.Env()); err != nil {
+	if err := checkPages(d.restoredDB.Env()); err != nil {
 		return err
 	}
 	for _, e := range d.restorePath.Indexes {
@@ -329,7 +329,7 @@ func (d *drill) compareDatabase(ctx context.Context) error {
 		err = json.Unmarshal(last.Resume, &backupEnd)
 	} else {
 		backupEnd.Replica = last.ReplicaID
-		backupEnd.Etag, err = lastEtag(d.restored)
+		backupEnd.Etag, err = lastEtag(d.restoredDB)
 	}
 	if err != nil {
 		return fmt.Errorf("find the last etag of %s: %w", d.FileName, err)

@@ -289,7 +289,7 @@ func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 	}
 	for no := range 3 {
 		target := f.target.Clone()
-		target.SetFaults(targettest.At(no, targettest.FailAfter))
+		target.SetFaults(targettest.InjectAt(no, targettest.FailAfter))
 		if _, err := f.drill(func(o *verify.DrillOptions) { o.Target = target }); !errors.Is(err, targettest.ErrInjected) {
 			t.Errorf("failure in call %d: Drill() = %v, want ErrInjected", no, err)
 		}

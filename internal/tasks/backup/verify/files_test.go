@@ -145,7 +145,7 @@ func TestFiles_ReportsAffectedRestorePointsAndNoFalseDamage(t *testing.T) {
 		for _, fault := range []targettest.Fault{targettest.Flip, targettest.Lose, targettest.Stale, targettest.FailAfter} {
 			for no := 0; no < 40; no += 7 {
 				target := f.target.Clone()
-				target.SetFaults(targettest.At(no, fault))
+				target.SetFaults(targettest.InjectAt(no, fault))
 				if r, err := verify.Files(t.Context(), target, nil, verify.Options{Expect: f.expect}); r.Err() != nil ||
 					err != nil && !errors.Is(err, targettest.ErrInjected) {
 					t.Errorf("fault %d in call %d: damage = %v, error = %v; want no damage", fault, no, r.Err(), err)

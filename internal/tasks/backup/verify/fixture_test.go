@@ -113,7 +113,7 @@ func (f *fixture) beginBackup(kind archive.Kind, full bool) *archive.Manifest {
 	if full {
 		m.StartChain(now, nil)
 	} else {
-		m.Follow(f.lastManifests[kind], now, nil)
+		m.ExtendChain(f.lastManifests[kind], now, nil)
 	}
 	return m
 }
@@ -198,7 +198,7 @@ func (f *fixture) takeLogicalBackup(full bool) *archive.Manifest {
 	w := archive.NewStreamWriter(&b, archive.Packing{Compression: archive.NoCompression, Key: f.key})
 	src := logical.Source{DB: f.db, Cluster: f.cluster, Holds: []string{"test"}, Encrypted: f.key != nil}
 	result := must(logical.Write(f.t.Context(), src, after, func(uint64) (io.Writer, error) { return w, nil }))
-	noError(f.t, logical.Advance(f.t.Context(), f.db, "test", result.Point))
+	noError(f.t, logical.AdvanceHold(f.t.Context(), f.db, "test", result.Point))
 	s := must(w.Finish())
 	s.Name, m.Export, m.Resume = m.ExportName(), &s, must(json.Marshal(result.Point))
 	f.putObject(s.Object, b.Bytes())

@@ -59,7 +59,7 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 			return err
 		}
 	}
-	stats, err := d.restored.Stats()
+	stats, err := d.restoredDB.Stats()
 	d.ChangedSince += stats.Documents.Documents - d.Compared.Documents
 	return err
 }
@@ -70,7 +70,7 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, backupEtag int64) ([]item, error) {
 	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
-		doc, err := s.ChangeFeed().DocumentOfRow(tx, &c.Row)
+		doc, err := s.ChangeFeed().DecodeRow(tx, &c.Row)
 		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, hashDocument(c.Kind, &doc)
 		return append(items, it), err
 	}
@@ -111,8 +111,8 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 // compareItem compares an item with its counterpart in the restored copy.
 func (d *drill) compareItem(it *item, backupEtag int64) error {
 	var sum xxh3.Uint128
-	err := d.restored.View(func(tx *storage.ReadTx) (err error) {
-		sum, err = it.computeHash(d.restored.Store(), tx)
+	err := d.restoredDB.View(func(tx *storage.ReadTx) (err error) {
+		sum, err = it.computeHash(d.restoredDB.Store(), tx)
 		return err
 	})
 	if err != nil {
@@ -159,7 +159,7 @@ func (it *item) computeHash(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, e
 	case bundle.TimeSeries:
 		return it.hashEntries(s, tx)
 	case bundle.Revisions:
-		if doc, ok, err := s.RevisionAt(tx, it.name); err != nil || ok && hashDocument(it.kind, &doc) == it.sum {
+		if doc, ok, err := s.RevisionByVector(tx, it.name); err != nil || ok && hashDocument(it.kind, &doc) == it.sum {
 			return it.sum, err
 		}
 		for doc, err := range s.Revisions(tx, it.id) { // several revisions can have the same change vector

@@ -130,7 +130,7 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64
 	for after < upTo {
 		clear(copied)
 		var lists [][]byte
-		reached, err := visitChanges(d.restored, after, upTo, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error {
+		reached, err := visitChanges(d.restoredDB, after, upTo, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error {
 			row := digestRow(h, c)
 			if c.Kind == bundle.Documents {
 				row.id = string(c.Row.Field(docrow.FieldKey))
@@ -184,7 +184,7 @@ func (d *drill) countEqual(kind bundle.Kind) {
 // purged revisions do, but only if the database has committed since the backup.
 func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, backupEtag int64) error {
 	d.ChangedSince += int64(len(unmatched))
-	commit := d.restored.Env().LastCommit()
+	commit := d.restoredDB.Env().LastCommit()
 	for _, row := range unmatched {
 		if live := d.DB.Env().LastCommit(); live.Tx == commit.Tx && live.Hash == commit.Hash {
 			return mismatchf("it has a %s with etag %d that the database does not have", kindNames[row.kind], row.etag)

@@ -22,5 +22,5 @@ func (r Refusals) Err(loaded bool) error {
 	if len(r) == 0 {
 		return nil
 	}
-	return &load.RefusedError{Changes: r, Loaded: loaded, Err: r[slices.Min(slices.Collect(maps.Keys(r)))]}
+	return &load.RefusedError{Changes: r, OthersLoaded: loaded, Err: r[slices.Min(slices.Collect(maps.Keys(r)))]}
 }

@@ -153,7 +153,7 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 			load.Checkpoint{})
 		got := fmt.Sprint(err)
 		if refused, ok := errors.AsType[*load.RefusedError](err); ok {
-			got = fmt.Sprintf("refused %v, loaded %v", refused.Changes, refused.Loaded)
+			got = fmt.Sprintf("refused %v, loaded %v", refused.Changes, refused.OthersLoaded)
 		} else if busy, ok := errors.AsType[*load.BusyError](err); ok {
 			got = fmt.Sprint("busy for ", busy.RetryAfter)
 		}

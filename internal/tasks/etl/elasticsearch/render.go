@@ -19,9 +19,9 @@ type rendered map[string]*indexOps
 type indexOps struct {
 	index
 	entries []entry
-	// replaced holds the IDs of the documents whose earlier entries must be deleted. The key is the
-	// position of the document's change in Batch.Changes.
-	replaced map[int]string
+	// replacedDocumentIDs holds the IDs of the documents whose earlier entries must be deleted. The
+	// key is the position of the document's change in Batch.Changes.
+	replacedDocumentIDs map[int]string
 }
 
 // entry is one item of a bulk request: an entry to write, or the ID of an entry to delete.
@@ -45,12 +45,12 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 }
 
 func newRefusedError(changes map[int]error, loaded bool) error {
-	return &load.RefusedError{Changes: changes, Loaded: loaded, Err: changes[slices.Min(slices.Collect(maps.Keys(changes)))]}
+	return &load.RefusedError{Changes: changes, OthersLoaded: loaded, Err: changes[slices.Min(slices.Collect(maps.Keys(changes)))]}
 }
 
 func (r rendered) getOrAdd(idx index) *indexOps {
 	if r[idx.name] == nil {
-		r[idx.name] = &indexOps{index: idx, replaced: map[int]string{}}
+		r[idx.name] = &indexOps{index: idx, replacedDocumentIDs: map[int]string{}}
 	}
 	return r[idx.name]
 }
@@ -91,7 +91,7 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 	}
 	for _, idx := range indexes {
 		if replaces(idx) {
-			r.getOrAdd(idx).replaced[i] = id
+			r.getOrAdd(idx).replacedDocumentIDs[i] = id
 		}
 	}
 	return nil
@@ -135,14 +135,14 @@ func (o *indexOps) outdatedQueries(idField string, refused map[int]error) (queri
 		}
 		documents, keptEntries = []string{}, []string{}
 	}
-	for _, i := range slices.Sorted(maps.Keys(o.replaced)) {
+	for _, i := range slices.Sorted(maps.Keys(o.replacedDocumentIDs)) {
 		if refused[i] != nil {
 			continue
 		}
 		if len(documents) == hitsMax || len(keptEntries)+len(entryIDs[i]) > hitsMax {
 			flush()
 		}
-		documents, keptEntries = append(documents, o.replaced[i]), append(keptEntries, entryIDs[i]...)
+		documents, keptEntries = append(documents, o.replacedDocumentIDs[i]), append(keptEntries, entryIDs[i]...)
 	}
 	flush()
 	return queries

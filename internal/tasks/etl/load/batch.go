@@ -61,8 +61,8 @@ type Row struct {
 type Attachment struct {
 	Name, ContentType, Hash string
 	Size                    int64
-	// Open may be called more than once. It returns ErrChanged if the content no longer exists
-	// because its document has changed.
+	// Open may be called more than once. It returns ErrAttachmentChanged if the content no longer
+	// exists because its document has changed.
 	Open func() (io.ReadCloser, error)
 }
 
@@ -95,10 +95,10 @@ type Series struct {
 	Name    string
 	Deleted []Range
 	Entries []Entry
-	// Missed is for a destination that does not have the series yet, and so has missed its earlier
-	// entries. It returns all entries of the series, or none if the feed will still deliver them as
-	// changes. Missed may be nil.
-	Missed func() ([]Entry, error)
+	// Backfill is for a destination that does not have the series yet, and so has missed its
+	// earlier entries. It returns all entries of the series, or none if the feed will still deliver
+	// them as changes. Backfill may be nil.
+	Backfill func() ([]Entry, error)
 }
 
 // Range is the period from From to To, inclusive.

@@ -22,8 +22,8 @@ type Destination interface {
 	// a failure it is called again with the same term.
 	Begin(ctx context.Context, term uint64) (Resume, error)
 	// Render converts a batch to the form in which it will be sent. It needs no connection and has
-	// no side effects; a dry run stops after this step. Errors are *RefusedError, and ErrChanged if
-	// it reads attachments.
+	// no side effects; a dry run stops after this step. Errors are *RefusedError, and
+	// ErrAttachmentChanged if it reads attachments.
 	Render(b *Batch) (Rendered, error)
 	// Load sends the result of Render, which may have no changes. A nil error means that all of it
 	// is durable at the destination.

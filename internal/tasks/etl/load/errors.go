@@ -10,9 +10,9 @@ import (
 // ErrFenced reports that a later owner of the task has connected to the destination.
 var ErrFenced = errors.New("a later owner of the task has written to the destination")
 
-// ErrChanged reports that the content of an attachment no longer exists. The task reads the batch
-// again.
-var ErrChanged = errors.New("an attachment has changed since its document was read")
+// ErrAttachmentChanged reports that the content of an attachment no longer exists. The task reads
+// the batch again.
+var ErrAttachmentChanged = errors.New("an attachment has changed since its document was read")
 
 // RefusedError reports that a batch failed because of the content of some documents, and would fail
 // again. The position at the destination has not moved. The task records these documents as dead
@@ -21,9 +21,9 @@ type RefusedError struct {
 	// Changes maps indexes in Batch.Changes to reasons. If it is empty, the task bisects the batch
 	// to find the documents.
 	Changes map[int]error
-	// Loaded is set if the destination has accepted all other changes, so that they need not be
-	// sent again.
-	Loaded bool
+	// OthersLoaded is set if the destination has accepted all other changes, so that they need not
+	// be sent again.
+	OthersLoaded bool
 	// Err is the reason for the batch as a whole, or for the first refused change.
 	Err error
 }

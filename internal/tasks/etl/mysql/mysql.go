@@ -39,14 +39,14 @@ func New(o load.Options) (load.Destination, error) {
 		Insert:  func(s *sql.Statement) string { return s.InsertValues(placeholder) },
 		RowsMax: 1000, ParametersMax: 16384,
 		Begin: "START TRANSACTION", Commit: "COMMIT", Rollback: "ROLLBACK",
-		CreatePosition: createPositionTable,
+		CreatePositionTable: createPositionTable,
 		// PREPARE checks the privileges without creating the table. MySQL cannot roll back a CREATE
 		// TABLE.
-		TryCreatePosition: "PREPARE rookery_check FROM '" + createPositionTable + "'",
-		AddPosition: "INSERT INTO " + sql.PositionTable +
+		TryCreatePositionTable: "PREPARE rookery_check FROM '" + createPositionTable + "'",
+		InsertPositionRow: "INSERT INTO " + sql.PositionTable +
 			" (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
-		NoRows: "FROM DUAL WHERE 1 = 0",
-		Version: "SELECT CONCAT(IF(VERSION() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), SUBSTRING_INDEX(VERSION(), '-', 1)), " +
+		NoRowsSuffix: "FROM DUAL WHERE 1 = 0",
+		VersionQuery: "SELECT CONCAT(IF(VERSION() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), SUBSTRING_INDEX(VERSION(), '-', 1)), " +
 			"CONCAT(QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', 1)), '@', QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)))",
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
@@ -65,7 +65,7 @@ func deleteRows(t *sql.Table, ids []string) (string, []any) {
 	}
 	list := func(item string) string { return strings.Repeat(item+", ", len(ids)-1) + item }
 	return fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s) AND CAST(LOWER(CONVERT(%[2]s USING utf8mb4)) AS BINARY) IN (%[4]s)",
-		t.Quoted, t.QuotedID, list("?"), list("LOWER(?)")), args
+		t.QuotedName, t.QuotedIDColumn, list("?"), list("LOWER(?)")), args
 }
 
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
@@ -108,7 +108,7 @@ var columnKinds = map[string]sql.Kind{
 // readColumns returns the columns of t, or none if the table does not exist or the account may not
 // see it.
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
-	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.Quoted)
+	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.QuotedName)
 	// 1146: no such table; 1049: no such database.
 	if n := errorNumber(err); n == 1146 || n == 1049 || classifyError(err) == sql.Denied {
 		return nil, nil
@@ -120,7 +120,7 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 		declared, _, _ := strings.Cut(row[1], " ") // such as "datetime(6)" or "bigint unsigned"
 		name, size, _ := strings.Cut(declared, "(")
 		digits, _ := strconv.Atoi(strings.TrimSuffix(size, ")"))
-		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[name], Digits: digits})
+		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[name], FractionDigits: digits})
 	}
 	return all, err
 }
@@ -128,10 +128,10 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 // tableCondition returns a WHERE condition, with its arguments, that selects t in
 // information_schema.
 func tableCondition(t *sql.Table) (string, []any) {
-	if len(t.Parts) == 1 {
-		return "t.table_schema = DATABASE() AND t.table_name = ?", []any{t.Parts[0]}
+	if len(t.NameParts) == 1 {
+		return "t.table_schema = DATABASE() AND t.table_name = ?", []any{t.NameParts[0]}
 	}
-	return "t.table_schema = ? AND t.table_name = ?", []any{t.Parts[0], t.Parts[1]}
+	return "t.table_schema = ? AND t.table_name = ?", []any{t.NameParts[0], t.NameParts[1]}
 }
 
 // hasIDIndex reports whether an index of t begins with the ID column. It also returns true for a

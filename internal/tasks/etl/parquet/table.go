@@ -24,15 +24,15 @@ const (
 // cannot be stored with the table's rows, because the partition of a deleted document is unknown.
 const deletesFolder = "_deleted"
 
-// tableOptions holds the settings of one table from the task definition. The declared map holds the
+// tableOptions holds the settings of one table from the task definition. declaredKinds holds the
 // explicit column kinds, by name.
 type tableOptions struct {
-	idColumn string
-	declared map[string]kind
+	idColumn      string
+	declaredKinds map[string]kind
 }
 
 func newTableOptions(t etldef.Table) (tableOptions, error) {
-	options := tableOptions{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
+	options := tableOptions{idColumn: t.DocumentIDColumn, declaredKinds: map[string]kind{}}
 	if options.idColumn == secondsColumn || options.idColumn == timeColumn {
 		return options, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which holds the modification time", t.TableName, options.idColumn)
 	}
@@ -42,7 +42,7 @@ func newTableOptions(t etldef.Table) (tableOptions, error) {
 			return options, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name,
 				typeName, strings.Join(kindNames[1:], ", "))
 		}
-		options.declared[name] = kind(k)
+		options.declaredKinds[name] = kind(k)
 	}
 	return options, nil
 }
@@ -130,7 +130,7 @@ func (d *destination) candidateTables(c *load.Change) []string {
 func (d *destination) newTable(name string, hasScriptColumns bool) *table {
 	t := &table{tableOptions: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
-	for name, k := range t.declared {
+	for name, k := range t.declaredKinds {
 		if hasScriptColumns && !t.isReserved(name) {
 			t.columns[name] = &column{name: name, kind: k, isDeclared: true}
 		}

@@ -25,7 +25,7 @@ func BenchmarkCopy(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	columns := []sql.Column{{}, {}, {Kind: sql.Timestamp, Digits: 6}, {Kind: sql.Decimal}, {}}
+	columns := []sql.Column{{}, {}, {Kind: sql.Timestamp, FractionDigits: 6}, {Kind: sql.Decimal}, {}}
 	b.SetBytes(int64(1000 * len(row)))
 	b.ReportAllocs()
 	for b.Loop() {

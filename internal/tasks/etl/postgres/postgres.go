@@ -42,20 +42,20 @@ func New(o load.Options) (load.Destination, error) {
 		Placeholder: func(n int) string { return "$" + strconv.Itoa(n) },
 		Delete: func(t *sql.Table, ids []string) (string, []any) {
 			// The server gives the array parameter the type of the column, even one such as citext.
-			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.Quoted, t.QuotedID), []any{ids}
+			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.QuotedName, t.QuotedIDColumn), []any{ids}
 		},
 		IDsMax: 16384,
-		Insert: func(s *sql.Statement) string { return "COPY " + s.Into() + " FROM STDIN" },
+		Insert: func(s *sql.Statement) string { return "COPY " + s.InsertTarget() + " FROM STDIN" },
 		Begin:  beginTransaction, Commit: "COMMIT", Rollback: "ROLLBACK",
-		CreatePosition: createPositionTable, TryCreatePosition: createPositionTable,
-		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
+		CreatePositionTable: createPositionTable, TryCreatePositionTable: createPositionTable,
+		InsertPositionRow: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
 		// A former owner that went silent during a COPY keeps its lock on the position row, because
 		// no timeout ends a COPY. This statement terminates its backend. xmax identifies the
 		// transaction that is updating the row.
-		Evict: "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable +
+		EvictLockHolder: "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable +
 			" p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
-		NoRows:  "WHERE false",
-		Version: "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), quote_ident(current_user)",
+		NoRowsSuffix: "WHERE false",
+		VersionQuery: "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), quote_ident(current_user)",
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
 		},
@@ -76,17 +76,17 @@ var columnKinds = map[string]sql.Kind{
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
 FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
-WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.Quoted)
+WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.QuotedName)
 	if classifyError(err) == sql.Denied { // no USAGE privilege on the schema
 		return nil, nil
 	}
 	for _, row := range rows {
-		c := sql.Column{Name: row[0], Kind: columnKinds[row[1]], Digits: 6}
+		c := sql.Column{Name: row[0], Kind: columnKinds[row[1]], FractionDigits: 6}
 		if row[2] == "A" {
 			c.Kind = sql.Array
 		}
 		if digits, _ := strconv.Atoi(row[3]); c.Kind == sql.Timestamp && digits >= 0 {
-			c.Digits = digits
+			c.FractionDigits = digits
 		}
 		all = append(all, c)
 	}
@@ -99,7 +99,7 @@ func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) 
 	rows, err := s.Query(ctx,
 		`SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
 SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
-WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = $2))`, t.Quoted, t.IDColumn)
+WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = $2))`, t.QuotedName, t.IDColumn)
 	return len(rows) > 0, err
 }
 

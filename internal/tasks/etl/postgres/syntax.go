@@ -15,9 +15,9 @@ const (
 
 // syntax describes the connection strings of Npgsql and the URLs of libpq.
 var syntax = sql.Syntax{
-	Example: "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=...",
-	Schemes: []string{"postgresql", "postgres"},
-	Port:    5432,
+	Example:     "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=...",
+	Schemes:     []string{"postgresql", "postgres"},
+	DefaultPort: 5432,
 	Keys: map[sql.Key]string{
 		searchPath: "searchpath", timeZone: "timezone", options: "options", channelBinding: "channelbinding",
 		sql.SSLMode: "sslmode", sql.RootCertificate: "rootcertificate sslrootcert",
@@ -27,14 +27,14 @@ var syntax = sql.Syntax{
 			noresetonclose multiplexing targetsessionattributes targetsessionattrs loadbalancehosts hostrecheckseconds servercompatibilitymode loadtablecomposites`,
 		sql.Unsupported: "checkcertificaterevocation",
 	},
-	Finish: func(s *sql.Settings, _ *load.Options) (err error) {
-		s.Values[channelBinding], err = sql.Choose(s, channelBinding, "Disable, Prefer or Require", map[string]string{
+	ParseProviderKeys: func(s *sql.Settings, _ *load.Options) (err error) {
+		s.Values[channelBinding], err = sql.ParseChoice(s, channelBinding, "Disable, Prefer or Require", map[string]string{
 			"": "prefer", "disable": "disable", "prefer": "prefer", "require": "require",
 		})
 		if err != nil {
 			return err
 		}
-		s.TLS, err = sql.Choose(s, sql.SSLMode, "Disable, Prefer, Require, VerifyCA or VerifyFull", map[string]sql.TLSMode{
+		s.TLS, err = sql.ParseChoice(s, sql.SSLMode, "Disable, Prefer, Require, VerifyCA or VerifyFull", map[string]sql.TLSMode{
 			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require,
 			"verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
 		})

@@ -27,9 +27,9 @@ type destination struct {
 	returned chan amqp.Return
 	// closed receives the reason if the broker closes the AMQP channel.
 	closed chan *amqp.Error
-	// declared holds the result of declaring each route, the exchange or queue that a message
+	// declareResults holds the result of declaring each route, the exchange or queue that a message
 	// needs. The error is nil if the route exists.
-	declared map[route]error
+	declareResults map[route]error
 }
 
 // NewDestination is the load.Driver for RabbitMQ.
@@ -68,14 +68,14 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err e
 		d.Close()
 		return load.Resume{}, fmt.Errorf("open a channel: %w", err)
 	}
-	d.declared = map[route]error{}
+	d.declareResults = map[route]error{}
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
 // Load declares the exchanges and queues that the batch needs, publishes its events, and waits for
 // the confirms. Changes whose messages reached no queue are refused.
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
-	events, _ := r.(rendered)
+	events, _ := r.(renderedBatch)
 	if len(events) == 0 {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 		d.collectReturned(chunk, unroutable)
 	}
 	if len(unroutable) > 0 {
-		clear(d.declared) // a queue may have been deleted, so check all routes again for the next batch
+		clear(d.declareResults) // a queue may have been deleted, so check all routes again for the next batch
 	}
 	return unroutable.Err(true)
 }
@@ -105,7 +105,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 var errRejected = errors.New("a message was rejected by RabbitMQ: a queue is at its length limit, or unavailable")
 
 // publish publishes the events and waits until the broker has confirmed all of them.
-func (d *destination) publish(events rendered) (err error) {
+func (d *destination) publish(events renderedBatch) (err error) {
 	confirms := make([]*amqp.DeferredConfirmation, len(events))
 	for i := range events {
 		e := &events[i]
@@ -128,7 +128,7 @@ func (d *destination) publish(events rendered) (err error) {
 // collectReturned records as unroutable the events that reached no queue. The broker sends such a
 // message back before it confirms it, so when publish has finished, all of them are in d.returned.
 // A message is matched to its event by exchange, routing key and ID.
-func (d *destination) collectReturned(events rendered, unroutable cloudevent.Refusals) {
+func (d *destination) collectReturned(events renderedBatch, unroutable cloudevent.Refusals) {
 	if len(d.returned) == 0 {
 		return
 	}
@@ -151,7 +151,7 @@ var sizeLimitPattern = regexp.MustCompile(`message size \d+ is larger than (?:co
 // publishing failed for another reason. The broker refuses a message with PRECONDITION_FAILED,
 // without saying which one. If the error's text states the broker's size limit, convertError finds
 // the events that exceed it; otherwise the task has to bisect the batch.
-func (d *destination) convertError(err error, events rendered) error {
+func (d *destination) convertError(err error, events renderedBatch) error {
 	switch {
 	case errors.Is(err, errRejected):
 		return &load.BusyError{Err: err}

@@ -75,9 +75,9 @@ func (s *session) declare(r route) error {
 // literally, or that is named after one of the transform's collections, the whole batch fails, and
 // the task waits for the exchange. Any other name may have come from a document, so only that
 // document is refused.
-func (d *destination) declareAll(ctx context.Context, events rendered) error {
-	if len(d.declared) > declaredMax {
-		clear(d.declared)
+func (d *destination) declareAll(ctx context.Context, events renderedBatch) error {
+	if len(d.declareResults) > declareResultsMax {
+		clear(d.declareResults)
 	}
 	ensureExists, refused := d.session.declare, cloudevent.Refusals{}
 	if d.options.Definition.SkipAutomaticQueueDeclaration {
@@ -85,10 +85,10 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	}
 	for i := range events {
 		r := eventRoute(&events[i])
-		err, known := d.declared[r]
+		err, known := d.declareResults[r]
 		if !known {
 			err = d.session.withTimeout(ctx, requestTimeout, func() error { return ensureExists(r) })
-			d.declared[r] = err
+			d.declareResults[r] = err
 		}
 		if err == nil {
 			continue

@@ -15,9 +15,9 @@ const (
 	// unconfirmedMax limits the messages that await a confirm, and therefore also the messages that
 	// the broker can send back as unroutable at one time.
 	unconfirmedMax = 1024
-	// declaredMax limits the exchanges and queues for which a destination remembers the result of
-	// declaring them.
-	declaredMax = 4096
+	// declareResultsMax limits the exchanges and queues for which a destination remembers the
+	// result of declaring them.
+	declareResultsMax = 4096
 	// prefetchMax limits the unacknowledged messages that a sink holds from each queue. It lets the
 	// next batch arrive while one batch is being stored.
 	prefetchMax = 2 * consume.BatchMax

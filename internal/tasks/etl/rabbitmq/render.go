@@ -19,9 +19,9 @@ const (
 	legacyHeaderPrefix = "cloudEvents:"
 )
 
-// rendered is a batch converted to events. Their targets are exchanges. The empty target is the
-// default exchange, which routes to the queue that the routing key names.
-type rendered []cloudevent.Event
+// renderedBatch is a batch converted to events. Their targets are exchanges. The empty target is
+// the default exchange, which routes to the queue that the routing key names.
+type renderedBatch []cloudevent.Event
 
 // Render converts b to events, and refuses the changes that exceed the limits of AMQP.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
@@ -34,7 +34,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	if err != nil {
 		return nil, err
 	}
-	return rendered(events), nil
+	return renderedBatch(events), nil
 }
 
 func checkSize(e *cloudevent.Event, limit int) error {
@@ -65,7 +65,7 @@ func newPublishing(e *cloudevent.Event) amqp.Publishing {
 
 // Steps describes each message for a dry run. The routing key and the message properties are listed
 // among the headers.
-func (events rendered) Steps() []load.Step {
+func (events renderedBatch) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {
 		p := newPublishing(&events[i])

@@ -33,7 +33,7 @@ type attachmentInfo struct{ hash, contentType string }
 type existingDocuments map[string]*existingDocument
 
 // fold returns the lower-case form by which IDs and names are compared.
-func fold(name string) string { return string(docstore.Folded(name)) }
+func fold(name string) string { return string(docstore.FoldCase(name)) }
 
 // lookUpExisting looks up the documents on which the commands may depend. It returns nil if no
 // document needs a lookup; the commands are then correct as they are.

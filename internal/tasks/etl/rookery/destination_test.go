@@ -117,8 +117,8 @@ func testRefusesInvalidChanges(db *testDatabase) {
 	wantRefused(overflow, false, "33 values")
 
 	changed := orderChange("o", `{}`, "Orders")
-	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrChanged }}}
-	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
+	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrAttachmentChanged }}}
+	if err := o.send("moved", changed); !errors.Is(err, load.ErrAttachmentChanged) {
 		t.Errorf("Load() with a deleted attachment = %v, want ErrChanged", err)
 	}
 	if db.wantContents(); o.begin().Position != "" {

@@ -72,15 +72,15 @@ func (r *renderer) putAttachments(id, collection string, attachments []load.Atta
 
 // putCountersAndSeries writes the commands for counters and time series, and updates *existing, if
 // given. If the destination is known to lack a series, there are no ranges to delete from it, and
-// the series is sent whole (load.Series.Missed).
+// the series is sent whole (load.Series.Backfill).
 func (r *renderer) putCountersAndSeries(
 	id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument,
 ) error {
 	r.writeCounters(id, collection, counters, existing)
 	for _, s := range series {
 		if existing != nil && !existing.series[fold(s.Name)] {
-			if s.Deleted = nil; s.Missed != nil {
-				all, err := s.Missed()
+			if s.Deleted = nil; s.Backfill != nil {
+				all, err := s.Backfill()
 				if err != nil {
 					return err
 				}

@@ -41,7 +41,7 @@ func (c *checker) run(ctx context.Context) error {
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
-	rows, err := c.session.Query(ctx, c.dialect.Version)
+	rows, err := c.session.Query(ctx, c.dialect.VersionQuery)
 	if err != nil || len(rows) != 1 || len(rows[0]) != 2 {
 		return fmt.Errorf("query the version: %w", cmp.Or(err, errors.New("unexpected result")))
 	}
@@ -72,11 +72,11 @@ func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	if !exists {
-		return c.isAllowed(ctx, c.dialect.TryCreatePosition)
+		return c.isAllowed(ctx, c.dialect.TryCreatePositionTable)
 	}
 	return true, c.checkPrivileges(ctx, c.dialect.positionTable(), []privilege{
 		{"SELECT", "SELECT term, position FROM " + PositionTable + " WHERE 1 = 0"},
-		{"INSERT", "INSERT INTO " + PositionTable + " (task, term, batch, position) SELECT '', 0, 0, '' " + c.dialect.NoRows},
+		{"INSERT", "INSERT INTO " + PositionTable + " (task, term, batch, position) SELECT '', 0, 0, '' " + c.dialect.NoRowsSuffix},
 		{"UPDATE", "UPDATE " + PositionTable + " SET term = 0, batch = 0, position = '' WHERE 1 = 0"},
 	})
 }
@@ -93,14 +93,14 @@ func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	if err != nil {
 		return err
 	}
-	needed := []privilege{{"INSERT", fmt.Sprintf("INSERT INTO %s (%s) SELECT NULL %s", t.Quoted, t.QuotedID, c.dialect.NoRows)}}
+	needed := []privilege{{"INSERT", fmt.Sprintf("INSERT INTO %s (%s) SELECT NULL %s", t.QuotedName, t.QuotedIDColumn, c.dialect.NoRowsSuffix)}}
 	if t.InsertOnly {
 		return c.checkPrivileges(ctx, t, needed)
 	}
 	needed = append(needed,
-		privilege{"DELETE", fmt.Sprintf("DELETE FROM %s WHERE 1 = 0", t.Quoted)},
+		privilege{"DELETE", fmt.Sprintf("DELETE FROM %s WHERE 1 = 0", t.QuotedName)},
 		// the WHERE clause of a DELETE reads the ID column
-		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedID, t.Quoted)})
+		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedIDColumn, t.QuotedName)})
 	if err := c.checkPrivileges(ctx, t, needed); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	if err == nil && !indexed {
 		c.notes = append(c.notes,
 			fmt.Sprintf("Each batch scans the table %s, as its ID column has no index: CREATE INDEX %s ON %[1]s (%[3]s);",
-				t.Quoted, c.dialect.Quote(t.Parts[len(t.Parts)-1]+"_document"), t.QuotedID))
+				t.QuotedName, c.dialect.Quote(t.NameParts[len(t.NameParts)-1]+"_document"), t.QuotedIDColumn))
 	}
 	return err
 }
@@ -120,11 +120,11 @@ func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []pr
 	for _, p := range privileges {
 		allowed, err := c.isAllowed(ctx, p.statement)
 		if err != nil {
-			return fmt.Errorf("try %s on %s: %w", p.name, t.Quoted, err)
+			return fmt.Errorf("try %s on %s: %w", p.name, t.QuotedName, err)
 		}
 		if !allowed {
 			c.report.Missing = append(c.report.Missing,
-				fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.Quoted, c.account))
+				fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.QuotedName, c.account))
 		}
 	}
 	return nil

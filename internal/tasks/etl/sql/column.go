@@ -12,9 +12,9 @@ import (
 
 // Column is a column of a table, as the server describes it.
 type Column struct {
-	Name   string
-	Kind   Kind
-	Digits int // number of fractional-second digits that a Timestamp keeps
+	Name           string
+	Kind           Kind
+	FractionDigits int // number of fractional-second digits that a Timestamp keeps
 }
 
 // Kind classifies column types by how JSON values are formatted for them.
@@ -56,9 +56,9 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 
 // appendDate converts a date that timestamp.Parse accepts to a form that all servers parse. The
 // servers would otherwise drop the zone offset of a time, or reject it. A Date column gets the date
-// as it is written. A Timestamp column gets the time in UTC, without a zone, and with c.Digits
-// fractional digits, but at most the seven that timestamp.Append writes. Other strings are passed
-// through for the server to validate.
+// as it is written. A Timestamp column gets the time in UTC, without a zone, and with
+// c.FractionDigits fractional digits, but at most the seven that timestamp.Append writes. Other
+// strings are passed through for the server to validate.
 func (c Column) appendDate(dst []byte, text string) []byte {
 	at, err := timestamp.Parse(text)
 	switch {
@@ -72,8 +72,8 @@ func (c Column) appendDate(dst []byte, text string) []byte {
 	// Truncate instead of rounding. The last instant of the year 9999 is commonly used to mean
 	// "never", and rounding it up would be out of range.
 	end := len(dst) + len("2006-01-02T15:04:05")
-	if c.Digits > 0 {
-		end += 1 + min(c.Digits, 7)
+	if c.FractionDigits > 0 {
+		end += 1 + min(c.FractionDigits, 7)
 	}
 	return timestamp.Append(dst, at)[:end]
 }

@@ -22,7 +22,7 @@ func TestColumn_FormatsValuesForItsType(t *testing.T) {
 			t.Errorf("%s: got %s, want >%s", value, got, want)
 		}
 	}
-	integer, decimal, seconds, millis := sql.Column{Kind: sql.Integer}, sql.Column{Kind: sql.Decimal}, sql.Column{Kind: sql.Timestamp}, sql.Column{Kind: sql.Timestamp, Digits: 3}
+	integer, decimal, seconds, millis := sql.Column{Kind: sql.Integer}, sql.Column{Kind: sql.Decimal}, sql.Column{Kind: sql.Timestamp}, sql.Column{Kind: sql.Timestamp, FractionDigits: 3}
 	check(integer, "12.00", "12")
 	check(integer, "1.25E+2", "125")
 	check(integer, "125e-1", "refused")

@@ -23,21 +23,22 @@ type Dialect struct {
 
 	// Begin, Commit and Rollback are the statements that start and end a transaction.
 	Begin, Commit, Rollback string
-	// CreatePosition is the statement that creates PositionTable. TryCreatePosition is a statement
-	// that fails whenever CreatePosition would, but has no effect after a rollback; Check uses it.
-	CreatePosition, TryCreatePosition string
-	// AddPosition is the statement that inserts the task's row into PositionTable with term 0,
-	// unless the row exists. Its only parameter is the row's key, load.Options.Task.
-	AddPosition string
-	// Evict, which may be empty, is a statement that terminates the transaction that has locked a
+	// CreatePositionTable is the statement that creates PositionTable. TryCreatePositionTable is a
+	// statement that fails whenever CreatePositionTable would, but has no effect after a rollback;
+	// Check uses it.
+	CreatePositionTable, TryCreatePositionTable string
+	// InsertPositionRow is the statement that inserts the task's row into PositionTable with term
+	// 0, unless the row exists. Its only parameter is the row's key, load.Options.ResolveTask.
+	InsertPositionRow string
+	// EvictLockHolder is an optional statement that terminates the transaction that has locked a
 	// task's row in PositionTable. Parameter 1 is the row's key, and parameter 2 is a term: the
 	// statement has no effect if the row's term is higher.
-	Evict string
-	// NoRows is a suffix that makes a SELECT of constants return no rows.
-	NoRows string
-	// Version is a query that returns one row with two columns: the server's product and version,
-	// and the account as it is written in GRANT.
-	Version string
+	EvictLockHolder string
+	// NoRowsSuffix is a suffix that makes a SELECT of constants return no rows.
+	NoRowsSuffix string
+	// VersionQuery is a query that returns one row with two columns: the server's product and
+	// version, and the account as it is written in GRANT.
+	VersionQuery string
 
 	// Connect opens a session with the server at one address.
 	Connect func(ctx context.Context, address Address) (Session, error)

@@ -79,9 +79,9 @@ func (d *destination) convertError(err error, s *Statement) error {
 	case s == nil:
 		err = fmt.Errorf("commit: %w", err) // deferred constraints fail here
 	case s.Rows == nil:
-		err = fmt.Errorf("delete from %s: %w", s.Table.Declared, err)
+		err = fmt.Errorf("delete from %s: %w", s.Table.DeclaredName, err)
 	default:
-		err = fmt.Errorf("insert into %s: %w", s.Table.Declared, err)
+		err = fmt.Errorf("insert into %s: %w", s.Table.DeclaredName, err)
 	}
 	if row, ok := errors.AsType[*RowError](err); ok && s != nil {
 		return &load.RefusedError{Changes: map[int]error{s.Rows[row.Row].changeIndex: err}, Err: err}
@@ -109,11 +109,11 @@ func (e *missingError) Error() string { return e.message }
 func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema, error) {
 	columns, err := d.dialect.Columns(ctx, d.session, t)
 	if err != nil {
-		return nil, fmt.Errorf("describe the table %s: %w", t.Quoted, err)
+		return nil, fmt.Errorf("describe the table %s: %w", t.QuotedName, err)
 	}
 	if len(columns) == 0 {
 		return nil, &missingError{fmt.Sprintf("the table %s does not exist, or the account cannot see it: create it with a column %s for the document ID%s",
-			t.Quoted, t.QuotedID, d.caseHint(t.Quoted))}
+			t.QuotedName, t.QuotedIDColumn, d.caseHint(t.QuotedName))}
 	}
 	schema := &tableSchema{byColumnKey: map[string]Column{}}
 	for _, c := range columns {
@@ -121,7 +121,7 @@ func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema
 	}
 	if _, ok := schema.byColumnKey[d.dialect.columnKey(t.IDColumn)]; !ok {
 		return nil, &missingError{fmt.Sprintf("the table %s has no column %s for the document ID%s",
-			t.Quoted, t.QuotedID, suggestName(t.IDColumn, schema.names, ": add it, or correct DocumentIdColumn"))}
+			t.QuotedName, t.QuotedIDColumn, suggestName(t.IDColumn, schema.names, ": add it, or correct DocumentIdColumn"))}
 	}
 	return schema, nil
 }
@@ -172,7 +172,7 @@ func (d *destination) statementColumns(s *Statement, table *tableSchema) ([]Colu
 		if _, existsInLowerCase := table.byColumnKey[d.dialect.fold(name)]; existsInLowerCase {
 			advice += d.caseHint(name)
 		}
-		return nil, fmt.Errorf("the table %s has no column %q%s", s.Table.Quoted, name, advice)
+		return nil, fmt.Errorf("the table %s has no column %q%s", s.Table.QuotedName, name, advice)
 	}
 	return columns, nil
 }

@@ -11,14 +11,14 @@ import (
 
 // Table is a table that a task declares.
 type Table struct {
-	Declared string   // the name as written in the definition
-	Parts    []string // parts of the name as the server stores them; the last is the table name
-	IDColumn string   // name of the ID column as the server stores it
+	DeclaredName string   // the name as written in the definition
+	NameParts    []string // parts of the name as the server stores them; the last is the table name
+	IDColumn     string   // name of the ID column as the server stores it
 	// InsertOnly means that rows are never deleted, so the rows of a document's earlier versions
 	// remain.
 	InsertOnly bool
 
-	Quoted, QuotedID string // quoted table and ID column names, for use in statements
+	QuotedName, QuotedIDColumn string // quoted table and ID column names, for use in statements
 }
 
 // Quote quotes an identifier for use in a statement.
@@ -104,8 +104,8 @@ func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 		quoted[i] = d.Quote(part)
 	}
 	return &Table{
-		Declared: t.TableName, Parts: parts, IDColumn: id[0], InsertOnly: t.InsertOnlyMode,
-		Quoted: strings.Join(quoted, "."), QuotedID: d.Quote(id[0]),
+		DeclaredName: t.TableName, NameParts: parts, IDColumn: id[0], InsertOnly: t.InsertOnlyMode,
+		QuotedName: strings.Join(quoted, "."), QuotedIDColumn: d.Quote(id[0]),
 	}, nil
 }
 
@@ -132,7 +132,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		if err != nil {
 			return nil, err
 		}
-		unqualified := strings.ToLower(t.Parts[len(t.Parts)-1])
+		unqualified := strings.ToLower(t.NameParts[len(t.NameParts)-1])
 		if _, taken := c.byTarget[unqualified]; taken {
 			c.byTarget[unqualified] = nil
 		} else {
@@ -141,7 +141,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 		c.declared = append(c.declared, t)
 	}
 	for _, t := range c.declared {
-		c.byTarget[strings.ToLower(t.Declared)] = t
+		c.byTarget[strings.ToLower(t.DeclaredName)] = t
 	}
 	targets, usesAllTables := o.Targets, o.AnyTarget
 	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
@@ -176,7 +176,7 @@ func (c *catalog) find(target string) (*Table, error) {
 	}
 	var names []string
 	for _, t := range c.declared {
-		names = append(names, t.Declared)
+		names = append(names, t.DeclaredName)
 	}
 	return nil, Invalidf("the table %.100q is not in SqlTables%s", target, suggestName(target, names, ": add it there"))
 }

@@ -14,7 +14,7 @@ import (
 
 // PositionTable is the table in which the destination stores progress. Each transform of a task has
 // one row, which this package calls the task's row. Its columns are:
-//   - task: the key, load.Options.Task;
+//   - task: the key, load.Options.ResolveTask;
 //   - term: the term of the owner that last claimed the row;
 //   - batch: the load.Checkpoint.Number of that owner's last batch, or 0 before its first;
 //   - position: the load.Checkpoint.Position of the last batch, an opaque text from which the task
@@ -28,7 +28,7 @@ const PositionTable = "rookery_position"
 const evictAfter = 5 * time.Second
 
 func (d *Dialect) positionTable() *Table {
-	return &Table{Declared: PositionTable, Parts: []string{PositionTable}, Quoted: d.Quote(PositionTable)}
+	return &Table{DeclaredName: PositionTable, NameParts: []string{PositionTable}, QuotedName: d.Quote(PositionTable)}
 }
 
 // bind replaces each question mark in text with the dialect's placeholder. It is only for this
@@ -76,7 +76,7 @@ func (d *destination) ensurePositionTable(ctx context.Context) (bool, error) {
 	if exists, err := d.positionTableExists(ctx); exists || err != nil {
 		return exists, err
 	}
-	_, err := d.session.Exec(ctx, d.dialect.CreatePosition)
+	_, err := d.session.Exec(ctx, d.dialect.CreatePositionTable)
 	if err == nil || d.dialect.ClassifyError(err) == Denied {
 		return err == nil, nil
 	}
@@ -90,7 +90,7 @@ func (d *destination) ensurePositionTable(ctx context.Context) (bool, error) {
 // If the dialect supports it, it terminates that owner's transaction after evictAfter. It
 // reconnects first, because interrupting the first claim closes the session.
 func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, error) {
-	if d.dialect.Evict == "" {
+	if d.dialect.EvictLockHolder == "" {
 		return d.claim(ctx, term)
 	}
 	claimCtx, cancel := context.WithTimeout(ctx, evictAfter)
@@ -103,7 +103,7 @@ func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, er
 	}
 	// The error is ignored: if the account may not terminate the other transaction, the claim below
 	// waits for it.
-	_, _ = d.session.Exec(ctx, d.dialect.Evict, d.task, int64(term))
+	_, _ = d.session.Exec(ctx, d.dialect.EvictLockHolder, d.task, int64(term))
 	return d.claim(ctx, term)
 }
 
@@ -111,7 +111,7 @@ func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, er
 // in progress, so the position also reflects a commit whose response was lost.
 func (d *destination) claim(ctx context.Context, term uint64) (position string, _ error) {
 	err := d.transact(ctx, func() error {
-		if _, err := d.session.Exec(ctx, d.dialect.AddPosition, d.task); err != nil {
+		if _, err := d.session.Exec(ctx, d.dialect.InsertPositionRow, d.task); err != nil {
 			return err
 		}
 		n, err := d.session.Exec(ctx,
@@ -185,18 +185,18 @@ func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ l
 		unprotected = slices.Clone(d.catalog.used)
 		notes = append(notes, "The account may not create the table "+PositionTable+
 			", so a batch can be sent twice and a former owner is not fenced. "+
-			"Create it, grant SELECT, INSERT and UPDATE on it, then pause and resume the task: "+d.dialect.CreatePosition+";")
+			"Create it, grant SELECT, INSERT and UPDATE on it, then pause and resume the task: "+d.dialect.CreatePositionTable+";")
 	}
 	if d.dialect.NonTransactionalEngine != nil {
 		for _, t := range d.catalog.used {
 			engine, err := d.dialect.NonTransactionalEngine(ctx, d.session, t)
 			if err != nil {
-				return "", "", fmt.Errorf("describe the table %s: %w", t.Quoted, err)
+				return "", "", fmt.Errorf("describe the table %s: %w", t.QuotedName, err)
 			}
 			if engine != "" {
 				unprotected = append(unprotected, t)
 				notes = append(notes, fmt.Sprintf("The engine %s cannot roll back a failed batch: ALTER TABLE %s ENGINE = InnoDB;",
-					engine, t.Quoted))
+					engine, t.QuotedName))
 			}
 		}
 	}

@@ -98,7 +98,7 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	}
 	size, err := r.validateRow(row.output)
 	if err != nil {
-		return fmt.Errorf("table %s: %w", r.table.Declared, err)
+		return fmt.Errorf("table %s: %w", r.table.DeclaredName, err)
 	}
 	inserts := r.tables[r.table]
 	if inserts == nil {
@@ -109,7 +109,7 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	if insert == nil || r.isFull(insert, size) || ordered && insert.Statement != inserts.statements[len(inserts.statements)-1] {
 		s, err := r.newInsert(row.output.Body.Root())
 		if err != nil {
-			return fmt.Errorf("table %s: %w", r.table.Declared, err)
+			return fmt.Errorf("table %s: %w", r.table.DeclaredName, err)
 		}
 		insert = &openInsert{Statement: s}
 		inserts.open[string(r.shape)], inserts.statements = insert, append(inserts.statements, s)
@@ -171,7 +171,7 @@ func (r *renderer) validateRow(row *load.Row) (int64, error) {
 func (r *renderer) newInsert(body jsondoc.Value) (*Statement, error) {
 	d, t := r.dest.dialect, r.table
 	s := &Statement{Table: t, Columns: []string{t.IDColumn}}
-	quoted, seen := []string{t.QuotedID}, map[string]bool{}
+	quoted, seen := []string{t.QuotedIDColumn}, map[string]bool{}
 	for i := range body.Len() {
 		property, _ := body.Entry(i)
 		name := property.Str()

@@ -91,13 +91,13 @@ type Syntax struct {
 	// Keys lists the spellings of each key in addition to the common spellings, separated by spaces
 	// and normalized like connection.Pair.Name.
 	Keys map[Key]string
-	// Port is the default port.
-	Port uint16
+	// DefaultPort is the default port.
+	DefaultPort uint16
 	// NeedsDatabase means that accounts have no default database.
 	NeedsDatabase bool
-	// Finish parses the provider-specific keys and sets Settings.TLS. It may also set
+	// ParseProviderKeys parses the provider-specific keys and sets Settings.TLS. It may also set
 	// Settings.Hosts.
-	Finish func(s *Settings, o *load.Options) error
+	ParseProviderKeys func(s *Settings, o *load.Options) error
 }
 
 // Parse parses the connection string of o. Errors are of kind fault.Invalid. They quote no value,
@@ -120,7 +120,7 @@ func (syn *Syntax) Parse(o load.Options) (*Settings, error) {
 			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, syn.Example)
 		}
 	}
-	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), syn.Finish(s, &o)); err != nil {
+	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), syn.ParseProviderKeys(s, &o)); err != nil {
 		return nil, err
 	}
 	if s.Hosts == nil {
@@ -150,7 +150,7 @@ func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 		return connection.Pairs(text)
 	}
 	errBadURL := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters",
-		syn.Schemes[0], syn.Port)
+		syn.Schemes[0], syn.DefaultPort)
 	// The host part may be a list, which package url cannot parse, so replace it with a
 	// placeholder.
 	end := strings.IndexAny(rest+"/", "/?#")
@@ -228,9 +228,10 @@ func IsFalse(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(value))
 }
 
-// Choose looks up the value of key in the choices map. It ignores case, whitespace, "-" and "_" in
-// the value. The entry "" is the default. advice lists the valid values for the error message.
-func Choose[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
+// ParseChoice looks up the value of key in the choices map. It ignores case, whitespace, "-" and
+// "_" in the value. The entry "" is the default. advice lists the valid values for the error
+// message.
+func ParseChoice[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
 	choice, ok := choices[connection.Pair{Key: s.Values[key]}.Name()]
 	if !ok {
 		return choice, connection.Invalidf("%s has an unknown value: use %s", key, advice)
@@ -272,7 +273,7 @@ func (s *Settings) parseRootCertificate() error {
 // parseHosts parses a list such as "db1,db2:5433,[::1]".
 func (syn *Syntax) parseHosts(list, port string) (all []Address, _ error) {
 	for text := range strings.SplitSeq(list, ",") {
-		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(syn.Port))))
+		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(syn.DefaultPort))))
 		if err != nil {
 			return nil, err
 		}

@@ -53,14 +53,15 @@ func (s *Statement) Value(row, column int) Value {
 // IsNull reports whether the value is written as NULL.
 func (v Value) IsNull() bool { return v.Blob == nil && v.Value.IsNull() }
 
-// Into returns the target of an INSERT or COPY: the quoted table name followed by the column list.
-func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quotedColumns + ")" }
+// InsertTarget returns the target of an INSERT or COPY: the quoted table name followed by the
+// column list.
+func (s *Statement) InsertTarget() string { return s.Table.QuotedName + " (" + s.quotedColumns + ")" }
 
 // InsertValues returns a multi-row INSERT. Nulls are written as literals: a parameter would need a
 // type, and no type fits all columns in SQL Server.
 func (s *Statement) InsertValues(placeholder func(n int) string) string {
 	var b strings.Builder
-	b.WriteString("INSERT INTO " + s.Into() + " VALUES ")
+	b.WriteString("INSERT INTO " + s.InsertTarget() + " VALUES ")
 	n := 0
 	for row := range s.Rows {
 		if row > 0 {
@@ -90,7 +91,7 @@ func (r Statements) Steps() []load.Step {
 	steps := make([]load.Step, len(r))
 	for i, s := range r {
 		action, _, _ := strings.Cut(s.Text, " ")
-		steps[i] = load.Step{Action: action, Target: s.Table.Declared, Text: s.Text, Columns: s.Columns}
+		steps[i] = load.Step{Action: action, Target: s.Table.DeclaredName, Text: s.Text, Columns: s.Columns}
 		for _, arg := range s.args {
 			text, _ := json.Marshal(arg) // cannot fail for a string or a list of strings
 			steps[i].Parameters = append(steps[i].Parameters, text)

@@ -44,11 +44,11 @@ func New(o load.Options) (load.Destination, error) {
 		// The server allows 1,000 rows and 2,100 parameters, of which sp_executesql uses two.
 		RowsMax: 1000, ParametersMax: 2000,
 		Begin: "BEGIN TRANSACTION", Commit: "COMMIT TRANSACTION", Rollback: "IF @@TRANCOUNT > 0 ROLLBACK TRANSACTION",
-		CreatePosition: createPositionTable, TryCreatePosition: createPositionTable,
-		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) SELECT @p1, 0, 0, N'' " +
+		CreatePositionTable: createPositionTable, TryCreatePositionTable: createPositionTable,
+		InsertPositionRow: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) SELECT @p1, 0, 0, N'' " +
 			"WHERE NOT EXISTS (SELECT 1 FROM " + sql.PositionTable + " WITH (UPDLOCK, HOLDLOCK) WHERE task = @p1)",
-		NoRows:  "WHERE 1 = 0",
-		Version: "SELECT N'SQL Server ' + CONVERT(nvarchar(128), SERVERPROPERTY('ProductVersion')), QUOTENAME(USER_NAME())",
+		NoRowsSuffix: "WHERE 1 = 0",
+		VersionQuery: "SELECT N'SQL Server ' + CONVERT(nvarchar(128), SERVERPROPERTY('ProductVersion')), QUOTENAME(USER_NAME())",
 		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
 			return connect(ctx, o.Policy, settings, address)
 		},
@@ -61,7 +61,7 @@ func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
 	for i, id := range ids {
 		names[i], args[i] = placeholder(i+1), id
 	}
-	text := fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s)", t.Quoted, t.QuotedID, strings.Join(names, ", "))
+	text := fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s)", t.QuotedName, t.QuotedIDColumn, strings.Join(names, ", "))
 	if recompile {
 		text += " OPTION (RECOMPILE)"
 	}
@@ -118,7 +118,7 @@ var columnKinds = map[string]sql.Kind{
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx,
 		"SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id",
-		t.Quoted)
+		t.QuotedName)
 	for _, row := range rows {
 		if len(row) < 3 {
 			break
@@ -127,7 +127,7 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 		if row[1] == "datetime" {
 			digits = 3
 		}
-		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[row[1]], Digits: digits})
+		all = append(all, sql.Column{Name: row[0], Kind: columnKinds[row[1]], FractionDigits: digits})
 	}
 	return all, err
 }
@@ -136,7 +136,7 @@ func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Co
 // view, for which that cannot be determined.
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	rows, err := s.Query(ctx, "SELECT 1 WHERE OBJECTPROPERTY(OBJECT_ID(@p1), 'IsView') = 1 OR EXISTS (SELECT 1 FROM sys.index_columns "+
-		"WHERE object_id = OBJECT_ID(@p1) AND key_ordinal = 1 AND COL_NAME(object_id, column_id) = @p2)", t.Quoted, t.IDColumn)
+		"WHERE object_id = OBJECT_ID(@p1) AND key_ordinal = 1 AND COL_NAME(object_id, column_id) = @p2)", t.QuotedName, t.IDColumn)
 	return len(rows) > 0, err
 }
 

@@ -21,9 +21,9 @@ const (
 
 // syntax describes the connection strings of SqlClient, the .NET client library for SQL Server.
 var syntax = sql.Syntax{
-	Example: "Server=db.example.com,1433;Database=dw;User ID=etl;Password=...",
-	Schemes: []string{"sqlserver", "mssql"},
-	Port:    1433,
+	Example:     "Server=db.example.com,1433;Database=dw;User ID=etl;Password=...",
+	Schemes:     []string{"sqlserver", "mssql"},
+	DefaultPort: 1433,
 	Keys: map[sql.Key]string{
 		encrypt: "encrypt", trustServerCertificate: "trustservercertificate", serverName: "hostnameincertificate",
 		failoverPartner: "failoverpartner", authentication: "authentication",
@@ -33,8 +33,8 @@ var syntax = sql.Syntax{
 			workstationid wsid poolblockingperiod transactionbinding typesystemversion transparentnetworkipresolution ipaddresspreference asynchronousprocessing`,
 		sql.Unsupported: "userinstance replication contextconnection columnencryptionsetting",
 	},
-	Finish: func(s *sql.Settings, o *load.Options) error {
-		_, err := sql.Choose(s, authentication, "Sql Password, as Microsoft Entra ID is not supported",
+	ParseProviderKeys: func(s *sql.Settings, o *load.Options) error {
+		_, err := sql.ParseChoice(s, authentication, "Sql Password, as Microsoft Entra ID is not supported",
 			map[string]bool{"": true, "sqlpassword": true})
 		return cmp.Or(err, parseHosts(s), parseTLS(s, o))
 	},
@@ -87,14 +87,14 @@ func parseTLS(s *sql.Settings, o *load.Options) (err error) {
 		// Unlike its successor, Microsoft.Data.SqlClient, this library does not encrypt by default.
 		defaultMode = sql.Prefer
 	}
-	s.TLS, err = sql.Choose(s, encrypt, "True, False or Strict", map[string]sql.TLSMode{
+	s.TLS, err = sql.ParseChoice(s, encrypt, "True, False or Strict", map[string]sql.TLSMode{
 		"": defaultMode, "true": sql.VerifyFull, "yes": sql.VerifyFull, "mandatory": sql.VerifyFull, strict: sql.VerifyFull,
 		"false": sql.Prefer, "no": sql.Prefer, "optional": sql.Prefer, "disable": sql.Disable,
 	})
 	if err != nil {
 		return err
 	}
-	trustsAnyCertificate, err := sql.Choose(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
+	trustsAnyCertificate, err := sql.ParseChoice(s, trustServerCertificate, "True or False", map[string]bool{"": false, "false": false, "no": false, "true": true, "yes": true})
 	s.Values[encrypt], s.ServerName = strings.ToLower(s.Values[encrypt]), s.Values[serverName]
 	switch {
 	case s.TLS < sql.Require && o.RequireTLS:

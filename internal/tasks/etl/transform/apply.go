@@ -113,7 +113,7 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 	if row.ID == "" {
 		row.ID = strings.ToLower(strings.TrimPrefix(row.Collection, "@")) + "/test"
 	}
-	if !t.Reads(row.Collection) {
+	if !t.ReadsCollection(row.Collection) {
 		return Result{Change: load.Change{ID: row.ID, Collection: row.Collection}, Skip: true}, nil
 	}
 	if !deleted {

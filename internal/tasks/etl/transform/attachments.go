@@ -38,11 +38,11 @@ func (r *run) attachment(name string) (*load.Attachment, error) {
 }
 
 // openContent opens the content of an attachment. It runs when the batch is sent, by which time the
-// attachment may have been replaced or deleted; it then returns load.ErrChanged.
+// attachment may have been replaced or deleted; it then returns load.ErrAttachmentChanged.
 func openContent(db *database.DB, hash blob.Hash) (io.ReadCloser, error) {
 	c, err := db.OpenContent(hash)
 	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
-		return nil, load.ErrChanged
+		return nil, load.ErrAttachmentChanged
 	} else if err != nil {
 		return nil, err
 	}

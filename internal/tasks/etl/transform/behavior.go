@@ -41,7 +41,7 @@ type behavior struct {
 func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 	for _, function := range info.functions {
 		m := behaviorNamePattern.FindStringSubmatch(function.Text)
-		if lower := strings.ToLower(function.Text); m == nil && info.uses[function.Text] == 1 &&
+		if lower := strings.ToLower(function.Text); m == nil && info.useCounts[function.Text] == 1 &&
 			(strings.HasSuffix(lower, "behavior") || strings.HasSuffix(lower, "behaviour")) {
 			return t.errorAt(function, "nothing calls %s. Behavior functions are named deleteDocumentsBehavior, deleteDocumentsOf<Collection>Behavior, "+
 				"loadCountersOf<Collection>Behavior and loadTimeSeriesOf<Collection>Behavior", function.Text)
@@ -55,7 +55,7 @@ func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 		}
 		t.behaviors, info.behaviors = append(t.behaviors, b), append(info.behaviors, function)
 	}
-	for name, at := range info.first {
+	for name, at := range info.firstUse {
 		if behaviorNamePattern.MatchString(name) &&
 			!slices.ContainsFunc(info.behaviors, func(function javascript.Token) bool { return function.Text == name }) {
 			return t.errorAt(at, "declare it outside of all brackets, as: function %s(id, ...) { ... }", name)

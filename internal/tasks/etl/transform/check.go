@@ -68,7 +68,7 @@ func (t *Transformer) checkFunctions(info *scriptInfo) error {
 			name[0] == '$' || slices.Contains(addFunctions, name) && !info.maybeDefined[name]
 		if etlType := typeFunctions[name]; info.mentions(name) && isUsed && etlType != t.def.EtlType &&
 			(!info.maybeDefined[name] || name[0] == '$') {
-			return t.errorAt(info.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name,
+			return t.errorAt(info.firstUse[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name,
 				etlType, t.def.EtlType)
 		}
 	}
@@ -113,11 +113,11 @@ func (t *Transformer) globals() (names []string, err error) {
 
 // resolveTargets validates and records the targets that the script loads to.
 func (t *Transformer) resolveTargets(info *scriptInfo) error {
-	if t.anyTarget = info.computedTarget != nil; t.anyTarget && t.isRaven() {
+	if t.hasDynamicTargets = info.computedTarget != nil; t.hasDynamicTargets && t.isRaven() {
 		return t.errorAt(*info.computedTarget,
 			"the collection must be a string literal, as in loadTo('Orders', ...): the task has to know where to delete the output of a document")
 	}
-	if len(info.targets) == 0 && !t.anyTarget {
+	if len(info.targets) == 0 && !t.hasDynamicTargets {
 		return t.errorAt(javascript.Token{},
 			"the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are",
 			t.exampleCall())

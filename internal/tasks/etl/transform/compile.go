@@ -31,11 +31,11 @@ type Transformer struct {
 	rewritten script.RewrittenSource
 	// targets lists the targets that are known before the script runs.
 	targets []string
-	// anyTarget is set if there may be other targets: the script computes names, or there is no
-	// script and the transform reads all collections.
-	anyTarget  bool
-	behaviors  []behavior
-	hasMarkers bool // output rows may contain marker objects (see the variable marker)
+	// hasDynamicTargets is set if there may be other targets: the script computes names, or there
+	// is no script and the transform reads all collections.
+	hasDynamicTargets bool
+	behaviors         []behavior
+	hasMarkers        bool // output rows may contain marker objects (see the variable marker)
 
 	runs sync.Pool // pool of *run
 }
@@ -81,8 +81,8 @@ func (t *Transformer) prepare() error {
 // prepareWithoutScript sets up a transform that sends each document to the target named after its
 // collection.
 func (t *Transformer) prepareWithoutScript() error {
-	t.targets, t.anyTarget = t.transform.Collections, t.transform.ApplyToAllDocuments
-	if _, property := t.declaredTargets(); property != "" && t.anyTarget {
+	t.targets, t.hasDynamicTargets = t.transform.Collections, t.transform.ApplyToAllDocuments
+	if _, property := t.declaredTargets(); property != "" && t.hasDynamicTargets {
 		return errorf("without a script each collection needs its entry in %s: name the collections instead of ApplyToAllDocuments",
 			property)
 	}
@@ -125,8 +125,8 @@ func (t *Transformer) Source() feed.Source {
 	return s
 }
 
-// Reads reports whether Source includes the documents of a collection.
-func (t *Transformer) Reads(collection string) bool {
+// ReadsCollection reports whether Source includes the documents of a collection.
+func (t *Transformer) ReadsCollection(collection string) bool {
 	return t.listsCollection(collection) ||
 		t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
 }
@@ -134,5 +134,5 @@ func (t *Transformer) Reads(collection string) bool {
 // Targets returns the targets that are known before the script runs. isAny reports whether there
 // may be others.
 func (t *Transformer) Targets() (names []string, isAny bool) {
-	return slices.Clone(t.targets), t.anyTarget
+	return slices.Clone(t.targets), t.hasDynamicTargets
 }

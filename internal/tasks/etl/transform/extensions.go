@@ -66,7 +66,7 @@ func (r *run) addCounters(row *load.Row) error {
 }
 
 // addSeries adds the wanted series without their entries, which the feed delivers as separate
-// changes. A destination that lacks a series can fetch the entries through Series.Missed. The
+// changes. A destination that lacks a series can fetch the entries through Series.Backfill. The
 // exception is a feed row that was read again, for a retry or a dry run: its series are sent whole.
 func (r *run) addSeries(row *load.Row) error {
 	for record, err := range r.db.Store().SeriesRecords(r.tx, r.feedRow.ID) {
@@ -80,9 +80,9 @@ func (r *run) addSeries(row *load.Row) error {
 		if !ok {
 			continue
 		}
-		s := load.Series{Name: record.Name, Missed: backfillFunc(r.db, r.feedRow.ID, record.Name, wanted, r.feedRow.Etag)}
+		s := load.Series{Name: record.Name, Backfill: backfillFunc(r.db, r.feedRow.ID, record.Name, wanted, r.feedRow.Etag)}
 		if r.feedRow.Refetched {
-			s.Deleted, s.Missed = []load.Range{wanted.toRange()}, nil
+			s.Deleted, s.Backfill = []load.Range{wanted.toRange()}, nil
 			if s.Entries, err = readEntries(r.tx, r.db.Store(), r.feedRow.ID, s.Name, wanted); err != nil {
 				return err
 			}
@@ -151,18 +151,18 @@ func (r *run) addChangedSeries() error {
 	if err != nil || !ok || changed.from > changed.to {
 		return err
 	}
-	if feedChange.Cleared {
+	if feedChange.MayHaveDeletes {
 		s.Deleted = []load.Range{changed.toRange()}
 	}
 	s.Entries, err = readEntries(r.tx, store, r.feedRow.ID, s.Name, changed)
-	s.Missed = backfillFunc(r.db, r.feedRow.ID, s.Name, wanted, r.feedRow.Etag)
+	s.Backfill = backfillFunc(r.db, r.feedRow.ID, s.Name, wanted, r.feedRow.Etag)
 	r.out.Change.Series = []load.Series{s}
 	return err
 }
 
-// backfillFunc returns the load.Series.Missed function for a row with the given etag. The function
-// returns no entries unless part of the series was written before etag, because later writes still
-// arrive as changes.
+// backfillFunc returns the load.Series.Backfill function for a row with the given etag. The
+// function returns no entries unless part of the series was written before etag, because later
+// writes still arrive as changes.
 func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64) func() ([]load.Entry, error) {
 	return func() (entries []load.Entry, err error) {
 		err = db.View(func(tx *storage.ReadTx) error {

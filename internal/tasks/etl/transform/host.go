@@ -95,7 +95,7 @@ func metadataList(text []byte) (script.Value, error) {
 func (r *run) computedTarget(name string) (script.Value, error) {
 	i := slices.Index(r.computedTargets, name)
 	if i < 0 {
-		if !r.transformer.anyTarget {
+		if !r.transformer.hasDynamicTargets {
 			return nullValue(errorf("the target %q must appear literally in the script", name))
 		}
 		if err := r.transformer.checkTarget(name); err != nil {

@@ -12,8 +12,8 @@ const loadPrefix = "loadTo"
 // scriptInfo describes the names that a script uses, based only on its tokens. It ignores scopes: a
 // name that is defined anywhere counts as defined everywhere.
 type scriptInfo struct {
-	first map[string]javascript.Token // first occurrence of each name, including property names
-	uses  map[string]int              // number of occurrences of each name
+	firstUse  map[string]javascript.Token // first occurrence of each name, including property names
+	useCounts map[string]int              // number of occurrences of each name
 	// maybeDefined holds the names that the script may define. Each occurs at least once as neither
 	// a function call nor a property access (a name after a dot).
 	maybeDefined map[string]bool
@@ -38,7 +38,7 @@ type target struct {
 // scanScript collects the names that source uses. A name that starts with loadTo counts as a use of
 // a target unless it is a property name, or the script declares it, as in function loadToBoth(o).
 func scanScript(source string) *scriptInfo {
-	info := &scriptInfo{first: map[string]javascript.Token{}, uses: map[string]int{}, maybeDefined: map[string]bool{}}
+	info := &scriptInfo{firstUse: map[string]javascript.Token{}, useCounts: map[string]int{}, maybeDefined: map[string]bool{}}
 	tokens := javascript.Tokens(source)
 	tokenAt := func(i int) (t javascript.Token) {
 		if i >= 0 && i < len(tokens) {
@@ -53,8 +53,8 @@ func scanScript(source string) *scriptInfo {
 		if t.Kind != javascript.Name {
 			continue
 		}
-		if info.uses[t.Text]++; info.uses[t.Text] == 1 {
-			info.first[t.Text] = t
+		if info.useCounts[t.Text]++; info.useCounts[t.Text] == 1 {
+			info.firstUse[t.Text] = t
 		}
 		before := tokenAt(i - 1)
 		switch {
@@ -120,5 +120,5 @@ func (s *scriptInfo) addLoad(t, open, argument, after javascript.Token) {
 }
 
 func (s *scriptInfo) mentions(names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return s.uses[name] > 0 })
+	return slices.ContainsFunc(names, func(name string) bool { return s.useCounts[name] > 0 })
 }

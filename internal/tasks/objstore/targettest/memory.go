@@ -73,10 +73,10 @@ type file struct {
 }
 
 // New returns an empty target.
-func New() *Memory { return Named("memory") }
+func New() *Memory { return NewNamed("memory") }
 
-// Named returns an empty target with the given Location.
-func Named(location string) *Memory { return &Memory{location: location, files: map[string]file{}} }
+// NewNamed returns an empty target with the given Location.
+func NewNamed(location string) *Memory { return &Memory{location: location, files: map[string]file{}} }
 
 // Opener returns an opener that resolves m.Destination() to m, for each of the given targets. A
 // destination with a Subfolder resolves to that folder of m; see Sub.
@@ -104,18 +104,18 @@ func (m *Memory) SetFaults(f func(Call) Fault) {
 	m.faults = f
 }
 
-// At injects f into the call with the given Call.Index.
-func At(index int, f Fault) func(Call) Fault {
+// InjectAt injects f into the call with the given Call.Index.
+func InjectAt(index int, f Fault) func(Call) Fault {
 	return injectIf(f, func(c Call) bool { return c.Index == index })
 }
 
-// From injects f into the call with the given Call.Index and into all later calls.
-func From(index int, f Fault) func(Call) Fault {
+// InjectFrom injects f into the call with the given Call.Index and into all later calls.
+func InjectFrom(index int, f Fault) func(Call) Fault {
 	return injectIf(f, func(c Call) bool { return c.Index >= index })
 }
 
-// Every injects f into all calls of a verb.
-func Every(v Verb, f Fault) func(Call) Fault {
+// InjectEvery injects f into all calls of a verb.
+func InjectEvery(v Verb, f Fault) func(Call) Fault {
 	return injectIf(f, func(c Call) bool { return c.Verb == v })
 }
 
@@ -319,7 +319,7 @@ func (m *Memory) Remove(ctx context.Context, name string) error {
 // Sweep does nothing, because an upload to memory leaves nothing behind.
 func (*Memory) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
 
-// Location returns the name given to Named.
+// Location returns the name given to NewNamed.
 func (m *Memory) Location() string { return m.location }
 
 func (*Memory) Close() error { return nil }

@@ -28,9 +28,9 @@ type Topology struct {
 
 // Dialer connects to one database. It is not safe for concurrent use.
 type Dialer struct {
-	// Known holds the topology that the other cluster last reported. The caller may restore a saved
-	// value before Connect, which updates it.
-	Known Topology
+	// KnownTopology holds the topology that the other cluster last reported. The caller may restore
+	// a saved value before Connect, which updates it.
+	KnownTopology Topology
 
 	settings  connection.RavenSettings
 	client    *remote.Client
@@ -85,13 +85,13 @@ type attempt struct {
 // canceled. If all attempts fail, the error is an *UnreachableError.
 func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, error) {
 	var queue []attempt
-	for _, address := range slices.Concat([]string{d.Known.Last}, d.settings.URLs, d.Known.URLs) {
-		if slices.Contains(d.settings.URLs, address) || slices.Contains(d.Known.URLs, address) {
+	for _, address := range slices.Concat([]string{d.KnownTopology.Last}, d.settings.URLs, d.KnownTopology.URLs) {
+		if slices.Contains(d.settings.URLs, address) || slices.Contains(d.KnownTopology.URLs, address) {
 			queue = append(queue, attempt{url: address})
 		}
 	}
 	unreachable, tried := &UnreachableError{Database: d.settings.Database}, map[attempt]bool{}
-	for len(queue) > 0 && len(tried) < len(d.settings.URLs)+2*LearnedMax && ctx.Err() == nil {
+	for len(queue) > 0 && len(tried) < len(d.settings.URLs)+2*LearnedAddressesMax && ctx.Err() == nil {
 		next := queue[0]
 		if queue = queue[1:]; tried[next] {
 			continue
@@ -99,11 +99,11 @@ func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, er
 		tried[next] = true
 		conn, err := d.tryAddress(ctx, next, query)
 		if err == nil {
-			d.Known = Topology{DatabaseID: conn.DatabaseID, URLs: conn.URLs, Last: conn.URL}
+			d.KnownTopology = Topology{DatabaseID: conn.DatabaseID, URLs: conn.URLs, Last: conn.URL}
 			return conn, nil
 		}
 		if misdirected, ok := errors.AsType[*misdirectedError](err); ok {
-			d.Known.DatabaseID, d.Known.URLs = misdirected.DatabaseID, misdirected.URLs
+			d.KnownTopology.DatabaseID, d.KnownTopology.URLs = misdirected.DatabaseID, misdirected.URLs
 			if queue = append(misdirected.nextAttempts(next.url), queue...); misdirected.Otherwise {
 				continue
 			}
@@ -129,8 +129,8 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 	// reports addresses in its own network. In this network, they may lead to an unrelated database
 	// with the same name.
 	if isLearned {
-		params.Set("databaseId", d.Known.DatabaseID)
-		timeout = learnedTimeout
+		params.Set("databaseId", d.KnownTopology.DatabaseID)
+		timeout = learnedAddressTimeout
 	}
 	attemptCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

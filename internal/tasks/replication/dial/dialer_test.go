@@ -145,7 +145,7 @@ func FuzzParseAnswer(f *testing.F) {
 	f.Add(Response{DatabaseID: "one", URLs: []string{"https://a"}, Mode: 3}.Header())
 	f.Fuzz(func(t *testing.T, header string) {
 		resp, ok := parseResponse(header, "https")
-		if again, _ := parseResponse(resp.Header(), "https"); ok && (len(resp.URLs) > LearnedMax || fmt.Sprint(again) != fmt.Sprint(resp)) {
+		if again, _ := parseResponse(resp.Header(), "https"); ok && (len(resp.URLs) > LearnedAddressesMax || fmt.Sprint(again) != fmt.Sprint(resp)) {
 			t.Errorf("%+v has too many URLs, or changed in a round trip to %+v", resp, again)
 		}
 	})

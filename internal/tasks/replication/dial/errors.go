@@ -16,17 +16,17 @@ import (
 
 // UnreachableError reports why a database could not be reached at any address.
 type UnreachableError struct {
-	Database string
-	Reasons  []string // "address: error" for each address in the connection string
-	Others   []string // the same for addresses learned from the other cluster
+	Database              string
+	Reasons               []string // "address: error" for each address in the connection string
+	LearnedAddressReasons []string // the same for addresses learned from the other cluster
 }
 
 func (e *UnreachableError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *UnreachableError) Error() string {
 	text := fmt.Sprintf("cannot connect to database %q: %s", e.Database, strings.Join(e.Reasons, "; "))
-	if len(e.Others) > 0 {
-		text += "; its other nodes: " + strings.Join(e.Others, "; ")
+	if len(e.LearnedAddressReasons) > 0 {
+		text += "; its other nodes: " + strings.Join(e.LearnedAddressReasons, "; ")
 	}
 	return text
 }
@@ -38,7 +38,7 @@ func (e *UnreachableError) add(address string, isInConnectionString bool, err er
 	if reason := address + ": " + err.Error(); isInConnectionString {
 		e.Reasons = append(e.Reasons, reason)
 	} else {
-		e.Others = append(e.Others, reason)
+		e.LearnedAddressReasons = append(e.LearnedAddressReasons, reason)
 	}
 }
 

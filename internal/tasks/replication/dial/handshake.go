@@ -44,15 +44,15 @@ func (r Response) Header() string {
 // parseResponse decodes the value of ResponseHeader. ok is false if the value is malformed, has no
 // database ID, or has an ID, tag or reason that is too long (see textBytesMax).
 //
-// It keeps at most LearnedMax addresses, and drops any that are malformed or have a scheme other
-// than the request's, so that a response cannot downgrade the connection.
+// It keeps at most LearnedAddressesMax addresses, and drops any that are malformed or have a scheme
+// other than the request's, so that a response cannot downgrade the connection.
 func parseResponse(header, scheme string) (resp Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(text, &resp) != nil || resp.DatabaseID == "" ||
 		max(len(resp.DatabaseID), len(resp.NodeTag), len(resp.Why)/2) > textBytesMax {
 		return Response{}, false
 	}
-	resp.URLs = slices.DeleteFunc(resp.URLs[:min(len(resp.URLs), LearnedMax)], func(address string) bool {
+	resp.URLs = slices.DeleteFunc(resp.URLs[:min(len(resp.URLs), LearnedAddressesMax)], func(address string) bool {
 		u, err := url.Parse(address)
 		return err != nil || len(address) > textBytesMax || u.Scheme != scheme || u.Host == "" || u.User != nil ||
 			u.RawQuery != "" || u.Fragment != ""

@@ -60,13 +60,13 @@ type Delivery struct {
 type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
-	// checkpoints holds the last checkpoint of each transform, by load.Options.Task.
-	checkpoints map[string]load.Checkpoint
-	deliveries  []Delivery
-	sizes       []int
-	begins      int
-	open        int
-	violations  []string
+	// checkpoints holds the last checkpoint of each transform, by load.Options.ResolveTask.
+	checkpoints      map[string]load.Checkpoint
+	deliveries       []Delivery
+	batchSizes       []int
+	beginCalls       int
+	openDestinations int
+	violations       []string
 }
 
 // Configure calls change with the store's lock held, to modify the behavior or any state that its
@@ -80,11 +80,11 @@ func (s *Store) Configure(change func(*Behavior)) {
 // Record is the history of a store.
 type Record struct {
 	Deliveries []Delivery
-	Sizes      []int // batch sizes of all calls to Load
-	// Begins is the number of calls to Begin, including failed ones.
-	Begins     int
-	Open       int      // number of destinations that are not closed
-	Violations []string // violations of the load.Destination contract
+	BatchSizes []int // batch sizes of all calls to Load
+	// BeginCalls is the number of calls to Begin, including failed ones.
+	BeginCalls       int
+	OpenDestinations int      // number of destinations that are not closed
+	Violations       []string // violations of the load.Destination contract
 }
 
 // Record returns the history so far.
@@ -92,7 +92,7 @@ func (s *Store) Record() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Record{
-		Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open,
+		Deliveries: slices.Clone(s.deliveries), BatchSizes: slices.Clone(s.batchSizes), BeginCalls: s.beginCalls, OpenDestinations: s.openDestinations,
 		Violations: slices.Clone(s.violations),
 	}
 }
@@ -114,7 +114,7 @@ func (r Record) Latest(transform string) map[string]Delivery {
 func (s *Store) Driver(o load.Options) (load.Destination, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.open++
+	s.openDestinations++
 	return &destination{store: s, options: o}, nil
 }
 
@@ -123,9 +123,9 @@ type destination struct {
 	options load.Options
 }
 
-type rendered struct{ load.Batch }
+type renderedBatch struct{ load.Batch }
 
-func (r *rendered) Steps() (steps []load.Step) {
+func (r *renderedBatch) Steps() (steps []load.Step) {
 	for _, c := range r.Changes {
 		if c.Deleted {
 			steps = append(steps, load.Step{Action: "DELETE", Text: c.ID})
@@ -141,12 +141,12 @@ func (d *destination) Check(context.Context) load.Report {
 	return load.Report{Reachable: true, Server: "memory", Guarantee: load.AtLeastOnce}
 }
 
-func (d *destination) Render(b *load.Batch) (load.Rendered, error) { return &rendered{*b}, nil }
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) { return &renderedBatch{*b}, nil }
 
 func (d *destination) Close() {
 	d.store.mu.Lock()
 	defer d.store.mu.Unlock()
-	d.store.open--
+	d.store.openDestinations--
 }
 
 var errDown = errors.New("the destination is down")
@@ -156,9 +156,9 @@ var errDown = errors.New("the destination is down")
 func (s *Store) injectFault(ctx context.Context, b *load.Batch) (fault Fault, err error) {
 	s.mu.Lock()
 	if b == nil {
-		s.begins++
+		s.beginCalls++
 	} else {
-		s.sizes = append(s.sizes, len(b.Changes))
+		s.batchSizes = append(s.batchSizes, len(b.Changes))
 	}
 	if s.behavior.Fault != nil {
 		fault = s.behavior.Fault(b)
@@ -207,7 +207,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 // Load accepts a batch. A fenced store rejects it if another term has begun, or if the load is Late
 // and a later load has overtaken it.
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
-	s, b := d.store, &r.(*rendered).Batch
+	s, b := d.store, &r.(*renderedBatch).Batch
 	fault, err := s.injectFault(ctx, b)
 	if err != nil {
 		return err
@@ -268,9 +268,9 @@ func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *l
 	}
 	refused = &load.RefusedError{Err: errors.New("a value is too long")}
 	if s.behavior.IdentifiesRefused {
-		refused.Changes, refused.Loaded = reasons, s.behavior.LoadsOthers
+		refused.Changes, refused.OthersLoaded = reasons, s.behavior.LoadsOthers
 	}
-	if !refused.Loaded {
+	if !refused.OthersLoaded {
 		accepted = nil
 	}
 	return accepted, refused

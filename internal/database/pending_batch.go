@@ -66,6 +66,6 @@ func (b *PendingBatch) Wait() error {
 // isOutOfOrder reports whether tx could become durable without the Batch that b must follow. It
 // also stores the result in b.outOfOrder.
 func (b *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
-	b.outOfOrder = b.predecessor != nil && !tx.Includes(b.predecessor.ranIn)
+	b.outOfOrder = b.predecessor != nil && !tx.Includes(b.predecessor.lastRunTx)
 	return b.outOfOrder
 }

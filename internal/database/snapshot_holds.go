@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SnapshotHolder describes a reader that holds an old snapshot, for monitoring; see DB.Holders. The
-// journals of all later commits must be retained until the reader ends.
+// SnapshotHolder describes a reader that holds an old snapshot, for monitoring; see
+// DB.SnapshotHolders. The journals of all later commits must be retained until the reader ends.
 type SnapshotHolder struct {
 	Description string       // such as "GET /databases/shop/streams/docs"
 	Since       time.Time    // when the reader started
@@ -26,7 +26,7 @@ type SnapshotHolder struct {
 // snapshot only briefly. The zero value is ready to use.
 type SnapshotHold struct {
 	db            *DB
-	tx            *storage.ReadTx // nil outside ViewHeld
+	tx            *storage.ReadTx // nil outside ViewWithHold
 	holder        SnapshotHolder
 	journalOffset int64 // where the snapshot ends in the journal; all later records are retained for it
 	abort         func()
@@ -34,15 +34,15 @@ type SnapshotHold struct {
 	abortedBytes  atomic.Int64 // the retained bytes at the time the reader was aborted; 0 if it was not
 }
 
-// ViewHeld is like View for a reader that may take long, and tracks the snapshot in h. If token is
-// not empty, it reads that leased snapshot, like ViewLease.
-func (db *DB) ViewHeld(h *SnapshotHold, token string, fn func(tx *storage.ReadTx) error) error {
+// ViewWithHold is like View for a reader that may take long, and tracks the snapshot in h. If token
+// is not empty, it reads that leased snapshot, like ViewLease.
+func (db *DB) ViewWithHold(h *SnapshotHold, token string, fn func(tx *storage.ReadTx) error) error {
 	tx, err := db.beginRead(token)
 	if err != nil {
 		return err
 	}
 	defer tx.Close()
-	if token != "" && mutation.Is(mutation.LeaseMoves) {
+	if token != "" && mutation.Is(mutation.AdvanceLeasedSnapshot) {
 		return db.View(fn)
 	}
 	h.db, h.tx = db, tx
@@ -59,24 +59,24 @@ func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 	return db.leases.read(token, db.options.Now())
 }
 
-// Register lists the reader in DB.Holders until its ViewHeld returns. abort is called if the reader
-// retains too many journals. abort must not block, and must make the reader return soon, whatever
-// the reader is waiting for. h.Err then returns the reason.
+// Register lists the reader in DB.SnapshotHolders until its ViewWithHold returns. abort is called
+// if the reader retains too many journals. abort must not block, and must make the reader return
+// soon, whatever the reader is waiting for. h.Err then returns the reason.
 func (h *SnapshotHold) Register(description string, since time.Time, abort func()) {
 	if h.tx == nil || h.registered { // no snapshot is held, or it is already registered
 		return
 	}
 	h.registered, h.abort = true, abort
 	h.holder, h.journalOffset = SnapshotHolder{Description: description, Since: since, TxID: h.tx.ID()}, h.tx.JournalOffset()
-	h.db.holders.add(h)
+	h.db.snapshotHolds.add(h)
 }
 
-// IsRegistered reports whether the reader is listed in Holders.
+// IsRegistered reports whether the reader is listed in SnapshotHolders.
 func (h *SnapshotHold) IsRegistered() bool { return h.registered }
 
 func (h *SnapshotHold) release() {
 	if h.registered {
-		h.db.holders.remove(h)
+		h.db.snapshotHolds.remove(h)
 		h.registered = false
 	}
 	h.tx = nil
@@ -114,17 +114,17 @@ func (hs *snapshotHolds) remove(h *SnapshotHold) {
 	hs.count.Store(int32(len(hs.list)))
 }
 
-// Holders returns the long-lived snapshots, oldest first: the snapshots of requests with slow
-// clients, and leased snapshots.
-func (db *DB) Holders() []SnapshotHolder {
+// SnapshotHolders returns the long-lived snapshots, oldest first: the snapshots of requests with
+// slow clients, and leased snapshots.
+func (db *DB) SnapshotHolders() []SnapshotHolder {
 	var list []SnapshotHolder
-	db.holders.mu.Lock()
-	for _, h := range db.holders.list {
+	db.snapshotHolds.mu.Lock()
+	for _, h := range db.snapshotHolds.list {
 		holder := h.holder
 		holder.HeldBytes = db.env.RetainedBytes(h.journalOffset)
 		list = append(list, holder)
 	}
-	db.holders.mu.Unlock()
+	db.snapshotHolds.mu.Unlock()
 	db.leases.mu.Lock()
 	for _, l := range db.leases.byToken {
 		list = append(list, SnapshotHolder{
@@ -140,20 +140,20 @@ func (db *DB) Holders() []SnapshotHolder {
 // disk is nearly full.
 func (db *DB) retainedBytesMax() int64 {
 	if db.env.JournalSpaceLow() {
-		return db.options.Storage.ReaderJournalBytesMax / lowSpaceHeldBackDivisor
+		return db.options.Storage.ReaderJournalBytesMax / lowSpaceReaderJournalDivisor
 	}
 	return db.options.Storage.ReaderJournalBytesMax
 }
 
-// abortHolders aborts the readers that retain too many journals.
-func (db *DB) abortHolders() {
-	if db.holders.count.Load() == 0 {
+// abortReadersOverLimit aborts the readers that retain too many journals.
+func (db *DB) abortReadersOverLimit() {
+	if db.snapshotHolds.count.Load() == 0 {
 		return
 	}
 	limit := db.retainedBytesMax()
-	db.holders.mu.Lock()
-	defer db.holders.mu.Unlock()
-	for _, h := range db.holders.list {
+	db.snapshotHolds.mu.Lock()
+	defer db.snapshotHolds.mu.Unlock()
+	for _, h := range db.snapshotHolds.list {
 		if retained := db.env.RetainedBytes(h.journalOffset); retained > limit && h.abortedBytes.CompareAndSwap(0, retained) {
 			h.abort()
 		}
