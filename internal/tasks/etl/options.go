@@ -107,7 +107,7 @@ func (o *Options) sourceDB() sourceDB {
 	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
-// newPipeline compiles a transform. It derives load.Options.ResolveTask, under which a destination
+// newPipeline compiles a transform. It derives load.Options.Task, under which a destination
 // stores its checkpoint, from the database's ID, the task's key and the transform's name.
 func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
 	transformer, err := transform.Compile(d.scripts, task.Definition, t)

@@ -172,7 +172,7 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 			}
 		}
 	}
-	checkFields(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaque",
+	checkFields(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaqueProperties",
 		"ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
 	checkFields(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
 	checkFields(reflect.TypeFor[state.OngoingTask](), "Key Kind Name ConnectionString Definition", "ID Etag CreatedAt ServerWide Secrets History")

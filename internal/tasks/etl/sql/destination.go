@@ -14,7 +14,7 @@ type destination struct {
 	dialect  *Dialect
 	catalog  *catalog
 	keepCase bool // keep the case of property names when they are used as column names
-	// task is load.Options.ResolveTask, the key of this transform's row in PositionTable.
+	// task is load.Options.Task, the key of this transform's row in PositionTable.
 	task     string
 	settings *Settings
 

@@ -28,7 +28,7 @@ type Dialect struct {
 	// Check uses it.
 	CreatePositionTable, TryCreatePositionTable string
 	// InsertPositionRow is the statement that inserts the task's row into PositionTable with term
-	// 0, unless the row exists. Its only parameter is the row's key, load.Options.ResolveTask.
+	// 0, unless the row exists. Its only parameter is the row's key, load.Options.Task.
 	InsertPositionRow string
 	// EvictLockHolder is an optional statement that terminates the transaction that has locked a
 	// task's row in PositionTable. Parameter 1 is the row's key, and parameter 2 is a term: the

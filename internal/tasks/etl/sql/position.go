@@ -14,7 +14,7 @@ import (
 
 // PositionTable is the table in which the destination stores progress. Each transform of a task has
 // one row, which this package calls the task's row. Its columns are:
-//   - task: the key, load.Options.ResolveTask;
+//   - task: the key, load.Options.Task;
 //   - term: the term of the owner that last claimed the row;
 //   - batch: the load.Checkpoint.Number of that owner's last batch, or 0 before its first;
 //   - position: the load.Checkpoint.Position of the last batch, an opaque text from which the task

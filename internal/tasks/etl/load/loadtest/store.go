@@ -60,7 +60,7 @@ type Delivery struct {
 type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
-	// checkpoints holds the last checkpoint of each transform, by load.Options.ResolveTask.
+	// checkpoints holds the last checkpoint of each transform, by load.Options.Task.
 	checkpoints      map[string]load.Checkpoint
 	deliveries       []Delivery
 	batchSizes       []int
