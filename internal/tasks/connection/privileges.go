@@ -18,6 +18,13 @@ type Privilege struct {
 	IsFolder bool   // whether the setting is the folder of a local target
 }
 
+// SystemRoots, given as the root certificate of an SQL connection string, selects the certificate
+// authorities of the operating system.
+const SystemRoots = "system"
+
+// rootKeys are the fileKeys that accept SystemRoots.
+var rootKeys = []string{"rootcertificate", "sslrootcert", "sslca", "cacertificatefile"}
+
 const readFileAction = "read a file of the server"
 
 // fileKeys are the keys in SQL connection strings and URLs whose values name a file on the
@@ -79,6 +86,7 @@ func textPrivileges(property, text string) (list []Privilege) {
 	for _, p := range pairs {
 		switch isHost := slices.Contains(hostKeys, p.Name()); {
 		case p.Value == "" || strings.HasPrefix(p.Value, "-----BEGIN"):
+		case p.Value == SystemRoots && slices.Contains(rootKeys, p.Name()):
 		case slices.Contains(fileKeys, p.Name()):
 			list = append(list, Privilege{Property: p.Key + " in " + property, Action: readFileAction})
 		case isHost && strings.ContainsAny(p.Value, "/@"):

@@ -85,6 +85,11 @@ func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	for _, key := range []string{"Passfile", "service", "SSL Key", "sslcert"} {
 		check(baseConnectionString+key+"=x", "cannot use files")
 	}
+	check("postgres://u@db/?sslrootcert=system", "[db:5432]  u  verify-full")
+	check(baseConnectionString+"Root Certificate=system;SSL Mode=VerifyFull", "[db:5432]  u  verify-full")
+	for _, mode := range []string{"disable", "allow", "prefer", "require", "verify-ca"} {
+		check("postgres://u@db/?sslrootcert=system&sslmode="+mode, "needs SSL Mode=VerifyFull")
+	}
 	requireTLS = true
 	check(baseConnectionString, "[db:5432]  u  require")
 	check(baseConnectionString+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")

@@ -120,7 +120,7 @@ func (syn *Syntax) Parse(o load.Options) (*Settings, error) {
 			return nil, connection.Invalidf("ConnectionString has no %s: write it like %s", key, syn.Example)
 		}
 	}
-	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), syn.ParseProviderKeys(s, &o)); err != nil {
+	if err := cmp.Or(s.parseTimeouts(), s.parseRootCertificate(), syn.ParseProviderKeys(s, &o), s.applySystemRoots()); err != nil {
 		return nil, err
 	}
 	if s.Hosts == nil {
@@ -260,13 +260,26 @@ func (s *Settings) parseTimeouts() error {
 // parseRootCertificate replaces s.roots with the PEM certificates that the connection string
 // contains, if any. The value "system" leaves s.roots unchanged.
 func (s *Settings) parseRootCertificate() error {
-	if s.Values[RootCertificate] == "" || s.Values[RootCertificate] == "system" {
+	if s.Values[RootCertificate] == "" || s.Values[RootCertificate] == connection.SystemRoots {
 		return nil
 	}
 	if s.roots = x509.NewCertPool(); !s.roots.AppendCertsFromPEM([]byte(s.Values[RootCertificate])) {
 		return connection.Invalidf("%s cannot name a file of the node: give the certificate itself, from -----BEGIN CERTIFICATE----- on",
 			RootCertificate)
 	}
+	return nil
+}
+
+// applySystemRoots selects VerifyFull if the connection string trusts the system's authorities, as
+// libpq does. These sign certificates for any host, so a weaker mode would protect nothing.
+func (s *Settings) applySystemRoots() error {
+	if s.Values[RootCertificate] != connection.SystemRoots {
+		return nil
+	}
+	if s.Values[SSLMode] != "" && s.TLS != VerifyFull {
+		return connection.Invalidf("%s=system needs %s=VerifyFull: change or remove %[2]s", RootCertificate, SSLMode)
+	}
+	s.TLS = VerifyFull
 	return nil
 }
 
