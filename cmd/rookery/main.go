@@ -1,3 +1,8 @@
+// The certificate that SQL Server generates at each start often has a negative serial number, which
+// Go refuses to parse by default.
+//
+//go:debug x509negativeserial=1
+
 package main
 
 import (
