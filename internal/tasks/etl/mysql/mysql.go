@@ -69,7 +69,8 @@ func deleteRows(t *sql.Table, ids []string) (string, []any) {
 }
 
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
-	session, config := &sql.DriverSession{Policy: policy, ValueLimitHint: "raise max_allowed_packet"}, driver.NewConfig()
+	session := &sql.DriverSession{Policy: policy, ValueLimitHint: "raise max_allowed_packet", SupportsUint64: true}
+	config := driver.NewConfig()
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
 	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
@@ -99,8 +100,8 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 
 var columnKinds = map[string]sql.Kind{
 	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "mediumint": sql.Integer, "int": sql.Integer,
-	"bigint": sql.Integer, "decimal": sql.Decimal,
-	"date": sql.Date, "datetime": sql.Timestamp, "timestamp": sql.Timestamp,
+	"bigint": sql.Integer, "decimal": sql.Decimal, "float": sql.Float32,
+	"date": sql.Date, "datetime": sql.Timestamp, "timestamp": sql.Timestamp, "time": sql.Duration,
 	"binary": sql.Binary, "varbinary": sql.Binary, "tinyblob": sql.Binary, "blob": sql.Binary, "mediumblob": sql.Binary,
 	"longblob": sql.Binary,
 }

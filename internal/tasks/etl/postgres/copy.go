@@ -105,6 +105,9 @@ func (e *copyEncoder) Write(b []byte) (int, error) {
 // appendValue appends the value of one column. COPY writes NULL as \N, and a bytea as \x and hex
 // digits, with the backslash escaped. row is the index of the row, for errors.
 func (e *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error) {
+	if c.IsArray && (v.Kind() != jsondoc.Array || c.Kind == sql.Binary) {
+		c.Kind = sql.Other // The server parses the text of the array, or of each bytea in it.
+	}
 	switch {
 	case v.Blob != nil:
 		e.buf = append(e.buf, `\\x`...)
@@ -112,8 +115,10 @@ func (e *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error
 	case v.IsNull():
 		e.buf = append(e.buf, `\N`...)
 		return nil
-	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
-		e.scratch = appendArray(e.scratch[:0], v.Value)
+	case c.IsArray && v.Kind() == jsondoc.Array:
+		if e.scratch, err = appendArray(e.scratch[:0], c, v.Value); err != nil {
+			return &sql.RowError{Row: row, Err: err}
+		}
 	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0:
 		// The value needs no escaping: it has no backslash, and JSON escapes every character that
 		// COPY escapes.
@@ -152,8 +157,9 @@ func appendEscaped[T string | []byte](dst []byte, text T) []byte {
 	return append(dst, text[start:]...)
 }
 
-// appendArray appends array as a PostgreSQL array literal. Objects in it are written as JSON.
-func appendArray(dst []byte, array jsondoc.Value) []byte {
+// appendArray appends array as a PostgreSQL array literal. It formats the elements for c.
+func appendArray(dst []byte, c sql.Column, array jsondoc.Value) (_ []byte, err error) {
+	var element []byte
 	dst = append(dst, '{')
 	for i := range array.Len() {
 		if i > 0 {
@@ -163,14 +169,16 @@ func appendArray(dst []byte, array jsondoc.Value) []byte {
 		case jsondoc.Null:
 			dst = append(dst, "NULL"...)
 		case jsondoc.Array:
-			dst = appendArray(dst, v)
-		case jsondoc.String:
-			dst = appendElement(dst, v.Bytes(nil))
+			dst, err = appendArray(dst, c, v)
 		default:
-			dst = appendElement(dst, v.Raw())
+			element, err = c.Append(element[:0], v)
+			dst = appendElement(dst, element)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
-	return append(dst, '}')
+	return append(dst, '}'), nil
 }
 
 func appendStringArray(dst []byte, texts []string) []byte {

@@ -66,29 +66,40 @@ func New(o load.Options) (load.Destination, error) {
 // columnKinds maps PostgreSQL type names to column kinds.
 var columnKinds = map[string]sql.Kind{
 	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date,
-	"timestamp": sql.Timestamp, "bytea": sql.Binary,
+	"money": sql.Decimal, "timestamp": sql.Timestamp, "timestamptz": sql.ZonedTimestamp, "bytea": sql.Binary,
+	"interval": sql.Duration, "time": sql.Duration, "timetz": sql.Duration,
 }
 
+// columnsQuery follows the type of each column through domains and arrays to a base type. It
+// returns the column's name, that type, whether an array was passed, and the type modifier. For a
+// time type, the low 16 bits of the modifier are the number of fractional digits; all of them are
+// set for the default.
+const columnsQuery = `WITH RECURSIVE c (num, name, type, is_array, modifier) AS (
+SELECT attnum, attname, atttypid, false, atttypmod FROM pg_catalog.pg_attribute
+WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped
+UNION ALL
+SELECT num, name, CASE t.typtype WHEN 'd' THEN t.typbasetype ELSE t.typelem END,
+is_array OR t.typcategory = 'A', greatest(modifier, t.typtypmod)
+FROM c JOIN pg_catalog.pg_type t ON t.oid = c.type WHERE t.typtype = 'd' OR t.typcategory = 'A')
+SELECT name, t.typname, is_array, modifier FROM c JOIN pg_catalog.pg_type t ON t.oid = c.type
+WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
+
+// fractionDigitsMax is the default and the largest precision of a time type.
+const fractionDigitsMax = 6
+
 // readColumns returns the columns of t, or none if the table does not exist or the account may not
-// see it. For each column, the query returns its name, its type (the base type of a domain), the
-// type's category ("A" for arrays), and the type modifier. For a timestamp the modifier is the
-// number of fractional digits, or -1 for the default of 6.
+// see it.
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
-	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
-FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
-WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.QuotedName)
+	rows, err := s.Query(ctx, columnsQuery, t.QuotedName)
 	if classifyError(err) == sql.Denied { // no USAGE privilege on the schema
 		return nil, nil
 	}
 	for _, row := range rows {
-		c := sql.Column{Name: row[0], Kind: columnKinds[row[1]], FractionDigits: 6}
-		if row[2] == "A" {
-			c.Kind = sql.Array
-		}
-		if digits, _ := strconv.Atoi(row[3]); c.Kind == sql.Timestamp && digits >= 0 {
-			c.FractionDigits = digits
-		}
-		all = append(all, c)
+		modifier, _ := strconv.Atoi(row[3])
+		all = append(all, sql.Column{
+			Name: row[0], Kind: columnKinds[row[1]], IsArray: row[2] == "t",
+			FractionDigits: min(modifier&0xffff, fractionDigitsMax),
+		})
 	}
 	return all, err
 }

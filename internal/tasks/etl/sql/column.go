@@ -3,18 +3,20 @@ package sql
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // Column is a column of a table, as the server describes it.
 type Column struct {
 	Name           string
 	Kind           Kind
-	FractionDigits int // number of fractional-second digits that a Timestamp keeps
+	FractionDigits int // number of fractional-second digits that a time keeps
+	// IsArray is set for a PostgreSQL array. The other fields then describe its elements.
+	IsArray bool
 }
 
 // Kind classifies column types by how JSON values are formatted for them.
@@ -22,24 +24,32 @@ type Kind int
 
 // The kinds of columns.
 const (
-	Other     Kind = iota // the server parses the text of the value
-	Integer               // includes integer types that are used as booleans
-	Decimal               // an exact number; not every server accepts an exponent for it
-	Date                  // a date without a time
-	Timestamp             // a date and a time, without a zone
+	Other          Kind = iota // the server parses the text of the value
+	Integer                    // includes integer types that are used as booleans
+	Decimal                    // an exact number; not every server accepts an exponent for it
+	Date                       // a date without a time
+	Timestamp                  // a date and a time, without a zone
+	ZonedTimestamp             // a date and a time, for which the server applies the zone offset
+	Duration                   // an interval or a time of day
+	Float32                    // a single-precision number that the server parses as a double
 	Binary
-	Array // a PostgreSQL array
 )
 
 // Append appends v, which must not be null, in a text form that the server parses for this column.
-// A string is appended without quotes, and is reformatted only for a Date or Timestamp column. For
-// an Integer or Decimal column, a boolean becomes 1 or 0, and a number loses its exponent. Every
-// other value is appended as JSON. Append fails for a number with a fraction in an Integer column,
-// and for an exponent that would expand to too many digits.
+// A string is appended without quotes; dates and time spans are reformatted for columns of those
+// types. For an Integer or Decimal column, a boolean becomes 1 or 0, and a number loses its
+// exponent. Every other value is appended as JSON. Append fails for a value that a server would
+// silently change, such as a fraction in an Integer column.
 func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	switch kind := v.Kind(); {
-	case kind == jsondoc.String && (c.Kind == Date || c.Kind == Timestamp):
-		return c.appendDate(dst, v.Str()), nil
+	case kind == jsondoc.String && (c.Kind == Date || c.Kind == Timestamp || c.Kind == ZonedTimestamp):
+		return c.appendDate(dst, v.Str())
+	case kind == jsondoc.String && c.Kind == Duration:
+		return c.appendDuration(dst, v.Str()), nil
+	case kind == jsondoc.String && c.Kind == Integer && decimalNumber.Match(v.Bytes(nil)):
+		return c.appendNumber(dst, v.Bytes(nil))
+	case kind == jsondoc.Number && c.Kind == Float32:
+		return c.appendFloat32(dst, v)
 	case kind == jsondoc.String:
 		return append(dst, v.Bytes(nil)...), nil
 	case c.Kind != Integer && c.Kind != Decimal:
@@ -54,28 +64,17 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	return v.AppendJSON(dst), nil
 }
 
-// appendDate converts a date that timestamp.Parse accepts to a form that all servers parse. The
-// servers would otherwise drop the zone offset of a time, or reject it. A Date column gets the date
-// as it is written. A Timestamp column gets the time in UTC, without a zone, and with
-// c.FractionDigits fractional digits, but at most the seven that timestamp.Append writes. Other
-// strings are passed through for the server to validate.
-func (c Column) appendDate(dst []byte, text string) []byte {
-	at, err := timestamp.Parse(text)
-	switch {
-	case err != nil:
-		return append(dst, text...)
-	case c.Kind == Date:
-		return append(dst, text[:len("2006-01-02")]...)
-	case at.UTC().Year() > 9999:
-		return append(dst, text...)
+var decimalNumber = regexp.MustCompile(`^-?\d+(\.\d+)?([eE][-+]?\d+)?$`)
+
+// appendFloat32 appends the exact value of the float32 that is nearest to v. MySQL would reject the
+// shortest text of the largest float32, 3.4028235E+38, which is larger when read as a double. It
+// would also store a number that is too small as 0.
+func (c Column) appendFloat32(dst []byte, v jsondoc.Value) ([]byte, error) {
+	single, err := strconv.ParseFloat(string(v.Raw()), 32)
+	if double, _ := v.Float64(); err != nil || single == 0 && double != 0 {
+		return nil, fmt.Errorf("column %q: %.40s is out of range", c.Name, v.Raw())
 	}
-	// Truncate instead of rounding. The last instant of the year 9999 is commonly used to mean
-	// "never", and rounding it up would be out of range.
-	end := len(dst) + len("2006-01-02T15:04:05")
-	if c.FractionDigits > 0 {
-		end += 1 + min(c.FractionDigits, 7)
-	}
-	return timestamp.Append(dst, at)[:end]
+	return strconv.AppendFloat(dst, single, 'g', -1, 64), nil
 }
 
 // appendNumber appends a number without an exponent. It operates on the decimal digits, so no

@@ -33,6 +33,14 @@ func TestColumn_FormatsValuesForItsType(t *testing.T) {
 	check(sql.Column{}, "1e21", "1e21")
 	check(seconds, `"2024-12-31T23:59:59.9999999Z"`, "2024-12-31T23:59:59")
 	check(millis, `"2024-12-31T23:00:00.1239-02:00"`, "2025-01-01T01:00:00.123")
+	check(millis, `"9999-12-31T23:00:00-02:00"`, "refused")
+	check(millis, `"10:11:12"`, "refused")
+	check(integer, `"5.5"`, "refused")
+	check(sql.Column{Kind: sql.ZonedTimestamp}, `"9999-12-31T23:59:59.9999999+01:00"`, "9999-12-31T23:59:59+01:00")
+	duration := sql.Column{Kind: sql.Duration, FractionDigits: 6}
+	check(duration, `"1.02:03:04"`, "26:03:04")
+	check(duration, `"-10675199.02:48:05.4775808"`, "-256204778:48:05.477580")
+	check(duration, `"1.5 days"`, "1.5 days")
 	check(millis, `"infinity"`, "infinity")
 	check(sql.Column{Kind: sql.Date}, `"2024-12-31T23:00:00-02:00"`, "2024-12-31")
 }

@@ -22,6 +22,8 @@ type DriverSession struct {
 	// ValueLimitHint explains to the user how to raise it.
 	ValueBytesMax  int
 	ValueLimitHint string
+	// SupportsUint64 is set if the driver accepts parameters above the largest int64.
+	SupportsUint64 bool
 
 	db   *stdsql.DB
 	conn *stdsql.Conn
@@ -164,6 +166,9 @@ func (s *DriverSession) argument(rowIndex int, c Column, v Value) (_ any, err er
 		// Send a Go integer: given a string, a MySQL BIT column would store the bytes of the
 		// string.
 		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+			return n, nil
+		}
+		if n, err := strconv.ParseUint(string(text), 10, 64); err == nil && s.SupportsUint64 {
 			return n, nil
 		}
 	}

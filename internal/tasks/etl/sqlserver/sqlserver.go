@@ -109,6 +109,7 @@ var columnKinds = map[string]sql.Kind{
 	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "int": sql.Integer, "bigint": sql.Integer,
 	"decimal": sql.Decimal, "numeric": sql.Decimal, "money": sql.Decimal, "smallmoney": sql.Decimal,
 	"date": sql.Date, "datetime": sql.Timestamp, "datetime2": sql.Timestamp, "smalldatetime": sql.Timestamp,
+	"datetimeoffset": sql.ZonedTimestamp, "time": sql.Duration,
 	"binary": sql.Binary, "varbinary": sql.Binary, "image": sql.Binary,
 }
 

@@ -1,6 +1,7 @@
 package transform_test
 
 import (
+	"io"
 	"slices"
 	"testing"
 
@@ -122,4 +123,36 @@ func TestApplyDocument_TransformsUnstoredDocument(t *testing.T) {
 	check(`{"@metadata":{"@id":"o"}}`, true, "-o")
 	check(`{"@metadata":{"@collection":"Users"}}`, false, "skipped")
 	check(`[]`, false, "a document must be a JSON object")
+}
+
+func TestApply_UnwrapsTypedValues(t *testing.T) {
+	s := newSourceDB(t)
+	const data = `{"Type":"Date","Value":"today"}`
+	s.put("Orders/1", "Orders", `"Big":79228162514264337593543950335,"List":[9223372036854775807],"Data":`+data)
+	check := func(value, want string) {
+		t.Helper()
+		s.newTask(sqlDef, ordersTransform("loadToOrders({c: "+value+"})")).wantChanges(`=Orders/1 Orders{"c":` + want)
+	}
+	check(`{Type: 'Numeric', Value: this.Big}`, `79228162514264337593543950335}`)
+	check(`{'Type': "Array | Bigint", 'Value': this.List.map(n => n)}`, `[9223372036854775807]}`)
+	check("{Type: `nvarchar`, Value: 'abc', Size: 2}", `"abc"}`)
+	check(`{Type: 'Text', Value: this.Missing}`, `null}`)
+	for _, value := range []string{`{Type: 'Bytea', Value: 'aGk='}`, `{Type: 'Blob', Value: [104, 105]}`} {
+		task := s.newTask(sqlDef, ordersTransform("loadToOrders({c: "+value+"})"))
+		task.wantChanges(`=Orders/1 Orders{"c":null} blob c=c`)
+		content, _ := task.lastResult.Change.Rows[0].Blobs["c"].Open()
+		if got, err := io.ReadAll(content); string(got) != "hi" {
+			t.Errorf("%s has the bytes %q, %v; want hi", value, got, err)
+		}
+	}
+	check(`{Type: 'Array | Bytea', Value: ['AP8=', null]}`, `["\\x00ff",null]}`)
+
+	// Data that only looks like a typed value stays JSON.
+	check(`this.Data`, data+`}`)
+	check(`{Type: 'Jsonb', Value: this.Data}, d: this.Data`, data+`,"d":`+data+`}`)
+	check(`{Type: 'Email', Value: 1}`, `{"Type":"Email","Value":1}}`)
+	check(`{Type: 'Text', Value: 1, Unit: 2}`, `{"Type":"Text","Value":1,"Unit":2}}`)
+
+	s.newTask(sqlDef, ordersTransform("loadToOrders({c: {Type: 'Bytea', Value: [256]}})")).wantChanges(
+		`*transform.Error script, line 1, column 13: the binary value of "c" must be base64, an array of bytes, or an attachment`)
 }

@@ -35,7 +35,8 @@ type Transformer struct {
 	// is no script and the transform reads all collections.
 	hasDynamicTargets bool
 	behaviors         []behavior
-	hasMarkers        bool // output rows may contain marker objects (see the variable marker)
+	hasMarkers        bool     // output rows may contain marker objects (see the variable marker)
+	typeNames         []string // the SQL types that typed values may have (see typed_value.go)
 
 	runs sync.Pool // pool of *run
 }
@@ -69,6 +70,9 @@ func (t *Transformer) prepare() error {
 	}
 	info := scanScript(t.transform.Script)
 	t.hasMarkers = info.mentions("varchar", "nvarchar", "loadAttachment", "loadCounter", "loadTimeSeries")
+	if t.def.EtlType == connection.SQL {
+		t.typeNames = findTypeNames(t.transform.Script)
+	}
 	for _, step := range []func(*scriptInfo) error{t.checkFunctions, t.resolveTargets, t.resolveBehaviors, t.wrap} {
 		if err := step(info); err != nil {
 			return err

@@ -72,8 +72,10 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	}
 	row := load.Row{Target: target}
 	_, hasMetadata := body.Root().Field(docrow.MetadataName)
-	if hasMarkers := r.transformer.hasMarkers && bytes.Contains(body.Text(), []byte(marker)); hasMarkers || hasMetadata && !r.transformer.isRaven() {
-		if r.text, err = r.rewriteBody(r.text[:0], body.Root(), &row, hasMarkers); err != nil {
+	hasWrappers := len(r.transformer.typeNames) > 0 ||
+		r.transformer.hasMarkers && bytes.Contains(body.Text(), []byte(marker))
+	if hasWrappers || hasMetadata && !r.transformer.isRaven() {
+		if r.text, err = r.rewriteBody(r.text[:0], body.Root(), &row, hasWrappers); err != nil {
 			return err
 		}
 		if r.parsed, err = r.parser.Append(r.parsed[:0], r.text); err != nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"io"
+	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -43,9 +44,10 @@ func (r *run) resolveMarker(v jsondoc.Value) loadedExtension {
 	return loadedExtension{}
 }
 
-// rewriteBody appends body in the form that is sent to the destination. It resolves markers, and
-// drops the metadata unless the destination is a document database.
-func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMarkers bool) (_ []byte, err error) {
+// rewriteBody appends body in the form that is sent to the destination. It drops the metadata
+// unless the destination is a document database. If hasWrappers is set, it also resolves markers
+// and typed values.
+func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasWrappers bool) (_ []byte, err error) {
 	if _, ok := body.Field(marker); ok {
 		return dst, errorf("loadTo() takes an object with properties: write {Name: ...} around this")
 	}
@@ -59,7 +61,7 @@ func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMark
 		if len(dst) > start {
 			dst = append(dst, ',')
 		}
-		if dst = append(append(dst, name.Raw()...), ':'); !hasMarkers {
+		if dst = append(append(dst, name.Raw()...), ':'); !hasWrappers {
 			dst = v.AppendJSON(dst)
 		} else if dst, err = r.appendColumn(dst, name, v, row); err != nil {
 			return dst, err
@@ -71,9 +73,21 @@ func (r *run) rewriteBody(dst []byte, body jsondoc.Value, row *load.Row, hasMark
 // appendColumn appends the value of a top-level property. It records in row the information that
 // JSON cannot express: attachment contents and column types.
 func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
-	mark, _ := v.Field(marker)
+	v, typeNames := r.transformer.unwrapTypedValue(v)
+	a := r.resolveMarker(v).attachment
+	mark, isMarker := v.Field(marker)
+	if !isMarker && !v.IsNull() && slices.ContainsFunc(typeNames, isBinaryType) {
+		if len(typeNames) > 1 { // "Array | Bytea"
+			return appendByteaArray(dst, name, v)
+		}
+		var err error
+		if a, err = decodeBlob(name, v); err != nil {
+			return dst, err
+		}
+		r.bodyBytes += int(a.Size) // Unlike an attachment, the value is held in memory.
+	}
 	supportsBlobs := r.transformer.def.EtlType == connection.SQL || r.transformer.def.EtlType == connection.Olap
-	if a := r.resolveMarker(v).attachment; a != nil && supportsBlobs {
+	if a != nil && supportsBlobs {
 		if row.Blobs == nil {
 			row.Blobs = map[string]load.Attachment{}
 		}
