@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -91,9 +92,9 @@ func (sim *simulation) createETLTask() {
 	connectionString := connection.String{
 		Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}},
 	}
-	_, err := proc.Ongoing().PutConnectionString(ctx, "", dbName, connectionString, false)
+	_, err := proc.Ongoing().PutConnectionString(ctx, "", dbName, connectionString, ongoing.ConnectionOptions{})
 	if err == nil {
-		_, err = proc.Ongoing().PutETL(ctx, "", dbName, 0,
+		_, err = proc.Ongoing().PutETL(ctx, dbName, ongoing.PutETLOptions{},
 			fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
 	}
 	if err != nil {

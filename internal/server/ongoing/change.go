@@ -40,6 +40,8 @@ type Change struct {
 
 	// RequestID identifies the request, so that a retry returns the result of the first attempt.
 	RequestID string
+
+	onUndeclaredTarget func(error) // see PutETLOptions
 }
 
 // unknownTaskError reports an attempt to change a task that does not exist. Its kind is Invalid

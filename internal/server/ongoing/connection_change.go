@@ -13,19 +13,27 @@ func connectionName(c connection.String) state.ConnectionName {
 	return state.ConnectionName{Type: string(c.Type), Name: c.Name}
 }
 
+// ConnectionOptions determines which connection strings a caller may store.
+type ConnectionOptions struct {
+	// ByOperator is set if the caller is an operator. Only an operator can approve a connection
+	// string that uses the node's own resources (see checkPrivileges).
+	ByOperator bool
+	// AllowIncomplete accepts missing or malformed settings. The tasks that use such a connection
+	// string report the error, and keep their positions.
+	AllowIncomplete bool
+}
+
 // PutConnectionString creates or replaces a connection string of a database, which restarts the
-// tasks that use it. It does not test the connection. byOperator is true if the caller is an
-// operator; only an operator can approve a connection string that uses the node's own resources
-// (see checkPrivileges).
+// tasks that use it. It does not test the connection.
 func (s *Service) PutConnectionString(
-	ctx context.Context, requestID, database string, c connection.String, byOperator bool,
+	ctx context.Context, requestID, database string, c connection.String, o ConnectionOptions,
 ) (cluster.Result, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
 		return cluster.Result{}, err
 	}
 	old, _ := d.ConnectionString(connectionName(c))
-	stored, err := s.prepareConnection(d, old, c, byOperator)
+	stored, err := s.prepareConnection(d, old, c, o)
 	if err != nil {
 		return cluster.Result{}, err
 	}
@@ -39,13 +47,13 @@ func (s *Service) PutConnectionString(
 // If c may inherit secrets or an operator's approval from old, the result carries the etag of old,
 // so that the command fails if old has changed in the meantime.
 func (s *Service) prepareConnection(
-	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
+	d *state.Database, old state.ConnectionString, c connection.String, o ConnectionOptions,
 ) (stored state.ConnectionString, err error) {
 	stored.ConnectionName = connectionName(c)
-	if c.HasMasks() || !byOperator {
+	if c.HasMasks() || !o.ByOperator {
 		stored.Etag = old.Etag
 	}
-	if c, stored.ByOperator, err = s.completeConnection(d, old, c, byOperator); err != nil {
+	if c, stored.ByOperator, err = s.completeConnection(d, old, c, o); err != nil {
 		return stored, err
 	}
 	redacted, secrets := c.Split()
@@ -60,12 +68,17 @@ func (s *Service) prepareConnection(
 // operator has approved c: either the caller is an operator, or an operator has saved old and c
 // differs from it only in secrets.
 func (s *Service) completeConnection(
-	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
+	d *state.Database, old state.ConnectionString, c connection.String, o ConnectionOptions,
 ) (_ connection.String, approved bool, err error) {
 	if old.ServerWide && d != nil {
 		return c, false, &state.ConnectionConflictError{Name: old.Name, Reason: state.ReasonServerWide}
 	}
-	if err := c.Validate(); err != nil {
+	validate := connection.String.Validate
+	// Nodes of earlier releases rely on stored connection strings being complete.
+	if o.AllowIncomplete && s.node.HasVersion(state.DurabilityVersion) {
+		validate = connection.String.ValidateStorable
+	}
+	if err := validate(c); err != nil {
 		return c, false, err
 	}
 	prev := RedactedConnection(d, old)
@@ -76,8 +89,8 @@ func (s *Service) completeConnection(
 	// Restore the secrets of prev for the comparison below. The error can be ignored: if secrets
 	// are missing, prev differs from c, and c does not inherit the approval.
 	prev, _ = prev.Join(secrets)
-	approved = byOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
-	return c, approved, cmp.Or(c.Validate(), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
+	approved = o.ByOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
+	return c, approved, cmp.Or(validate(c), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
 }
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs,

@@ -25,6 +25,9 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 		return connection.String{}, err
 	}
 	c, err := RedactedConnection(d, stored).Join(secrets)
+	if err == nil {
+		err = c.Validate() // see ConnectionOptions.AllowIncomplete
+	}
 	if err != nil {
 		return connection.String{}, err
 	}
@@ -147,7 +150,7 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 		sent.Name = cmp.Or(sent.Name, "(test)")
 		old, _ := d.ConnectionString(connectionName(sent))
 		var approved bool
-		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
+		c, approved, err = s.completeConnection(d, old, sent, ConnectionOptions{ByOperator: test.ByOperator})
 		resources = s.newNodeResources(d, c, approved)
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
+	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -73,7 +74,7 @@ func (bound boundTask) etlTask() (task etl.Task, err error) {
 
 // checkETL validates an ETL task and its scripts. For a task that writes to a queue, it also sets
 // BrokerType in change.Definition.
-func checkETL(bound boundTask, _ state.OngoingTask, change *Change) error {
+func checkETL(bound boundTask, old state.OngoingTask, change *Change) error {
 	definition, err := etl.ParseDefinition(bound.def)
 	if err == nil {
 		err = definition.Check()
@@ -87,6 +88,12 @@ func checkETL(bound boundTask, _ state.OngoingTask, change *Change) error {
 	bound.def.Definition = change.Definition
 	task, _ := bound.etlTask() // if this node cannot use the connection string, the task reports that when it runs
 	err = etl.Validate(bound.service.scripts, bound.record.Name, task)
+	if _, ok := errors.AsType[*transform.UndeclaredTargetError](err); ok && change.onUndeclaredTarget != nil {
+		if old.Key == 0 || bound.replica != nil && bound.replica.Jobs.SavedPosition(bound.record, old.Task()) == "" {
+			change.onUndeclaredTarget(err)
+			return nil
+		}
+	}
 	// The API reports a ParseError as a server error, because clients expect that for patches. Here
 	// it is an invalid definition.
 	if _, ok := errors.AsType[*script.ParseError](err); ok {
@@ -154,19 +161,31 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	return list
 }
 
-// PutETL creates an ETL task from a client's JSON, or replaces the task with this ID. Errors are
-// those of Parse and Put.
+// PutETLOptions holds the parameters of PutETL.
+type PutETLOptions struct {
+	ID        uint64 // the ID of the task to replace, or 0 for a new task
+	RequestID string // see Change.RequestID
+	// OnUndeclaredTarget, if set, makes PutETL accept a script that loads to a table or index which
+	// the definition does not list, and receives the error that the task will report. That applies
+	// only to a task without progress: a task that cannot be compiled retains no tombstones, so its
+	// destination could miss deletes.
+	OnUndeclaredTarget func(error)
+}
+
+// PutETL creates an ETL task from a client's JSON, or replaces the task with the ID o.ID. Errors
+// are those of Parse and Put.
 //
 // A task pauses itself if too many of its items fail. Such a task resumes if its definition or the
 // name of its connection string changes, even if Disabled is set, because clients send back the
 // value of Disabled that they have read.
-func (s *Service) PutETL(ctx context.Context, requestID, database string, id uint64, text []byte) (taskconfig.Result, error) {
+func (s *Service) PutETL(ctx context.Context, database string, o PutETLOptions, text []byte) (taskconfig.Result, error) {
 	d, change, err := s.parseETL(ctx, database, text)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	change.ID, change.RequestID = id, requestID
-	if old, err := (taskconfig.Ref{ID: id}).FindOngoing(d); id != 0 && err == nil &&
+	change.ID, change.RequestID = o.ID, o.RequestID
+	change.onUndeclaredTarget = o.OnUndeclaredTarget
+	if old, err := (taskconfig.Ref{ID: o.ID}).FindOngoing(d); o.ID != 0 && err == nil &&
 		(!bytes.Equal(old.Definition, change.Definition) || old.ConnectionString.Name != change.ConnectionString) {
 		if bound := s.bindTask(d, old); bound.replica != nil && etl.ParseProgress(bound.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
 			change.Disabled = false

@@ -83,8 +83,8 @@ func (s *Service) PutRecord(
 	}
 	for i := 0; err == nil && i < len(toStore); i++ {
 		var put cluster.Result
-		// byOperator is true, because only operators may put records.
-		if put, err = s.PutConnectionString(ctx, "", d.Name, toStore[i], true); err != nil {
+		// Only operators may put records.
+		if put, err = s.PutConnectionString(ctx, "", d.Name, toStore[i], ConnectionOptions{ByOperator: true}); err != nil {
 			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, toStore[i].Name, err)
 		}
 		result.Index = put.Index
@@ -142,7 +142,7 @@ func (s *Service) stripConnections(
 			err = connection.Invalidf("%q is in the record under another name or type", c.Name)
 		}
 		if err == nil {
-			_, _, err = s.completeConnection(d, old, c, true)
+			_, _, err = s.completeConnection(d, old, c, ConnectionOptions{ByOperator: true})
 		}
 		if err == nil {
 			err = (&state.ConnectionString{ConnectionName: connectionName(c), Definition: c.JSON()}).Check()

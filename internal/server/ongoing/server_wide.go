@@ -63,7 +63,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 	}
 	target.Database = "*" // each database replicates to the database of the same name
 	target.Name = cmp.Or(change.Name, old.Task.Name, taskconfig.UnusedName("External Replication", taskconfig.ServerWideReplications(st).HasName))
-	if repl.To, err = s.prepareConnection(nil, old.To, target, true); err != nil {
+	if repl.To, err = s.prepareConnection(nil, old.To, target, ConnectionOptions{ByOperator: true}); err != nil {
 		return taskconfig.Result{}, err
 	}
 	change.Definition = state.MustMarshal(properties)

@@ -110,13 +110,33 @@ func (c String) JSON() json.RawMessage {
 	return text
 }
 
-// Validate returns an error of kind fault.Invalid if c must not be stored, because a required
-// setting is missing or malformed. It accepts a connection string for an SQL provider that this
-// server cannot connect to, since clients may store such strings. String.Driver returns an error
-// for them.
-func (c String) Validate() error {
-	if strings.TrimSpace(c.Name) == "" {
+// ValidateStorable returns an error of kind fault.Invalid if c cannot be stored even as a draft: it
+// has no name, settings that Parse has dropped, or secrets that Split would not find.
+func (c String) ValidateStorable() error {
+	switch {
+	case strings.TrimSpace(c.Name) == "":
 		return Invalidf("it has no Name")
+	case c.Type == Queue && c.BrokerType != Kafka && c.BrokerType != RabbitMQ:
+		return Invalidf("BrokerType is %q: this server supports Kafka and RabbitMq", c.BrokerType)
+	case c.Kafka != nil && strings.Contains(c.Kafka.BootstrapServers, "@"):
+		return Invalidf("KafkaConnectionSettings.BootstrapServers has credentials: use the options sasl.username and sasl.password")
+	case strings.Contains(c.Authority, "PRIVATE KEY"):
+		return Invalidf("Authority has a private key: give only the CA certificate")
+	}
+	for i, text := range c.URLs {
+		if strings.ContainsAny(text, "@?#") {
+			return Invalidf("TopologyDiscoveryUrls[%d] has credentials or a query: use ApiKey or Certificate", i)
+		}
+	}
+	return nil
+}
+
+// Validate is like ValidateStorable, but also fails if a required setting is missing or malformed.
+// It accepts a connection string for an SQL provider that this server cannot connect to, since
+// clients may store such strings. String.Driver returns an error for them.
+func (c String) Validate() error {
+	if err := c.ValidateStorable(); err != nil {
+		return err
 	}
 	switch c.Type {
 	case Raven:
@@ -146,15 +166,10 @@ func (s RavenSettings) validate() error {
 		return Invalidf("TopologyDiscoveryUrls needs the URL of a node, such as https://db.example.com:8080")
 	}
 	for i, text := range s.URLs {
-		switch u, err := url.Parse(strings.TrimSpace(text)); {
-		case strings.ContainsAny(text, "@?#"):
-			return Invalidf("TopologyDiscoveryUrls[%d] has credentials or a query: use ApiKey or Certificate", i)
-		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		u, err := url.Parse(strings.TrimSpace(text))
+		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
 			return Invalidf("TopologyDiscoveryUrls[%d] is not a URL such as https://db.example.com:8080", i)
 		}
-	}
-	if strings.Contains(s.Authority, "PRIVATE KEY") {
-		return Invalidf("Authority has a private key: give only the CA certificate")
 	}
 	return nil
 }
@@ -177,12 +192,8 @@ func (s SQLSettings) validate() error {
 
 func (s QueueSettings) validate() error {
 	switch {
-	case s.BrokerType != Kafka && s.BrokerType != RabbitMQ:
-		return Invalidf("BrokerType is %q: this server supports Kafka and RabbitMq", s.BrokerType)
 	case s.BrokerType == Kafka && (s.Kafka == nil || strings.TrimSpace(s.Kafka.BootstrapServers) == ""):
 		return Invalidf("KafkaConnectionSettings.BootstrapServers is missing: give host:port, or several, separated by commas")
-	case s.Kafka != nil && strings.Contains(s.Kafka.BootstrapServers, "@"):
-		return Invalidf("KafkaConnectionSettings.BootstrapServers has credentials: use the options sasl.username and sasl.password")
 	case s.BrokerType == RabbitMQ && (s.RabbitMQ == nil || strings.TrimSpace(s.RabbitMQ.ConnectionString) == ""):
 		return Invalidf("RabbitMqConnectionSettings.ConnectionString is missing: give a URL such as amqps://user:password@mq.example.com/")
 	}

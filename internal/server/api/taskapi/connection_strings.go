@@ -28,7 +28,7 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Audit != nil && c.Validate() == nil { // the audit log must show where the data goes
+	if r.Audit != nil && c.ValidateStorable() == nil { // the audit log must show where the data goes
 		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Type=" + string(c.Type) + " Target=" +
 			strconv.Quote(web.Truncate(c.Location())))
 	}
@@ -85,11 +85,20 @@ func (h *handler) putConnectionString(r *web.Request) error {
 	if c == nil {
 		return &web.InvalidError{What: "the request body", Want: "a connection string with Name and Type"}
 	}
-	result, err := h.ongoing.PutConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, *c, r.Caller.May(access.Operate, ""))
+	// Programs for RavenDB store placeholders, and complete them later.
+	o := ongoing.ConnectionOptions{ByOperator: r.Caller.May(access.Operate, ""), AllowIncomplete: r.FromOfficialClient()}
+	result, err := h.ongoing.PutConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, *c, o)
 	if err != nil {
 		return err
 	}
-	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
+	var warnings []string
+	if err := c.Validate(); err != nil {
+		warnings = []string{"tasks cannot use this connection string yet: " + err.Error()}
+	}
+	return r.JSON(struct {
+		RaftCommandIndex uint64
+		Warnings         []string `json:",omitempty"`
+	}{result.Index, warnings})
 }
 
 // connectionUsage holds the information about a connection string that Rookery returns in addition

@@ -273,3 +273,37 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 		t.Errorf("the audit log does not contain the destination db:5432/dw: %.500s", log)
 	}
 }
+
+func TestOfficialClients_StoreIncompleteDefinitionsWithWarning(t *testing.T) {
+	t.Parallel()
+	n, attempts := startWithLeakyDestination(t)
+	official := []string{"Raven-Client-Version", "5.4.0"}
+	wantWarning := func(path, body, want string) apitest.Response {
+		t.Helper()
+		n.Want(400, "PUT", path, body)
+		resp := wantNoSecret(t, n.Want(200, "PUT", path, body, official...))
+		if got := fmt.Sprint(resp.Get(t, "Warnings", 0)); !strings.Contains(got, want) {
+			t.Errorf("%s: warning = %q, want %q in it", body, got, want)
+		}
+		return resp
+	}
+	for typ, settings := range map[string]string{
+		"Sql": `,"FactoryName":"Npgsql","ConnectionString":"hunter2"`, "Queue": `,"BrokerType":"Kafka"`,
+		"Olap": "", "Raven": "", "ElasticSearch": "",
+	} {
+		wantWarning(connectionStringsPath, `{"Name":"dw","Type":"`+typ+`"`+settings+`}`, "cannot use")
+		n.Want(400, "POST", connectionStringsPath+"/test?name=dw&type="+typ, "")
+	}
+	wantNoSecret(t, n.Want(200, "GET", connectionStringsPath, ""))
+	const exposed = `{"Name":"r","Type":"Raven","TopologyDiscoveryUrls":["http://u:hunter2@db"]}`
+	n.Want(400, "PUT", connectionStringsPath, exposed, official...)
+
+	const etlPath = "/databases/db1/admin/etl"
+	task := wantWarning(etlPath, strings.Replace(warehouseTask, "loadToOrders", "loadToBills", 1), `SqlTables has no "Bills"`)
+	n.Want(200, "GET", "/databases/db1/tasks", "")
+	n.Want(200, "PUT", fmt.Sprint(etlPath, "?id=", task.Get(t, "TaskId")), warehouseTask)
+	n.Want(200, "PUT", connectionStringsPath, warehouseConnection)
+	if got := <-attempts; !strings.HasPrefix(got, "Host=db") {
+		t.Errorf("the task first connected to %q, want the complete connection string", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
@@ -24,11 +25,16 @@ func (h *handler) putETL(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	changed, err := h.ongoing.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
+	o := ongoing.PutETLOptions{ID: id, RequestID: r.RaftRequestID()}
+	var warnings []string
+	if r.FromOfficialClient() { // Programs for RavenDB may declare tables later.
+		o.OnUndeclaredTarget = func(err error) { warnings = append(warnings, "the task cannot run yet: "+err.Error()) }
+	}
+	changed, err := h.ongoing.PutETL(r.HTTP.Context(), r.DBName, o, text)
 	if err != nil {
 		return err
 	}
-	return h.writeChangedTask(r, changed.ID, changed.Index)
+	return h.writeChangedTask(r, changed.ID, changed.Index, warnings...)
 }
 
 // resetETL restarts one transform of an ETL task, or all of them, at the point of the change feed

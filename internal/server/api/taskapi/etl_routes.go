@@ -21,7 +21,7 @@ func (h *handler) connectionStringRoutes() []web.Route {
 			Summary:   "Creates or replaces a connection string, without connecting.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"ConnectionString"},
-			Responses: changed,
+			Responses: []string{"200 {RaftCommandIndex: int, Warnings?: string[]}"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/connection-strings", Permission: access.AdminDatabase,
@@ -72,7 +72,7 @@ func (h *handler) etlRoutes() []web.Route {
 			Summary:   "Creates an ETL task, or replaces one. Each change gives it a new TaskId.",
 			Query:     []openapi.Param{{"id", "int", "the TaskId of the task to replace"}, web.RequestIDParam},
 			Bodies:    []string{"EtlDefinition"},
-			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", missing, "409 Failure"},
+			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null, Warnings?: string[]}", missing, "409 Failure"},
 		},
 		{
 			Method: "RESET", Path: "/databases/{db}/admin/etl", Permission: access.AdminDatabase,

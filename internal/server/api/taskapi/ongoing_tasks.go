@@ -263,7 +263,7 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 
 // writeChangedTask writes the response to a change of a task: its ID, the Raft index of the change,
 // and the node that owns the task, if any.
-func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64) error {
+func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64, warnings ...string) error {
 	clusterState, owner := h.server.Cluster().State(), ""
 	if d, ok := clusterState.Database(r.DBName); ok {
 		if def, ok := d.SubscriptionByID(id); ok {
@@ -278,5 +278,6 @@ func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64) error {
 		TaskID           uint64 `json:"TaskId"`
 		RaftCommandIndex uint64
 		ResponsibleNode  *string
-	}{id, raftIndex, web.NilIfEmpty(owner)})
+		Warnings         []string `json:",omitempty"`
+	}{id, raftIndex, web.NilIfEmpty(owner), warnings})
 }

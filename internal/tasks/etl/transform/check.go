@@ -124,7 +124,7 @@ func (t *Transformer) resolveTargets(info *scriptInfo) error {
 	}
 	for _, target := range info.targets {
 		if err := t.checkTarget(target.name); err != nil {
-			return t.errorAt(target.token, "%v", err)
+			return t.markUndeclared(target.name, t.errorAt(target.token, "%v", err))
 		}
 		if !slices.Contains(t.targets, target.name) {
 			t.targets = append(t.targets, target.name)
@@ -169,18 +169,31 @@ func (t *Transformer) checkTarget(name string) error {
 		return errorf("the name of the target is empty")
 	case len(name) > targetBytesMax || strings.ContainsFunc(name, unicode.IsControl):
 		return errorf("the name of a target must have at most %d bytes, and no control characters", targetBytesMax)
-	}
-	names, property := t.declaredTargets()
-	matches := func(declared string) bool { // A table name may be quoted and qualified with a schema.
-		unqualified := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
-		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(unqualified, name)
-	}
-	if property == "" || slices.ContainsFunc(names, matches) {
+	case t.isDeclared(name):
 		return nil
 	}
+	names, property := t.declaredTargets()
 	hint := didYouMean(name, names...)
 	if hint == "" {
 		hint = ": add it there"
 	}
 	return errorf("%s has no %q%s", property, name, hint)
+}
+
+// isDeclared reports whether the definition lists the target, or need not list it.
+func (t *Transformer) isDeclared(target string) bool {
+	names, property := t.declaredTargets()
+	return property == "" || slices.ContainsFunc(names, func(declared string) bool {
+		// A table name may be quoted and qualified with a schema.
+		unqualified := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
+		return strings.EqualFold(declared, target) || t.def.EtlType == connection.SQL && strings.EqualFold(unqualified, target)
+	})
+}
+
+// markUndeclared wraps err in an *UndeclaredTargetError unless the target is declared.
+func (t *Transformer) markUndeclared(target string, err error) error {
+	if t.isDeclared(target) {
+		return err
+	}
+	return &UndeclaredTargetError{err}
 }

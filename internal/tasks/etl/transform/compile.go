@@ -92,7 +92,8 @@ func (t *Transformer) prepareWithoutScript() error {
 	}
 	for _, name := range t.targets {
 		if err := t.checkTarget(name); err != nil {
-			return fmt.Errorf("without a script, documents go to the target with the name of their collection: %w", err)
+			return fmt.Errorf("without a script, documents go to the target with the name of their collection: %w",
+				t.markUndeclared(name, err))
 		}
 	}
 	return nil

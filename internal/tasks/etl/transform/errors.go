@@ -22,3 +22,8 @@ func (e *Error) Error() string {
 }
 
 func errorf(format string, args ...any) error { return &Error{Message: fmt.Sprintf(format, args...)} }
+
+// UndeclaredTargetError wraps the error of Compile for a target that the definition does not list.
+type UndeclaredTargetError struct{ error }
+
+func (e *UndeclaredTargetError) Unwrap() error { return e.error }
