@@ -219,3 +219,90 @@ func TestElasticsearch_SurvivesKilledOwner(t *testing.T) {
 		nodes.Batch(orderPutCommand("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
 	thirdparty.Await(t, "another node takes over", func() error { return index.checkContents("orders/1=4") })
 }
+
+// configure sends requests of the form "METHOD PATH [BODY]", in which $ is the name of the index.
+func (index searchIndex) configure(requests ...string) {
+	index.t.Helper()
+	for _, request := range requests {
+		method, rest, _ := strings.Cut(strings.ReplaceAll(request, "$", index.name), " ")
+		path, body, _ := strings.Cut(rest, " ")
+		must(index.t, index.request(method, path, body, nil))
+	}
+}
+
+// Each case configures the index before the task begins, and between its batches. A search for the
+// ID "1" in a text field would also match the document "kept/1".
+func TestElasticsearch_DeletesOutdatedEntriesWhereverTheyAre(t *testing.T) {
+	const alias = `PUT /$-000001 {"aliases":{"$":{"is_write_index":true}}}`
+	for name, c := range map[string]struct{ before, between []string }{
+		"dropped":                             {between: []string{"DELETE /$"}},
+		"rolled over":                         {[]string{alias}, []string{"POST /$/_rollover"}},
+		"rolled over without dynamic mapping": {[]string{alias}, []string{`POST /$/_rollover {"mappings":{"dynamic":false}}`}},
+		"rolled over with routing": {
+			[]string{`PUT /$-000001 {"settings":{"number_of_shards":3},"aliases":{"$":{"is_write_index":true,"index_routing":"r"}}}`},
+			[]string{"POST /$/_rollover"},
+		},
+		"default mapping": {before: []string{"POST /$/_bulk {\"index\":{}}\n{\"DocumentId\":\"1\"}\n"}},
+		"short keywords":  {before: []string{`PUT /$ {"mappings":{"properties":{"DocumentId":{"type":"keyword","ignore_above":3}}}}`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			index := newSearchIndex(t)
+			index.configure(c.before...)
+			d := index.newDestination()
+			send := func(changes ...load.Change) {
+				t.Helper()
+				must(t, renderAndLoad(t, d, load.Checkpoint{}, changes...))
+			}
+			long, longest := strings.Repeat("x", 300), strings.Repeat("y", 512)
+			many := slices.Repeat([]string{"0"}, 70)
+			for range 2 {
+				send(index.change("gone/1", "1", "2"), index.change(long, many...), index.change(longest, many...))
+				index.configure(c.between...)
+				send(index.change("kept/1", "3"), index.change("gone/2", "4"), index.change(long, "5", "6"))
+				send(index.change("1"), index.change("gone/1"), index.change("gone/2"), index.change(longest))
+				must(t, index.checkContents("kept/1=3 "+long+"=5 "+long+"=6"))
+			}
+		})
+	}
+}
+
+func TestElasticsearch_DeletesMoreThanOnePageAfterRollover(t *testing.T) {
+	index := newSearchIndex(t)
+	index.configure(`PUT /$-000001 {"aliases":{"$":{"is_write_index":true}}}`)
+	d := index.newDestination()
+	many := slices.Repeat([]string{"0"}, 5001)
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("a", many...), index.change("b", many...)))
+	index.configure("POST /$/_rollover")
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, index.change("a", "1"), index.change("b")))
+	must(t, index.checkContents("a=1"))
+}
+
+// The table maps a part of the report of Check to the requests that cause the fault.
+func TestElasticsearch_FaultOfIndexRefusesNoDocument(t *testing.T) {
+	for want, requests := range map[string][]string{
+		"without a write index": {`PUT /$-1 {"aliases":{"$":{}}}`, `PUT /$-2 {"aliases":{"$":{}}}`},
+		"set is_write_index":    {`PUT /$-1 {"aliases":{"$":{"is_write_index":false}}}`},
+		"data stream":           {`PUT /_index_template/$ {"index_patterns":["$"],"data_stream":{}}`, "PUT /_data_stream/$"},
+		"ingest pipeline":       {`PUT /$ {"settings":{"default_pipeline":"missing"}}`},
+		"requires routing":      {`PUT /$ {"mappings":{"_routing":{"required":true}}}`},
+		"append_only":           {`PUT /$ {"settings":{"index.append_only.enabled":true}}`},
+		"blocks.write":          {`PUT /$ {"settings":{"index.blocks.write":true}}`},
+		"000001 is closed": {
+			`PUT /$-000001 {"aliases":{"$":{"is_write_index":true}}}`, "POST /$/_rollover", "POST /$-000001/_close",
+		},
+		"closed": {"PUT /$", "POST /$/_close"},
+	} {
+		t.Run(want, func(t *testing.T) {
+			index := newSearchIndex(t)
+			index.configure(requests...)
+			d := index.newDestination()
+			if got := d.Check(t.Context()).Missing; !strings.Contains(fmt.Sprint(got), want) {
+				t.Errorf("Check reports %q, want %q", got, want)
+			}
+			err := renderAndLoad(t, d, load.Checkpoint{}, index.change("orders/1", "1"))
+			if err == nil || errors.As(err, new(*load.RefusedError)) {
+				t.Errorf("got %v, want a retryable error", err)
+			}
+		})
+	}
+}

@@ -2,11 +2,11 @@ package elasticsearch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -19,17 +19,14 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	r, refused := batch.(rendered), map[int]error{}
 	for _, name := range slices.Sorted(maps.Keys(r)) {
 		ops := r[name]
-		idField, err := d.prepareIndex(ctx, ops.index)
-		if err != nil {
+		if err := d.prepareIndex(ctx, ops.index); err != nil {
 			return err
 		}
 		if err := d.send(ctx, ops.index, ops.entries, refused); err != nil {
 			return err
 		}
-		for _, query := range ops.outdatedQueries(idField, refused) {
-			if err := d.deleteMatching(ctx, ops.index, query); err != nil {
-				return err
-			}
+		if err := d.deleteOutdated(ctx, ops, refused); err != nil {
+			return err
 		}
 	}
 	if len(refused) > 0 {
@@ -40,7 +37,7 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 
 // send writes or deletes entries, in as few requests as their size allows. Each item has the
 // external version d.version. With the version type external_gte, the server rejects an item only
-// if the stored entry has a higher version.
+// if the stored entry has a higher version. send sets appliedTo in each entry.
 //
 // If the server rejects an entry for its content, send adds the reason to the refused map, with
 // entry.change as the key. refused may be nil if all entries are deletes.
@@ -53,6 +50,12 @@ func (d *destination) send(ctx context.Context, idx index, entries []entry, refu
 			action = "delete"
 		}
 		body = jsondoc.AppendString(fmt.Appendf(body, `{"%s":{"version_type":"external_gte","version":%d,"_id":`, action, d.version), e.id)
+		if e.concreteIndex != "" {
+			body = jsondoc.AppendString(append(body, `,"_index":`...), e.concreteIndex)
+		}
+		if e.routing != "" {
+			body = jsondoc.AppendString(append(body, `,"routing":`...), e.routing)
+		}
 		if body = append(body, "}}\n"...); e.source != nil {
 			body = append(append(body, e.source...), '\n')
 		}
@@ -67,17 +70,19 @@ func (d *destination) send(ctx context.Context, idx index, entries []entry, refu
 }
 
 // sendBulk sends one bulk request, whose body encodes entries. An item with status 400 is the fault
-// of its document, and is added to the refused map, unless the item is a delete or the index is
-// closed. Any other failed item fails the whole load. If the request is too large, sendBulk returns
+// of its document, and is added to the refused map, unless the item is a delete or the index is at
+// fault. Any other failed item fails the whole load. If the request is too large, sendBulk returns
 // a *load.RefusedError that names no change, so that the task bisects the batch.
 func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entries []entry, refused map[int]error) error {
 	var response struct {
 		Items []map[string]struct {
+			Index  string `json:"_index"`
 			Status int
 			Error  *serverError
 		}
 	}
-	switch err := d.client.do(ctx, http.MethodPost, idx.path("/_bulk?filter_path=items.*.status,items.*.error"), body, &response); {
+	path := idx.path("/_bulk?filter_path=items.*._index,items.*.status,items.*.error")
+	switch err := d.client.do(ctx, http.MethodPost, path, body, &response); {
 	case httpStatus(err) == http.StatusRequestEntityTooLarge:
 		return &load.RefusedError{Err: err}
 	case err != nil:
@@ -89,7 +94,8 @@ func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entr
 		for _, result := range item {
 			switch {
 			case result.Error == nil:
-			case result.Status == http.StatusBadRequest && entries[i].source != nil && result.Error.Type != "index_closed_exception":
+				entries[i].appliedTo = result.Index
+			case result.Status == http.StatusBadRequest && entries[i].source != nil && !result.Error.isIndexFault():
 				refused[entries[i].change] = result.Error
 			case result.Status == http.StatusTooManyRequests:
 				return &load.BusyError{Err: result.Error}
@@ -104,38 +110,17 @@ func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entr
 	return nil
 }
 
-// deleteMatching deletes the entries that match a query. It does not use _delete_by_query, which
-// accepts no version.
-func (d *destination) deleteMatching(ctx context.Context, idx index, query object) error {
-	search := marshal(object{"query": query, "size": hitsMax, "_source": false, "track_total_hits": false})
-	for {
-		var refreshed struct {
-			Shards struct{ Failed int } `json:"_shards"`
-		}
-		// Refresh the index first, or the search could miss the entries of the previous batch.
-		if err := d.client.do(ctx, http.MethodPost, idx.path("/_refresh"), nil, &refreshed); err != nil {
-			return err
-		}
-		if refreshed.Shards.Failed > 0 {
-			return errors.New("index " + idx.name + " has shards that cannot be refreshed")
-		}
-		var found struct {
-			Hits struct {
-				Hits []struct {
-					ID string `json:"_id"`
-				}
-			}
-		}
-		if err := d.client.do(ctx, http.MethodPost,
-			idx.path("/_search?allow_partial_search_results=false&filter_path=hits.hits._id"), search, &found); err != nil {
-			return err
-		}
-		deletes := make([]entry, len(found.Hits.Hits))
-		for i, hit := range found.Hits.Hits {
-			deletes[i].id = hit.ID
-		}
-		if err := d.send(ctx, idx, deletes, nil); err != nil || len(deletes) < hitsMax {
-			return err
-		}
+// isIndexFault reports whether the error of an item with status 400 is caused by the state or the
+// settings of the index, so that any other entry would fail too.
+func (e *serverError) isIndexFault() bool {
+	switch e.Type {
+	case "index_closed_exception", "routing_missing_exception", "validation_exception":
+		return true
+	case "illegal_argument_exception":
+		// Documents cause this type too, for example with a term that is too long.
+		return strings.HasPrefix(e.Reason, "no write index is defined") ||
+			strings.HasPrefix(e.Reason, "only write ops with an op_type of create") ||
+			strings.HasPrefix(e.Reason, "pipeline with id")
 	}
+	return false
 }

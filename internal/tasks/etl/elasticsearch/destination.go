@@ -21,8 +21,6 @@ type destination struct {
 	indexes map[string]index
 
 	version int64 // external version of the last batch
-	// idFields caches the result of prepareIndex for each index that was prepared since Begin.
-	idFields map[string]string
 }
 
 // New is the load.Driver for Elasticsearch.
@@ -52,7 +50,7 @@ func New(o load.Options) (load.Destination, error) {
 }
 
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
-	d.version, d.idFields = max(d.version, d.options.Now().UnixMicro()), map[string]string{}
+	d.version = max(d.version, d.options.Now().UnixMicro())
 	_, err := d.fetchProduct(ctx)
 	return load.Resume{Guarantee: load.Idempotent}, err
 }
@@ -85,8 +83,11 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Reachable: true, Server: product, Guarantee: load.Idempotent}
 	for _, name := range slices.Sorted(maps.Keys(d.indexes)) {
 		idx := d.indexes[name]
-		_, err := d.findIDField(ctx, idx)
+		_, err := d.findIDFields(ctx, idx)
 		isMissing := httpStatus(err) == http.StatusNotFound
+		if err == nil {
+			err = d.checkWritable(ctx, idx)
+		}
 		if err != nil && !isMissing {
 			report.Missing = append(report.Missing, fmt.Sprintf("Index %s cannot be used: %v.", name, err))
 		}

@@ -139,6 +139,8 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 	for response, want := range map[string]string{
 		bulkResponse(400, "mapper_parsing_exception"):          "refused map[1:mapper_parsing_exception: no], loaded true",
 		bulkResponse(400, "index_closed_exception"):            "index orders: index_closed_exception: no",
+		bulkResponse(400, "routing_missing_exception"):         "index orders: routing_missing_exception: no",
+		bulkResponse(400, "illegal_argument_exception"):        "refused map[1:illegal_argument_exception: no], loaded true",
 		bulkResponse(429, "es_rejected_execution_exception"):   "busy for 0s",
 		bulkResponse(409, "version_conflict_engine_exception"): "index orders has a newer version of orders/2",
 		"413 ":                        "refused map[], loaded false",
@@ -165,7 +167,7 @@ func TestLoad_ClassifiesErrors(t *testing.T) {
 
 func TestCheck_ReportsMissingKeywordFieldAndPrivileges(t *testing.T) {
 	report := openDestination(t, startServer(t, map[string]string{
-		"/_field_caps":     `200 {"fields":{"Id":{"text":{}}}}`,
+		"/_field_caps":     `200 {"indices":["orders"],"fields":{"Id":{"text":{}}}}`,
 		"/_has_privileges": `200 {"index":{"log":{"index":true,"view_index_metadata":true},"orders":{"index":true,"view_index_metadata":true,"read":true}}}`,
 	})).Check(t.Context())
 	want := load.Report{Reachable: true, Server: "Elasticsearch 8.1.0", Guarantee: load.Idempotent, Missing: []string{

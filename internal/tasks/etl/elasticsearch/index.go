@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -39,55 +40,65 @@ func (d *destination) newIndex(name string) (index, error) {
 	return idx, nil
 }
 
-// prepareIndex creates an index, or the mapping of its ID property, if it is missing. It returns
-// the keyword field that holds document IDs.
-func (d *destination) prepareIndex(ctx context.Context, idx index) (string, error) {
-	if field, ok := d.idFields[idx.name]; ok {
-		return field, nil
-	}
+// prepareIndex creates an index, or the mapping of its ID property, if it is missing.
+func (d *destination) prepareIndex(ctx context.Context, idx index) error {
 	mapping := object{"properties": object{idx.idProperty: object{"type": "keyword"}}}
-	field, err := d.findIDField(ctx, idx)
+	fields, err := d.findIDFields(ctx, idx)
 	switch {
 	case httpStatus(err) == http.StatusNotFound:
 		err = d.client.do(ctx, http.MethodPut, idx.path(""), marshal(object{"mappings": mapping}), nil)
 		// another transform has just created it
 		if serverErr, ok := errors.AsType[*serverError](err); ok && serverErr.Type == "resource_already_exists_exception" {
-			field, err = d.findIDField(ctx, idx)
+			_, err = d.findIDFields(ctx, idx)
 		}
-	case err == nil && field == "":
+	case err == nil && len(fields.indexesByField) == 0:
 		err = d.client.do(ctx, http.MethodPut, idx.path("/_mapping"), marshal(mapping), nil)
 	}
 	if err != nil {
-		return "", fmt.Errorf("index %s: %w", idx.name, err)
+		return fmt.Errorf("index %s: %w", idx.name, err)
 	}
-	d.idFields[idx.name] = cmp.Or(field, idx.idProperty)
-	return d.idFields[idx.name], nil
+	return nil
 }
 
-// findIDField returns the field in which a document ID can be searched for exactly, which must have
-// the type keyword. That is the ID property itself or its subfield ".keyword". It returns "" if the
-// index does not have the property yet.
-func (d *destination) findIDField(ctx context.Context, idx index) (string, error) {
+// idFields describes where the concrete indexes behind a name hold document IDs.
+type idFields struct {
+	indexCount int
+	// indexesByField lists the concrete indexes by the field in which a document ID can be searched
+	// for exactly. It omits the indexes that do not map the ID property.
+	indexesByField map[string][]string
+}
+
+// findIDFields finds the keyword field of each concrete index that holds document IDs. That is the
+// ID property itself or its subfield ".keyword".
+func (d *destination) findIDFields(ctx context.Context, idx index) (idFields, error) {
 	var response struct {
-		Fields map[string]map[string]struct{}
+		Indices []string
+		// The keys are a field and its type. Indices is nil if all indexes have that type.
+		Fields map[string]map[string]struct{ Indices []string }
 	}
 	subfield := idx.idProperty + ".keyword"
-	if err := d.client.do(ctx, http.MethodGet, idx.path("/_field_caps?fields="+url.QueryEscape(idx.idProperty+","+subfield)),
-		nil, &response); err != nil {
-		return "", err
+	path := idx.path("/_field_caps?include_unmapped=true&fields=" + url.QueryEscape(idx.idProperty+","+subfield))
+	if err := d.client.do(ctx, http.MethodGet, path, nil, &response); err != nil {
+		return idFields{}, err
 	}
-	for _, field := range []string{idx.idProperty, subfield} {
-		if _, ok := response.Fields[field]["keyword"]; ok {
-			return field, nil
+	fields := idFields{indexCount: len(response.Indices), indexesByField: map[string][]string{}}
+	for _, name := range response.Indices {
+		hasType := func(field, fieldType string) bool {
+			found, ok := response.Fields[field][fieldType]
+			return ok && (found.Indices == nil || slices.Contains(found.Indices, name))
 		}
+		field := idx.idProperty
+		switch {
+		case len(response.Fields[field]) == 0, hasType(field, "unmapped"):
+			continue
+		case hasType(field, "keyword"):
+		case hasType(subfield, "keyword"):
+			field = subfield
+		case !idx.insertOnly: // the entries of an insert-only index are never looked up
+			return idFields{}, fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: "+
+				"choose another DocumentIdProperty", field)
+		}
+		fields.indexesByField[field] = append(fields.indexesByField[field], name)
 	}
-	switch {
-	case len(response.Fields[idx.idProperty]) == 0:
-		return "", nil
-	case idx.insertOnly:
-		// the type does not matter, because the entries of an insert-only index are never looked up
-		return idx.idProperty, nil
-	}
-	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty",
-		idx.idProperty)
+	return fields, nil
 }

@@ -13,6 +13,9 @@ const (
 	// hitsMax is the server's default limit for search results. This package also applies it to the
 	// lists of IDs in a query, for which servers have a similar limit.
 	hitsMax = 10_000
+	// probedEntries is the number of entries per document that deleteByEntryID tries first. It is
+	// more than one because a rejected entry leaves a gap in the numbers.
+	probedEntries = 16
 	// reasonBytesMax limits the server's reason that an error quotes.
 	reasonBytesMax = 500
 	// requestTimeout is longer than the minute that a server waits for a shard.

@@ -29,6 +29,11 @@ type entry struct {
 	change int // position of its change in Batch.Changes
 	id     string
 	source []byte // the entry's JSON, which Elasticsearch calls _source; nil for a delete
+	// concreteIndex and routing, if set, locate an entry to delete.
+	concreteIndex, routing string
+	// appliedTo is the concrete index in which the server has executed the item. It is empty until
+	// the item is sent.
+	appliedTo string
 }
 
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
@@ -117,37 +122,6 @@ func entryID(documentID, changeVector string, n int) string {
 	return id
 }
 
-// outdatedQueries returns queries for the entries that the replaced documents produced earlier but
-// no longer produce. Each query matches the entries whose idField holds one of the documents' IDs,
-// except for the entries of this batch. Refused changes are skipped, and keep their earlier
-// entries. A document is never split across queries.
-func (o *indexOps) outdatedQueries(idField string, refused map[int]error) (queries []object) {
-	entryIDs := map[int][]string{}
-	for _, e := range o.entries {
-		entryIDs[e.change] = append(entryIDs[e.change], e.id)
-	}
-	documents, keptEntries := []string{}, []string{}
-	flush := func() {
-		if len(documents) > 0 {
-			queries = append(queries, object{
-				"bool": object{"filter": object{"terms": object{idField: documents}}, "must_not": object{"ids": object{"values": keptEntries}}},
-			})
-		}
-		documents, keptEntries = []string{}, []string{}
-	}
-	for _, i := range slices.Sorted(maps.Keys(o.replacedDocumentIDs)) {
-		if refused[i] != nil {
-			continue
-		}
-		if len(documents) == hitsMax || len(keptEntries)+len(entryIDs[i]) > hitsMax {
-			flush()
-		}
-		documents, keptEntries = append(documents, o.replacedDocumentIDs[i]), append(keptEntries, entryIDs[i]...)
-	}
-	flush()
-	return queries
-}
-
 func (r rendered) Steps() []load.Step {
 	var steps []load.Step
 	for _, name := range slices.Sorted(maps.Keys(r)) {
@@ -155,7 +129,8 @@ func (r rendered) Steps() []load.Step {
 		for _, e := range ops.entries {
 			steps = append(steps, load.Step{Action: "index", Target: name, Headers: map[string]string{"_id": e.id}, Text: string(e.source)})
 		}
-		for _, query := range ops.outdatedQueries(ops.idProperty, nil) {
+		fields := idFields{indexesByField: map[string][]string{ops.idProperty: nil}}
+		for _, query := range outdatedQueries(ops.replacedDocuments(nil), fields) {
 			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": query}))})
 		}
 	}

@@ -1,0 +1,256 @@
+package elasticsearch
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+)
+
+// replacedDocument is a document whose entries must be deleted, except for the current ones, which
+// the batch has written.
+type replacedDocument struct {
+	id      string
+	current []entry
+}
+
+// replacedDocuments omits refused changes, which keep their earlier entries.
+func (o *indexOps) replacedDocuments(refused map[int]error) (docs []replacedDocument) {
+	entries := map[int][]entry{}
+	for _, e := range o.entries {
+		entries[e.change] = append(entries[e.change], e)
+	}
+	for _, i := range slices.Sorted(maps.Keys(o.replacedDocumentIDs)) {
+		if refused[i] == nil {
+			docs = append(docs, replacedDocument{id: o.replacedDocumentIDs[i], current: entries[i]})
+		}
+	}
+	return docs
+}
+
+// outdatedQueries returns queries for the entries that docs produced earlier but no longer produce.
+// That includes the copy of a current entry in an index that an alias has rolled over from. A
+// document is never split across queries.
+func outdatedQueries(docs []replacedDocument, fields idFields) (queries []object) {
+	for len(docs) > 0 {
+		var ids []string
+		keptByIndex := map[string][]string{}
+		keptCount := 0
+		for _, doc := range docs {
+			keptCount += len(doc.current)
+			if len(ids) == hitsMax || len(ids) > 0 && keptCount > hitsMax {
+				break
+			}
+			ids = append(ids, doc.id)
+			for _, e := range doc.current {
+				keptByIndex[e.appliedTo] = append(keptByIndex[e.appliedTo], e.id)
+			}
+		}
+		docs = docs[len(ids):]
+
+		var kept []object
+		for _, name := range slices.Sorted(maps.Keys(keptByIndex)) {
+			query := idsQuery(keptByIndex[name])
+			if name != "" {
+				query = inIndexes(query, name)
+			}
+			kept = append(kept, query)
+		}
+		ofDocuments := fields.query(func(field string) object { return object{"terms": object{field: ids}} })
+		queries = append(queries, object{"bool": object{"filter": ofDocuments, "must_not": anyOf(kept)}})
+	}
+	return queries
+}
+
+// query returns a query that applies a condition to the ID field of each concrete index. The field
+// of one index must not be searched in another, where it may be text: the ID "1" would then match
+// the entries of "orders/1".
+func (f idFields) query(condition func(field string) object) object {
+	var queries []object
+	for _, field := range slices.Sorted(maps.Keys(f.indexesByField)) {
+		queries = append(queries, inIndexes(condition(field), f.indexesByField[field]...))
+	}
+	return anyOf(queries)
+}
+
+func idsQuery(ids []string) object { return object{"ids": object{"values": ids}} }
+
+// inIndexes restricts a query to the named concrete indexes, if there are any.
+func inIndexes(query object, names ...string) object {
+	if len(names) == 0 {
+		return query
+	}
+	return object{"bool": object{"filter": []object{{"terms": object{"_index": names}}, query}}}
+}
+
+func anyOf(queries []object) object {
+	switch len(queries) {
+	case 0:
+		return idsQuery([]string{}) // matches nothing, whereas an empty "should" matches everything
+	case 1:
+		return queries[0]
+	}
+	return object{"bool": object{"should": queries}}
+}
+
+// deleter deletes outdated entries from one index or alias. It does not use _delete_by_query, which
+// accepts no version.
+type deleter struct {
+	*destination
+	index  index
+	fields idFields
+}
+
+// hit is an entry that a search has found.
+type hit struct {
+	Index   string `json:"_index"`
+	ID      string `json:"_id"`
+	Routing string `json:"_routing"`
+}
+
+// deleteOutdated deletes the entries that the documents of ops no longer produce. The current
+// entries must have been sent.
+func (d *destination) deleteOutdated(ctx context.Context, ops *indexOps, refused map[int]error) error {
+	docs := ops.replacedDocuments(refused)
+	if len(docs) == 0 {
+		return nil
+	}
+	// Read the mapping again, because the bulk request may have created an index or its ID field.
+	fields, err := d.findIDFields(ctx, ops.index)
+	if err != nil {
+		return fmt.Errorf("index %s: %w", ops.name, err)
+	}
+	del := deleter{destination: d, index: ops.index, fields: fields}
+	for _, query := range outdatedQueries(docs, fields) {
+		if err := del.deleteMatching(ctx, query); err != nil {
+			return err
+		}
+	}
+	// The queries miss entries whose document ID is not indexed. For example, the server's default
+	// mapping ignores keywords of more than 256 characters. Most indexes have no such entry.
+	hasID := fields.query(func(field string) object { return object{"exists": object{"field": field}} })
+	unindexed, err := del.search(ctx, object{"bool": object{"must_not": hasID}}, 1)
+	if err != nil || len(unindexed) == 0 {
+		return err
+	}
+	return del.deleteByEntryID(ctx, docs, 0, probedEntries)
+}
+
+// deleteMatching deletes the entries that match a query.
+func (d deleter) deleteMatching(ctx context.Context, query object) error {
+	var previous []hit
+	for {
+		// Refresh the index first, or the search could miss the entries of the previous batch.
+		if err := d.refresh(ctx); err != nil {
+			return err
+		}
+		hits, err := d.search(ctx, query, hitsMax)
+		if err != nil {
+			return err
+		}
+		if err := d.deleteHits(ctx, hits); err != nil || len(hits) < hitsMax {
+			return err
+		}
+		if slices.Equal(hits, previous) {
+			return fmt.Errorf("index %s still returns entries that were deleted", d.index.name)
+		}
+		previous = hits
+	}
+}
+
+// deleteByEntryID deletes outdated entries without relying on the mapping. It looks up the entries
+// of docs with the numbers [from, to), and continues with [to, 2*to) for the documents that have
+// any. It deletes the higher range first, so that a repeated batch finds what a failure has left.
+func (d deleter) deleteByEntryID(ctx context.Context, docs []replacedDocument, from, to int) error {
+	if len(docs) == 0 {
+		return nil
+	}
+	var ids []string
+	for _, doc := range docs {
+		for n := from; n < to; n++ {
+			ids = append(ids, entryID(doc.id, "", n))
+		}
+	}
+	hitsByID, err := d.lookUp(ctx, ids)
+	if err != nil {
+		return err
+	}
+	var remaining []replacedDocument
+	var outdated []hit
+	for _, doc := range docs {
+		found := false
+		for n := from; n < to; n++ {
+			for _, h := range hitsByID[entryID(doc.id, "", n)] {
+				found = true
+				if n >= len(doc.current) || h.Index != doc.current[n].appliedTo {
+					outdated = append(outdated, h)
+				}
+			}
+		}
+		if found {
+			remaining = append(remaining, doc)
+		}
+	}
+	if err := d.deleteByEntryID(ctx, remaining, to, 2*to); err != nil {
+		return err
+	}
+	return d.deleteHits(ctx, outdated)
+}
+
+// lookUp returns the entries with the given IDs. An ID can occur once in each concrete index.
+func (d deleter) lookUp(ctx context.Context, ids []string) (map[string][]hit, error) {
+	hitsByID := map[string][]hit{}
+	for chunk := range slices.Chunk(ids, max(hitsMax/max(d.fields.indexCount, 1), 1)) {
+		hits, err := d.search(ctx, idsQuery(chunk), hitsMax)
+		if err != nil {
+			return nil, err
+		}
+		for _, h := range hits {
+			hitsByID[h.ID] = append(hitsByID[h.ID], h)
+		}
+	}
+	return hitsByID, nil
+}
+
+// deleteHits deletes each hit in its own concrete index. It names that index only if there are
+// several, because the account may have privileges on the alias alone.
+func (d deleter) deleteHits(ctx context.Context, hits []hit) error {
+	deletes := make([]entry, len(hits))
+	for i, h := range hits {
+		deletes[i] = entry{id: h.ID, routing: h.Routing}
+		if d.fields.indexCount > 1 {
+			deletes[i].concreteIndex = h.Index
+		}
+	}
+	if err := d.send(ctx, d.index, deletes, nil); err != nil {
+		return err
+	}
+	for i, h := range hits {
+		if deletes[i].appliedTo != h.Index {
+			return fmt.Errorf("alias %s moved to another index during a batch", d.index.name)
+		}
+	}
+	return nil
+}
+
+func (d deleter) refresh(ctx context.Context) error {
+	var response struct {
+		Shards struct{ Failed int } `json:"_shards"`
+	}
+	if err := d.client.do(ctx, http.MethodPost, d.index.path("/_refresh"), nil, &response); err != nil {
+		return err
+	}
+	if response.Shards.Failed > 0 {
+		return fmt.Errorf("index %s has shards that cannot be refreshed", d.index.name)
+	}
+	return nil
+}
+
+func (d deleter) search(ctx context.Context, query object, limit int) ([]hit, error) {
+	const path = "/_search?allow_partial_search_results=false&filter_path=hits.hits._index,hits.hits._id,hits.hits._routing"
+	body := marshal(object{"query": query, "size": limit, "_source": false, "track_total_hits": false})
+	var response struct{ Hits struct{ Hits []hit } }
+	err := d.client.do(ctx, http.MethodPost, d.index.path(path), body, &response)
+	return response.Hits.Hits, err
+}
