@@ -4,6 +4,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"testing"
 
@@ -114,4 +115,25 @@ func TestSFTP_ConformsOnServerWithoutFsync(t *testing.T) {
 		t.Helper()
 		return openTarget(t, testOptions(), startPasswordServer(t, new(atomic.Int32)))
 	})
+}
+
+func TestSFTP_FilesArePrivateUnlessTheyFollowTheUmask(t *testing.T) {
+	dest := startPasswordServer(t, new(atomic.Int32))
+	dir := t.TempDir()
+	dest.SFTP.RemoteFolderName = dir
+	mode := func(name string) os.FileMode {
+		info, err := os.Stat(dir + "/" + name)
+		must(t, err)
+		return info.Mode()
+	}
+	for followUmask, perm := range map[bool]os.FileMode{false: 0o600, true: 0o644} {
+		opts := testOptions()
+		opts.FollowUmask = followUmask
+		name, model := randomName(), randomName()
+		must(t, os.WriteFile(dir+"/"+model, nil, perm))
+		must(t, putBytes(t, openTarget(t, opts, dest), name, nil))
+		if got, want := mode(name), mode(model); got != want {
+			t.Errorf("with FollowUmask %v, the mode is %v, want %v", followUmask, got, want)
+		}
+	}
 }

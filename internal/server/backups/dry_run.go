@@ -71,7 +71,7 @@ func (s *Service) Test(ctx context.Context, database string, task backupdef.Task
 	for i, dest := range def.Enabled() {
 		wg.Go(func() {
 			result.Targets[i] = TargetTestResult{
-				Target: string(dest.Kind()), Location: dest.Location(), Error: errorText(s.testTarget(ctx, dest)),
+				Target: string(dest.Kind()), Location: dest.Location(), Error: errorText(s.testTarget(ctx, dest, def.ObjectLockFor.Duration())),
 			}
 		})
 	}
@@ -97,8 +97,8 @@ func (s *Service) testSchedule(property string, text *string, zone *time.Locatio
 
 // testTarget performs each operation that a backup needs on a target: it writes a file, reads it
 // back and lists it. Backups do not need the permission to delete, so a failure to remove the file
-// is ignored.
-func (s *Service) testTarget(ctx context.Context, dest objstore.Destination) error {
+// is ignored. If lockFor is positive, the target must also confirm that it locks files.
+func (s *Service) testTarget(ctx context.Context, dest objstore.Destination, lockFor time.Duration) error {
 	if dest.Local != nil {
 		if err := s.taskConfig.CheckTargets(objstore.Settings{Local: dest.Local}); err != nil {
 			return err
@@ -127,6 +127,11 @@ func (s *Service) testTarget(ctx context.Context, dest objstore.Destination) err
 	for _, err := range target.List(ctx, name) {
 		if err != nil {
 			return fmt.Errorf("a file was written, but files cannot be listed: %w", err)
+		}
+	}
+	if lockFor > 0 {
+		if err := target.CheckLocking(ctx); err != nil {
+			return fmt.Errorf("a file was written, but object lock is not confirmed: %w", err)
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ var backupProblemNames = map[gossip.ProblemKind]string{
 	toProblemKind(schedule.Failed): "a failed backup", toProblemKind(schedule.DrillFailed): "a failed restore drill",
 	toProblemKind(schedule.VerifyFailed): "a failed backup verification",
 	toProblemKind(schedule.Unprotected):  "unprotected writes", toProblemKind(schedule.Gap): "a gap in the backup log",
+	toProblemKind(schedule.NotLocked): "backups without a confirmed object lock",
 }
 
 // toProblemKind returns the kind of node problem that corresponds to a backup warning. The monitor

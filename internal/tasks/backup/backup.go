@@ -132,6 +132,7 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 		if up.targetListing, err = r.Runner.listTarget(ctx, up.destination, timeline); err != nil {
 			return err
 		}
+		r.checkLocking(ctx, up)
 		diverges := r.contradictsDatabase(up.targetListing)
 		if err = r.checkOpen(); err == nil && !shipping {
 			diverges, err = r.hasDiverged(ctx, up.destination, up.targetListing)
@@ -148,6 +149,21 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 		}
 	}
 	return timeline
+}
+
+// checkLocking records whether a target enforces the task's object locks. If it does not, the
+// backup continues, because a backup without a lock is better than none.
+func (r *backupRun) checkLocking(ctx context.Context, up *targetUpload) {
+	if r.config.LockFor == 0 {
+		return
+	}
+	switch err := up.target.CheckLocking(ctx); {
+	case err == nil:
+		up.lockError.Store(new(""))
+	case ctx.Err() == nil:
+		up.lockError.Store(new(err.Error()))
+		r.opts.Logger.Warn("backup target does not confirm object lock", "target", up.Location(), "err", err)
+	}
 }
 
 // readEtag records the database's last etag. If it cannot be read, the backup fails in all targets.

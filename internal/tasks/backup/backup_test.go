@@ -522,3 +522,18 @@ func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {
 		}
 	})
 }
+
+func TestBackup_ReportsTargetWithoutObjectLock(t *testing.T) {
+	skipIfShort(t)
+	withFixture(t, 9, 1, func(f *fixture) {
+		f.config.LockFor = time.Hour
+		f.start()
+		for want, err := range map[string]error{"no locks": errors.New("no locks"), "": nil} {
+			f.targets[0].SetLockingError(err)
+			f.backUp(true)
+			if got := *f.runner.Status().Targets[0].LockError; got != want {
+				f.t.Errorf("LockError = %q, want %q", got, want)
+			}
+		}
+	})
+}

@@ -18,7 +18,8 @@ import (
 // destination is one target of the task, together with the Runner's state for it.
 type destination struct {
 	objstore.Destination
-	holdName  string // name of the hold that retains journals or tombstones for this target
+	holdName  string                 // name of the hold that retains journals or tombstones for this target
+	lockError atomic.Pointer[string] // see TargetStatus.LockError
 	sentBytes atomic.Int64
 
 	openMu       ctxMutex // guards openedTarget

@@ -159,6 +159,10 @@ func (r *Runner) Status() Status {
 			Error: state.Error, SentBytes: d.sentBytes.Load(),
 			LastDrill: state.LastDrill, LastProven: state.LastProven, LastVerification: state.LastVerification, Damaged: state.damagedNames(),
 		}
+		target.LockError = new("")
+		if r.config.LockFor > 0 {
+			target.LockError = d.lockError.Load()
+		}
 		if r.config.Continuous {
 			target.Log = r.logStatus(d, last, now)
 		}

@@ -102,6 +102,10 @@ type TargetStatus struct {
 	Error           *Failure `json:",omitempty"` // set if the last backup failed
 	SentBytes       int64    // since the Runner was created
 
+	// LockError is why the target did not confirm object locks before the last backup. It is empty
+	// if the target did or the task needs none, and nil if this Runner has not checked yet.
+	LockError *string `json:",omitempty"`
+
 	Log *LogStatus `json:",omitempty"` // nil unless the task is continuous
 
 	LastDrill *Drill `json:",omitempty"`

@@ -202,3 +202,8 @@ func (t *watchdogTarget) Remove(ctx context.Context, name string) error {
 func (t *watchdogTarget) Sweep(ctx context.Context, before time.Time) error {
 	return t.runCall(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.Sweep(ctx, before) })
 }
+
+// CheckLocking checks for object locks, under the watchdog.
+func (t *watchdogTarget) CheckLocking(ctx context.Context) error {
+	return t.runCall(ctx, func(ctx context.Context, _ *watchdog) error { return t.Target.CheckLocking(ctx) })
+}

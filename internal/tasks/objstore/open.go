@@ -31,11 +31,16 @@ type Options struct {
 	// PartBytes is the part size of large uploads. 0 means PartBytesDefault. S3 requires at least 5
 	// MiB.
 	PartBytes int64
+	// FollowUmask leaves the permissions of new files in local folders and on SFTP servers to the
+	// umask. By default only their owner has access.
+	FollowUmask bool
 }
 
 // Check rejects a destination that is invalid or that this node does not allow. It runs no script
 // and makes no connection.
-func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.checkAllowed(d)) }
+func (o Options) Check(d Destination) error {
+	return cmp.Or(d.validate(), o.checkAllowed(d), d.checkHostKey())
+}
 
 func (o Options) checkAllowed(d Destination) error {
 	switch script := d.script(); {
@@ -85,7 +90,11 @@ func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 		if err != nil {
 			return nil, err
 		}
-		return NewFolder(cmp.Or(o.FS, vfs.OS()), filepath.Join(dir, d.Subfolder)), nil
+		fsys := cmp.Or(o.FS, vfs.OS())
+		if o.FollowUmask && fsys == vfs.OS() {
+			fsys = umaskFS{fsys}
+		}
+		return NewFolder(fsys, filepath.Join(dir, d.Subfolder)), nil
 	case o.Connect == nil:
 		return nil, Invalidf("%s cannot be opened: this program was built without remote backup targets", d)
 	}

@@ -89,6 +89,10 @@ func (t retryingTarget) Sweep(ctx context.Context, before time.Time) error {
 	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.Sweep(ctx, before) })
 }
 
+func (t retryingTarget) CheckLocking(ctx context.Context) error {
+	return t.backoff.Do(ctx, t.Location(), func() error { return t.Target.CheckLocking(ctx) })
+}
+
 func (t retryingTarget) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		seen := map[string]bool{}

@@ -28,6 +28,7 @@ type Session struct {
 	Backoff      Backoff
 	StallTimeout time.Duration
 	PartBytes    int64
+	FollowUmask  bool
 
 	// configured is the destination as the backup definition gives it, without the values from its
 	// secret and its Script. Each renewal starts from it.
@@ -54,6 +55,7 @@ type credentials struct {
 func newSession(ctx context.Context, o Options, d Destination) (*Session, error) {
 	sess := &Session{
 		Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, configured: d, secrets: o.Secrets, sem: make(chan struct{}, 1),
+		FollowUmask: o.FollowUmask,
 	}
 	sess.StallTimeout, sess.PartBytes = cmp.Or(o.StallTimeout, StallTimeoutDefault), cmp.Or(o.PartBytes, PartBytesDefault)
 	var err error

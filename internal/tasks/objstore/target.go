@@ -35,6 +35,10 @@ type Target interface {
 	// Sweep deletes the remains of uploads that began before the given time and never finished, for
 	// example because of a crash. List does not show these.
 	Sweep(ctx context.Context, before time.Time) error
+	// CheckLocking returns an error unless the bucket or container confirms that it enforces object
+	// locks. A successful Put proves nothing, because some servers ignore the lock. The kinds of
+	// targets that ignore keepUntil return nil.
+	CheckLocking(ctx context.Context) error
 	// Location returns a human-readable location without secrets, such as "s3://bucket/folder".
 	Location() string
 	// Close closes the connections. No other call may be in progress.

@@ -3,6 +3,7 @@ package objstore
 import (
 	"cmp"
 	"encoding/base64"
+	"errors"
 	"net/url"
 	"strings"
 	"time"
@@ -15,11 +16,24 @@ const secretPrefix = "backup/"
 
 // Validate rejects invalid settings. Settings that a script may supply are checked when the target
 // is opened.
-func (d Destination) Validate() error {
-	err := d.validate()
-	if err == nil && d.SFTP != nil && d.script() == nil && d.SFTP.HostKeyFingerprint == "" {
-		return Invalidf("SftpSettings.HostKeyFingerprint is required, so that backups go to no other server. " +
-			"Test the target to see it, or run on the SFTP server: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
+func (d Destination) Validate() error { return cmp.Or(d.validate(), d.checkHostKey()) }
+
+var errMissingHostKey = Invalidf("SftpSettings.HostKeyFingerprint is required, so that files go to no other server. " +
+	"Test the target to see it, or run on the SFTP server: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub")
+
+func (d Destination) checkHostKey() error {
+	if d.SFTP != nil && d.script() == nil && d.SFTP.HostKeyFingerprint == "" {
+		return errMissingHostKey
+	}
+	return nil
+}
+
+// IgnoreMissingHostKey returns err, or nil if err reports SFTP settings without a host key, which
+// validation checks last. Such a target can be tested: it sends no credentials, and each call
+// returns an error that shows the server's key.
+func IgnoreMissingHostKey(err error) error {
+	if errors.Is(err, errMissingHostKey) {
+		return nil
 	}
 	return err
 }

@@ -96,6 +96,7 @@ type Target struct {
 	// LogFailsSince is when log shipping began to fail, or zero if it is not failing.
 	LogFailsSince time.Time `json:",omitzero"`
 	VerifyError   string    `json:",omitempty"`
+	LockError     string    `json:",omitempty"` // why object locks are not confirmed
 	SentBytes     int64     `json:",omitempty"`
 	Error         string    `json:",omitempty"` // error of the last backup, or else of the log
 
@@ -290,6 +291,9 @@ func (t *Target) mergeTargetStatus(reported backup.TargetStatus) {
 	t.Target = reported.Target
 	t.Location = truncate(reported.Location)
 	t.SentBytes = reported.SentBytes
+	if reported.LockError != nil {
+		t.LockError = truncate(*reported.LockError)
+	}
 	t.LastProven = maxTime(t.LastProven, reported.LastProven)
 	if !BackupTime(reported.LastFull).Before(BackupTime(t.LastFull)) {
 		t.LastFull = reported.LastFull

@@ -17,6 +17,7 @@ type WarningKind string
 //   - VerifyFailed: a target has damaged or missing files, or could not be verified.
 //   - Unprotected: a target of a continuous task lags by at least unprotectedTimeMax.
 //   - Gap: the log in a target omits a range of time, which is still growing or ended recently.
+//   - NotLocked: the task has ObjectLockFor, and a target does not confirm that it locks files.
 //
 // Package backups adds the other kinds:
 //   - NotRunning: an enabled task has no owner, or an enabled backup definition in the database
@@ -30,12 +31,13 @@ const (
 	Unprotected  WarningKind = "Unprotected"
 	NotRunning   WarningKind = "NotRunning"
 	Gap          WarningKind = "Gap"
+	NotLocked    WarningKind = "NotLocked"
 	NoSchedule   WarningKind = "NoSchedule"
 	NotProven    WarningKind = "NotProven"
 )
 
 // kindsBySeverity lists the kinds of warnings, worst first.
-var kindsBySeverity = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
+var kindsBySeverity = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NotLocked, NoSchedule, NotProven}
 
 // Warning is a problem with backups that an operator should investigate.
 type Warning struct {
@@ -81,6 +83,9 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 		if t.UnprotectedFor >= unprotectedTimeMax {
 			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second),
 				t.Location, cmp.Or(t.Error, s.lagHint()))
+		}
+		if t.LockError != "" {
+			add(NotLocked, "object lock is not confirmed in %s: %s", t.Location, t.LockError)
 		}
 		switch n := len(t.Gaps); {
 		case n == 0:

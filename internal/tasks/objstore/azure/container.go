@@ -187,6 +187,27 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 // sooner.
 func (*Container) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
 
+// CheckLocking checks that the container has version-level immutability.
+//
+// A SAS token for a container cannot read that property. CheckLocking accepts this refusal from
+// Azure's own service, which rejects an upload whose lock it cannot enforce.
+func (c *Container) CheckLocking(ctx context.Context) error {
+	enabled := false
+	err := c.do(ctx, "read", "", func(client *container.Client) error {
+		properties, err := client.GetProperties(ctx, nil)
+		enabled = properties.IsImmutableStorageWithVersioningEnabled != nil && *properties.IsImmutableStorageWithVersioningEnabled
+		return err
+	})
+	if _, refused := errors.AsType[*objstore.RefusedError](err); refused && c.session.Destination.Azure.CustomServerURL == "" {
+		return nil
+	}
+	if err == nil && !enabled {
+		return objstore.Invalidf("the container does not lock files. " +
+			"Enable version-level immutability on it, or remove ObjectLockFor from the task")
+	}
+	return err
+}
+
 // Location returns the azure:// URL of the folder.
 func (c *Container) Location() string { return c.session.Destination.Location() }
 

@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -166,6 +167,27 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 	}
 	if _, missing := errors.AsType[*objstore.MissingError](err); missing {
 		return nil
+	}
+	return err
+}
+
+// CheckLocking reads the bucket's Object Lock configuration. The headers of an object are no
+// evidence: a server without locks may store and return them like any other metadata.
+func (b *Bucket) CheckLocking(ctx context.Context) error {
+	var status string
+	err := b.do(ctx, "check object lock", "", func(c *minio.Core) (err error) {
+		status, _, _, _, err = c.GetObjectLockConfig(ctx, b.bucketName)
+		// A server that does not know the request may respond with a listing, or with no XML.
+		_, isOtherDocument := errors.AsType[xml.UnmarshalError](err)
+		code := minio.ToErrorResponse(err).Code
+		if isOtherDocument || err == io.EOF || //nolint:errorlint // a wrapped EOF is a lost connection
+			code == "ObjectLockConfigurationNotFoundError" || code == "NotImplemented" {
+			return nil
+		}
+		return err
+	})
+	if err == nil && status != "Enabled" {
+		return objstore.Invalidf("the bucket does not lock files. Enable Object Lock on it, or remove ObjectLockFor from the task")
 	}
 	return err
 }

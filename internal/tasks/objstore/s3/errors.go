@@ -87,5 +87,7 @@ func advice(action string, respErr minio.ErrorResponse) string {
 		"list":     "s3:ListBucket",
 		"delete":   "s3:DeleteObject and s3:DeleteObjectVersion, or let a lifecycle rule of the bucket delete old backups",
 		"clean up": "s3:ListBucketMultipartUploads and s3:AbortMultipartUpload, or let a lifecycle rule of the bucket abort incomplete uploads",
+
+		"check object lock": "s3:GetBucketObjectLockConfiguration",
 	}[action]
 }

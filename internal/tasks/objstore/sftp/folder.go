@@ -206,6 +206,9 @@ func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	return nil
 }
 
+// CheckLocking returns nil, because a folder has no object locks to check.
+func (*Folder) CheckLocking(context.Context) error { return nil }
+
 // Location returns the sftp:// URL of the folder.
 func (f *Folder) Location() string { return f.session.Destination.Location() }
 

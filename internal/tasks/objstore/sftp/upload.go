@@ -1,8 +1,10 @@
 package sftp
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path"
 	"time"
@@ -49,56 +51,136 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 // upload writes c to the temporary file in parts, and syncs each part. After a lost connection it
 // repeats only the current part. Parts after the first get the extended backoff, because giving up
 // would then waste the work done so far. name is the final name, for error messages.
+//
+// If the server cannot resume the file, upload returns a plain error, so that objstore.Retry starts
+// over with a new one.
 func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {
-	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.session.Backoff
+	w := &partWriter{folder: f, path: f.path(temp), size: c.Size, buf: make([]byte, min(c.Size, chunkBytes))}
+	defer w.close(ctx)
+	backoff := f.session.Backoff
 	for _, p := range c.Parts(f.session.PartBytes) {
+		var resumeErr error
 		err := backoff.Do(ctx, f.Location(), func() error {
-			return f.convertError(ctx, "write", name, f.writePart(ctx, f.path(temp), p, off, buf))
+			err := w.writePart(ctx, p)
+			if errors.Is(err, errCannotResume) {
+				resumeErr = err
+				return nil
+			}
+			return f.convertError(ctx, "write", name, err)
 		})
-		if err != nil {
-			return err
+		if err != nil || resumeErr != nil {
+			return cmp.Or(err, f.convertError(ctx, "write", name, resumeErr))
 		}
-		off, backoff = off+p.Size, f.session.Backoff.Extended()
+		backoff = f.session.Backoff.Extended()
 	}
 	return nil
 }
 
-// writePart writes p at offset off of a file, and syncs and closes the file. The first part creates
-// the file. buf is scratch space.
-func (f *Folder) writePart(ctx context.Context, remotePath string, p objstore.Part, off int64, buf []byte) error {
-	conn, err := f.currentConnection(ctx)
-	if err != nil {
-		return err
+var errCannotResume = errors.New("the server cannot resume the upload")
+
+// partWriter writes the parts of a file in order. It keeps the file open between them, because a
+// server in front of an object store completes the object when the file is closed, and cannot
+// append to it.
+type partWriter struct {
+	folder *Folder
+	path   string
+	size   int64 // size of the complete file
+	buf    []byte
+
+	offset  int64 // where the next part begins
+	created bool
+	conn    *connection
+	file    *sftp.File // nil before the first part, after a failure, and after the last part
+}
+
+// writePart writes the next part. After an error other than errCannotResume, it can be called again
+// with the same part.
+func (w *partWriter) writePart(ctx context.Context, p objstore.Part) (err error) {
+	resuming := w.created && w.file == nil
+	if w.file == nil {
+		if w.conn, err = w.folder.currentConnection(ctx); err != nil {
+			return err
+		}
+		err = w.open(ctx)
 	}
-	var file *sftp.File
-	err = conn.withClient(ctx, func(c *sftp.Client) (err error) {
-		if p.Index > 0 {
-			file, err = c.OpenFile(remotePath, os.O_WRONLY)
-		} else {
-			file, err = createFile(c, remotePath)
+	if err == nil {
+		err = w.write(ctx, p)
+	}
+	if err == nil {
+		w.offset += p.Size
+		return nil
+	}
+	w.close(ctx)
+	if resuming && w.conn.failure() == nil {
+		if _, isStatus := errors.AsType[*sftp.StatusError](err); isStatus {
+			return fmt.Errorf("%w: %w", errCannotResume, err)
+		}
+		if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) {
+			return errCannotResume
+		}
+	}
+	return err
+}
+
+// open creates the file, or opens it again after a failure.
+func (w *partWriter) open(ctx context.Context) error {
+	var storedBytes int64
+	err := w.conn.withClient(ctx, func(c *sftp.Client) (err error) {
+		if !w.created {
+			w.file, err = createFile(c, w.path)
+			w.created = err == nil
+			if w.created && !w.folder.session.FollowUmask {
+				_ = w.file.Chmod(0o600) // not every server supports file modes
+			}
+			return err
+		}
+		if w.file, err = c.OpenFile(w.path, os.O_WRONLY); err != nil {
+			return err
+		}
+		info, err := w.file.Stat()
+		if err == nil {
+			storedBytes = info.Size()
 		}
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	for written := int64(0); written < p.Size && err == nil; written += chunkBytes {
-		chunk := buf[:min(p.Size-written, chunkBytes)]
-		if err = readFull(p.Reader(), chunk, written); err != nil {
-			err = objstore.ContentError(err)
-			break
-		}
-		err = conn.withClient(ctx, func(*sftp.Client) error {
-			_, err := file.WriteAt(chunk, off+written)
-			return err
-		})
-	}
-	if err == nil {
-		err = conn.withClient(ctx, func(c *sftp.Client) error { return errors.Join(syncFile(c, file), file.Close()) })
-	} else {
-		conn.closeFile(ctx, file)
+	// If the server has dropped earlier parts, writing at the offset would leave zeros for them.
+	if err == nil && storedBytes < w.offset {
+		return errCannotResume
 	}
 	return err
+}
+
+// write writes and syncs p. After the last part it closes the file.
+func (w *partWriter) write(ctx context.Context, p objstore.Part) error {
+	for written := int64(0); written < p.Size; written += chunkBytes {
+		chunk := w.buf[:min(p.Size-written, chunkBytes)]
+		if err := readFull(p.Reader(), chunk, written); err != nil {
+			return objstore.ContentError(err)
+		}
+		err := w.conn.withClient(ctx, func(*sftp.Client) error {
+			_, err := w.file.WriteAt(chunk, w.offset+written)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return w.conn.withClient(ctx, func(c *sftp.Client) error {
+		err := syncFile(c, w.file)
+		if err == nil && w.offset+p.Size == w.size {
+			err = w.file.Close()
+			w.file = nil
+		}
+		return err
+	})
+}
+
+// close closes an incomplete file, if one is open.
+func (w *partWriter) close(ctx context.Context) {
+	if w.file != nil {
+		w.conn.closeFile(ctx, w.file)
+		w.file = nil
+	}
 }
 
 // createFile opens a file for writing, and creates it and its parent directories if necessary.
@@ -109,9 +191,6 @@ func createFile(c *sftp.Client, remotePath string) (*sftp.File, error) {
 		if err = c.MkdirAll(path.Dir(remotePath)); err == nil {
 			file, err = c.OpenFile(remotePath, flags)
 		}
-	}
-	if err == nil {
-		_ = file.Chmod(0o600) // not every server supports file modes
 	}
 	return file, err
 }

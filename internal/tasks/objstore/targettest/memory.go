@@ -65,6 +65,7 @@ type Memory struct {
 	lastPut string
 	calls   []Call
 	faults  func(Call) Fault
+	lockErr error
 }
 
 type file struct {
@@ -323,3 +324,17 @@ func (*Memory) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() 
 func (m *Memory) Location() string { return m.location }
 
 func (*Memory) Close() error { return nil }
+
+// SetLockingError sets the result of CheckLocking.
+func (m *Memory) SetLockingError(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.lockErr = err
+}
+
+// CheckLocking returns the error that SetLockingError has set.
+func (m *Memory) CheckLocking(context.Context) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.lockErr
+}
