@@ -214,3 +214,14 @@ func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 		t.Errorf("response = %s, want it to contain the host key fingerprint", response)
 	}
 }
+
+func TestServer_ShowsTheHostKeyWhenAConnectionStringIsTested(t *testing.T) {
+	s := sftpServer.newDestination(t).SFTP
+	s.HostKeyFingerprint = ""
+	n := startNode(t)
+	n.mustRequest("PUT /admin/databases?name=Shop", object{"DatabaseName": "Shop"})
+	response := n.mustRequest("POST /databases/Shop/admin/connection-strings/test", object{"Type": "Olap", "SftpSettings": s})
+	if !strings.Contains(decode[struct{ Error string }](t, response).Error, hostKey.fingerprint()) {
+		t.Errorf("response = %s, want it to contain the host key fingerprint", response)
+	}
+}

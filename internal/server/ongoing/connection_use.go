@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
 // Connection returns a connection string of d with its secrets, if this node may use it. Errors:
@@ -151,6 +152,7 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 		old, _ := d.ConnectionString(connectionName(sent))
 		var approved bool
 		c, approved, err = s.completeConnection(d, old, sent, ConnectionOptions{ByOperator: test.ByOperator})
+		err = objstore.IgnoreMissingHostKey(err) // the report shows the key
 		resources = s.newNodeResources(d, c, approved)
 	}
 	if err != nil {

@@ -27,8 +27,10 @@ func New(o load.Options) (load.Destination, error) {
 	if format := o.Definition.Format; format != "" && !strings.EqualFold(format, "Parquet") {
 		return nil, objstore.Invalidf("Format %q is not supported: use Parquet", format)
 	}
+	o.Files.FollowUmask = true // query engines usually run as another user
 	settings := o.Connection.Settings
-	if err := settings.Validate(); err != nil {
+	// Accept SFTP settings without a host key, so that Check can report the server's key.
+	if err := objstore.IgnoreMissingHostKey(settings.Validate()); err != nil {
 		return nil, err
 	}
 	if len(settings.Enabled()) == 0 {
@@ -36,7 +38,7 @@ func New(o load.Options) (load.Destination, error) {
 			o.Connection.Name)
 	}
 	for _, config := range settings.Enabled() {
-		if err := o.Files.Check(config); err != nil {
+		if err := objstore.IgnoreMissingHostKey(o.Files.Check(config)); err != nil {
 			return nil, err
 		}
 		if o.RequireTLS && isPlainHTTP(config) {

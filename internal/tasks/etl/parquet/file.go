@@ -56,7 +56,9 @@ func (f *file) write(out io.Writer) error {
 	for i, field := range schema.Fields() {
 		columnIndexes[field.Name()] = i
 	}
-	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy)) // every reader supports Snappy
+	// Snappy, plain encoding and version 1 pages have the widest support. The library defaults to
+	// version 2 pages and a delta encoding for strings, which older versions of Spark cannot read.
+	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy), pq.DataPageVersion(1), pq.DefaultEncodingFor(pq.ByteArray, &pq.Plain))
 	values := []pq.Row{make(pq.Row, len(group))}
 	put := func(name string, v pq.Value, definitionLevel int) {
 		i := columnIndexes[name]

@@ -189,3 +189,46 @@ func TestCheck_LeavesNoFiles(t *testing.T) {
 		t.Errorf("got %+v and %v, want a reachable and empty folder", report, must(os.ReadDir(dir)))
 	}
 }
+
+func TestRender_RefusesInvalidUnicode(t *testing.T) {
+	d, _ := openDestination(t)
+	b := salesBatch(`{"A":"\ud83d\ude00 \\ud83d \u0001 \ud7ff\\"}`, `{}`, `{}`,
+		`{"A":"Nice \ud83d"}`, `{"A":"\\\uDE00"}`, `{"\ud83d":1}`, `{"A":[{"B":"\ud83d"}]}`, `{"A":{"\ud83d":1}}`)
+	b.Changes[1].ID = "orders/\xed\xa0\xbd"
+	b.Changes[2].Rows[0].Partitions = []load.Partition{{Name: "initial", Value: "\xed\xa0\xbd"}}
+	_, err := d.Render(b)
+	refused, ok := errors.AsType[*load.RefusedError](err)
+	if !ok {
+		t.Fatalf("got %v, want refused changes", err)
+	}
+	for i := range b.Changes {
+		if got := refused.Changes[i]; strings.Contains(fmt.Sprint(got), "not valid Unicode") != (i > 0) {
+			t.Errorf("change %d: got %v, want all changes but the first to be refused", i, got)
+		}
+	}
+}
+
+func TestLoad_WritesPlainVersion1Pages(t *testing.T) {
+	d, dir := openDestination(t)
+	renderAndLoad(t, d, salesBatch(`{"A":"a","B":[1],"C":true,"D":1,"E":1.5}`))
+	content := string(must(os.ReadFile(must(filepath.Glob(dir + "/Sales/*"))[0])))
+	file := must(pq.OpenFile(strings.NewReader(content), int64(len(content))))
+	for _, c := range file.Metadata().RowGroups[0].Columns {
+		if got, want := fmt.Sprint(c.MetaData.EncodingStats), "[{DATA_PAGE PLAIN 1}]"; got != want {
+			t.Errorf("column %s has the pages %s, want %s", c.MetaData.PathInSchema, got, want)
+		}
+	}
+}
+
+func TestLoad_FollowsUmask(t *testing.T) {
+	d, dir := openDestination(t)
+	renderAndLoad(t, d, salesBatch(`{"A":1}`))
+	if err := errors.Join(os.Mkdir(dir+"/folder", 0o777), os.WriteFile(dir+"/file", nil, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	for path, model := range map[string]string{dir + "/Sales": "/folder", must(filepath.Glob(dir + "/Sales/*"))[0]: "/file"} {
+		if got, want := must(os.Stat(path)).Mode(), must(os.Stat(dir+model)).Mode(); got != want {
+			t.Errorf("%s has the mode %v, want %v", path, got, want)
+		}
+	}
+}

@@ -154,6 +154,9 @@ func (t *table) add(folder string, r row) error {
 	for _, p := range r.Partitions {
 		folder += "/" + escapePathSegment(p.Name) + "=" + cmp.Or(escapePathSegment(p.Value), "__HIVE_DEFAULT_PARTITION__")
 	}
+	if err := t.checkUnicode(folder, r); err != nil {
+		return err
+	}
 	if len(t.partitions[folder]) == 0 && objstore.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
 		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes",
 			folder, objstore.NameBytesMax)
