@@ -20,6 +20,9 @@ var errStalled = errors.New("the worker has stopped reading")
 var bufferPool = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
 
 // encoder writes the server's messages. It is safe for concurrent use.
+//
+// Nothing separates two messages. The official Python client trims line endings only at the edges
+// of what one read returns, and waits forever if white space remains between two messages.
 type encoder struct {
 	conn         net.Conn
 	writeTimeout time.Duration // timeout of one write
@@ -28,6 +31,8 @@ type encoder struct {
 	// buf holds the unwritten bytes of a batch. It is nil except during sendBatch.
 	buf []byte
 	err error // first write error; nothing is written after it, because a message may be truncated
+	// sentAt is when the last message or batch was written. Heartbeats do not count.
+	sentAt time.Time
 }
 
 // send writes one message.
@@ -45,7 +50,8 @@ func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if unacknowledged == nil || !unacknowledged.Load() {
-		e.write(append(text, '\n'))
+		e.write(text)
+		e.sentAt = time.Now()
 	}
 	return e.err
 }
@@ -57,13 +63,17 @@ func (e *encoder) hasFailed() bool {
 	return e.err != nil
 }
 
-// heartbeat writes a line ending, unless another write is in progress.
+// heartbeat writes a line ending, unless another write is in progress or a message was sent within
+// the last heartbeatInterval. The client may not have read that message yet, and could then receive
+// the message, the line ending and the next message in one read.
 func (e *encoder) heartbeat() error {
 	if !e.mu.TryLock() {
 		return nil
 	}
 	defer e.mu.Unlock()
-	e.write([]byte("\r\n"))
+	if time.Since(e.sentAt) >= heartbeatInterval {
+		e.write([]byte("\r\n"))
+	}
 	return e.err
 }
 
@@ -81,26 +91,27 @@ func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *
 		if exception := b.Items[i].Exception; exception != "" {
 			e.add(`,"Exception":`, jsondoc.AppendString(nil, exception))
 		}
-		e.add("}\n", nil)
+		e.add("}", nil)
 	}
 	if version >= versionIncludes && hasProperties(b.Includes) {
 		e.add(`{"Type":"Includes","Includes":`, b.Includes)
-		e.add("}\n", nil)
+		e.add("}", nil)
 	}
 	if version >= versionCounters && hasProperties(b.CounterIncludes) {
 		e.add(`{"Type":"CounterIncludes","CounterIncludes":`, b.CounterIncludes)
 		if len(b.IncludedCounterNames) > 0 {
 			e.add(`,"IncludedCounterNames":`, b.IncludedCounterNames)
 		}
-		e.add("}\n", nil)
+		e.add("}", nil)
 	}
 	if version >= versionTimeSeries && hasProperties(b.TimeSeriesIncludes) {
 		e.add(`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":`, b.TimeSeriesIncludes)
-		e.add("}\n", nil)
+		e.add("}", nil)
 	}
-	e.add(`{"Type":"EndOfBatch"}`+"\n", nil)
+	e.add(`{"Type":"EndOfBatch"}`, nil)
 	e.write(e.buf)
 	e.buf = nil
+	e.sentAt = time.Now()
 	return e.err
 }
 

@@ -404,3 +404,26 @@ func TestServer_BoundsHandshakes(t *testing.T) {
 		activeClient.wantMessages("Confirm")
 	})
 }
+
+// The session lasts for several heartbeat intervals, but is never idle for a whole one.
+func TestSession_SendsNothingBetweenMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fake := newFakeNode(t)
+		c := fake.open(versionIncludes)
+		wantText := func(want string) {
+			t.Helper()
+			got := make([]byte, len(want))
+			if _, err := io.ReadFull(c, got); err != nil || string(got) != want {
+				t.Fatalf("got %q, %v, want %q", got, err, want)
+			}
+		}
+		wantText(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
+		for range 4 {
+			<-time.After(heartbeatInterval * 7 / 10)
+			fake.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}, Includes: []byte(`{"a":null}`)}
+			wantText(`{"Type":"Data","Data":{}}{"Type":"Includes","Includes":{"a":null}}{"Type":"EndOfBatch"}`)
+			c.ack()
+			wantText(`{"Type":"Confirm"}`)
+		}
+	})
+}
