@@ -17,7 +17,7 @@ type Item[T any] struct {
 	// true, unless the item is a RevisionPair.
 	Doc *T
 	// Deleted reports that the document was deleted or has left the collection. Such items are
-	// delivered only if Subscription.Deletes is set.
+	// delivered only if Subscription.Deletes is set, or if the subscription is to revisions.
 	Deleted bool
 	// Err is a *ScriptError if the subscription's query failed on the document, or a *DecodeError
 	// if the document could not be decoded into T. An item with an error is acknowledged like any

@@ -233,5 +233,10 @@ func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 			}
 			must(t, errors.Join(s.Delete(b.Items[0].Doc), s.SaveChanges(ctx)))
 		}), "members/ann", "members/ann")
+
+		pairs = catchUp[client.RevisionPair[member]](t, store, "revisions", nil)
+		if last := pairs[len(pairs)-1].Doc; last.Current != nil || *last.Previous != *ann {
+			t.Errorf("last revision pair = %+v, want the deletion, without the option Deletes", last)
+		}
 	})
 }

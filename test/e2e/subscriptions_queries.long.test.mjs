@@ -163,6 +163,26 @@ forEachClient((client, newStore) => {
     assert.deepEqual(pairs(await risingTotalsWorker.waitForAcks(1)), [[1, 3]]);
   });
 
+  test("a delete arrives as a pair without a current revision", async (t) => {
+    const store = await newStore(t);
+    const configuration = new client.RevisionsConfiguration();
+    configuration.defaultConfig = new client.RevisionsCollectionConfiguration();
+    await store.maintenance.send(new client.ConfigureRevisionsOperation(configuration));
+    await save(store, { "orders/1": new Order({ total: 1 }) });
+    const session = store.openSession();
+    await session.delete("orders/1");
+    await session.saveChanges();
+    await save(store, { "orders/1": new Order({ total: 2 }) });
+    const check = async (clause, want) => {
+      const name = await store.subscriptions.create({ query: `from Orders (Revisions = true) ${clause}` });
+      const { items } = await new Worker(t, store, name, { revisions: true, documentType: Order }).waitForAcks(want.length);
+      assert.deepEqual(items.map(({ result }) => [result.previous?.total ?? null, result.current?.total ?? null]), want);
+    };
+    await check("", [[null, 1], [1, null], [null, 2]]);
+    await check("as r where r.Current == null", [[1, null]]);
+    await check("where Current != null", [[null, 1], [null, 2]]);
+  });
+
   test("5,000 documents, one of them large, arrive complete and in order", async (t) => {
     const store = await newStore(t);
     await save(store, users(1, 5000, (n) => ({ text: "é".repeat(n === 7 ? 400_000 : 50) })));

@@ -21,18 +21,22 @@ func (s source) feedSource() feed.Source {
 	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.MatchesRevisions(), Deletes: s.options.Deletes}
 }
 
+// deliversDeletes reports whether deletes become items. A subscription to revisions needs no option
+// for that, because a delete is stored as a revision like any other change.
+func (s source) deliversDeletes() bool { return s.options.Deletes || s.matcher.MatchesRevisions() }
+
 // appendItem appends the JSON for a row to dst if the row is to be delivered, which the OK field of
 // the returned Match reports.
 //
-// A delete is delivered only with the option Deletes. A subscription to all documents excludes the
-// HiLo documents (see query.Matcher.CoversCollection), so it does not get their deletes either.
+// A subscription to all documents excludes the HiLo documents (see query.Matcher.CoversCollection),
+// so it does not get their deletes either.
 //
 // With the option Delayed, a document that has a @refresh date is skipped, even if that date has
 // passed. The upcoming refresh rewrites the document without the date, and that write is delivered.
 // The document is thus delivered once, and takes no memory while it waits.
 func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
-	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
+	case r.Deleted && (!s.deliversDeletes() || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
 		!r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
 		return dst, query.Match{}, nil
 	case s.matcher.MatchesRevisions():
