@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
@@ -93,6 +94,8 @@ type seriesInclude struct {
 	from, to timeseries.Instant
 	count    int      // for first(n) and last(n): the number of entries, if duration is zero
 	duration rql.Span // for first(n, unit) and last(n, unit): the length of the range
+
+	fromFraction, toFraction time.Duration // see IncludedSeries
 }
 
 // IncludedSeries is a range of a time series that is included in a result. An open end is
@@ -100,6 +103,9 @@ type seriesInclude struct {
 type IncludedSeries struct {
 	ID, Name string
 	From, To timeseries.Instant
+	// FromFraction and ToFraction are the fractions of a millisecond by which the requested bounds
+	// exceed From and To. They select no entries, but the response repeats them.
+	FromFraction, ToFraction time.Duration
 }
 
 func (pl *planner) planSeriesInclude(x *rql.IncludeTimeSeries) seriesInclude {
@@ -111,7 +117,9 @@ func (pl *planner) planSeriesInclude(x *rql.IncludeTimeSeries) seriesInclude {
 	}
 	switch x.Range.Kind {
 	case rql.RangeBetween:
-		in.from, in.to = pl.evalInstant(x.Range.From, in.from), pl.evalInstant(x.Range.To, in.to)
+		from, to := pl.evalTime(x.Range.From, in.from.Time()), pl.evalTime(x.Range.To, in.to.Time())
+		in.from, in.to = timeseries.InstantOf(from), timeseries.InstantOf(to)
+		in.fromFraction, in.toFraction = from.Sub(in.from.Time()), to.Sub(in.to.Time())
 	case rql.RangeFirst, rql.RangeLast:
 		in.count = pl.evalCount(x.Range.Count, 0)
 		if x.Range.Unit != nil {
@@ -170,7 +178,7 @@ func (p *projector) addSeries(id string, in *seriesInclude) error {
 // addSeriesRange includes one range of a series. For first(…) and last(…), it resolves the
 // requested count or duration to an end or start time.
 func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
-	part := IncludedSeries{ID: id, Name: name, From: in.from, To: in.to}
+	part := IncludedSeries{ID: id, Name: name, From: in.from, To: in.to, FromFraction: in.fromFraction, ToFraction: in.toFraction}
 	if in.kind == rql.RangeFirst || in.kind == rql.RangeLast {
 		view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, name)
 		switch {

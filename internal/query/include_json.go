@@ -2,6 +2,7 @@ package query
 
 import (
 	"math"
+	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -81,7 +82,10 @@ func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, flush Flus
 			count++
 		}
 	}
-	return append(bundle.AppendSeriesRange(append(dst, ']'), part.From, part.To, count), '}'), nil
+	from, to := part.From.Time().Add(part.FromFraction), part.To.Time().Add(part.ToFraction)
+	dst = bundle.AppendSeriesBounds(append(dst, ']'), from, to)
+	dst = strconv.AppendInt(append(dst, `,"TotalResults":`...), int64(count), 10)
+	return append(dst, '}'), nil
 }
 
 // groupSeries groups the ranges by key. The groups are in order of first appearance.

@@ -119,8 +119,13 @@ func (pl *planner) planSeriesBound(v rql.Value, params []string, fallback timese
 	return seriesBound{at: pl.evalInstant(v, fallback), argument: -1}
 }
 
-// evalInstant parses a date literal or parameter. It returns fallback for null.
+// evalInstant is like evalTime, but rounds down to the millisecond.
 func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeseries.Instant {
+	return timeseries.InstantOf(pl.evalTime(v, fallback.Time()))
+}
+
+// evalTime parses a date literal or parameter. It returns fallback for null.
+func (pl *planner) evalTime(v rql.Value, fallback time.Time) time.Time {
 	text := ""
 	switch v := v.(type) {
 	case *rql.NullLit:
@@ -143,7 +148,7 @@ func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeser
 		pl.reject(v.Position(), rql.FormatValue(v)+" is not a valid date", "write one as '2024-03-01T10:00:00Z'")
 		return fallback
 	}
-	return timeseries.InstantOf(at)
+	return at
 }
 
 // evalUTCOffset parses a UTC offset such as '03:00' or '-05:30:00'.

@@ -6,6 +6,27 @@ import { test } from "node:test";
 import { forEachClient, Order, rawRequest, save, User } from "./clients.mjs";
 
 forEachClient((client, newStore) => {
+  test("missing items stay missing when they are cached, until they are created", async (t) => {
+    const store = await newStore(t);
+    const advanced = () => store.openSession().advanced;
+    const values = () => store.openSession({ transactionMode: "ClusterWide" }).advanced.clusterTransaction;
+    for (let round = 0; round < 3; round++) {
+      assert.equal(await store.openSession().load("users/1"), null);
+      assert.equal(await advanced().lazily.load("users/1").getValue(), null);
+      assert.equal(await advanced().exists("users/1"), false);
+      assert.ok(!(await advanced().conditionalLoad("users/1", "A:1-x", User)).changeVector);
+      assert.equal(await advanced().revisions.lazily.get("A:1-x").getValue(), null);
+      assert.equal(await values().getCompareExchangeValue("key"), null);
+      assert.equal(await values().lazily.getCompareExchangeValue("key").getValue(), null);
+      assert.equal((await values().getCompareExchangeValues(["key"])).key, null);
+    }
+    await save(store, { "users/1": new User({ name: "Ada" }) });
+    await store.operations.send(new client.PutCompareExchangeValueOperation("key", 1, 0));
+    assert.equal((await store.openSession().load("users/1")).name, "Ada");
+    assert.equal((await advanced().lazily.load("users/1").getValue()).name, "Ada");
+    assert.equal((await values().lazily.getCompareExchangeValue("key").getValue()).value, 1);
+  });
+
   test("stores and loads a document with a client-generated ID", async (t) => {
     const store = await newStore(t);
     const user = new User({ name: "Ada", born: 1815, tags: ["a", null, true], nested: { deep: [{ x: 1.5 }] } });

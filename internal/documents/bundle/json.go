@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -117,17 +118,19 @@ func FormatNonFinite(v float64) string {
 	return "NaN"
 }
 
-// AppendSeriesRange appends the properties that follow the entries of a range, each preceded by a
-// comma: the two bounds (null for an open end) and the number of entries.
-func AppendSeriesRange(dst []byte, from, to timeseries.Instant, total int) []byte {
+// AppendSeriesBounds appends the properties From and To of a range, each preceded by a comma. An
+// open end is null.
+//
+// The bounds are more precise than the timestamps of entries. Clients cache a range under these
+// bounds, and would request it again each time if it ended before the time that they asked for.
+func AppendSeriesBounds(dst []byte, from, to time.Time) []byte {
 	dst = appendRangeEnd(append(dst, `,"From":`...), from, timeseries.InstantMin)
-	dst = appendRangeEnd(append(dst, `,"To":`...), to, timeseries.InstantMax)
-	return strconv.AppendInt(append(dst, `,"TotalResults":`...), int64(total), 10)
+	return appendRangeEnd(append(dst, `,"To":`...), to, timeseries.InstantMax)
 }
 
-func appendRangeEnd(dst []byte, at, unbounded timeseries.Instant) []byte {
-	if at == unbounded {
+func appendRangeEnd(dst []byte, at time.Time, unbounded timeseries.Instant) []byte {
+	if timeseries.InstantOf(at) == unbounded {
 		return append(dst, "null"...)
 	}
-	return jsondoc.AppendString(dst, at.String())
+	return append(at.UTC().AppendFormat(append(dst, '"'), "2006-01-02T15:04:05.0000000Z"), '"')
 }

@@ -99,7 +99,7 @@ func sharedTypes() []openapi.Type {
 		{Name: "Counters", Definition: `{Counters: (Counter | null)[]}`},
 		{
 			Name: "Range", Description: "Entries of a time series. Values that JSON cannot represent are strings.",
-			Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`,
+			Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int | null, Includes?: {[id]: Document | null}}`,
 		},
 		{
 			Name:       "Entry",

@@ -1,6 +1,7 @@
 package docapi
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"time"
@@ -101,7 +102,7 @@ func (h *handler) postAttachment(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	ref, err := parseAttachmentRef(body, id, name)
+	ref, err := parseAttachmentRef(body, id, name, "Document")
 	if err != nil {
 		return err
 	}
@@ -116,13 +117,14 @@ type attachmentRef struct {
 }
 
 // parseAttachmentRef reads the properties Type and ChangeVector of v, which select the document or
-// one of its revisions.
-func parseAttachmentRef(v jsondoc.Value, id, name string) (attachmentRef, error) {
+// one of its revisions. defaultType applies if v has no Type.
+func parseAttachmentRef(v jsondoc.Value, id, name, defaultType string) (attachmentRef, error) {
 	ref := attachmentRef{id: id, name: name}
 	typ, err := web.StringField(v, "Type")
 	if err != nil {
 		return ref, err
 	}
+	typ = cmp.Or(typ, defaultType)
 	switch typ {
 	case "", "Document":
 		return ref, nil

@@ -12,11 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// postAttachments returns several attachments in one multipart response. The first part is a JSON
-// object that lists the metadata of each requested attachment, or null if it does not exist. One
-// part for each existing attachment follows.
-//
-// The parts are streamed to r.Writer. A request inside a multi_get has no Writer, and is rejected.
+// postAttachments returns several attachments in one response, which is streamed to r.Writer. A
+// request inside a multi_get has no Writer, and is rejected.
 func (h *handler) postAttachments(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "attachments inside multi_get"}
@@ -40,6 +37,46 @@ func (h *handler) postAttachments(r *web.Request) error {
 	}); err != nil {
 		return err
 	}
+	if r.FromOfficialClient() {
+		return sendConcatenatedAttachments(r, refs, found)
+	}
+	return sendMultipartAttachments(r, refs, found)
+}
+
+// sendConcatenatedAttachments responds in the format of the official clients: a JSON object with
+// the metadata of the attachments that exist, directly followed by their contents. The client
+// splits the contents by their sizes. found is parallel to refs, with nil for a missing attachment.
+func sendConcatenatedAttachments(r *web.Request, refs []attachmentRef, found []*bundle.Attachment) error {
+	var existing []*bundle.Attachment
+	manifest := web.Response{}
+	manifest.Str(`{"AttachmentsMetadata":[`)
+	for i, a := range found {
+		if a != nil {
+			manifest.Comma(len(existing))
+			writeAttachmentDetails(&manifest, refs[i].id, a)
+			existing = append(existing, a)
+		}
+	}
+	manifest.Str(`]}`)
+
+	r.ContentType = "application/octet-stream"
+	r.WriteHeader(-1)
+	r.HeadersSent = true
+	if _, err := r.Writer.Write(manifest.Buf); err != nil {
+		return err
+	}
+	for _, a := range existing {
+		if err := copyContent(r, r.Writer, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendMultipartAttachments responds with a multipart form. The first part is a JSON object that
+// lists the metadata of each requested attachment, or null if it does not exist. One part for each
+// existing attachment follows.
+func sendMultipartAttachments(r *web.Request, refs []attachmentRef, found []*bundle.Attachment) error {
 	manifest := web.Response{}
 	manifest.Str(`{"Attachments":[`)
 	for i, a := range found {
@@ -75,7 +112,8 @@ func (h *handler) postAttachments(r *web.Request) error {
 	return parts.Close()
 }
 
-// readAttachmentRefs reads the list of requested attachments from the body.
+// readAttachmentRefs reads the list of requested attachments from the body. The property
+// AttachmentType is the default for the Type of each entry.
 func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -89,6 +127,10 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 		return nil, &web.InvalidError{
 			What: "the length of Attachments", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(attachmentsCountMax),
 		}
+	}
+	defaultType, err := web.StringField(body, "AttachmentType")
+	if err != nil {
+		return nil, err
 	}
 	refs := make([]attachmentRef, 0, list.Len())
 	for item := range list.Items() {
@@ -110,7 +152,7 @@ func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 				What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name",
 			}
 		}
-		ref, err := parseAttachmentRef(item, id, name)
+		ref, err := parseAttachmentRef(item, id, name, defaultType)
 		if err != nil {
 			return nil, err
 		}
@@ -132,7 +174,7 @@ func writePart(parts *multipart.Writer, name, contentType string, write func(io.
 }
 
 // copyContent writes the content of a to w. If the content was deleted since the lookup, it returns
-// an error, which aborts the response: the first part has already listed the attachment.
+// an error, which aborts the response: its metadata has already listed the attachment.
 func copyContent(r *web.Request, w io.Writer, a *bundle.Attachment) error {
 	content, err := r.DB.OpenContent(a.Hash)
 	if err != nil {

@@ -3,6 +3,7 @@ package docapi
 import (
 	"encoding/json"
 	"iter"
+	"net/http"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -18,7 +19,7 @@ import (
 //
 // If several keys are requested, a missing one is returned with the index -1. A missing key is
 // omitted if it is the only one requested, and always for version 4 clients, which fail on an entry
-// without a value.
+// without a value. Some clients get 404 if their only key is missing (see wantsEmptyNotFound).
 func (h *handler) getCompareExchange(r *web.Request) error {
 	start, err := r.IntParam("start", 0)
 	if err != nil {
@@ -32,7 +33,13 @@ func (h *handler) getCompareExchange(r *web.Request) error {
 		list := v.List(r.Params.Get("startsWith"))
 		if r.Params.Has("key") {
 			keys := r.Params.All("key")
-			includeMissing := len(keys) > 1 && !strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.")
+			if len(keys) == 1 && wantsEmptyNotFound(r) {
+				if _, ok, err := v.Get(keys[0]); !ok {
+					r.Status = http.StatusNotFound
+					return err
+				}
+			}
+			includeMissing := len(keys) > 1 && !strings.HasPrefix(web.FirstValue(r.HTTP.Header["Raven-Client-Version"]), "4.")
 			list, start, size = lookupExchanges(v, keys, includeMissing), 0, int(web.MaxInt)
 		}
 		return h.writeExchangeList(r, list, start, size)

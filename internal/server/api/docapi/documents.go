@@ -124,7 +124,9 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		}
 		orphanedGuards := guards.findOrphaned(loaded, ids)
 		if len(ids) == 1 && !loaded[0].Found && len(orphanedGuards) == 0 {
-			r.Status, r.ETag = http.StatusNotFound, ""
+			if cached := setDocumentNotFound(r); cached {
+				return nil
+			}
 		}
 		r.Str(`{"Results":[`)
 		for i := range loaded {
@@ -174,8 +176,9 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 		return err
 	}
 	if !ok {
-		r.Status = http.StatusNotFound
-		r.Str(`{"Results":[null],"Includes":{}}`)
+		if cached := setDocumentNotFound(r); !cached {
+			r.Str(`{"Results":[null],"Includes":{}}`)
+		}
 		return nil
 	}
 	if r.NotModified(doc.ChangeVector) {
@@ -197,6 +200,27 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 	}
 	r.Str(end)
 	return nil
+}
+
+// notFoundETag is the ETag under which official clients cache the absence of a document.
+const notFoundETag = "404 Response"
+
+// setDocumentNotFound sets the status and the ETag for a load whose only document is missing. It
+// reports whether the client has cached that result, in which case the status is 304 instead of 404
+// and no body may follow. HEAD never gets 304, from which clients conclude that the document exists.
+func setDocumentNotFound(r *web.Request) (cached bool) {
+	r.Status, r.ETag = http.StatusNotFound, ""
+	if !r.FromOfficialClient() || r.Method == http.MethodHead {
+		return false
+	}
+	// Inside a multi_get, clients cache a response with a body only if it has an ETag. The body
+	// cannot be omitted, because the Node.js client fails without it.
+	r.ETag = notFoundETag
+	if web.Unquote(web.FirstValue(r.Header["If-None-Match"])) != notFoundETag {
+		return false
+	}
+	r.Status = http.StatusNotModified
+	return true
 }
 
 // listByPrefix responds with the documents whose IDs begin with a prefix, ordered by ID.

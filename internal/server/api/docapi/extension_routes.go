@@ -45,9 +45,9 @@ func (h *handler) attachmentRoutes() []web.Route {
 		{
 			Method: "POST", Path: "/databases/{db}/attachments/bulk", Permission: access.ReadDatabase,
 			Handler:   h.postAttachments,
-			Summary:   "Returns several attachments in one multipart response.",
-			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string, ...}[]}"},
-			Responses: []string{"200 multipart/form-data"},
+			Summary:   "Returns several attachments in one response.",
+			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string, ...}[], AttachmentType?: 'Document' | 'Revision' | null}"},
+			Responses: []string{"200 multipart/form-data", "200 application/octet-stream"},
 		},
 	})
 }

@@ -70,7 +70,7 @@ func (h *handler) idRoutes() []web.Route {
 				web.StartParam,
 				web.PageSizeAllParam,
 			},
-			Responses: []string{"200 {Results: CompareExchange[]}"},
+			Responses: []string{"200 {Results: CompareExchange[]}", "404"},
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/cmpxchg", Permission: access.WriteDatabase,

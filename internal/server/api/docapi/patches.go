@@ -1,6 +1,8 @@
 package docapi
 
 import (
+	"net/http"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/jsonpatch"
 	"github.com/rookerydb/rookery/internal/database"
@@ -55,6 +57,9 @@ func (h *handler) patchDocument(r *web.Request) error {
 	}
 	if err != nil {
 		return err
+	}
+	if cmd.Out.Status == patch.DocumentDoesNotExist && r.FromOfficialClient() {
+		r.Status = http.StatusNotFound // These clients expect a document in every other response.
 	}
 	respond(r.Response)
 	return nil
@@ -114,7 +119,7 @@ func scriptField(v jsondoc.Value, name string) (change patch.Change, err error) 
 }
 
 // decodeJSONPatch decodes a JsonPatch command of a batch.
-func (*bulkRequest) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
+func (b *bulkRequest) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 	c, err := newPatchCommand(v)
 	if err != nil {
 		return bulkCommand{}, err
@@ -123,7 +128,7 @@ func (*bulkRequest) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 	if !ok {
 		return bulkCommand{}, &web.InvalidError{What: "property JsonPatch", Want: `an object with "Operations"`}
 	}
-	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "JsonPatch", c) }}, readJSONPatch(f, &c.In.Change)
+	return bulkCommand{c, func(r *web.Response) { b.writePatchResult(r, "JsonPatch", c) }}, readJSONPatch(f, &c.In.Change)
 }
 
 // decodePatch decodes a PATCH command of a batch. Its optional property CreateIfMissing is a
@@ -142,7 +147,7 @@ func (b *bulkRequest) decodePatch(v jsondoc.Value) (bulkCommand, error) {
 		}
 		c.In.Create = f.Doc()
 	}
-	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "PATCH", c) }}, nil
+	return bulkCommand{c, func(r *web.Response) { b.writePatchResult(r, "PATCH", c) }}, nil
 }
 
 // newPatchCommand returns a patch command with the properties that all single-document patches
@@ -188,12 +193,18 @@ func (b *bulkRequest) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{batch, func(r *web.Response) { r.Str(`{"Type":"BatchPATCH"}`) }}, nil
 }
 
-func writePatchResult(r *web.Response, typ string, c *database.Patch) {
+// writePatchResult writes the result of a PATCH or a JsonPatch. For official clients it omits a null
+// ModifiedDocument, because the Java client casts that property to an object if it is present.
+func (b *bulkRequest) writePatchResult(r *web.Response, typ string, c *database.Patch) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
 	r.Str(`,"Id":`)
 	r.Quote(c.Out.ID)
 	r.Str(`,"PatchStatus":`)
 	render.PatchOutcome(r, &c.Out, false)
+	if len(c.Out.Modified) > 0 || !b.r.FromOfficialClient() {
+		r.Str(`,"ModifiedDocument":`)
+		r.RawOrNull(c.Out.Modified)
+	}
 	r.Str(`}`)
 }

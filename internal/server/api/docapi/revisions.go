@@ -53,6 +53,9 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 		}
 		if len(vectors) == 1 && !anyFound {
 			r.Status = http.StatusNotFound
+			if inMultiGet := r.Writer == nil; inMultiGet && wantsEmptyNotFound(r) {
+				return nil
+			}
 		} else if r.NotModified(combinedEtag(loaded, nil)) {
 			return nil
 		}

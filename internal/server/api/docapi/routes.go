@@ -204,7 +204,7 @@ func (h *handler) documentRoutes() []web.Route {
 			},
 			Headers:   []string{"If-Match", web.WriteIDHeader, web.TriedHeader},
 			Bodies:    []string{"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}"},
-			Responses: []string{"200 Patched", "304"},
+			Responses: []string{"200 Patched", "304", "404 Patched"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/bulk_docs", Permission: access.WriteDatabase,

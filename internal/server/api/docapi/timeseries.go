@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
@@ -19,6 +20,7 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	q.alwaysTotal = q.paged
 	rng, err := parseRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
 	if err != nil {
 		return err
@@ -140,6 +142,9 @@ type seriesQuery struct {
 	start, remaining int // entries still to skip and still to return; reduced as ranges are written
 	// whether the request limits the entries with start or pageSize
 	paged bool
+	// alwaysTotal selects whether official clients get TotalResults for a part of a series too.
+	// They need it to page through a single range, and otherwise expect null.
+	alwaysTotal bool
 	// perNode selects whether to include each node's contribution to an incremental series, whose
 	// values are the sums of the increments made on all nodes.
 	perNode bool
@@ -172,26 +177,36 @@ func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
 type requestedRange struct {
 	name     string
 	from, to timeseries.Instant
+	// fromFraction and toFraction are the fractions of a millisecond by which the requested bounds
+	// exceed from and to. They select no entries, but the response repeats them.
+	fromFraction, toFraction time.Duration
 }
 
 func parseRange(name, from, to string) (rng requestedRange, err error) {
 	rng = requestedRange{name: name}
-	if rng.from, err = parseInstant("parameter from", from, timeseries.InstantMin); err == nil {
-		rng.to, err = parseInstant("parameter to", to, timeseries.InstantMax)
+	if rng.from, rng.fromFraction, err = parseBound("parameter from", from, timeseries.InstantMin); err == nil {
+		rng.to, rng.toFraction, err = parseBound("parameter to", to, timeseries.InstantMax)
 	}
 	return rng, err
 }
 
 func parseInstant(what, text string, fallback timeseries.Instant) (timeseries.Instant, error) {
+	at, _, err := parseBound(what, text, fallback)
+	return at, err
+}
+
+// parseBound parses a date into an instant and the remaining fraction of a millisecond. It returns
+// fallback if text is empty.
+func parseBound(what, text string, fallback timeseries.Instant) (timeseries.Instant, time.Duration, error) {
 	if text == "" {
-		return fallback, nil
+		return fallback, 0, nil
 	}
 	// Some clients do not escape the "+" of a UTC offset in the URL, so it arrives as a space.
 	at, err := timestamp.ParseDate(strings.ReplaceAll(text, " ", "+"))
 	if err != nil {
-		return 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+		return 0, 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
-	return timeseries.InstantOf(at), nil
+	return timeseries.InstantOf(at), time.Duration(at.Nanosecond()) % time.Millisecond, nil
 }
 
 // parseRanges reads the repeated parameters "name", "from" and "to". Each "from" and "to" belongs

@@ -45,7 +45,7 @@ func writeSeriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, group
 // writeSeriesRange appends the entries of one range that fall within the page, and advances the
 // paging state in q.
 func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng requestedRange) error {
-	view, _, ok, err := r.DB.Store().Series(tx, q.id, rng.name)
+	view, record, ok, err := r.DB.Store().Series(tx, q.id, rng.name)
 	if err != nil {
 		return err
 	}
@@ -63,13 +63,19 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 			return err
 		}
 	}
+	wholeSeries := ok && rng.from <= record.Start && rng.to >= record.End
 	skipped := min(q.start, total)
 	if rng, err = w.coveredRange(view, rng, skipped, total); err != nil {
 		return err
 	}
 	q.start -= skipped
 	q.remaining -= w.count
-	r.Buf = bundle.AppendSeriesRange(r.Buf, rng.from, rng.to, total)
+	r.Buf = bundle.AppendSeriesBounds(r.Buf, rng.from.Time().Add(rng.fromFraction), rng.to.Time().Add(rng.toFraction))
+	if wholeSeries || q.alwaysTotal || !r.FromOfficialClient() {
+		r.IntField(`,"TotalResults":`, int64(total))
+	} else {
+		r.Str(`,"TotalResults":null`)
+	}
 	if q.withDocument || q.withTaggedDocuments {
 		r.Str(`,"Includes":`)
 		if err := w.writeIncludes(tx); err != nil {
@@ -90,12 +96,14 @@ func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, sk
 	covered := rng
 	var err error
 	if skipped > 0 {
+		covered.fromFraction = 0
 		if covered.from = w.firstWritten; w.count == 0 {
 			covered.from, err = timeOfEntry(view, rng, skipped-1)
 			covered.from++
 		}
 	}
 	if skipped+w.count < total && err == nil {
+		covered.toFraction = 0
 		if covered.to = w.lastWritten; w.count == 0 {
 			covered.to, err = timeOfEntry(view, rng, skipped)
 			covered.to--

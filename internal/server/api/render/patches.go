@@ -6,9 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// PatchResponse is like PatchOutcome, but also appends the original document and closes the object.
+// PatchResponse is like PatchOutcome, but also appends the modified and the original document, and
+// closes the object.
 func PatchResponse(r *web.Response, out *patch.Outcome, debug bool) {
 	PatchOutcome(r, out, debug)
+	r.Str(`,"ModifiedDocument":`)
+	r.RawOrNull(out.Modified)
 	r.Str(`,"OriginalDocument":`)
 	r.RawOrNull(out.Original)
 	r.Str(`}`)
@@ -30,8 +33,6 @@ func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
 	} else {
 		r.Str(`,"ChangeVector":null,"LastModified":null,"Collection":null`)
 	}
-	r.Str(`,"ModifiedDocument":`)
-	r.RawOrNull(out.Modified)
 	r.Str(`,"Debug":`)
 	if !debug {
 		r.Str(`null`)
