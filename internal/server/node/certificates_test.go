@@ -253,6 +253,61 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	}
 }
 
+// The empty ClientHelloInfo stands for Java, which sends no name that lacks a dot. Go programs and
+// curl omit only IP addresses, so they must get the node certificate, as must other nodes.
+func TestCertificateFile_IsPresentedToClientsThatOmitItsName(t *testing.T) {
+	tiertest.Medium(t)
+	for _, tc := range []struct {
+		name, publicHost string
+		java, curl       bool
+	}{
+		{"localhost", "", true, false},
+		{"db", "db", true, false},
+		{"db", "127.0.0.1", false, false},
+		{"db.test", "", false, false},
+		{"db.test", "db.test", true, false},
+		{"127.0.0.2", "", true, false},
+		{"127.0.0.2", "127.0.0.2", true, true},
+	} {
+		t.Run(tc.name+","+tc.publicHost, func(t *testing.T) {
+			fixture := newCertFixture(t)
+			pair := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) {
+				if ip := net.ParseIP(tc.name); ip != nil {
+					c.IPAddresses = []net.IP{ip}
+				} else {
+					c.DNSNames = []string{tc.name}
+				}
+			})
+			settings := []string{fixture.writeServerCert(pair)}
+			if tc.publicHost != "" {
+				settings = append(settings, "--PublicServerUrl=https://"+tc.publicHost+":1")
+			}
+			fixture.must(fixture.tryStart(settings...))
+			selects := func(protocols ...string) bool {
+				return fixture.Server.Security().CertificateFor(&tls.ClientHelloInfo{SupportedProtos: protocols}, "").Leaf.Equal(pair.Leaf)
+			}
+			if java, curl := selects(), selects("h2"); java != tc.java || curl != tc.curl {
+				t.Errorf("%+v: presented to Java = %t, to curl = %t", tc, java, curl)
+			}
+			if selects("rookery-node/1") || fixture.presents(pair, "") {
+				t.Errorf("%+v: presented to another node, or to a Go client of 127.0.0.1", tc)
+			}
+		})
+	}
+}
+
+func TestClientCertificates_HaveTheFormOfOfficialClients(t *testing.T) {
+	tiertest.Medium(t)
+	fixture := newCertFixture(t)
+	admin := fixture.newCert()
+	fixture.must(fixture.tryStart(fixture.writeServerCert(admin)))
+	withoutZone := time.Now().AddDate(0, 1, 0).Format("2006-01-02") + "T00:00:00.0000000"
+	request := map[string]string{"Name": "c", "SecurityClearance": "Operator", "NotAfter": withoutZone}
+	fixture.wantResponse(admin, "POST", "/admin/certificates", request, "status 201")
+	fixture.wantResponse(admin, "GET", "/admin/certificates", nil, `"NotAfter":"`+withoutZone+`Z"`)
+	fixture.wantResponse(admin, "GET", "/admin/certificates", nil, `"CollectionPrimaryKey":"","CollectionSecondaryKeys":[]`)
+}
+
 func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 	tiertest.Medium(t)
 	fixture := newCertFixture(t)

@@ -96,6 +96,9 @@ func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.C
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
 		for _, c := range s.currentCerts().list {
 			matches := matchesHello(c.Leaf, hello) || hello.ServerName == "" && host != "" && c.Leaf.VerifyHostname(host) == nil
+			if !matches && hello.ServerName == "" && c.Source != FromACME {
+				matches = suitsUnnamedHost(c.Leaf, hello, &s.opts.Config)
+			}
 			if matches && checkValidityPeriod(c.Leaf, s.opts.Now(), "") == nil {
 				return c.tls
 			}

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
@@ -43,6 +42,11 @@ type certificateDefinition struct {
 	NotBefore, NotAfter  string
 	PublicKeyPinningHash []byte
 	Certificate          []byte `json:",omitempty"`
+
+	// In RavenDB, these properties link certificates that were registered from one file. Here they
+	// are always empty, but the official Python client requires them.
+	CollectionPrimaryKey    string
+	CollectionSecondaryKeys []string
 }
 
 // certificates returns the certificate registry, acting on behalf of the caller of r. The cluster
@@ -88,7 +92,7 @@ func (h *handler) postCertificate(r *web.Request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	notAfter, err := time.Parse(time.RFC3339, request.NotAfter)
+	notAfter, err := timestamp.ParseDate(request.NotAfter)
 	if err != nil && request.NotAfter != "" {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(request.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
@@ -195,7 +199,7 @@ func (h *handler) getCertificates(r *web.Request) error {
 			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance,
 			Permissions: databasePermissions(list[i].Grant),
 			NotBefore:   string(timestamp.Append(nil, c.NotBefore)), NotAfter: string(timestamp.Append(nil, c.NotAfter)),
-			PublicKeyPinningHash: pin[:],
+			PublicKeyPinningHash: pin[:], CollectionSecondaryKeys: []string{},
 		}
 		if !metadataOnly {
 			results[i].Certificate = c.Raw

@@ -57,7 +57,8 @@ func (h *handler) certificateRoutes() []web.Route {
 			},
 			Responses: []string{
 				"200 {Results: {" + grant +
-					", Thumbprint: string, NotBefore: string, NotAfter: string, PublicKeyPinningHash: string, Certificate?: string}[]}",
+					", Thumbprint: string, NotBefore: string, NotAfter: string, PublicKeyPinningHash: string, Certificate?: string" +
+					", CollectionPrimaryKey: string, CollectionSecondaryKeys: string[]}[]}",
 				"404",
 			},
 		},
