@@ -8,7 +8,8 @@
 //
 // An ID can be issued before its operation starts (Reserve, StartAs), because clients first request
 // an ID and then send it with the work. IDs start at the registry's creation time in milliseconds,
-// so an ID from before a restart does not match any later operation.
+// modulo about twelve days, so an ID from before a restart is very unlikely to match a later
+// operation.
 //
 // Registry.Join (watch.go) subscribes to notifications about the operations of a database.
 //

@@ -16,3 +16,12 @@ const (
 	// first.
 	reservedMax = 10_000
 )
+
+const (
+	// idMax is the largest ID, after which IDs continue at 1. The official Java client decodes some
+	// IDs as 32-bit integers.
+	idMax = 1<<31 - 1
+	// firstIDMax limits the first ID of a registry, so that it issues a billion ascending IDs before
+	// they wrap around.
+	firstIDMax = 1 << 30
+)

@@ -55,7 +55,7 @@ type activeOperation struct {
 // New returns an empty registry.
 func New(o Options) *Registry {
 	return &Registry{
-		now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli())), active: map[ID]*activeOperation{},
+		now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli()) % firstIDMax), active: map[ID]*activeOperation{},
 		subscribers: map[string]*changes.Hub{},
 	}
 }
@@ -64,7 +64,7 @@ func New(o Options) *Registry {
 func (r *Registry) Reserve(database string) ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lastID++
+	r.lastID = r.lastID%idMax + 1
 	if len(r.reserved) >= reservedMax {
 		r.reserved = slices.Delete(r.reserved, 0, 1)
 	}
@@ -93,7 +93,7 @@ func (r *Registry) start(spec Spec, work Work) (ID, error) {
 	if err := r.checkCanStartLocked(); err != nil {
 		return 0, err
 	}
-	r.lastID++
+	r.lastID = r.lastID%idMax + 1
 	r.startLocked(r.lastID, spec, work)
 	return r.lastID, nil
 }

@@ -192,8 +192,8 @@ func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	})
 }
 
-// A second registry simulates the restarted server. IDs must not exceed 2^53, so that they stay
-// exact as JSON numbers.
+// A second registry simulates the restarted server. IDs must fit the 32-bit integers into which
+// the official Java client decodes them.
 func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := newRegistry(t)
@@ -215,8 +215,8 @@ func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 		}
 		time.Sleep(time.Second) //nolint:forbidigo // virtual time
 		after := newRegistry(t)
-		if id := after.Reserve("Shop"); id <= ids[19] || id > 1<<53 {
-			t.Errorf("first ID after a restart = %d, want above %d and at most 2^53", id, ids[19])
+		if id := after.Reserve("Shop"); id <= ids[19] || id >= 1<<31 {
+			t.Errorf("first ID after a restart = %d, want above %d and below 2^31", id, ids[19])
 		}
 	})
 }
