@@ -66,26 +66,41 @@ func (o *optionValue) strings() []string {
 }
 
 func (o *optionValue) kinds() Kinds {
-	kinds, err := ParseKinds(o.string())
+	kinds, err := ParseKinds(strings.Join(o.names(kindNames[:]), ","))
 	if o.err == nil {
 		o.err = err
 	}
 	return kinds
 }
 
-// recordParts decodes the value of OperateOnDatabaseRecordType, which names parts of the database
-// record. It accepts an array of names, as the Node.js client sends it, or a string of
-// comma-separated names, as other clients do.
-func (o *optionValue) recordParts() []string {
+// names decodes a set of enumeration values, which clients send as an array or as a string with
+// commas. Clients also differ in how they capitalize initialisms, so a name that matches one of
+// known without regard to case is returned in the known spelling.
+func (o *optionValue) names(known []string) []string {
 	var list []string
-	if o.v.Kind() == jsondoc.String {
-		for name := range strings.SplitSeq(o.v.Str(), ",") {
-			list = append(list, strings.TrimSpace(name))
-		}
-	} else {
+	if o.v.Kind() != jsondoc.String {
 		list = o.strings()
+	} else if text := strings.TrimSpace(o.v.Str()); text != "" {
+		list = strings.Split(text, ",")
 	}
-	for _, name := range list {
+	for i := range list {
+		list[i] = strings.TrimSpace(list[i])
+		if j := slices.IndexFunc(known, func(name string) bool { return strings.EqualFold(name, list[i]) }); j >= 0 {
+			list[i] = known[j]
+		}
+	}
+	return list
+}
+
+// recordParts decodes the value of OperateOnDatabaseRecordType, which names parts of the database
+// record.
+func (o *optionValue) recordParts() []string {
+	list := o.names(recordParts)
+	for i, name := range list {
+		if strings.EqualFold(name, "QueueEtls") { // the spelling of the Java client
+			list[i] = "QueueEtl"
+			continue
+		}
 		if !slices.Contains(recordParts, name) {
 			o.fail("unknown database record part " + quote(name))
 			return nil

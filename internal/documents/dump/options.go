@@ -43,7 +43,8 @@ var recordParts = []string{
 	"SinkPullReplications", "TimeSeries", "DocumentsCompression", "Analyzers", "LockMode", "OlapConnectionStrings",
 	"OlapEtls", "ElasticSearchConnectionStrings", "ElasticSearchEtls", "PostgreSqlIntegration", "QueueConnectionStrings",
 	"QueueEtl", "IndexesHistory", "Refresh",
-	"QueueSinks", "DataArchival", "RemoteAttachments", "SchemaValidation", kindNone,
+	"QueueSinks", "DataArchival", "RemoteAttachments", "SchemaValidation", "SnowflakeConnectionStrings",
+	"SnowflakeEtls", "AiConnectionStrings", "EmbeddingsGenerations", "GenAiEtls", "AiAgents", kindNone,
 }
 
 // defaultRecordPartCount is the number of leading recordParts, up to "Refresh", that clients send
@@ -92,7 +93,7 @@ func (o *Options) set(name string, v jsondoc.Value) error {
 	switch name {
 	case "OperateOnTypes":
 		o.OperateOnTypes = value.kinds()
-	case "OperateOnDatabaseRecordType":
+	case "OperateOnDatabaseRecordType", "OperateOnDatabaseRecordTypes":
 		o.OperateOnDatabaseRecordType = value.recordParts()
 	case "MaxStepsForTransformScript":
 		o.MaxStepsForTransformScript = value.count()

@@ -59,8 +59,8 @@ func TestParseOptions_RejectsInvalidOptions(t *testing.T) {
 	}
 	wantError(`[]`, "an object was expected")
 	wantError(`{`, "line 1")
-	wantError(`{"OperateOnTypes":"Documents,documents"}`, `unknown item type "documents"`)
-	wantError(`{"OperateOnTypes":["Documents"]}`, "option OperateOnTypes: a string was expected, but found an array")
+	wantError(`{"OperateOnTypes":"Documents,Docs"}`, `unknown item type "Docs"`)
+	wantError(`{"OperateOnTypes":7}`, "option OperateOnTypes: an array of strings was expected, but found a number")
 	wantError(`{"OperateOnDatabaseRecordType":["X"]}`, `record part "X"`)
 	wantError(`{"OperateOnDatabaseRecordType":7}`, "an array of strings was expected, but found a number")
 	wantError(`{"Collections":[1]}`, "but it contains a number")
@@ -157,4 +157,17 @@ func TestRemoveAnalyzers(t *testing.T) {
 	wantResult(`{"Fields":null}`, `{"Fields":null}`)
 	wantResult(`{"Fields":{"a":{"Analyzer":"X","Storage":"Yes"},"b.c":{"Storage":"No"},"d":{"Analyzer":"Y"}}}`,
 		`{"Fields":{"a":{"Storage":"Yes"},"b.c":{"Storage":"No"},"d":{}}}`)
+}
+
+func TestParseOptions_AcceptsSpellingsOfAllClients(t *testing.T) {
+	f := func(text string, kinds dump.Kinds, parts ...string) {
+		t.Helper()
+		o, err := dump.ParseOptions([]byte(text))
+		if err != nil || o.OperateOnTypes != kinds || !cmp.Equal(o.OperateOnDatabaseRecordType, parts) {
+			t.Errorf("ParseOptions(%s) = %v, %q, %v; want %v, %q", text, o.OperateOnTypes, o.OperateOnDatabaseRecordType, err, kinds, parts)
+		}
+	}
+	f(`{"OperateOnDatabaseRecordType":"QueueEtls, PostgreSQLIntegration"}`, dump.KindsDefault, "QueueEtl", "PostgreSqlIntegration")
+	f(`{"OperateOnDatabaseRecordTypes":["SnowflakeEtls"]}`, dump.KindsDefault, "SnowflakeEtls")
+	f(`{"OperateOnDatabaseRecordType":"","OperateOnTypes":["Documents"]}`, dump.KindsOf(dump.Documents))
 }

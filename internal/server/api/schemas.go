@@ -117,7 +117,7 @@ func sharedTypes() []openapi.Type {
 			Name: "Version", Description: "One of the versions of a document in conflict; Doc is null where it was deleted.",
 			Definition: `{Id: string, Collection: string, LastModified: time, ChangeVector: string, Doc: Document | null}`,
 		},
-		{Name: "TransferOptions", Description: "Export and import options. Separate item types with commas.", Definition: `{OperateOnTypes?: string | null, OperateOnDatabaseRecordType?: string[] | string | null,
+		{Name: "TransferOptions", Description: "Export and import options. Separate item types with commas.", Definition: `{OperateOnTypes?: string[] | string | null, OperateOnDatabaseRecordType?: string[] | string | null,
 			Collections?: string[] | null, IncludeExpired?: bool, IncludeArtificial?: bool, TransformScript?: string | null, MaxStepsForTransformScript?: int | null,
 			CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
 		{
