@@ -31,6 +31,7 @@ type InboundPeer struct {
 	IgnorePreferred bool         // set if the peer cannot reach the hub's preferred node
 
 	Address string
+	URL     string // the URL that a sink reports for itself; unverified, and may be empty
 	TLS     bool
 	Chain   []*x509.Certificate // the certificates that the peer presented in the TLS handshake
 	// Caller identifies the peer by its ordinary user credentials, as opposed to a certificate that
@@ -258,7 +259,7 @@ func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
 
 func (a *Admission) newSession() (replication.Session, error) {
 	terms := a.terms
-	session := replication.Session{Peer: terms.caller.Name, Address: a.peer.Address}
+	session := replication.Session{Peer: terms.caller.Name, Address: a.peer.Address, URL: a.peer.URL}
 	if terms.task.Key == 0 {
 		session.Receive = &replication.Flow{}
 		return session, nil

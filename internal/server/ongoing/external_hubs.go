@@ -108,6 +108,7 @@ type ConnectedSink struct {
 	// Access is the name of the certificate or user with which the sink has authenticated. Address
 	// is the sink's network address, and Database is the name of its database.
 	Access, Address, Database string
+	URL                       string `json:",omitempty"` // as in InboundPeer
 	Mode                      repldef.Mode
 	Since                     time.Time
 	// Lag is the number of changes that the sink lacks, and HeldTombstones is the number of
@@ -159,7 +160,8 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 	for _, p := range rep.Links.Peers(req.Link) {
 		if p.Connected {
 			list = append(list, ConnectedSink{
-				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: peerMode(p), Since: p.Since,
+				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, URL: p.URL,
+				Database: p.Database, Mode: peerMode(p), Since: p.Since,
 				Lag: p.Lag.Items, HeldTombstones: p.HeldTombstones,
 			})
 		}

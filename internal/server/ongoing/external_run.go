@@ -168,6 +168,9 @@ func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, 
 	if err := l.handle.Confirm(ctx); err != nil {
 		return 0, err
 	}
+	if self, ok := l.service.cluster.State().Node(l.service.cluster.Tag()); ok && l.query.Has("hub") {
+		l.query.Set("url", self.URL)
+	}
 	conn, err := l.dialer.Connect(ctx, l.query)
 	if err != nil {
 		return 0, err

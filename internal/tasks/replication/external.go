@@ -40,6 +40,8 @@ type Session struct {
 	Peer string
 	// Address is the remote address, shown in the status.
 	Address string
+	// URL is the URL that the peer has reported for itself, if any. It is shown in the status.
+	URL string
 	// Send and Receive are nil for a direction that is not allowed.
 	Send, Receive *Flow
 	// Delay makes this side hold back each change that it sends until the change reaches this age.
@@ -53,6 +55,7 @@ type Session struct {
 // Peer and Address are as in Session, and DatabaseID is the ID of the peer's group.
 type PeerStatus struct {
 	Peer, Address string
+	URL           string // as in Session
 	Database      string // name of the remote database
 	DatabaseID    string
 	Node          string // tag of the remote node in the last session on this node
@@ -116,7 +119,7 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	l := state.links[link]
 	for i, p := range state.linkPeersLocked(link) {
 		list = append(list, PeerStatus{
-			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
+			Peer: p.Peer, Address: p.address, URL: p.url, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
 			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent,
 			Received: p.received, LastReceived: p.lastReceived,
 			LastAcknowledged: p.Acknowledged, AcknowledgedEtag: max(p.storedEtag, p.position(localID)), OverTombstoneLimit: p.overTombstoneLimit,

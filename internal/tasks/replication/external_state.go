@@ -46,6 +46,7 @@ type peer struct {
 	// are reported in PeerStatus.
 	sessions        int
 	address, node   string
+	url             string
 	since           time.Time
 	sends, receives bool
 	err             error
@@ -126,6 +127,7 @@ func (e *externalState) startSession(x *exchange) (*peer, error) {
 	e.detectRollbackLocked(x, p)
 	x.rollbacks = p.Rollbacks
 	p.sessions++
+	p.url = x.session.URL
 	p.address, p.node, p.since, p.sends, p.receives, p.err = x.session.Address, x.remoteHello.Tag, e.set.opts.Now(), x.outFlow != nil, x.inFlow != nil, nil
 	p.Seen = p.since
 	return p, nil

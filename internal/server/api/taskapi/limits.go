@@ -31,3 +31,6 @@ const (
 	dryRunItemsDefault = 10
 	dryRunItemsMax     = 1024
 )
+
+// reportedURLBytesMax limits the URL that a sink reports. It fits the longest DNS name and a port.
+const reportedURLBytesMax = 300

@@ -71,6 +71,9 @@ func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.
 	if r.Header["Raven-Client-Version"] != nil {
 		properties := taskdef.DecodeProperties(configuration)
 		delete(properties, "EtlType")
+		if transforms := properties["Transforms"]; transforms != nil && r.FromOfficialClient() {
+			properties["Transforms"] = completeTransforms(transforms)
+		}
 		configuration = state.MustMarshal(properties)
 	}
 	info := map[string]any{
@@ -97,6 +100,27 @@ func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.
 	addDestination(info, record, def)
 	h.ongoing.AddProperties(record, status, info)
 	return info
+}
+
+// completeTransforms adds the default of each property that the transforms of an ETL task omit,
+// because the official clients read them all.
+func completeTransforms(text json.RawMessage) json.RawMessage {
+	var transforms []map[string]json.RawMessage
+	if json.Unmarshal(text, &transforms) != nil {
+		return text
+	}
+	defaults := map[string]string{
+		"Name": "null", "Script": "null", "Collections": "[]", "ApplyToAllDocuments": "false", "Disabled": "false",
+	}
+	for _, transform := range transforms {
+		stored := state.MustMarshal(transform)
+		for name, fallback := range defaults {
+			if value := jsonProperty(stored, name); transform != nil && (value == nil || string(value) == "null") {
+				transform[name] = json.RawMessage(fallback)
+			}
+		}
+	}
+	return state.MustMarshal(transforms)
 }
 
 // taskStateFromScripts returns the TaskState of an enabled task: "Enabled" if none of its scripts

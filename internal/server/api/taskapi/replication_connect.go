@@ -3,6 +3,7 @@ package taskapi
 import (
 	"context"
 	"net/http"
+	"net/url"
 
 	"github.com/coder/websocket"
 
@@ -61,7 +62,7 @@ func (h *handler) connectReplication(r *web.Request) error {
 func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err error) {
 	peer = ongoing.InboundPeer{
 		Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"),
-		Address: r.ClientIP(), TLS: r.HTTP.TLS != nil,
+		Address: r.ClientIP(), URL: reportedURL(r.Params.Get("url")), TLS: r.HTTP.TLS != nil,
 	}
 	if peer.Database == "" {
 		return peer, &web.InvalidError{What: "parameter database", Want: "the database's name"}
@@ -79,6 +80,16 @@ func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err
 	}
 	peer.Caller = h.streamAuthenticator(r)
 	return peer, nil
+}
+
+// reportedURL returns the scheme and host of the URL that a sink reports for itself, or "" if text
+// is not the URL of a server. The result is only displayed; the hub never connects to it.
+func reportedURL(text string) string {
+	u, err := url.Parse(text)
+	if err != nil || len(text) > reportedURLBytesMax || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
 }
 
 // streamAuthenticator returns a function that authenticates the sender of r, for repeated use while

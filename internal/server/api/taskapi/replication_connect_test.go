@@ -59,6 +59,8 @@ func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 		`{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
 	const hubPath = "/databases/db1/tasks/pull-replication/hub?name=h"
 	awaitResponse(n, hubPath, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
+	n.Want(http.StatusOK, "GET", hubPath, "").WantField(t, "127.0.0.1", "OngoingTasks", 0, "DestinationUrl")
+	n.Want(http.StatusOK, "GET", hubPath, "", "Raven-Client-Version", "5.4.0").WantField(t, n.URL, "OngoingTasks", 0, "DestinationUrl")
 	awaitResponse(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")
 
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/state?type=PullReplicationAsHub&taskName=h&disable=true", "")

@@ -96,6 +96,7 @@ func (h *handler) replicationRoutes() []web.Route {
 				{"databaseId", "string", "the expected ID of the database"},
 				{"hub", "string", "the name of a hub; without it, the caller only sends"},
 				{"mode", "string", "the directions that a sink asks for"},
+				{"url", "string", "the URL of the sink's node, for the status of the hub"},
 				{"here", "bool", "accept the connection even if the hub prefers another node"},
 			},
 			Responses: []string{"101", "400 text/plain string", "421 {Message: string, Urls: string[] | null}"},

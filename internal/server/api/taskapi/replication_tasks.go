@@ -89,10 +89,10 @@ func auditReplicationTarget(r *web.Request, clusterState *state.State, connectio
 }
 
 // connectedSink is the JSON form of a connected sink, which is presented as a task of its hub.
-// DestinationURL and From both hold the network address from which the sink has connected, not a
-// URL. AccessName is the name of the certificate or user with which it has authenticated. Lag
-// counts the changes that it lacks, and HeldTombstones counts the tombstones that are retained for
-// it.
+// From is the network address from which the sink has connected. DestinationURL repeats it, except
+// that official clients get the URL that the sink has reported, if any. AccessName is the name of
+// the certificate or user with which it has authenticated. Lag counts the changes that it lacks,
+// and HeldTombstones counts the tombstones that are retained for it.
 type connectedSink struct {
 	TaskID                                              uint64 `json:"TaskId"`
 	TaskType, TaskName, TaskState, TaskConnectionStatus string
@@ -125,12 +125,16 @@ func (h *handler) getHub(r *web.Request) error {
 	clusterState, sinks := h.server.Cluster().State(), []connectedSink{}
 	for _, s := range h.ongoing.ConnectedSinks(r.HTTP.Context(), d, def) {
 		node, _ := clusterState.Node(s.Node)
+		destination := s.Address
+		if s.URL != "" && r.FromOfficialClient() {
+			destination = s.URL
+		}
 		sinks = append(sinks, connectedSink{
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
 			ResponsibleNode: responsibleNode{
 				NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node),
 			},
-			DestinationURL: s.Address, DestinationDatabase: s.Database,
+			DestinationURL: destination, DestinationDatabase: s.Database,
 			DelayReplicationFor: timespan.Span(hub.Delay.Duration()), Mode: s.Mode,
 			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(timestamp.Append(nil, s.Since)),
 			Lag: s.Lag, HeldTombstones: s.HeldTombstones,

@@ -102,7 +102,7 @@ func ReplicationTypes() []openapi.Type {
 			CertificatePassword?: string | null, AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null, ...}`,
 		},
 		{
-			Name: "ConnectedSink", Description: "From and DestinationUrl are the IP address that it connects from. Lag counts changes before filters.",
+			Name: "ConnectedSink", Description: "From and DestinationUrl are the IP address that it connects from; official clients get its URL in DestinationUrl. Lag counts changes before filters.",
 			Definition: `{TaskId: int, TaskType: string, TaskName: string, TaskState: string, TaskConnectionStatus: string, ResponsibleNode: object, DestinationUrl: string, DestinationDatabase: string,
 			DelayReplicationFor: span, Mode: string, AccessName: string | null, From: string, Since: time, Lag: int, HeldTombstones: int}`,
 		},
