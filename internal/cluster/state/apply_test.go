@@ -389,7 +389,7 @@ func TestApply_PutClientConfiguration(t *testing.T) {
 	// the server-wide configuration applies while the database has none of its own
 	wantConfiguration("a", `{"Etag":3,"Disabled":false}`)
 	put("A", `{"IdentityPartsSeparator":"<"}`)
-	wantConfiguration("a", `{"Etag":4,"IdentityPartsSeparator":"<"}`)
+	wantConfiguration("a", `{"Etag":4,"Disabled":false,"IdentityPartsSeparator":"<"}`)
 	wantConfiguration("", `{"Etag":3,"Disabled":false}`)
 	put("a", `null`)
 	wantConfiguration("a", `{"Etag":3,"Disabled":false}`)

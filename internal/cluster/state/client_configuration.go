@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strconv"
 )
 
@@ -15,6 +16,58 @@ type ClientConfiguration struct {
 	// JSON is the configuration as a compact JSON object. Its first property is Etag, as clients
 	// require.
 	JSON json.RawMessage
+}
+
+// ClientConfiguration returns the configuration for clients of d, or nil if there is none. d may be
+// nil. If both d and the cluster have an enabled configuration, each property that d sets overrides
+// the server-wide one. A disabled configuration is returned only if there is no enabled one; it
+// makes clients return to their own settings.
+func (s *State) ClientConfiguration(d *Database) *ClientConfiguration {
+	if d == nil || d.Client == nil {
+		return s.Client
+	}
+	if s.Client == nil {
+		return d.Client
+	}
+	// Both configurations were parsed when they were stored, so no step below can fail.
+	own, _ := parseObject(d.Client.JSON)
+	merged, _ := parseObject(s.Client.JSON)
+	switch {
+	case slices.ContainsFunc(merged, disablesConfiguration):
+		merged = own
+	case !slices.ContainsFunc(own, disablesConfiguration):
+		merged = overrideProperties(merged, own)
+	}
+	c, _ := newClientConfiguration(encodeObject(merged), s.ClientConfigurationEtag(d))
+	return c
+}
+
+// ClientConfigurationEtag returns the etag of s.ClientConfiguration(d) without building it, or 0 if
+// there is no configuration.
+func (s *State) ClientConfigurationEtag(d *Database) (etag uint64) {
+	if s.Client != nil {
+		etag = s.Client.Etag
+	}
+	if d.Client != nil {
+		etag = max(etag, d.Client.Etag)
+	}
+	return etag
+}
+
+func disablesConfiguration(p property) bool { return p.name == "Disabled" && string(p.value) == "true" }
+
+// overrideProperties applies overrides to base, which it modifies. Clients send null or an empty
+// string for a property that is not set, so such a value replaces nothing.
+func overrideProperties(base, overrides []property) []property {
+	for _, p := range overrides {
+		i := slices.IndexFunc(base, func(b property) bool { return b.name == p.name })
+		if i < 0 {
+			base = append(base, p)
+		} else if value := string(p.value); value != "null" && value != `""` {
+			base[i] = p
+		}
+	}
+	return base
 }
 
 // newClientConfiguration parses configJSON, and makes etag its first property in place of any

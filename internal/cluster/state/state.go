@@ -147,15 +147,6 @@ func (s *State) DatabaseTopologyEtag(d *Database) uint64 {
 	return max(d.Topology.Stamp.Index, s.TopologyEtag)
 }
 
-// ClientConfiguration returns the configuration for clients of d: its own if it has one, or else
-// the server-wide one, which may be nil.
-func (s *State) ClientConfiguration(d *Database) *ClientConfiguration {
-	if d != nil && d.Client != nil {
-		return d.Client
-	}
-	return s.Client
-}
-
 // Node returns the node with the given tag.
 func (s *State) Node(tag string) (Node, bool) {
 	i, ok := s.findNode(tag)

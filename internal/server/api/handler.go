@@ -61,7 +61,7 @@ func New(o Options) *Handler {
 		server:         o.Server,
 		log:            o.Logger,
 		hosts:          newHostGuard(o.Server.Config()),
-		traffic:        monitorapi.NewTraffic(),
+		traffic:        monitorapi.NewTraffic(o.Server.Config().TrafficWatch, o.Logs),
 		parseBudget:    web.NewParseBudget(memoryBytes),
 		receiveBudget:  web.NewReceiveBudget(memoryBytes),
 		responseBudget: web.NewResponseBudget(memoryBytes),
@@ -201,6 +201,8 @@ func (h *Handler) dispatch(r *web.Request) error {
 		if err := awaitPosition(r); err != nil {
 			return err
 		}
+	} else {
+		h.addClusterRefreshHeader(r)
 	}
 	return h.handleWithWriteConcern(r, rt)
 }

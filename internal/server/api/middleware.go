@@ -141,16 +141,35 @@ func (h *Handler) addRefreshHeaders(r *web.Request) {
 	if isStaleEtag(topologyEtag, st.DatabaseTopologyEtag(db)) {
 		r.SetHeader("Refresh-Topology", "true")
 	}
-	if c := st.ClientConfiguration(db); c != nil && isStaleEtag(clientConfigEtag, c.Etag) {
+	// This etag can also decrease: when the database loses its own configuration, and an older
+	// server-wide one applies again.
+	current := st.ClientConfigurationEtag(db)
+	if held, ok := parseEtag(clientConfigEtag); ok && current != 0 && held != int64(current) {
 		r.SetHeader("Refresh-Client-Configuration", "true")
+	}
+}
+
+// addClusterRefreshHeader makes a client reload its list of the cluster's nodes, if the header
+// Cluster-Topology-Etag shows that the list is out of date. The request that reloads the list is
+// exempt, because it still carries the old etag.
+func (h *Handler) addClusterRefreshHeader(r *web.Request) {
+	if r.Route.Path != "/cluster/topology" && !r.IsAnonymous() &&
+		isStaleEtag(r.Header["Cluster-Topology-Etag"], h.server.Cluster().State().TopologyEtag) {
+		r.SetHeader("Refresh-Topology", "true")
 	}
 }
 
 // isStaleEtag reports whether the possibly quoted etag in a header is older than the current etag.
 func isStaleEtag(header []string, current uint64) bool {
+	held, ok := parseEtag(header)
+	return ok && held < int64(current)
+}
+
+// parseEtag returns the possibly quoted etag in a header, and whether there is one.
+func parseEtag(header []string) (int64, bool) {
 	if len(header) == 0 {
-		return false
+		return 0, false
 	}
 	n, err := strconv.ParseInt(web.Unquote(header[0]), 10, 64)
-	return err == nil && n < int64(current)
+	return n, err == nil
 }

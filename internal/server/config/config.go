@@ -45,6 +45,7 @@ type Config struct {
 	Consistency              Consistency
 	Patching                 Patching
 	Logs                     Logs
+	TrafficWatch             TrafficWatch
 
 	// every setting of the table, then the keys that match acceptedPrefixes, in a stable order
 	entries []Entry

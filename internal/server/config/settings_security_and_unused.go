@@ -58,17 +58,6 @@ func acceptedSettings() []Setting {
 			Doc: "Refuse to open a database with a broken index.", Effect: NotImplemented,
 		},
 		{
-			Key: "TrafficWatch.Mode", Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},
-			Doc: "Log every request.", Effect: NotImplemented,
-		},
-		unimplemented("TrafficWatch.Databases", "Filter of the request log by database."),
-		unimplemented("TrafficWatch.StatusCodes", "Filter of the request log by status code."),
-		unimplemented("TrafficWatch.MinimumResponseSizeInBytes", "Filter of the request log by response size."),
-		unimplemented("TrafficWatch.MinimumRequestSizeInBytes", "Filter of the request log by request size."),
-		unimplemented("TrafficWatch.MinimumDurationInMs", "Filter of the request log by duration."),
-		unimplemented("TrafficWatch.HttpMethods", "Filter of the request log by HTTP method."),
-		unimplemented("TrafficWatch.ChangeTypes", "Filter of the request log by change type."),
-		{
 			Key: "Indexing.Static.SearchEngineType", Type: Choice, Default: "Lucene", Choices: engines,
 			Doc: "Search engine. Both values select the same engine.", Effect: NotNeeded,
 		},

@@ -85,6 +85,13 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 	return h.log(ctx, r)
 }
 
+// HandleUnfiltered retains and forwards r regardless of the level. It is for records that the
+// operator has turned on separately.
+func (h *Handler) HandleUnfiltered(ctx context.Context, r slog.Record) error {
+	h.retain(ctx, r)
+	return h.next.Handle(ctx, r)
+}
+
 func (h *Handler) log(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelInfo {
 		h.retain(ctx, r)

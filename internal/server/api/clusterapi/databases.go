@@ -100,7 +100,7 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 	if !ok {
 		return fault.Errorf(fault.NotFound, "database %q does not exist", name)
 	}
-	writeDatabaseRecord(r.Response, db)
+	writeDatabaseRecord(r.Response, h.withCompleteTimeSeries(r, db))
 	return nil
 }
 
@@ -114,13 +114,28 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
 
+// withCompleteTimeSeries returns db with the defaults of its time series configuration filled in,
+// if r is from an official client. These clients fail on a missing list or policy, and a
+// configuration that was put as part of a record is stored as it was sent.
+func (h *handler) withCompleteTimeSeries(r *web.Request, db *state.Database) *state.Database {
+	stored := db.Field("TimeSeries")
+	if len(stored) == 0 || string(stored) == "null" || !r.FromOfficialClient() {
+		return db
+	}
+	complete, err := dbdef.CheckPolicy(h.env, "time-series", stored)
+	if err != nil {
+		return db // The client must be able to read an invalid configuration in order to correct it.
+	}
+	return db.WithField("TimeSeries", complete)
+}
+
 // getRecordOfRequestDatabase returns the record of the database named in the URL path.
 func (h *handler) getRecordOfRequestDatabase(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	writeDatabaseRecord(r.Response, db)
+	writeDatabaseRecord(r.Response, h.withCompleteTimeSeries(r, db))
 	return nil
 }
 
@@ -289,7 +304,7 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	if cmd.HardDelete, err = web.BoolField(body, "HardDelete"); err != nil {
 		return err
 	}
-	if cmd.Names, err = namesField(body, "DatabaseNames"); err != nil {
+	if cmd.Names, err = databaseNamesField(body); err != nil {
 		return err
 	}
 	if cmd.FromNodes, err = fromNodesField(body); err != nil {
@@ -338,6 +353,16 @@ func confirmationTimeout(v jsondoc.Value) time.Duration {
 		return timespan.FromUnits(n, time.Nanosecond)
 	}
 	return time.Duration(n) * time.Millisecond
+}
+
+// databaseNamesField reads the property DatabaseNames, which the official Python client spells
+// DatabasesNames.
+func databaseNamesField(v jsondoc.Value) ([]string, error) {
+	_, hasStandard := v.Field("DatabaseNames")
+	if _, hasVariant := v.Field("DatabasesNames"); hasVariant && !hasStandard {
+		return namesField(v, "DatabasesNames")
+	}
+	return namesField(v, "DatabaseNames")
 }
 
 // namesField reads a property that must be a non-empty array of strings.
@@ -390,7 +415,7 @@ func (h *handler) setDisabled(r *web.Request, disabled bool) error {
 	if err != nil {
 		return err
 	}
-	names, err := namesField(body, "DatabaseNames")
+	names, err := databaseNamesField(body)
 	if err != nil {
 		return err
 	}
@@ -424,7 +449,7 @@ func (h *handler) setDatabaseLock(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	names, err := namesField(body, "DatabaseNames")
+	names, err := databaseNamesField(body)
 	if err != nil {
 		return err
 	}
@@ -477,23 +502,6 @@ func joinWarnings(warnings []string) string {
 		text = strings.ToValidUTF8(text[:bytesMax], "") + "..."
 	}
 	return text
-}
-
-// putClientConfiguration replaces the client configuration of a database: the settings that the
-// server stores for client libraries to fetch.
-func (h *handler) putClientConfiguration(r *web.Request) error {
-	configuration, err := r.ReadRawObject()
-	if err != nil {
-		return err
-	}
-	_, err = h.server.PutClientConfiguration(r.HTTP.Context(), r.RaftRequestID(), state.PutClientConfiguration{
-		Name: r.DBName, Configuration: configuration,
-	})
-	if err != nil {
-		return err
-	}
-	r.NoContent()
-	return nil
 }
 
 // backupSummary is the backup status of one database in the list of databases. HasSchedule is true

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"runtime"
 	"strconv"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -82,7 +83,7 @@ func (h *handler) getNodeInfo(r *web.Request) error {
 	r.Str(`,"BuildInfo":`)
 	writeBuildInfo(r.Response)
 	r.Str(`,"OsInfo":{"Type":`)
-	r.Quote(runtime.GOOS)
+	r.Quote(osType(r))
 	r.Str(`},"ServerId":`)
 	r.Quote(h.server.Cluster().NodeID())
 	r.Str(`,"CurrentState":`)
@@ -94,5 +95,37 @@ func (h *handler) getNodeInfo(r *web.Request) error {
 	r.Str(`,"HasFixedPort":true`)
 	r.IntField(`,"ServerSchemaVersion":`, 1)
 	r.Str(`}`)
+	return nil
+}
+
+// osType names the operating system. The official clients decode the name as an enumeration, which
+// has no values for other kinds of Unix.
+func osType(r *web.Request) string {
+	if !r.FromOfficialClient() {
+		return runtime.GOOS
+	}
+	return cmp.Or(map[string]string{"windows": "Windows", "darwin": "MacOS"}[runtime.GOOS], "Linux")
+}
+
+// testDelayMax limits how long getTestDelay occupies a connection.
+const testDelayMax = time.Minute
+
+// getTestDelay responds after the requested delay, so that a client can test its timeouts.
+func (h *handler) getTestDelay(r *web.Request) error {
+	millis, err := r.IntParam("value", 0)
+	if err != nil {
+		return err
+	}
+	if int64(millis) > testDelayMax.Milliseconds() {
+		return &web.InvalidError{What: "parameter value", Value: strconv.Itoa(millis), Want: "at most a minute, in milliseconds"}
+	}
+	timer := time.NewTimer(time.Duration(millis) * time.Millisecond)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-r.HTTP.Context().Done():
+	case <-h.server.Closing():
+	}
+	r.NoContent()
 	return nil
 }

@@ -138,6 +138,13 @@ func (h *handler) nodeRoutes() []web.Route {
 			Responses: []string{"200 {Role: string, Term: int, FirstEntryIndex: int, LastLogEntryIndex: int, AppliedIndex: int}"},
 		},
 		{
+			Method: "GET", Path: "/admin/test/delay", Permission: access.Operate,
+			Handler:   h.getTestDelay,
+			Summary:   "Responds after a delay, to test the timeouts of a client or a proxy.",
+			Query:     []openapi.Param{{"value", "int", "the delay in milliseconds; 60,000 at most"}},
+			Responses: []string{"204"},
+		},
+		{
 			Method: "GET", Path: "/admin/debug/node/ping", Permission: access.Operate,
 			Handler:   h.pingNodes,
 			Summary:   "Connects to each other node, and returns how long that took or why it failed.",

@@ -93,7 +93,7 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 			Handler:   h.enableDatabases,
 			Summary:   "Enables databases.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    []string{"Names"},
+			Bodies:    []string{"Names | {DatabasesNames: string[]}"},
 			Responses: []string{"200 Toggled"},
 		},
 		{
@@ -101,7 +101,7 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 			Handler:   h.disableDatabases,
 			Summary:   "Disables databases.",
 			Query:     []openapi.Param{web.RequestIDParam},
-			Bodies:    []string{"Names"},
+			Bodies:    []string{"Names | {DatabasesNames: string[]}"},
 			Responses: []string{"200 Toggled"},
 		},
 		{
@@ -250,6 +250,20 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 			Summary:   "Replaces the settings of a database. They take effect when the database reloads.",
 			Query:     []openapi.Param{web.RequestIDParam},
 			Bodies:    []string{"{[key]: string | null}"},
+			Responses: []string{"204"},
+		},
+		{
+			Method: "GET", Path: "/configuration/client", Permission: access.AnyUser,
+			Handler:   h.getServerWideClientConfiguration,
+			Summary:   "Returns the client configuration for all databases.",
+			Responses: []string{"200 object", "404 Failure"},
+		},
+		{
+			Method: "PUT", Path: "/admin/configuration/client", Permission: access.Operate,
+			Handler:   h.putClientConfiguration,
+			Summary:   "Sets the client configuration for all databases.",
+			Query:     []openapi.Param{web.RequestIDParam},
+			Bodies:    []string{"object"},
 			Responses: []string{"204"},
 		},
 		{

@@ -57,27 +57,3 @@ func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
 	n, _ := st.Node(tag)
 	return n.URL
 }
-
-// getClientConfiguration returns the client configuration of a database. As with the topology,
-// clients keep a copy, and fetch it again when a response header reports that their copy is
-// outdated.
-//
-// Etag must be the first property, with no whitespace, because clients search for it in the raw
-// text. An Etag of -2 means that no configuration is set.
-func (h *handler) getClientConfiguration(r *web.Request) error {
-	st := h.server.Cluster().State()
-	db, ok := st.Database(r.DBName)
-	if !ok {
-		return &state.DatabaseMissingError{Name: r.DBName}
-	}
-	c := st.ClientConfiguration(db)
-	if c == nil {
-		r.Str(`{"Etag":-2,"Configuration":null}`)
-		return nil
-	}
-	r.IntField(`{"Etag":`, int64(c.Etag))
-	r.Str(`,"Configuration":`)
-	r.Raw(c.JSON)
-	r.Str(`}`)
-	return nil
-}

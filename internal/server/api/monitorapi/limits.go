@@ -14,6 +14,8 @@ const (
 	watchedRequestsMax  = 4096
 	watchedTextBytesMax = 2048
 	watchedBatchMax     = 512
+	// filterValuesMax limits each list of a requestFilter, which is searched for every request.
+	filterValuesMax = 1024
 	// requestHistorySeconds is how far back the traffic history reaches. requestSumsMax is the
 	// number of requestSum values that the history keeps: about 27 per second, 600 KB in total.
 	requestHistorySeconds = 300

@@ -100,6 +100,23 @@ func (h *handler) nodeRoutes() []web.Route {
 			Responses: []string{"101", "400 text/plain string"},
 		},
 		{
+			Method: "GET", Path: "/admin/traffic-watch/configuration", Permission: access.Operate,
+			Handler: h.getTrafficWatchConfiguration,
+			Summary: "Returns which HTTP requests this node logs.",
+			Responses: []string{`200 {TrafficWatchMode: string, Databases: string[], StatusCodes: int[], HttpMethods: string[],
+				ChangeTypes: string[], CertificateThumbprints: string[],
+				MinimumResponseSizeInBytes: int, MinimumRequestSizeInBytes: int, MinimumDurationInMs: int}`},
+		},
+		{
+			Method: "POST", Path: "/admin/traffic-watch/configuration", Permission: access.Operate,
+			Handler: h.postTrafficWatchConfiguration,
+			Summary: "Sets which HTTP requests this node logs, until it restarts.",
+			Bodies: []string{`{TrafficWatchMode?: string | null, Databases?: string[] | null, StatusCodes?: int[] | null,
+				HttpMethods?: string[] | null, ChangeTypes?: string[] | null, CertificateThumbprints?: string[] | null,
+				MinimumResponseSizeInBytes?: int | null, MinimumRequestSizeInBytes?: int | null, MinimumDurationInMs?: int | null}`},
+			Responses: []string{"204"},
+		},
+		{
 			Method: "GET", Path: "/admin/traffic-history", Permission: access.Operate,
 			Handler: h.getTrafficHistory,
 			Summary: "Returns the number of HTTP requests in each second of the last five minutes.",

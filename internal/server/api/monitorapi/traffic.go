@@ -2,6 +2,7 @@ package monitorapi
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"strings"
 	"sync"
@@ -12,17 +13,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // Traffic counts all requests of a node. It records individual requests only while a client watches
-// them.
+// them, or while the request log is on.
 type Traffic struct {
 	running   atomic.Int64
 	watchers  atomic.Int64
 	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
 	// the latest requests that finished while a client was watching
 	recent *ringbuffer.Log[requestRecord]
+
+	logs      *logbuffer.Handler
+	logFilter atomic.Pointer[requestFilter] // never nil
 
 	mu        sync.Mutex // guards the fields below
 	totals    requestTotals
@@ -55,9 +60,17 @@ type requestRecord struct {
 	ResponseSizeInBytes int64
 }
 
-// NewTraffic returns a Traffic with all counters at zero.
-func NewTraffic() *Traffic {
-	return &Traffic{recent: ringbuffer.New[requestRecord](watchedRequestsMax), perSecond: newRequestHistory()}
+// NewTraffic returns a Traffic with all counters at zero. It writes the requests that settings
+// selects to logs.
+func NewTraffic(settings config.TrafficWatch, logs *logbuffer.Handler) *Traffic {
+	t := &Traffic{recent: ringbuffer.New[requestRecord](watchedRequestsMax), perSecond: newRequestHistory(), logs: logs}
+	filter, err := newRequestFilter(settings)
+	if err != nil { // Earlier releases accepted any text in these settings, so the node must start.
+		slog.New(logs).Warn("request log is off because a TrafficWatch setting is invalid", "err", err)
+		filter, _ = newRequestFilter(config.TrafficWatch{})
+	}
+	t.logFilter.Store(filter)
+	return t
 }
 
 // Watchers returns the number of clients that are watching requests.
@@ -74,21 +87,26 @@ func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
 	elapsed := time.Since(start)
 	t.running.Add(-1)
 	id := t.addToTotals(r, start.Add(elapsed), elapsed, completed)
-	if t.watchers.Load() == 0 {
+	isLogged := t.logFilter.Load().matches(r, elapsed)
+	if !isLogged && t.watchers.Load() == 0 {
 		return
 	}
 	uri := r.Path
 	if r.RawQuery != "" {
 		uri += "?" + redactQuery(r.RawQuery)
 	}
-	t.recent.Add(requestRecord{
+	record := requestRecord{
 		TimeStamp: start.UTC(), RequestID: id, HTTPMethod: r.Method,
 		ElapsedMilliseconds: float64(elapsed) / float64(time.Millisecond), ResponseStatusCode: r.SentStatus(),
 		RequestURI: truncateUTF8(uri, watchedTextBytesMax), DatabaseName: r.DBName,
 		CustomInfo: truncateUTF8(r.QueryText, watchedTextBytesMax), ClientIP: r.ClientIP(),
 		IsCut:              max(len(uri), len(r.QueryText)) > watchedTextBytesMax,
 		RequestSizeInBytes: max(0, r.ContentLength), ResponseSizeInBytes: r.SentBytes,
-	})
+	}
+	t.recent.Add(record)
+	if isLogged {
+		t.logRequest(r, &record)
+	}
 }
 
 // redactQuery masks the secrets in a query string: parameters whose names mark them as secret, and
