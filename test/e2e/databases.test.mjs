@@ -24,6 +24,22 @@ forEachClient((client, newStore) => {
     assert.deepEqual([...await server.send(new client.GetDatabaseNamesOperation(0, 10))], [store.database]);
   });
 
+  test("adopts the client configuration for all databases", async (t) => {
+    const store = await newStore(t);
+    const server = store.maintenance.server;
+    await server.send(new client.PutServerWideClientConfigurationOperation({ maxNumberOfRequestsPerSession: 77 }));
+    assert.equal((await server.send(new client.GetServerWideClientConfigurationOperation())).maxNumberOfRequestsPerSession, 77);
+    await store.maintenance.send(new client.GetStatisticsOperation());
+    assert.equal(store.getRequestExecutor().conventions.maxNumberOfRequestsPerSession, 77);
+  });
+
+  test("raises the error of a command that names something missing", async (t) => {
+    const server = (await newStore(t)).maintenance.server;
+    await assert.rejects(server.send(new client.SetDatabasesLockOperation("Nowhere", "Unlock")), { name: "DatabaseDoesNotExistException" });
+    const restore = new client.RestoreBackupOperation({ type: "Local", databaseName: "Restored", backupLocation: "no-such-folder" });
+    await assert.rejects(server.send(restore), /has no backups/);
+  });
+
   test("refuses a second database of the same name", async (t) => {
     const store = await newStore(t);
     await assert.rejects(

@@ -171,6 +171,34 @@ func statusFor(err error) web.ErrorStatus {
 	return status
 }
 
+// officialClientStatus returns the status with which the official clients raise err as the
+// exception that its body describes. code is the status for all other callers.
+//
+// These clients never read the body of a 404: a command with a result fails with "Response is
+// invalid", and a command without one appears to succeed. They take a 503 for a failed node, which
+// is wrong if the cluster has rejected a command because it names an unknown database.
+func officialClientStatus(rt *web.Route, code int, err error) int {
+	switch {
+	case code == http.StatusNotFound && !notFoundIsResult(rt),
+		web.IsError[*state.DatabaseMissingError](err) && strings.HasPrefix(rt.Path, "/admin/databases/"):
+		return http.StatusBadRequest
+	}
+	return code
+}
+
+// notFoundIsResult reports whether the official clients handle a 404 from rt correctly: as the
+// result of a lookup, or as the deletion of something that is already gone.
+func notFoundIsResult(rt *web.Route) bool {
+	switch rt.Method + " " + strings.TrimPrefix(rt.Path, "/databases/{db}") {
+	case "POST /docs", "PATCH /docs", "POST /attachments", "POST /queries", "POST /streams/queries":
+		return true
+	case "DELETE /queries", "DELETE /admin/databases", "DELETE /admin/cluster/node", "DELETE /admin/tasks",
+		"DELETE /admin/connection-strings", "DELETE /admin/timeseries/policy", "DELETE /admin/revisions":
+		return false
+	}
+	return rt.Method == http.MethodGet || rt.Method == http.MethodHead || rt.Method == http.MethodDelete
+}
+
 // isScriptError reports whether a script itself caused err: it failed to parse, threw an exception,
 // exceeded a limit or returned an invalid result. If the database rejected an operation of the
 // script, the result is false, so that the error is reported as it would be without a script.
@@ -186,6 +214,9 @@ func isScriptError(err error) bool {
 // errors and corruption, with the stack trace if err came from a panic.
 func (h *Handler) writeError(r *web.Request, err error) {
 	status := statusFor(err)
+	if r.Route != nil && r.FromOfficialClient() {
+		status.Code = officialClientStatus(r.Route, status.Code, err)
+	}
 	header := r.ExtraHeaders
 	r.Reset()
 	r.ExtraHeaders = header[:0]
@@ -201,7 +232,7 @@ func (h *Handler) writeError(r *web.Request, err error) {
 		}
 		log.Error("request failed", "method", r.Method, "url", r.Path, "err", err)
 	}
-	if missing, ok := errors.AsType[*state.DatabaseMissingError](err); ok {
+	if missing, ok := errors.AsType[*state.DatabaseMissingError](err); ok && r.Status == http.StatusServiceUnavailable {
 		r.SetHeader("Database-Missing", strings.Map(web.SanitizeHeaderRune, missing.Name))
 	}
 	if web.IsError[*replica.CompactingError](err) || web.IsError[*state.RestoringError](err) {
@@ -238,7 +269,8 @@ func appendError(r *web.Request, typ, message string, err error) {
 	if redirect, ok := errors.AsType[*taskapi.RedirectError](err); ok {
 		url = redirect.Location
 	}
-	r.Str(`{"Url":`)
+	// "type" must precede "Type". Go's encoding/json ignores case and keeps the last match.
+	r.Str(`{"type":"about:blank","Url":`)
 	r.Quote(url)
 	r.Str(`,"Type":`)
 	r.Quote(typ)
@@ -268,7 +300,7 @@ func appendError(r *web.Request, typ, message string, err error) {
 			r.Str(`null`)
 		}
 	}
-	r.Str(`,"type":"about:blank","title":`)
+	r.Str(`,"title":`)
 	r.Quote(http.StatusText(r.Status))
 	r.Str(`,"status":`)
 	r.Int(int64(r.Status))

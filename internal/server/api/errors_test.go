@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -55,5 +56,51 @@ func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 		if status, class := api.StatusFor(tc.err); status != tc.status || class != "Raven.Client.Exceptions."+tc.class {
 			t.Errorf("StatusFor(%T) = %d, %s; want %d, Raven.Client.Exceptions.%s", tc.err, status, class, tc.status, tc.class)
 		}
+	}
+}
+
+func TestErrors_TypeSurvivesCaseInsensitiveDecoding(t *testing.T) {
+	t.Parallel()
+	resp := apitest.Start(t).Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?pageSize=x", "")
+	resp.WantField(t, "about:blank", "type")
+	var got struct{ Type string }
+	if err := json.Unmarshal([]byte(resp.Body), &got); err != nil || !strings.HasSuffix(got.Type, ".BadRequestException") {
+		t.Errorf("decoded Type = %q, %v; want BadRequestException", got.Type, err)
+	}
+}
+
+func TestErrors_OfficialClientsGetStatusesThatTheyRaise(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const db = "/databases/db1"
+	for _, tc := range []struct {
+		method, path, body string
+		official, other    int
+	}{
+		{"POST", "/admin/restore/database", `{"DatabaseName":"r","BackupLocation":"/absent"}`, 400, 404},
+		{"POST", db + "/admin/backup/database?taskId=99", ``, 400, 404},
+		{"POST", db + "/operations/kill?id=1", ``, 400, 404},
+		{"POST", db + "/queries", `{"Query":"from index Absent"}`, 404, 404},
+		{"GET", "/admin/databases?name=absent", ``, 404, 404},
+		{"DELETE", "/admin/configuration/server-wide/task?type=Backup&name=absent", ``, 404, 404},
+		{"POST", "/admin/databases/set-lock", `{"DatabaseNames":["absent"],"Mode":"Unlock"}`, 400, 503},
+		{"POST", "/admin/databases/reorder?name=absent", `{"MembersOrder":["A"]}`, 400, 503},
+		{"PUT", "/admin/databases/node?name=absent", ``, 400, 503},
+		{"GET", "/topology?name=absent", ``, 503, 503},
+		{"POST", "/authentication/2fa", ``, 501, 501},
+		{"GET", "/admin/certificates/2fa/generate", ``, 501, 501},
+		{"POST", db + "/admin/sql-migration/schema", ``, 501, 501},
+		{"GET", db + "/subscriptions/performance/live", ``, 501, 501},
+	} {
+		f := func(want int, headers ...string) {
+			resp := n.Do(tc.method, tc.path, tc.body, headers...)
+			missing := resp.Header.Get("Database-Missing")
+			if resp.Status != want || (missing != "") != (want == http.StatusServiceUnavailable) {
+				t.Errorf("%s %s %q = %d with Database-Missing %q, want %d", tc.method, tc.path, headers, resp.Status, missing, want)
+			}
+		}
+		f(tc.other)
+		f(tc.other, "Raven-Client-Version", "5.4.0", "User-Agent", "rookery-go-client/1")
+		f(tc.official, "Raven-Client-Version", "5.4.0")
 	}
 }
