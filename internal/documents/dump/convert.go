@@ -17,6 +17,9 @@ type Attachment = foreign.Attachment
 // If the file's Origin was only detected, and not set by the user, a JSON document that has
 // @metadata is assumed to be in Rookery's format already, and is left unconverted.
 func (r *Reader) parseItem(item *Item, body []byte) error {
+	if d, ok := r.decoder.(*dumpDecoder); ok && d.raven != nil {
+		return r.parseRavenItem(d.raven, item, body)
+	}
 	err := r.parse(body)
 	if err != nil && r.isJSONFormat() {
 		err = r.parseLenient(body, err)
@@ -27,9 +30,6 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	root := jsondoc.Doc(r.doc).Root()
 	if r.hints.active {
 		r.hints.observe(item, root, r.report.Origin, &r.log)
-	}
-	if d, ok := r.decoder.(*dumpDecoder); ok && d.raven != nil {
-		return d.raven.convert(item, root)
 	}
 	if r.converter == nil || r.isJSONFormat() && r.opts.Origin == AnyOrigin && r.report.Origin != PlainJSON && hasMetadata(root) {
 		return nil

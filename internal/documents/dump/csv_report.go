@@ -56,7 +56,9 @@ func (d *csvDecoder) describe(report *Report) {
 	}
 	fileNotes, fileWarnings := d.describeFile()
 	report.Notes = slices.Concat(report.Notes, fileNotes, truncateMessages(notes))
-	report.Warnings = slices.Concat(report.Warnings, fileWarnings, truncateMessages(warnings))
+	skipped := d.describeSkippedLines()
+	report.LeftOut = append(report.LeftOut, skipped...)
+	report.Warnings = slices.Concat(report.Warnings, skipped, fileWarnings, truncateMessages(warnings))
 }
 
 // isPadding reports whether a column exists only because of a surplus delimiter.
@@ -71,6 +73,20 @@ func truncateMessages(all []string) []string {
 	return all
 }
 
+// describeSkippedLines returns the warnings about lines that were not taken for data.
+func (d *csvDecoder) describeSkippedLines() (warnings []string) {
+	layout := &d.layout
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	if layout.title != "" {
+		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line",
+			layout.headerLine, quote(layout.title))
+	}
+	if layout.totalsLine != 0 {
+		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", layout.totalsLine)
+	}
+	return warnings
+}
+
 // describeFile returns the notes and warnings that concern the whole file, as opposed to one
 // column.
 func (d *csvDecoder) describeFile() (notes, warnings []string) {
@@ -78,10 +94,6 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if d.copyEscapes {
 		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
-	}
-	if layout.title != "" {
-		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line",
-			layout.headerLine, quote(layout.title))
 	}
 	switch {
 	case layout.firstRowLooksLikeData && layout.headerLine < 0:
@@ -95,9 +107,7 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 			"line %d): check that no cell is missing in the middle",
 			short.count, short.line)
 	}
-	if layout.totalsLine != 0 {
-		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", layout.totalsLine)
-	} else if d.rowStats.reachedEOF && d.rowStats.totalsLine != 0 {
+	if layout.totalsLine == 0 && d.rowStats.reachedEOF && d.rowStats.totalsLine != 0 {
 		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document",
 			d.rowStats.totalsLine)
 	}

@@ -94,6 +94,9 @@ func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 			return false, d.unexpected("a comma or ] was expected after an item of " + d.location())
 		}
 		d.text.advance(1)
+		if d.isAfterTrailingComma(']') {
+			return false, nil
+		}
 		if _, ok := d.text.peek(); !ok {
 			return false, &truncation{d.location()}
 		}
@@ -113,6 +116,9 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 			return false, d.unexpected("a comma or } was expected after a property of the dump")
 		}
 		d.text.advance(1)
+		if d.isAfterTrailingComma('}') {
+			return false, nil
+		}
 	}
 	d.state = atMember
 	at, name, err := d.text.readMemberName()
@@ -122,14 +128,24 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 	return d.enterMember(at, name)
 }
 
+// isAfterTrailingComma reports whether the comma that was just consumed is followed by the closing
+// bracket, in a dump of RavenDB.
+func (d *dumpDecoder) isAfterTrailingComma(closing byte) bool {
+	c, _ := d.text.peek()
+	return d.raven != nil && c == closing
+}
+
 // enterMember starts reading the value of a member.
 func (d *dumpDecoder) enterMember(at Position, name string) (found bool, err error) {
 	if name == buildVersionMember {
 		return false, d.readVersion()
 	}
+	if d.raven != nil {
+		d.raven.member = name
+	}
 	kind, known := memberKind([]byte(name))
 	if !known && d.raven != nil && d.text.buffered()[0] == '[' { // read its items, so that they can be counted
-		d.raven.member, d.kind, d.state = name, Unknown, atFirstItem
+		d.kind, d.state = Unknown, atFirstItem
 		d.text.advance(1)
 		return false, nil
 	}
@@ -174,7 +190,7 @@ func (d *dumpDecoder) readVersion() error {
 	d.report.BuildVersion = version
 	d.text.advance(n)
 	if d.isRavenDump() {
-		d.raven, d.report.Origin = &ravenDecoder{text: d.text, converter: foreign.Converter{Log: d.log, NoIDs: true}}, RavenDB
+		d.startRaven()
 	}
 	return nil
 }

@@ -212,5 +212,6 @@ func (wi *window) describe(report *Report) {
 		report.Warnings = append(slices.Clip(report.Warnings),
 			fmt.Sprintf("characters that are not valid in %s were replaced by \ufffd (%d): set the encoding that the file was saved in",
 				e.name, e.replacedCount))
+		report.LeftOut = append(report.LeftOut, report.Warnings[len(report.Warnings)-1])
 	}
 }

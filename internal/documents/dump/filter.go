@@ -1,6 +1,8 @@
 package dump
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,20 +28,31 @@ type Filter struct {
 }
 
 // Keep reports whether an item passes the filter.
-func (f *Filter) Keep(kind Kind, doc jsondoc.Doc) bool {
-	switch {
-	case !f.Kinds.Has(kind), !f.matchesCollections(kind, doc.Root()):
-		return false
-	case kind == Documents:
-		return f.keepDocument(doc.Root())
-	}
-	return true
-}
+func (f *Filter) Keep(kind Kind, doc jsondoc.Doc) bool { return f.ExclusionReason(kind, doc) == "" }
 
-func (f *Filter) keepDocument(doc jsondoc.Value) bool {
-	return (f.IncludeExpired || !f.expired(doc)) &&
-		(f.IncludeArtificial || !hasFlag(doc, "Artificial")) &&
-		(f.IncludeArchived || !hasFlag(doc, "Archived"))
+// Reasons that ExclusionReason returns.
+const (
+	ExcludedKind       = "their item type is not selected"
+	ExcludedCollection = "their collection is not selected"
+)
+
+// ExclusionReason returns a clause that explains why items like doc do not pass the filter, or ""
+// if doc passes.
+func (f *Filter) ExclusionReason(kind Kind, doc jsondoc.Doc) string {
+	switch {
+	case !f.Kinds.Has(kind):
+		return ExcludedKind
+	case !f.matchesCollections(kind, doc.Root()):
+		return ExcludedCollection
+	case kind != Documents:
+	case !f.IncludeExpired && f.expired(doc.Root()):
+		return "they have expired"
+	case !f.IncludeArtificial && hasFlag(doc.Root(), "Artificial"):
+		return "they are the output of an index, which creates them again"
+	case !f.IncludeArchived && hasFlag(doc.Root(), "Archived"):
+		return "they are archived"
+	}
+	return ""
 }
 
 // matchesCollections reports whether an item belongs to a selected collection, or is of a kind that
@@ -56,16 +69,14 @@ func (f *Filter) matchesCollections(kind Kind, item jsondoc.Value) bool {
 	if len(f.Collections) == 0 {
 		return true
 	}
-	collection := emptyCollection
-	if v, ok := item.Path(path); ok && v.Str() != "" {
-		collection = v.Str()
-	}
-	for _, c := range f.Collections {
-		if strings.EqualFold(c, collection) {
-			return true
-		}
-	}
-	return false
+	v, _ := item.Path(path)
+	return f.HasCollection(v.Str())
+}
+
+// HasCollection reports whether the named collection is selected. An empty name means @empty.
+func (f *Filter) HasCollection(name string) bool {
+	name = cmp.Or(name, emptyCollection)
+	return len(f.Collections) == 0 || slices.ContainsFunc(f.Collections, func(c string) bool { return strings.EqualFold(c, name) })
 }
 
 // expired reports whether a document has expired at f.Now, by the same rule as the expiration job.

@@ -349,9 +349,9 @@ func ravenDump(attachmentContent string) string {
 
 func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	c := wantDocs(t, ravenDump(" \"}\xff"), autoDetect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
-		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
+		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5},"Deleted":["gone"]}`)
 	wantReported(t, c, "auto-indexes skipped", `non-document tombstones skipped: 1 ("Attachment")`,
-		`warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
+		`items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `is not a time: 1 ("a Heart")`)
 	for size, wantChunks := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
 		if c := readFromMark(strings.NewReader(file), autoDetect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(wantChunks) {
@@ -370,6 +370,7 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 func FuzzForeign(f *testing.F) {
 	for _, seed := range append([]string{
 		couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidJSON + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}",
+		`{"Docs":[{"@metadata":{"@etag":"1",}},],"Attachments":[{"Key":"k","Data":""}],"Indexes":[{"name":"I","definition":{}}],"Identities":[{}]}`,
 	},
 		postgresFiles...) {
 		f.Add([]byte(seed), uint8(0), "")

@@ -53,6 +53,9 @@ type ReadOptions struct {
 	// Kinds selects the items that Next returns. Other items are skipped without being parsed. The
 	// empty set selects all kinds.
 	Kinds Kinds
+	// Discarded holds the kinds of items that the caller only counts. In a dump of RavenDB, Next
+	// returns them as empty objects, so that unreadable ones are not reported as omissions.
+	Discarded Kinds
 	// ItemBytesMax limits the text of an item, and thereby the reader's memory, which is about ten
 	// times as large. Larger items are bad items. 0 means the constant ItemBytesMax, which is also
 	// the highest valid value.
@@ -135,6 +138,9 @@ func (r *Reader) initDecoder() error {
 	}
 	if r.report.Origin = r.opts.Origin; r.opts.Origin == PostgreSQLCopy {
 		r.report.Origin = PostgreSQL
+	}
+	if r.isRaven3Dump() {
+		return r.initRaven3Decoder()
 	}
 	r.unwrap()
 	if r.format == AnyFormat {

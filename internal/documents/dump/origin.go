@@ -62,7 +62,7 @@ func (r *Reader) checkOptionsForFormat() error {
 	formatName := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
 	switch {
 	case r.isJSONFormat() && o.Origin == RavenDB:
-		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersionMember}
+		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB, which begins with " + buildVersionMember + ", Docs or Indexes"}
 	case r.isJSONFormat():
 	case o.Path != "":
 		return &OptionError{Option: "Path", Msg: "it applies only to JSON, but the file is " + formatName}

@@ -80,6 +80,7 @@ type Report struct {
 	Origin   Origin
 	Notes    []string // the conversions that were applied, with counts
 	Warnings []string // results that the user may not want, each with the option that changes it
+	LeftOut  []string // the notes and warnings about data that is lost although no option excludes it
 
 	BuildVersion int64           // a dump's BuildVersion; 0 until it has been read
 	Unknown      []UnknownMember // a dump's first ReportedUnknownMembersMax unknown members
@@ -288,6 +289,7 @@ func (r *Reader) Progress() Progress {
 func (r *Reader) Report() Report {
 	report := r.report
 	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.hints.warnings(slices.Clip(report.Warnings), r.mark.Items))
+	report.LeftOut = r.log.Omissions()
 	if r.csv != nil {
 		r.csv.describe(&report)
 	}

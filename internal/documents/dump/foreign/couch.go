@@ -15,7 +15,7 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	doc, included := v.Field("doc")
 	switch {
 	case hasKind(v, "error", jsondoc.String):
-		c.Log.CountWithExample(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, stringField(v, "key"))
+		c.Log.Omit(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, stringField(v, "key"))
 	case isTrue(v, "deleted"), isTrue(v, "value.deleted"), included && doc.IsNull():
 		c.Log.Count(deletedDocumentsFinding)
 	case !included:
@@ -51,10 +51,10 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 		c.Log.Count(deletedDocumentsFinding)
 		return nil
 	case strings.HasPrefix(id, "_design/"):
-		c.Log.CountWithExample(Finding{"design documents skipped", "write their views as queries or indexes"}, id)
+		c.Log.Omit(Finding{"design documents skipped", "write their views as queries or indexes"}, id)
 		return nil
 	case strings.HasPrefix(id, "_local/"):
-		c.Log.CountWithExample(Finding{What: "local documents skipped"}, id)
+		c.Log.Omit(Finding{What: "local documents skipped"}, id)
 		return nil
 	}
 	c.text = append(c.text, '{')
@@ -74,7 +74,7 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 		case `"_revisions"`, `"_revs_info"`, `"_local_seq"`, `"_deleted_conflicts"`:
 			continue // these only describe _rev
 		case `"_conflicts"`:
-			c.Log.CountWithExample(Finding{
+			c.Log.Omit(Finding{
 				"conflicted documents imported with only their winning revision",
 				"to keep the others, resolve the conflicts in CouchDB first",
 			},
@@ -109,7 +109,7 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 			}
 			c.appendName(name)
 			c.text = a.AppendJSON(c.text)
-			c.Log.CountWithExample(Finding{
+			c.Log.Omit(Finding{
 				"attachments not imported because the file has only their stubs", "export it again with attachments=true",
 			},
 				name.Str())

@@ -3,7 +3,7 @@
 //
 // Start at Converter.Convert (converter.go). Each database has a file with its Dialect and the
 // function that detects it. A dialect also derives the document ID from the value's key, which is
-// its primary key in the other database, such as MongoDB's _id. raven.go converts the items of
+// its primary key in the other database, such as MongoDB's _id. raven*.go convert the items of
 // RavenDB dumps, and shape.go detects a document that is probably a list of documents. Everything
 // that is changed or skipped is counted in a Log (log.go), whose messages are shown to users. The
 // conversions are tabulated in docs/integrate/import.md and, for RavenDB, in

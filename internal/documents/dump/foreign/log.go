@@ -21,8 +21,9 @@ type Log struct {
 
 type logEntry struct {
 	Finding
-	count    int64 // 0 if What is a complete sentence that needs no count
-	examples []string
+	count      int64 // 0 if What is a complete sentence that needs no count
+	examples   []string
+	isOmission bool
 }
 
 // Count counts one occurrence of a finding.
@@ -35,6 +36,22 @@ func (l *Log) CountWithExample(f Finding, name string) {
 	if len(e.examples) < examplesMax && name != "" && !slices.Contains(e.examples, Quote(name)) {
 		e.examples = append(e.examples, Quote(name))
 	}
+}
+
+// Omit is like CountWithExample, for data that is lost although the user did not exclude it.
+func (l *Log) Omit(f Finding, name string) {
+	l.CountWithExample(f, name)
+	l.entry(f).isOmission = true
+}
+
+// Omissions returns the messages of the findings that were passed to Omit.
+func (l *Log) Omissions() (messages []string) {
+	for _, e := range l.entries {
+		if e.isOmission {
+			messages = append(messages, e.message())
+		}
+	}
+	return messages
 }
 
 // Add adds a finding that has no count. Repeated calls add it only once.
@@ -60,22 +77,29 @@ var overflowFinding = Finding{"other items that were skipped", "compare the coun
 // to notes.
 func (l *Log) Append(notes, warnings []string) (_, _ []string) {
 	for _, e := range l.entries {
-		text := e.What
-		if e.count > 0 {
-			text = fmt.Sprintf("%s: %d", text, e.count)
-		}
-		if list := strings.Join(e.examples, ", "); e.count > int64(len(e.examples)) && list != "" {
-			text += " (such as " + list + ")"
-		} else if list != "" {
-			text += " (" + list + ")"
-		}
 		if e.Remedy == "" {
-			notes = append(notes, text)
+			notes = append(notes, e.message())
 		} else {
-			warnings = append(warnings, text+"; "+e.Remedy)
+			warnings = append(warnings, e.message())
 		}
 	}
 	return notes, warnings
+}
+
+func (e *logEntry) message() string {
+	text := e.What
+	if e.count > 0 {
+		text = fmt.Sprintf("%s: %d", text, e.count)
+	}
+	if list := strings.Join(e.examples, ", "); e.count > int64(len(e.examples)) && list != "" {
+		text += " (such as " + list + ")"
+	} else if list != "" {
+		text += " (" + list + ")"
+	}
+	if e.Remedy != "" {
+		text += "; " + e.Remedy
+	}
+	return text
 }
 
 // Quote returns s in quotes, shortened to fit into a message.

@@ -2,6 +2,7 @@ package foreign
 
 import (
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,17 +13,23 @@ import (
 // converter is a Dialect that recognizes an item by its structure, and leaves an item in Rookery's
 // form unchanged.
 
-// RavenIndex extracts the definition from {"Type":…,"Definition":…}.
+var autoIndexesFinding = Finding{What: "auto-indexes skipped (queries create them again)"}
+
+// RavenIndex extracts the definition from {"Type":…,"IndexDefinition":…}. It also accepts the name
+// Definition.
 func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
-	definition, ok := v.Field("Definition")
+	definition, ok := v.Field("IndexDefinition")
+	if !ok {
+		definition, ok = v.Field("Definition")
+	}
 	switch {
 	case !ok:
 		return Plain(c, v, d)
 	case strings.HasPrefix(stringField(v, "Type"), "Auto"):
-		c.Log.Count(Finding{What: "auto-indexes skipped (queries create them again)"})
+		c.Log.Count(autoIndexesFinding)
 		return nil
 	case definition.Kind() != jsondoc.Object:
-		return invalidf("the Definition of an index is not an object")
+		return invalidf("the definition of an index is not an object")
 	}
 	return Plain(c, definition, d)
 }
@@ -49,7 +56,7 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	case !hasKind(v, "Key", jsondoc.String):
 		return Plain(c, v, d)
 	case kind != "Document":
-		c.Log.CountWithExample(Finding{What: "non-document tombstones skipped"}, kind)
+		c.Log.Omit(Finding{"non-document tombstones skipped", "only deletes of documents can be applied"}, kind)
 		return nil
 	}
 	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), stringField(v, "Key"))
@@ -59,8 +66,8 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 
 // RavenCounters sums the per-node values of each counter in a group. For each counter, @vals holds
 // an array with a value and an etag for each node, or a string if the counter was deleted. @names
-// holds the names in their original casing. A group without any live, readable counter yields no
-// item.
+// holds the names in their original casing. The result lists the deleted counters in Deleted. A
+// group without any readable counter yields no item.
 func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	if hasKind(v, "Counters", jsondoc.Object) {
 		return Plain(c, v, d)
@@ -70,18 +77,20 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	values, _ := v.Path("Values.@vals")
 	names, _ := v.Path("Values.@names")
 	if id == "" || values.Kind() != jsondoc.Object {
-		c.Log.CountWithExample(unreadable, id)
+		c.Log.Omit(unreadable, id)
 		return nil
 	}
 	c.text = append(jsondoc.AppendString(append(c.text, `{"Id":`...), id), `,"Counters":{`...)
 	emptyLen := len(c.text)
+	var deleted []byte
 	for name, parts := range values.Fields() {
 		if parts.Kind() == jsondoc.String {
+			deleted = jsondoc.AppendString(append(deleted, ','), name)
 			continue
 		}
 		total, ok := sumCounterParts(parts)
 		if !ok {
-			c.Log.CountWithExample(unreadable, id)
+			c.Log.Omit(unreadable, id)
 			continue
 		}
 		if originalName := stringField(names, name); originalName != "" {
@@ -91,7 +100,8 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 		c.text = strconv.AppendInt(append(jsondoc.AppendString(c.text, name), ':'), total, 10)
 		c.Log.Count(Finding{What: "counters imported as the sum of their nodes' values"})
 	}
-	if c.text = append(c.text, "}}"...); len(c.text) == emptyLen+2 {
+	c.text = appendDeleted(append(c.text, "}}"...), deleted)
+	if len(c.text) == emptyLen+2 {
 		c.text = c.text[:0]
 	}
 	return nil
@@ -114,28 +124,43 @@ func sumCounterParts(parts jsondoc.Value) (int64, bool) {
 	return total.Int64(), total.IsInt64()
 }
 
-// RavenSeries skips a time series segment, because its entries are in an undocumented binary
-// format.
-func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
-	if hasKind(v, "Entries", jsondoc.Array) {
-		return Plain(c, v, d)
+// appendDeleted adds the array Deleted to the text of an object, unless items is empty. Each of the
+// items is preceded by a comma.
+func appendDeleted(object, items []byte) []byte {
+	if len(items) == 0 {
+		return object
 	}
-	if inner, ok := v.Field("@raven-data"); ok {
-		v = inner
-	}
-	c.Log.CountWithExample(Finding{
-		"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client",
-	},
-		strings.TrimSpace(ravenDocumentID(v)+" "+stringField(v, "Name")))
-	return nil
+	object = append(object[:len(object)-1], `,"Deleted":[`...)
+	return append(append(object, items[1:]...), "]}"...)
 }
 
-// RavenDeletedRange skips a deleted range, because its time series is skipped too.
-func RavenDeletedRange(c *Converter, v jsondoc.Value, d *Document) error {
-	if hasKind(v, "From", jsondoc.Number) {
-		return Plain(c, v, d)
+// ravenIntegers lists the integer properties within a database record.
+var ravenIntegers = []string{
+	"DeleteFrequencyInSec", "RefreshFrequencyInSec", "MaxItemsToProcess", "MinimumRevisionsToKeep",
+	"MaximumRevisionsToDeleteUponDocumentUpdate", "MaxNumberOfRequestsPerSession", "Etag", "TaskId",
+}
+
+// RavenRecord converts the integers of a database record that RavenDB 4.0 writes as strings.
+func RavenRecord(c *Converter, v jsondoc.Value, _ *Document) error { return appendRavenSetting(c, v) }
+
+func appendRavenSetting(c *Converter, v jsondoc.Value) error {
+	if v.Kind() == jsondoc.Array {
+		return c.appendEach(v, appendRavenSetting)
 	}
-	c.Log.Count(Finding{What: "deleted ranges of time series skipped"})
+	if v.Kind() != jsondoc.Object {
+		return Plain(c, v, nil)
+	}
+	c.text = append(c.text, '{')
+	for i := range v.Len() {
+		name, value := v.Entry(i)
+		c.appendName(name)
+		if n, err := strconv.ParseInt(value.Str(), 10, 64); err == nil && slices.Contains(ravenIntegers, name.Str()) {
+			c.text = strconv.AppendInt(c.text, n, 10)
+		} else if err := appendRavenSetting(c, value); err != nil {
+			return err
+		}
+	}
+	c.text = append(c.text, '}')
 	return nil
 }
 

@@ -68,8 +68,7 @@ func (s *Series) Full(at timeseries.Instant) bool { return s.n >= EntriesMax && 
 // Add adds an entry, encoded as its time in milliseconds since 1970, its tag and its values.
 func (s *Series) Add(entry *timeseries.Entry) {
 	if s.n == 0 {
-		s.text = jsondoc.AppendString(append(s.Owner.append(s.text[:0]), `,"Name":`...), s.Name)
-		s.text = append(s.text, `,"Entries":[`...)
+		s.begin()
 	} else {
 		s.text = append(s.text, ',')
 	}
@@ -83,11 +82,20 @@ func (s *Series) Add(entry *timeseries.Entry) {
 	s.n++
 }
 
+// begin starts the text of a new item.
+func (s *Series) begin() {
+	s.text = jsondoc.AppendString(append(s.Owner.append(s.text[:0]), `,"Name":`...), s.Name)
+	s.text = append(s.text, `,"Entries":[`...)
+}
+
 // Len returns the number of entries in the item.
 func (s *Series) Len() int { return s.n }
 
-// Append appends the text of the item, which must not be empty, and resets s for the next item.
+// Append appends the text of the item, and resets s for the next item.
 func (s *Series) Append(dst []byte) []byte {
+	if s.n == 0 {
+		s.begin()
+	}
 	s.n = 0
 	return append(append(dst, s.text...), "]}"...)
 }
