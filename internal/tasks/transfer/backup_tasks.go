@@ -41,7 +41,7 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 // if the file has some. They also lack the approval that an operator must give to a task that needs
 // privileges, such as running a program (see state.Backup.ByOperator). A task that is invalid or
 // conflicts with an existing one is skipped with a note.
-func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, log *messageLog) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.BackupsProperty + " of the database record must be an array"}
 	}
@@ -49,10 +49,10 @@ func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, 
 		name, err := imp.putBackupTask(ctx, item)
 		switch kind := fault.Of(err); {
 		case err == nil:
-			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it",
+			log.note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it",
 				name)
 		case kind == fault.Invalid || kind == fault.Conflict:
-			note("%v", &skippedError{"backup task", stringField(item, "Name"), err})
+			log.omit("%v", &skippedError{"backup task", stringField(item, "Name"), err})
 		default:
 			return err
 		}

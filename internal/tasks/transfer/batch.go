@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -15,13 +14,14 @@ import (
 // progress is how far the file had been read when the batch was submitted, and file is what was
 // known about the file then.
 type batch struct {
-	entries   []entry
-	sizeBytes int
-	counts    [dump.Unknown + 1]Counts // counts of the items read since the previous batch, indexed by dump.Kind
-	notes     []string
-	mark      dump.Mark // the marker after the last item
-	progress  dump.Progress
-	file      fileState
+	messageLog
+	entries    []entry
+	sizeBytes  int
+	counts     [dump.Unknown + 1]Counts // counts of the items read since the previous batch, indexed by dump.Kind
+	exclusions exclusions
+	mark       dump.Mark // the marker after the last item
+	progress   dump.Progress
+	file       fileState
 }
 
 // entry is one item that was read, with the action that imports it. At most one of command,
@@ -54,12 +54,6 @@ type entry struct {
 
 func (b *batch) isFull(countMax int) bool {
 	return b.sizeBytes >= batchBytes || len(b.entries) >= countMax
-}
-
-func (b *batch) note(format string, args ...any) {
-	if len(b.notes) < ReportEntriesMax {
-		b.notes = append(b.notes, fmt.Sprintf(format, args...))
-	}
 }
 
 // add appends a copy of e to the batch, unless e has neither an action nor a problem.

@@ -14,7 +14,7 @@ import (
 // importCode adds analyzers or sorters to the database. object is the property of the imported
 // database record that maps their names to their definitions. As with indexes, any that cannot run
 // on this server are skipped with a note.
-func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, log *messageLog) error {
 	if object.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record must be an object"}
 	}
@@ -22,7 +22,7 @@ func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object
 	for name, value := range object.Fields() {
 		code := stringField(value, "Code")
 		if err := imp.checkCode(ctx, kind, name, code); err != nil {
-			note("skipped: %v", err)
+			log.omit("skipped: %v", err)
 			continue
 		}
 		put[name] = state.Code{Name: name, Code: code}

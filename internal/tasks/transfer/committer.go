@@ -68,6 +68,10 @@ func (c *committer) currentReport(message string) Report {
 	r.Mark, r.FileBytes, r.TextBytes, r.TotalBytes = c.mark.String(), c.progress.FileBytes, c.progress.TextBytes, c.progress.TotalBytes
 	r.DryRun, r.FileReport, r.Outcomes = c.importer.options.DryRun, c.file.FileReport, c.outcomes.Outcomes
 	r.Notes = slices.Concat(c.file.notes, r.Notes)
+	if c.importer.restore == nil { // A restore excludes items that it gets from other files.
+		r.Notes = append(r.Notes, c.tally.exclusions.notes()...)
+	}
+	r.LeftOut, r.Strict = c.leftOut(), c.importer.options.Strict
 	r.Warnings = slices.Concat(c.file.warnings, c.outcomes.warnings(r.SuggestedCollection))
 	return r
 }
@@ -199,9 +203,13 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 		c.markWritten(e)
 		return nil
 	}
+	// RavenDB accepts some time series that Rookery does not, and the user cannot correct a segment.
+	if e.kind == dump.TimeSeries && c.file.Origin == dump.RavenDB.String() && isItemFault(err) {
+		err = &skippedError{"a time series segment of", e.id, err}
+	}
 	if skipped, ok := errors.AsType[*skippedError](err); ok {
 		c.tally.counts[e.kind].SkippedCount++
-		c.tally.note("%v", skipped)
+		c.tally.omit("%v", skipped)
 		return nil
 	}
 	if !isItemFault(err) {
@@ -248,6 +256,13 @@ func (c *committer) markWritten(entries ...*entry) {
 			c.noteMissingAttachments(e, cmd.Missing)
 		case *database.RestoreCounters:
 			c.noteConflictSkip(e, cmd.InConflict)
+		case *filteredCounters:
+			c.noteConflictSkip(e, cmd.InConflict)
+			if cmd.excluded {
+				c.tally.counts[e.kind].WrittenCount--
+				c.tally.counts[e.kind].SkippedCount++
+				c.tally.exclusions.add(exclusion{e.kind, dump.ExcludedCollection, 1})
+			}
 		case *database.RestoreSeries:
 			c.noteConflictSkip(e, cmd.InConflict)
 		case *database.RestoreDeletedRange:
@@ -262,6 +277,6 @@ func (c *committer) noteConflictSkip(e *entry, skipped bool) {
 	if skipped {
 		c.tally.counts[e.kind].WrittenCount--
 		c.tally.counts[e.kind].SkippedCount++
-		c.tally.note("%s of %q were skipped, as the document is in conflict here", e.kind, e.id)
+		c.tally.omit("%s of %q were skipped, as the document is in conflict here", e.kind, e.id)
 	}
 }

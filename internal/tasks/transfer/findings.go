@@ -114,7 +114,7 @@ func (f *findings) addPreview(id string, doc jsondoc.Doc) {
 // the committer.
 type fileState struct {
 	FileReport
-	notes, warnings []string
+	notes, warnings, leftOut []string
 }
 
 func (imp *importer) fileState() fileState {
@@ -139,6 +139,7 @@ func (imp *importer) fileState() fileState {
 			fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents",
 				s.SuggestedID, f.sampledDocs))
 	}
+	s.leftOut = fileReport.LeftOut
 	f.originalKeys.addNotes(&s)
 	if f.previewBytes > previewBytesMax {
 		s.notes = append(s.notes, fmt.Sprintf("the preview is limited to %d MiB", previewBytesMax>>20))

@@ -74,7 +74,9 @@ func (imp *importer) attachInline(ctx context.Context, list []dump.Attachment, r
 	counts := &imp.batch.counts[dump.Attachments]
 	counts.ReadCount += int64(len(list))
 	if !imp.filter.Kinds.Has(dump.Attachments) {
-		counts.SkippedCount += int64(len(list))
+		for range list {
+			imp.batch.exclude(dump.Attachments, dump.ExcludedKind)
+		}
 		return nil
 	}
 	for _, a := range list {

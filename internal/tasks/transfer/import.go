@@ -15,13 +15,16 @@ import (
 // ImportOptions configures Import.
 type ImportOptions struct {
 	dump.Options
-	Read dump.ReadOptions // how to parse the file; Import itself sets NoIDs
+	Read dump.ReadOptions // how to parse the file; Import itself sets NoIDs and Discarded
 	// ResumeFrom is the marker at which an earlier import of the same file stopped. The zero value
 	// starts at the beginning.
 	ResumeFrom dump.Mark
 	// ProblemsMax is the number of invalid items that are tolerated; the import stops at the next
 	// one. SkipCorruptedData removes the limit.
 	ProblemsMax int64
+	// Strict makes the import fail with an *IncompleteError if Report.LeftOut is not empty at the end
+	// of the file. Everything else is still written.
+	Strict bool
 	// Now is the time that decides which documents have expired.
 	Now time.Time
 	// DryRun reads and validates the whole file from its beginning, regardless of the number of
@@ -63,6 +66,7 @@ func importFile(
 		o.batchSize = batchItemsMax
 	}
 	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: restore}
+	imp.deferredRecord = map[string][]byte{}
 	if o.DryRun {
 		imp.options.ResumeFrom, imp.cluster, imp.findings.dryRun = dump.Mark{}, nil, true
 	} else {
@@ -74,6 +78,7 @@ func importFile(
 		return Report{}, err
 	}
 	o.Read.NoIDs = o.IDProperty != ""
+	o.Read.Discarded = ^imp.filter.Kinds
 	if imp.file, err = dump.Open(file, o.Read); err != nil {
 		return Report{}, orCanceled(ctx, err)
 	}
@@ -99,10 +104,20 @@ func importFile(
 		stoppedReport := imp.committer.currentReport("The import was interrupted.")
 		return stoppedReport, &StoppedError{Report: stoppedReport, Err: orCanceled(ctx, err)}
 	}
-	if o.DryRun {
-		return imp.committer.currentReport("Dry run completed. Nothing was written."), nil
+	return imp.finalReport()
+}
+
+// finalReport returns the result of an import that has reached the end of its file.
+func (imp *importer) finalReport() (Report, error) {
+	r := imp.committer.currentReport("Import completed.")
+	if r.DryRun {
+		r.Message = "Dry run completed. Nothing was written."
 	}
-	return imp.committer.currentReport("Import completed."), nil
+	if r.Strict && len(r.LeftOut) > 0 {
+		r.Message = IncompleteMessage
+		return r, &StoppedError{Report: r, Err: &IncompleteError{LeftOut: r.LeftOut}}
+	}
+	return r, nil
 }
 
 // importer holds the state of a running import. It is owned by the reading goroutine, which passes
@@ -126,9 +141,9 @@ type importer struct {
 	stripper docstore.Stripper
 	restore  *restoreState // nil unless this is a restore
 
-	// the revisions configuration from the file's database record, which finishRecord applies at
-	// the end of the import
-	revisionsConfiguration []byte
+	hasListedExtensions bool // omitListedExtensions has reported a document
+
+	deferredRecord map[string][]byte // the values of the deferredParts in the file, by name
 }
 
 // run reads the file to its end. Each full batch is committed while the next one is read.
@@ -176,7 +191,7 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 
 // resume skips to the marker of an earlier import. In a dump, it processes the attachment contents
 // and the database record before the marker again, because the rest of the import needs what the
-// earlier one kept in memory: the locations of the contents, and the revisions configuration. It
+// earlier one kept in memory: the locations of the contents, and the deferredParts. It
 // ignores problems before the marker, which the earlier import has reported.
 func (imp *importer) resume(ctx context.Context) error {
 	mark := imp.options.ResumeFrom
@@ -192,12 +207,12 @@ func (imp *importer) resume(ctx context.Context) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil && imp.filter.Kinds.Has(item.Kind) {
+		if err == nil && !item.Skipped && imp.filter.Kinds.Has(item.Kind) {
 			switch item.Kind {
 			case dump.Attachments:
 				err = imp.importChunk(ctx, &item)
 			case dump.DatabaseRecord:
-				err = imp.importRecord(ctx, item.Doc.Root(), imp.batch.note)
+				err = imp.importRecord(ctx, item.Doc.Root(), imp.file.Report().Origin, &imp.batch.messageLog)
 			default:
 			}
 		}
@@ -216,7 +231,7 @@ func (imp *importer) resume(ctx context.Context) error {
 // does not know.
 func (imp *importer) noteUnknown() {
 	for _, u := range imp.file.Report().Unknown {
-		imp.batch.note("the file has a property %q (%s), which this version does not know", u.Name, u.At)
+		imp.batch.omit("the file has a property %q (%s), which this version does not know", u.Name, u.At)
 	}
 	for _, name := range imp.options.Unknown {
 		imp.batch.note("the option %q is unknown to this version", name)

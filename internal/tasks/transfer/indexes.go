@@ -74,9 +74,16 @@ func (imp *importer) putIndex(ctx context.Context, d *index.Definition) error {
 		return &skippedError{"index", d.Name, err}
 	}
 	if len(changed) == 0 {
+		if current, _, _ := set.DesiredDefinition(d.Name); current != nil && !current.SameEntries(d) {
+			return &skippedError{"index", d.Name, &index.LockedError{Name: current.Name}}
+		}
 		return nil
 	}
-	return imp.cluster.Propose(ctx, state.PutIndexes{Name: imp.db.Name(), Static: index.DefinitionsJSON(changed)})
+	err = imp.cluster.Propose(ctx, state.PutIndexes{Name: imp.db.Name(), Static: index.DefinitionsJSON(changed)})
+	if err != nil && isItemFault(err) {
+		return &skippedError{"index", d.Name, err}
+	}
+	return err
 }
 
 // skippedError reports an index, subscription or task that cannot be created here. It does not

@@ -44,6 +44,8 @@ const (
 	// ReportEntriesMax limits the problems and the notes whose text a report keeps. Further
 	// problems are only counted.
 	ReportEntriesMax = 1000
+	// listedNamesMax limits the settings or connection strings that one note names.
+	listedNamesMax = 20
 	// recordBytesMax limits a part of the database record that is kept in memory until the end of
 	// an import.
 	recordBytesMax = 16 << 20

@@ -53,7 +53,7 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 // importOngoing creates the tasks in list, disabled and without secrets even if the file has some.
 // It skips a task whose name is taken.
 func (imp *importer) importOngoing(
-	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any),
+	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, log *messageLog,
 ) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: kind.RecordProperty + " of the database record must be an array"}
@@ -62,11 +62,11 @@ func (imp *importer) importOngoing(
 		t, err := imp.putOngoing(ctx, kind, item)
 		switch faultKind := fault.Of(err); {
 		case err == nil && t.ConnectionString.Name == "":
-			note("task %q was imported disabled", t.Name)
+			log.note("task %q was imported disabled", t.Name)
 		case err == nil:
-			note("task %q was imported disabled: create or check its connection string %q, and enable it", t.Name, t.ConnectionString.Name)
+			log.note("task %q was imported disabled: create or check its connection string %q, and enable it", t.Name, t.ConnectionString.Name)
 		case faultKind == fault.Invalid || faultKind == fault.Conflict:
-			note("%v", &skippedError{"task", stringField(item, "Name"), err})
+			log.omit("%v", &skippedError{"task", stringField(item, "Name"), err})
 		default:
 			return err
 		}

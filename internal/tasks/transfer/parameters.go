@@ -66,6 +66,7 @@ func (o *ImportOptions) parameters() []parameter {
 	}
 	return []parameter{
 		{name: "dryRun", set: setChoice(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
+		{name: "strict", set: setChoice(&o.Strict, map[string]bool{"true": true, "false": false}, "true or false")},
 		{name: "limit", set: setCount(&o.Limit)},
 		{name: "maxErrors", set: setCount(&o.ProblemsMax)},
 		{name: "size", set: setCount(&read.TotalBytes)},

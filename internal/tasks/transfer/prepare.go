@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -35,8 +36,8 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	if handled, err := imp.prepareBackupItem(item, e); handled || err != nil {
 		return err
 	}
-	if !imp.filter.Keep(item.Kind, item.Doc) {
-		counts.SkippedCount++
+	if reason := imp.exclusionReason(item); reason != "" {
+		imp.batch.exclude(item.Kind, reason)
 		return nil
 	}
 	if item.Kind == dump.Subscriptions && imp.options.Subscriptions != nil {
@@ -53,10 +54,8 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		return imp.prepareConflictVersion(ctx, root, e)
 	case dump.Attachments:
 		return imp.importChunk(ctx, item)
-	case dump.CounterGroups:
-		return prepareCounters(root, e)
-	case dump.TimeSeries:
-		return prepareSeries(root, e)
+	case dump.CounterGroups, dump.TimeSeries:
+		return imp.prepareExtension(root, e)
 	case dump.TimeSeriesDeletedRanges:
 		return prepareDeletedRange(root, e)
 	case dump.Tombstones:
@@ -71,14 +70,34 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		return imp.prepareIndex(ctx, item.Doc, e)
 	case dump.DatabaseRecord:
 		record := jsondoc.Doc(bytes.Clone(item.Doc))
-		e.clusterOp = func() error { return imp.importRecord(ctx, record.Root(), imp.committer.tally.note) }
+		origin := imp.file.Report().Origin
+		e.clusterOp = func() error { return imp.importRecord(ctx, record.Root(), origin, &imp.committer.tally.messageLog) }
 		return nil
 	default:
 		if counts.SkippedCount++; counts.SkippedCount == 1 {
-			imp.batch.note("items of type %s were skipped: this version does not support them", item.Kind)
+			imp.batch.omit("items of type %s were skipped: this version does not support them", item.Kind)
 		}
 		return nil
 	}
+}
+
+// exclusionReason returns why the options exclude an item, or "". Counters that do not give their
+// collection are filtered when they are written; see filteredCounters.
+func (imp *importer) exclusionReason(item *dump.Item) string {
+	reason := imp.filter.ExclusionReason(item.Kind, item.Doc)
+	if reason == dump.ExcludedCollection && item.Kind == dump.CounterGroups && !item.Doc.Root().Has("Collection") {
+		return ""
+	}
+	return reason
+}
+
+// databaseName returns the name for cluster commands. A dry run, which proposes none, may have no
+// database.
+func (imp *importer) databaseName() string {
+	if imp.db == nil {
+		return ""
+	}
+	return imp.db.Name()
 }
 
 // isClusterWide reports whether a document of a dump was written by a cluster-wide transaction.
@@ -114,13 +133,13 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 			return err
 		}
 		if doc == nil {
-			imp.batch.counts[dump.Documents].SkippedCount++
+			imp.batch.exclude(dump.Documents, excludedByScript)
 			return nil
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
 	if docstore.IsBookkeeping(stringField(meta, "@collection")) {
-		imp.batch.counts[dump.Documents].SkippedCount++
+		imp.batch.exclude(dump.Documents, excludedBookkeeping)
 		return nil
 	}
 	if imp.file.Format() == dump.Dump && imp.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
@@ -157,6 +176,9 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		}
 		imp.contents.translateHashes(cmd.In.Attachments)
 	}
+	if imp.file.Format() != dump.Dump {
+		imp.omitListedExtensions(e.id, meta)
+	}
 	e.command = cmd
 	return nil
 }
@@ -189,7 +211,7 @@ func (imp *importer) prepareConflictVersion(ctx context.Context, item jsondoc.Va
 			return err
 		}
 		if doc == nil {
-			imp.batch.counts[dump.Conflicts].SkippedCount++
+			imp.batch.exclude(dump.Conflicts, excludedByScript)
 			return nil
 		}
 	}
@@ -299,7 +321,7 @@ func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e 
 		e.id += "|"
 	}
 	// SeedIdentity never lowers the identity, so no number is issued twice.
-	seed := values.SeedIdentity{Name: imp.db.Name(), Identity: e.id, Value: last}
+	seed := values.SeedIdentity{Name: imp.databaseName(), Identity: e.id, Value: last}
 	e.clusterOp = func() error { return imp.cluster.Propose(ctx, seed) }
 	return nil
 }
@@ -321,7 +343,7 @@ func (imp *importer) prepareCompareExchange(item jsondoc.Value, e *entry) error 
 	if v, ok := value.Field("@metadata"); ok && v.Len() > 0 {
 		metadata = bytes.Clone(v.Raw())
 	}
-	put, err := values.NewPutCompareExchange(imp.db.Name(), e.id, 0, bytes.Clone(object.Raw()), metadata)
+	put, err := values.NewPutCompareExchange(imp.databaseName(), e.id, 0, bytes.Clone(object.Raw()), metadata)
 	e.compareExchange = &values.ExchangeWrite{Key: put.Key, Value: put.Value, Expires: put.Expires}
 	return err
 }
@@ -331,7 +353,7 @@ func (imp *importer) prepareCompareExchange(item jsondoc.Value, e *entry) error 
 func (c *committer) noteMissingAttachments(e *entry, missing []bundle.Attachment) {
 	for _, a := range missing {
 		c.tally.counts[dump.Attachments].SkippedCount++
-		c.tally.note("%s %q: attachment %q was skipped because its content did not come before the document", e.kind, e.id, a.Name)
+		c.tally.omit("%s %q: attachment %q was skipped because its content did not come before the document", e.kind, e.id, a.Name)
 	}
 }
 
@@ -351,9 +373,10 @@ func cloneRawField(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 }
 
 // parseTimeField returns the modification time in the named property. If that is missing or
-// invalid, it returns the zero time, which the store replaces with the current time.
+// invalid, it returns the zero time, which the store replaces with the current time. A time
+// without a zone, as RavenDB writes it before version 5, is in UTC.
 func parseTimeField(item jsondoc.Value, name string) time.Time {
-	at, err := time.Parse(time.RFC3339Nano, stringField(item, name))
+	at, err := timestamp.Parse(stringField(item, name))
 	if err != nil || at.Year() < 1 || at.Year() > 9999 {
 		return time.Time{}
 	}

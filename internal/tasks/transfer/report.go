@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,6 +26,11 @@ type Report struct {
 	Notes []string
 	// Warnings describes results that the user may not have intended, and how to change them.
 	Warnings []string `json:",omitempty"`
+	// LeftOut lists what an import did not write although no option excludes it, and why. It repeats
+	// those notes and warnings, and sums up the problems.
+	LeftOut []string `json:",omitempty"`
+	// Strict confirms ImportOptions.Strict, which older servers ignore.
+	Strict bool `json:",omitempty"`
 	// DryRun indicates that nothing was written. The counts show what would have been.
 	DryRun bool `json:",omitempty"`
 	Outcomes
@@ -63,8 +69,8 @@ func (p *Problem) String() string {
 	return fmt.Sprintf("line %d, column %d: item %d (%s%s): %s", p.Line, p.Column, p.Item, p.Kind, id, p.Message)
 }
 
-// StoppedError reports an import that stopped before the end of its file. The items written so far
-// remain.
+// StoppedError reports an import that stopped before the end of its file, or that ended with an
+// *IncompleteError. The items written so far remain.
 type StoppedError struct {
 	Report Report // Report.Mark is where to resume
 	Err    error
@@ -75,7 +81,8 @@ type StoppedError struct {
 const ResumeAdvice = " (everything before this point was imported: to continue, send the same file with resume="
 
 func (e *StoppedError) Error() string {
-	if e.Report.Mark == (dump.Mark{}).String() || e.Report.DryRun { // there is no marker to resume from
+	_, reachedEnd := errors.AsType[*IncompleteError](e.Err)
+	if reachedEnd || e.Report.Mark == (dump.Mark{}).String() || e.Report.DryRun { // there is no marker to resume from
 		return e.Err.Error()
 	}
 	return fmt.Sprintf("%v%s%s)", e.Err, ResumeAdvice, e.Report.Mark)
@@ -123,16 +130,11 @@ func (e *TooManyProblemsError) Error() string {
 
 // tally accumulates the contents of a Report. It is not safe for concurrent use.
 type tally struct {
+	messageLog
 	counts       [dump.Unknown + 1]Counts
 	problems     []Problem
 	problemCount int64
-	notes        []string
-}
-
-func (t *tally) note(format string, args ...any) {
-	if len(t.notes) < ReportEntriesMax {
-		t.notes = append(t.notes, fmt.Sprintf(format, args...))
-	}
+	exclusions   exclusions
 }
 
 func (t *tally) addProblem(kind dump.Kind, p Problem) {
@@ -150,8 +152,9 @@ func (t *tally) merge(b *batch) {
 		t.counts[kind].SkippedCount += c.SkippedCount
 		t.counts[kind].WrittenCount += c.WrittenCount
 	}
-	for _, text := range b.notes {
-		t.note("%s", text)
+	t.addAll(&b.messageLog)
+	for _, e := range b.exclusions {
+		t.exclusions.add(e)
 	}
 }
 

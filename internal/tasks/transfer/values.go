@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -14,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
 // This file exports and imports the cluster-level state of a database: identities, compare-exchange
@@ -86,8 +86,8 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 
 // recordParts lists the parts (top-level properties) of the database record that this version
 // transfers, apart from ongoing tasks (ongoing.go). It uses the names that clients give in the
-// option OperateOnDatabaseRecordType. An import applies the compression settings before the
-// documents, and the revisions configuration after them; see importRecord.
+// option OperateOnDatabaseRecordType. An import applies them before the documents, except for the
+// deferredParts.
 var recordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
 	string(state.Sorters), state.BackupsProperty,
@@ -150,59 +150,6 @@ func (imp *importer) putCompareExchange(ctx context.Context, writes []values.Exc
 	}
 }
 
-// importRecord applies the selected parts of a database record, except for the revisions
-// configuration, which it saves for finishRecord. That configuration is applied after the
-// documents, because otherwise each imported document would get an extra revision.
-func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
-	var skipped []string
-	for name, value := range record.Fields() {
-		known := slices.Contains(recordParts, name)
-		kind, isOngoing := selectedOngoingKind(name, imp.options.OperateOnDatabaseRecordType)
-		switch {
-		case value.IsNull() || name == "DatabaseName" || name == headerName:
-		case isOngoing:
-			if err := imp.importOngoing(ctx, kind, value, note); err != nil {
-				return err
-			}
-		case !known || !slices.Contains(imp.options.OperateOnDatabaseRecordType, name):
-			// The note about skipped parts leaves out empty arrays and objects. The kinds below
-			// jsondoc.Array are the scalars.
-			if value.Len() > 0 || value.Kind() < jsondoc.Array {
-				skipped = append(skipped, name)
-			}
-		case name == "Revisions":
-			if len(value.Raw()) > recordBytesMax {
-				return &dump.TooLargeError{What: "bytes of the configuration of revisions", Max: recordBytesMax}
-			}
-			imp.revisionsConfiguration = slices.Clone(value.Raw())
-		case name == state.BackupsProperty:
-			if err := imp.importBackupTasks(ctx, value, note); err != nil {
-				return err
-			}
-		case name == string(state.Analyzers), name == string(state.Sorters):
-			if err := imp.importCode(ctx, state.CodeKind(name), value, note); err != nil {
-				return err
-			}
-		default:
-			if err := imp.putRecordPart(ctx, name, value.Raw()); err != nil {
-				return err
-			}
-		}
-	}
-	if len(skipped) > 0 {
-		note("parts of the database record were left out: %s", strings.Join(skipped, ", "))
-	}
-	return nil
-}
-
-// finishRecord applies the revisions configuration.
-func (imp *importer) finishRecord(ctx context.Context) error {
-	if imp.revisionsConfiguration == nil {
-		return nil
-	}
-	return imp.putRecordPart(ctx, "Revisions", imp.revisionsConfiguration)
-}
-
 func (imp *importer) putRecordPart(ctx context.Context, name string, value []byte) error {
 	if err := checkRecordPart(name, value); err != nil {
 		return err
@@ -222,6 +169,10 @@ func checkRecordPart(name string, value []byte) (err error) {
 		_, err = docstore.ParseRevisionPolicies(value)
 	case "DocumentsCompression":
 		_, err = docstore.ParseCompressionPolicy(value)
+	case "Expiration":
+		_, err = expiry.ParseConfiguration(docstore.Expiration, value)
+	case "Refresh":
+		_, err = expiry.ParseConfiguration(docstore.Refresh, value)
 	case "TimeSeries":
 		_, err = timeseries.ParseConfiguration(value)
 	}

@@ -27,6 +27,7 @@ type importFlags struct {
 	source, resume             string
 	errorsMax                  int
 	dryRun, newIDs, singlePass bool
+	strict                     bool
 }
 
 // importParameters lists the URL parameters of the import route whose values come unchanged from a
@@ -96,6 +97,7 @@ with --source for the same effect.`,
 		}
 	}
 	flagSet.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
+	flagSet.BoolVar(&flags.strict, "strict", false, "fail if anything is left out that no flag excludes; the rest of the file is still written")
 	flagSet.IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
 	flagSet.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
 	flagSet.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
@@ -202,6 +204,9 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 	setIfNotEmpty("resume", file.resume)
 	if file.size > 0 {
 		setIfNotEmpty("size", strconv.FormatInt(file.size, 10))
+	}
+	if f.strict {
+		params.Set("strict", "true")
 	}
 	if f.dryRun {
 		setIfNotEmpty("dryRun", "true")

@@ -26,20 +26,28 @@ const (
 	previewProblemsMax = 20
 )
 
-// printImportReport prints the outcome of an import. Warnings come last, so that the user notices
-// them.
+// printImportReport prints the outcome of an import. Warnings and omissions come last, so that the
+// user notices them.
 func printImportReport(w io.Writer, file importFile, r *importReport) {
 	for _, c := range file.retypedColumns {
 		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
 	}
-	for _, note := range r.Notes {
+	for _, note := range withoutOmissions(r.Notes, r) {
 		fmt.Fprintf(w, "%s: %s\n", file.name, appendFlagHints(note))
 	}
 	printProblems(w, file, r, len(r.Problems))
 	printCounts(w, r, "written")
-	for _, warning := range r.Warnings {
+	for _, warning := range withoutOmissions(r.Warnings, r) {
 		fmt.Fprintf(w, "%s: warning: %s\n", file.name, appendFlagHints(warning))
 	}
+	for _, omission := range r.LeftOut {
+		fmt.Fprintf(w, "%s: warning: left out: %s\n", file.name, appendFlagHints(omission))
+	}
+}
+
+// withoutOmissions returns the messages that r.LeftOut does not repeat.
+func withoutOmissions(messages []string, r *importReport) []string {
+	return slices.DeleteFunc(slices.Clone(messages), func(m string) bool { return slices.Contains(r.LeftOut, m) })
 }
 
 // retypedReason explains why the whole file gives column c a different type than its first rows.
@@ -168,13 +176,16 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 	_ = table.Flush()
 	printPreview(w, r)
 	fmt.Fprintln(w)
-	for _, note := range r.Notes {
+	for _, note := range withoutOmissions(r.Notes, r) {
 		fmt.Fprintf(w, "note: %s\n", appendFlagHints(note))
 	}
 	printProblems(w, file, r, previewProblemsMax)
 	printCounts(w, r, "to write")
-	for _, warning := range r.Warnings {
+	for _, warning := range withoutOmissions(r.Warnings, r) {
 		fmt.Fprintf(w, "warning: %s\n", appendFlagHints(warning))
+	}
+	for _, omission := range r.LeftOut {
+		fmt.Fprintf(w, "warning: left out: %s\n", appendFlagHints(omission))
 	}
 	var advice []string
 	if r.SuggestedCollection != "" {

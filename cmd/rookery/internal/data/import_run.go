@@ -131,7 +131,10 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
 		}
 		printImportReport(w, file, report)
-		return nil
+		return r.checkStrict(report)
+	case responded && remoteErr.Import != nil && remoteErr.Import.Message == transfer.IncompleteMessage:
+		printImportReport(w, file, remoteErr.Import)
+		return errIncomplete
 	case responded && remoteErr.Import != nil:
 		printImportReport(w, file, remoteErr.Import)
 		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() &&
@@ -209,7 +212,23 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d",
 			report.ProblemCount)
 	}
+	if err == nil {
+		return r.checkStrict(report)
+	}
+	if report != nil && report.Message == transfer.IncompleteMessage {
+		return errIncomplete
+	}
 	return simplifyConnectionError(err)
+}
+
+var errIncomplete = errors.New("parts of the file are left out, and --strict is set")
+
+// checkStrict returns an error if the server has ignored --strict.
+func (r *importRun) checkStrict(report *importReport) error {
+	if r.flags.strict && !report.Strict {
+		return errors.New("the server is too old for --strict, so the import may be incomplete: check its summary")
+	}
+	return nil
 }
 
 // dryRunLocally performs a dry run in this process, for a database that does not exist yet.

@@ -313,6 +313,7 @@ func (h *handler) transferRoutes() []web.Route {
 				{
 					"maxErrors", "int = 0", "number of invalid items to skip and report before the import stops; SkipCorruptedData skips all of them",
 				},
+				{"strict", "bool = false", "fail with status 400 at the end of the file if the report lists anything in LeftOut; the rest is still written"},
 				{"resume", "string", "the Mark of a stopped import of the same file, to resume it"},
 				{"size", "int", "the size of the file in bytes, for progress reports"},
 				collections, kinds,

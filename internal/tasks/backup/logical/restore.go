@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/database"
@@ -68,7 +69,7 @@ func Restore(ctx context.Context, into *database.DB, options RestoreOptions, fil
 	}
 	err := forEachFile(files, func(r io.Reader) error {
 		header, report, err := transfer.Restore(ctx, into, r, fileOptions, adaptProgress(options.Progress))
-		for _, text := range report.Notes {
+		for _, text := range slices.Concat(report.Notes, report.Warnings) {
 			note(text)
 		}
 		fileOptions.Previous = header
