@@ -111,7 +111,8 @@ func TestImport_ReportsOmissions(t *testing.T) {
 	check("{}\n{oops}\n", "invalid items: 1")
 	check(`{"@metadata":{"@counters":["x"]}}`, "only a dump")
 	check("Birds of May\n\nName,Size,Age\nrook,1,2\n", "lines above it were skipped")
-	check(`{"total_rows":2,"offset":0,"rows":[{"id":"c","doc":{"_id":"c"}},{"id":"_design/d","doc":{"_id":"_design/d"}}]}`, "design documents")
+	rev := `"_rev":"1-` + strings.Repeat("a", 32) + `"`
+	check(`[{"_id":"c",`+rev+`},{"_id":"_design/d",`+rev+`}]`, "design documents")
 
 	n.Want(http.StatusOK, "POST", strictImportPath+"&operateOnTypes=Documents", raven(`"TimeSeries":[{}]`))
 	n.Want(http.StatusOK, "POST", strictImportPath+"&collections=Birds", raven(`"Indexes":[]`)).

@@ -364,8 +364,9 @@ func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	report.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
 	report.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
 	for i, substring := range []string{
+		"SqlConnectionStrings of the database record was skipped",
 		`skipped: invalid analyzer "Own"`, `skipped: sorter "Mine": sorters in C# are not supported`,
-		"SqlConnectionStrings of the database record was skipped", `index "J" was skipped: `,
+		`index "J" was skipped: `,
 	} {
 		if note, _ := report.Get(t, "Notes", i).(string); !strings.Contains(note, substring) {
 			t.Errorf("note %d is %q, want %q in it", i, note, substring)
