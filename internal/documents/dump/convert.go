@@ -28,6 +28,9 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 		return err
 	}
 	root := jsondoc.Doc(r.doc).Root()
+	if item.Skipped, err = r.isNotDocument(root); item.Skipped || err != nil {
+		return err
+	}
 	if r.hints.active {
 		r.hints.observe(item, root, r.report.Origin, &r.log)
 	}
@@ -38,7 +41,30 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	if path, ok := r.decoder.(*pathDecoder); ok {
 		key = path.key
 	}
-	return convert(r.converter, item, root, key)
+	err = convert(r.converter, item, root, key)
+	if archive, ok := r.decoder.(*archiveDecoder); ok && err == nil {
+		return archive.setCollection(item)
+	}
+	return err
+}
+
+// isNotDocument reports whether v is a record of another database that must not be stored: the
+// loser of a CouchDB conflict, or an index record of NeDB.
+func (r *Reader) isNotDocument(v jsondoc.Value) (bool, error) {
+	if backup, ok := r.decoder.(*couchBackupDecoder); ok {
+		return backup.superseded, nil
+	}
+	if r.format == Array && r.mark.Items == 0 && r.opts.Origin != PlainJSON && isCouchBackupHeader(v.Raw()) {
+		return false, &FormatError{Msg: "the file is a CouchDB backup whose lines were put into an array", Hint: "import the original file"}
+	}
+	if r.format != Lines || r.opts.Origin == PlainJSON {
+		return false, nil
+	}
+	skip, err := foreign.SkipNeDBRecord(&r.log, v)
+	if err != nil {
+		return false, &badItemError{&ShapeError{Msg: err.Error()}}
+	}
+	return skip, nil
 }
 
 // convert converts v and stores the result in item. If the file holds its documents as the
@@ -57,8 +83,11 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 	return nil
 }
 
-// isJSONFormat reports whether the file holds bare JSON documents, as opposed to a dump or CSV.
-func (r *Reader) isJSONFormat() bool { return r.format != Dump && r.format != CSV }
+// isJSONFormat reports whether the file holds bare JSON or BSON documents, as opposed to a dump or
+// a table.
+func (r *Reader) isJSONFormat() bool {
+	return r.format != Dump && r.format != CSV && r.format != Workbook
+}
 
 // parseLenient retries text that failed to parse with err. It accepts a trailing comma and, in a
 // MongoDB export, the syntax of the MongoDB shell, because their meaning is unambiguous. Otherwise

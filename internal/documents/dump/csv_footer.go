@@ -55,7 +55,11 @@ func (d *csvDecoder) isTotalsRow(candidate *row, above []byte) bool {
 			return 0, false
 		}
 		c := d.columns[i]
-		text, ok := cell.AppendAmount(nil, r.cells[i], cmp.Or(d.knownDecimal(c.sampleKinds), '.'))
+		decimal := cmp.Or(d.knownDecimal(c.sampleKinds), '.')
+		if d.isSheet {
+			decimal = '.'
+		}
+		text, ok := cell.AppendAmount(nil, r.cells[i], decimal)
 		value, err := strconv.ParseFloat(string(text), 64)
 		return value, ok && err == nil
 	}

@@ -44,6 +44,9 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if !d.skipBlank() {
 		return nil, &truncation{"the header"}
 	}
+	if d.isSheet {
+		d.layout.width = d.sheetWidth()
+	}
 	at := d.text.position(0)
 	n, tooBig, err := d.measureRow(true)
 	if err != nil {
@@ -57,13 +60,13 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	if reason := d.row.split(text, d.dialect); reason != "" {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
-	if d.layout.width = len(d.row.cells); d.layout.width > ColumnsMax {
+	if d.layout.width = max(d.layout.width, len(d.row.cells)); d.layout.width > ColumnsMax {
 		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 	}
 	headers := make([]string, d.layout.width)
 	d.layout.formulasEscaped = d.text.encoding.hasBOM
 	if d.layout.headerLine == 0 {
-		d.layout.headerLine, d.layout.quotedHeader = at.Line, !slices.Contains(d.row.quoted, false)
+		d.layout.headerLine, d.layout.quotedHeader = at.Line, !d.isSheet && !slices.Contains(d.row.quoted, false)
 		for i, text := range d.row.cells {
 			if headers[i] = d.decodeHeaderCell(text); !utf8.ValidString(headers[i]) {
 				return nil, &HeaderError{Column: headers[i], Msg: "is not UTF-8 (set the encoding, such as windows-1252)"}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
@@ -77,6 +78,9 @@ func (d *csvDecoder) findLayout() error {
 	if header := d.findHeader(shapes); header > 0 {
 		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
 		d.layout.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
+		if d.isSheet {
+			d.layout.title = strings.Trim(strings.ReplaceAll(d.layout.title, sheetNewline, " "), `,"`)
+		}
 		d.text.advance(shapes[header].off)
 		return nil
 	}

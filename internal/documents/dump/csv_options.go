@@ -90,6 +90,9 @@ type TableInfo struct {
 	Encoding   string
 	HeaderLine int    // from 1; -1 if there is no header
 	DateOrder  string // "dmy" or "mdy"; empty if no date has revealed it
+
+	Sheet  string   `json:",omitempty"` // the sheet that is read, if the file is a workbook
+	Sheets []string `json:",omitempty"` // all its sheets with data
 }
 
 // dateOrders maps the valid values of ReadOptions.DateOrder to cell kinds.

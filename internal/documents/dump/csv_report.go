@@ -102,7 +102,7 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	case layout.firstRowLooksLikeData:
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", layout.headerLine)
 	}
-	if short := d.rowStats.shortRows; short.count > 0 {
+	if short := d.rowStats.shortRows; short.count > 0 && !d.isSheet {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in "+
 			"line %d): check that no cell is missing in the middle",
 			short.count, short.line)
@@ -124,6 +124,8 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 	}
 	switch {
 	case c.givenType != AutoType:
+	case d.isSheet && stats.kinds == cell.ISODate:
+		described.Type, described.Suggested = Date, Date
 	case described.Type == Mixed:
 		described.Type = mixedType(stats)
 		if described.Suggested = described.Type; described.Type == Mixed {
@@ -252,10 +254,12 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		e, _ := stats.example(cell.NotANumber)
 		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker",
 			e, e.count)
-	case typ == Number && c.givenType == AutoType && isSerialDates(c):
+	case (typ == Number || d.isSheet) && c.givenType == AutoType && isSerialDates(c):
 		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as "+
 			"numbers: if they are dates, format the cells as dates and save the file again",
 			quote(stats.distinctCells[0]))
+	case c.givenType == AutoType && !c.isIDOrCollection && d.isSheet:
+		return cmp.Or(sheetColumnWarning(stats), d.textColumnWarning(c))
 	case c.givenType == AutoType && !c.isIDOrCollection && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
 	}
@@ -299,7 +303,7 @@ func (d *csvDecoder) textColumnWarning(c *column) string {
 		e, _ := stats.example(cell.LeadingZero)
 		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
 	case d.layout.exact:
-	case d.layout.quotesAll && quoted && kinds.IsSubsetOf(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
+	case d.layout.quotesAll && !d.isSheet && quoted && kinds.IsSubsetOf(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
 		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
 	case kinds.IsSubsetOf(cell.Dates) && kinds.Has(cell.DayFirst|cell.MonthFirst|cell.AmbiguousDate):
 		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+suggestDateOrder(kinds))

@@ -9,6 +9,7 @@ import (
 
 // dialect describes how the cells of a file are separated and quoted.
 type dialect struct {
+	isSheet     bool // the text comes from a sheetReader, which quotes exactly the text cells
 	delimiter   byte
 	skipsSpaces bool // spaces after a delimiter are not part of the cell
 	copyEscapes bool // the text format of PostgreSQL's COPY, with backslash escapes instead of quotes
@@ -83,6 +84,9 @@ func (d dialect) isBlank(text []byte) bool {
 
 // split splits a row's text into r.cells. It returns a description of the syntax error, or "".
 func (r *row) split(text []byte, dial dialect) string {
+	if dial.isSheet && bytes.Contains(text, []byte(sheetNewline)) {
+		text = bytes.ReplaceAll(text, []byte(sheetNewline), newline)
+	}
 	text = bytes.TrimSuffix(text, []byte{'\r'})
 	r.cells, r.quoted, r.decoded = r.cells[:0], r.quoted[:0], resetBuffer(r.decoded, len(text))
 	for {
@@ -197,5 +201,5 @@ func (r *row) clone() *row {
 // They do not if the cell would need quotes for another reason: JSON may contain quotes, and a
 // formatted number may contain the delimiter. cell is the unquoted text, and must not be empty.
 func (d dialect) quotesMeanText(cell []byte) bool {
-	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, d.delimiter) < 0
+	return d.isSheet || cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, d.delimiter) < 0
 }

@@ -148,7 +148,7 @@ func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 	case c.givenType != AutoType:
 	case d.opts.DateOrder != "" && !c.isIDOrCollection && d.areDates(k&^cell.Quoted):
 		conv.typ = Date
-	case d.layout.exact || d.layout.quotesStrings:
+	case d.layout.exact || d.layout.quotesStrings || d.isSheet:
 		conv.typ = Mixed
 	case c.isIDOrCollection || k == 0 && c.stats.hasEmptyString && d.keepsEmptyStrings():
 		conv.typ = Text

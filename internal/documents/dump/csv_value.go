@@ -15,7 +15,7 @@ import (
 // which means that nothing is converted.
 func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
-		return !quoted || d.layout.quotedHeader && d.layout.quotesAll
+		return !quoted || d.isSheet || d.layout.quotedHeader && d.layout.quotesAll
 	}
 	return string(text) == copyNull && !quoted && !d.layout.exact && d.opts.Origin != PlainJSON
 }
@@ -31,7 +31,7 @@ func (d *csvDecoder) keepsEmptyStrings() bool {
 // classify returns the kind of a non-empty cell, and its text without any escaping for
 // spreadsheets.
 func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, []byte) {
-	if !d.layout.exact && (text[0] == '=' || text[0] == '\'') {
+	if !d.layout.exact && !d.isSheet && (text[0] == '=' || text[0] == '\'') {
 		if inner, ok := cell.UnwrapFormula(text); ok {
 			return cell.Word | cell.Quoted, inner
 		}
@@ -73,6 +73,9 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 	kind, text := d.classify(c, raw, quoted)
 	c.stats.countCell(kind, raw, d.row.line)
 	conv := c.conversion
+	if d.isSheet && !quoted {
+		conv.decimal = '.' // The user's decimal separator applies only to text cells.
+	}
 	if c.givenType == AutoType && kind&^(c.sampleKinds|noValueKinds) != 0 && conv.typ != Text {
 		conv = d.lateConversion(c, kind, raw)
 	}
@@ -236,7 +239,7 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	}
 	c.stats.countCell(kind, text, d.row.line)
 	var ok bool
-	if decimal := d.opts.Decimal; decimal != 0 && !isText {
+	if decimal := d.opts.Decimal; decimal != 0 && !isText && !d.isSheet {
 		d.json, ok = cell.AppendNumber(d.json, text, decimal)
 		// With a decimal comma, a cell such as 1.5 must stay text: JSON would treat its point as
 		// the decimal separator.

@@ -1,5 +1,6 @@
 // Package dump reads and writes import and export files: dumps, JSON Lines, JSON arrays, single
-// documents and CSV.
+// documents and CSV. It also reads Excel workbooks (workbook.go), and the files of mongodump
+// (bson_decoder.go, bson_archive.go) and of CouchDB's backup tools (couch_backup.go).
 //
 // For reading, start at Open (open.go) and Reader.Next (reader.go). For writing, start at
 // Writer.Add (writer.go). docs/internals/format/dump.md specifies dumps and exported CSV.
@@ -7,7 +8,8 @@
 //
 // A file is a stream of items, each of which has a kind and a JSON object. A Reader holds one item
 // at a time, so its memory use depends on the largest item, or on the first rows of a CSV file, and
-// not on the length of the stream. The content of the objects is up to the caller. This package
+// not on the length of the stream. Only a workbook is held in memory, as package xlsx describes.
+// The content of the objects is up to the caller. This package
 // knows only the properties that filters need (filter.go), and how attachments are split into
 // chunks that fit into items (chunk.go).
 //

@@ -326,11 +326,9 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	wantRejected(t, `{"a":[{} {}]}`, withPath("a"), "a comma or ] was expected")
 	wantRejected(t, "a,b\n1,2", withPath("a"), "the file is CSV")
 	wantRejected(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
-	wantRejected(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", autoDetect, "bsondump")
 	wantRejected(t, "--\r\n-- PostgreSQL database dump\r\n", autoDetect, "pg_dump")
 	wantRejected(t, "```json\n{\n  \"a\": 1\n}\n```\n", autoDetect, "JSON preceded by a comment")
 	wantRejected(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, autoDetect, "curl without -i")
-	wantRejected(t, "\x6D\xE2\x99\x81", autoDetect, "mongodump archive")
 }
 
 // ravenDump returns a dump as a RavenDB server writes it, with items of most kinds. Raw bytes

@@ -115,7 +115,10 @@ func newDecompressor(s *source, c Compression) (*decompressor, error) {
 }
 
 func detectCompression(head []byte) Compression {
+	const deflateMethod = 8
 	switch {
+	case len(head) == bsonLengthBytes && head[2] != deflateMethod && head[3] == 0:
+		return Plain // The length of a BSON document can start with gzipMagic.
 	case hasPrefix(head, gzipMagic):
 		return Gzip
 	case hasPrefix(head, zstdMagic):

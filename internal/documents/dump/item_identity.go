@@ -13,6 +13,9 @@ func (r *Reader) AppendHashInput(dst []byte, item *Item) []byte {
 	if !ok {
 		return append(dst, item.Doc.Text()...)
 	}
+	if r.sheet != nil { // Equal rows of different sheets are different documents.
+		dst = append(append(dst, r.sheet.name...), 0)
+	}
 	cells := table.row.cells
 	for len(cells) > 0 && len(cells[len(cells)-1]) == 0 { // spreadsheets add and drop trailing empty cells
 		cells = cells[:len(cells)-1]

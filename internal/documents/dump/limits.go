@@ -45,6 +45,14 @@ const (
 	// blobHeaderBytesMax limits a RavenDB item that is followed by raw bytes. Such an item holds
 	// two names and a hash.
 	blobHeaderBytesMax = 16 << 10
+	// bsonBytesMax and bsonDepthMax limit a BSON document as MongoDB does internally.
+	bsonBytesMax = 16<<20 + 16<<10
+	bsonDepthMax = 200
+	// archiveCollectionsMax limits the collections of a mongodump archive, whose names are kept.
+	archiveCollectionsMax = 50_000
+	// couchLineBytesMax limits how far a reader looks ahead for the marker that ends an interrupted
+	// line of couchbackup. A longer line is streamed, and is an error if it was interrupted.
+	couchLineBytesMax = 16 << 20
 	// csvSampleBytes is the size of the sample from which a CSV file's encoding and column types
 	// are detected. The window that holds the sample grows to 4 MiB.
 	csvSampleBytes = 3 << 20

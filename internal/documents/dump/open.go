@@ -19,9 +19,11 @@ const (
 	Array            // a JSON array of documents
 	Single           // one document
 	CSV              // a header, then one document per row
+	Workbook         // an Excel workbook (.xlsx), of which one sheet is read like CSV
+	BSON             // a file or archive of mongodump
 )
 
-var formatNames = [...]string{"any", "dump", "lines", "array", "document", "csv"}
+var formatNames = [...]string{"any", "dump", "lines", "array", "document", "csv", "xlsx", "bson"}
 
 // String returns the name in lower case.
 func (f Format) String() string {
@@ -40,8 +42,11 @@ type ReadOptions struct {
 	// Origin is the database that wrote the file. AnyOrigin detects it from the first documents.
 	Origin Origin
 	// Path is the property that holds the documents, such as data or hits.hits. If it is empty, the
-	// top-level values are the documents.
+	// top-level values are the documents. In a mongodump archive, it selects a database or
+	// database.collection.
 	Path string
+	// Sheet names the sheet of a workbook. If it is empty, the first visible one with data is read.
+	Sheet string
 	// Keys lists the properties whose values form the ID, such as DynamoDB's partition key and sort
 	// key. If it is empty, the default for Origin applies.
 	Keys []string
@@ -130,8 +135,14 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 // decoder for that format. It rejects unsupported files, and options that do not apply to the
 // format.
 func (r *Reader) initDecoder() error {
-	if err := rejectNativeFormats(r.text); err != nil {
+	if err := r.detectBinaryFormat(); err != nil {
 		return err
+	}
+	if r.format == Workbook {
+		return r.initWorkbook()
+	}
+	if r.format == BSON {
+		return r.initBSON()
 	}
 	if err := r.text.initEncoding(r.opts.Encoding); err != nil {
 		return err

@@ -55,8 +55,7 @@ func TestOpen_RejectsUnsupportedFormatsAndInvalidOptions(t *testing.T) {
 	wantFormatError("\xEF\xBB\xBF", "the file is empty")
 	wantFormatError("\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01", "not a text file")
 	wantFormatError("\xFF\xFE\x00\x00a\x00\x00\x00", "UTF-32")
-	wantFormatError("PK\x03\x04\x14\x00[Content_Types].xml",
-		`Excel workbook (.xlsx), which cannot be imported (open it in your spreadsheet program, save each sheet as "CSV UTF-8"`)
+	wantFormatError("PK\x03\x04\x14\x00[Content_Types].xml", "Excel workbook: the file is incomplete or damaged")
 	wantFormatError("PK\x03\x04\x14\x00mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "(.ods)")
 	wantFormatError("\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1\x00\x00\x00\x00", "(.xls, ")
 	wantFormatError("PK\x03\x04", "ZIP archive")

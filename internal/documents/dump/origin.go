@@ -59,7 +59,7 @@ func ParseOrigin(name string) (Origin, error) {
 // effect on a file of the detected format.
 func (r *Reader) checkOptionsForFormat() error {
 	o := &r.opts
-	formatName := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
+	formatName := map[Format]string{Dump: "a dump", CSV: "CSV", Workbook: "a workbook"}[r.format]
 	switch {
 	case r.isJSONFormat() && o.Origin == RavenDB:
 		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB, which begins with " + buildVersionMember + ", Docs or Indexes"}

@@ -12,17 +12,16 @@ const (
 	hintCopyCSV   = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
 )
 
+var openDocumentPattern = regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`)
+
 // otherFormats identifies, by their first bytes, unsupported formats that users often try to import
 // as tables.
 var otherFormats = []struct {
 	pattern    *regexp.Regexp
 	what, hint string
 }{
-	{
-		regexp.MustCompile(`(?s)^PK\x03\x04.*(\[Content_Types\]\.xml|xl/(work|_rels|theme|styles))`),
-		"an Excel workbook (.xlsx)", hintSaveAsCSV,
-	},
-	{regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`), "an OpenDocument spreadsheet (.ods)", hintSaveAsCSV},
+	{regexp.MustCompile(`(?s)^PK\x03\x04.*xl/workbook\.bin`), "a binary Excel workbook (.xlsb)", hintSaveAsCSV},
+	{openDocumentPattern, "an OpenDocument spreadsheet (.ods)", hintSaveAsCSV},
 	{regexp.MustCompile(`^PK\x03\x04`), "a ZIP archive", "unpack it and import the files in it; if it is a spreadsheet, " + hintSaveAsCSV},
 	{regexp.MustCompile(`(?i)^\s*<(\?xml|!doctype|html|table)\b`), "XML or HTML", "if it is a spreadsheet, " + hintSaveAsCSV},
 	{regexp.MustCompile(`^%PDF-`), "a PDF document", "export the data as CSV from the program that created it"},

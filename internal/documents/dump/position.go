@@ -9,12 +9,15 @@ import (
 // Position is a position in the uncompressed text.
 type Position struct {
 	Off  int64 // byte offset from the start
-	Line int64 // from 1; lines end with \n
+	Line int64 // from 1; lines end with \n; in BSON, an item's number, or 0 outside of items
 	Col  int64 // byte position in the line, from 1
 }
 
 // String returns a text such as `line 3, column 14 (byte 512)`.
 func (p Position) String() string {
+	if p.Line == 0 {
+		return fmt.Sprintf("byte %d", p.Off)
+	}
 	return fmt.Sprintf("line %d, column %d (byte %d)", p.Line, p.Col, p.Off)
 }
 

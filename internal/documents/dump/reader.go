@@ -36,7 +36,8 @@ type Reader struct {
 	input   *decompressor
 	text    *window
 	decoder decoder
-	csv     *csvDecoder // nil unless the format is CSV
+	csv     *csvDecoder  // nil unless the format is CSV or Workbook
+	sheet   *sheetReader // nil unless the format is Workbook
 
 	originDetected bool
 	wrapping       wrapping
@@ -158,6 +159,9 @@ func (r *Reader) begin() (Item, error) {
 		r.originDetected = true
 		r.recognize()
 	}
+	if r.format == BSON { // Reports name an item by its line, so use the one that bsondump would print.
+		at.Line, at.Col = r.mark.Items+1, 1
+	}
 	return Item{Kind: kind, Ordinal: r.mark.Items, At: at}, nil
 }
 
@@ -200,7 +204,7 @@ func (r *Reader) finish(item Item, err error) (Item, error) {
 // errorPosition returns the position of err in the file, given the start of its item. A parser's
 // error has a position relative to the item.
 func (r *Reader) errorPosition(start Position, err error) Position {
-	if r.format == CSV {
+	if r.csv != nil || r.format == BSON {
 		return start // the parsed text was generated, and is not in the file
 	}
 	syntaxErr, ok := errors.AsType[*jsondoc.SyntaxError](err)
@@ -292,6 +296,9 @@ func (r *Reader) Report() Report {
 	report.LeftOut = r.log.Omissions()
 	if r.csv != nil {
 		r.csv.describe(&report)
+	}
+	if r.sheet != nil {
+		r.sheet.describe(&report.Table)
 	}
 	r.text.describe(&report)
 	return report

@@ -8,21 +8,58 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// rejectNativeFormats returns a *FormatError if the file is in an internal format of another
-// database. The error explains how to get a readable export.
-//
-// BSON has no signature. It is recognized by its layout: a little-endian 4-byte length below 32
-// MiB, a type byte, and the name of the first field, _id.
-func rejectNativeFormats(w *window) error {
-	const export = "export each collection with mongoexport"
-	b := w.lookAhead(10)
-	switch {
-	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
-		return &FormatError{Msg: "the file is a mongodump archive", Hint: export + ", after mongorestore if you have only this archive"}
-	case len(b) > 9 && b[3] <= 1 && string(b[5:9]) == "_id\x00":
-		return &FormatError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
+// detectBinaryFormat sets r.format if the file is a workbook or BSON. It rejects the options that
+// contradict the result, and Amazon Ion.
+func (r *Reader) detectBinaryFormat() error {
+	detected := r.format
+	switch b := r.text.lookAhead(len("$ion_1_0")); {
+	case hasPrefix(b, zipMagic):
+		if b = r.text.lookAhead(nameBytesMax); !openDocumentPattern.Match(b[:min(len(b), nameBytesMax)]) {
+			detected = Workbook
+		}
 	case hasPrefix(b, []byte("$ion_1_0")):
 		return &FormatError{Msg: "the file is in Amazon Ion format", Hint: "export the table in DynamoDB JSON format"}
+	case hasPrefix(b, archiveMagic), startsWithBSON(r.text):
+		detected = BSON
+	}
+	switch {
+	case r.format != AnyFormat && r.format != detected:
+		return &FormatError{Msg: "the file looks like " + detected.String() + ", not " + r.format.String()}
+	case r.opts.Sheet != "" && detected != Workbook:
+		return &OptionError{Option: "Sheet", Msg: "it applies only to Excel workbooks (.xlsx)"}
+	case r.opts.Encoding != "" && (detected == Workbook || detected == BSON):
+		return &OptionError{Option: "Encoding", Msg: "it applies only to text, but the file is " + detected.String()}
+	}
+	r.format = detected
+	return nil
+}
+
+// backupToolDecoder returns the decoder for a file in which a backup tool has written lines of its
+// own, and sets the origin. It returns nil for other files. head is the result of peekHead.
+func (r *Reader) backupToolDecoder(head []byte) decoder {
+	allows := func(origin Origin) bool { return r.opts.Origin == AnyOrigin || r.opts.Origin == origin }
+	lines := linesDecoder{text: r.text, itemBytesMax: r.opts.ItemBytesMax}
+	first, rest, complete := cutValue(head)
+	if !complete {
+		return nil
+	}
+	if allows(CouchDB) && (isCouchBackupHeader(first) || precedesCouchBatch(first, rest)) {
+		r.text.advance(len(first))
+		r.format, r.report.Origin = Array, CouchDB
+		return &couchBackupDecoder{text: r.text, itemBytesMax: r.opts.ItemBytesMax, log: &r.log}
+	}
+	sample := sampleObjects(head)
+	switch {
+	case allows(Elasticsearch) && r.format == Lines && foreign.IsBulk(sample):
+		r.report.Origin = Elasticsearch
+		return &bulkDecoder{lines}
+	case allows(MongoDB) && len(sample) == 1 && len(bytes.TrimSpace(rest)) == 0 && foreign.IsMongoMetadata(sample[0]):
+		r.report.Origin = MongoDB
+		collection, _ := sample[0].Field("collectionName")
+		r.log.Add(foreign.Finding{What: "the file is metadata of mongodump; the documents are in the .bson files"})
+		foreign.LogMongoMetadata(&r.log, collection.Str(), sample[0])
+		r.text.advance(len(first))
+		return &lines
 	}
 	return nil
 }
@@ -42,6 +79,9 @@ func (r *Reader) chooseJSONDecoder() decoder {
 	}
 	w.peek()
 	b := peekHead(w)
+	if d := r.backupToolDecoder(b); d != nil {
+		return d
+	}
 	if e, ok := detectEnvelope(b, r.report.Origin); ok {
 		r.format, r.report.Origin = Array, e.origin
 		return &pathDecoder{text: w, itemBytesMax: opts.ItemBytesMax, path: []string{e.listMember}, givenPath: e.listMember, expectedMembers: e.otherMembers, log: &r.log}

@@ -6,7 +6,7 @@ import "bytes"
 var byteOrderMark = []byte{0xEF, 0xBB, 0xBF}
 
 // hintFormat is the hint for a file whose format is not recognized.
-const hintFormat = "the supported formats are dumps, JSON and CSV, plain or compressed with gzip or zstd"
+const hintFormat = "the supported formats are dumps, JSON, CSV, BSON and .xlsx, plain or compressed with gzip or zstd"
 
 // sniff detects the format from the first bytes:
 //

@@ -21,6 +21,7 @@ type window struct {
 	endErr  error // the error that ended the input: io.EOF or a read error
 
 	encoding textEncoding
+	isBinary bool // positions have no line and column
 }
 
 func newWindow(in io.Reader) *window {
@@ -94,6 +95,9 @@ func (wi *window) position(i int) Position { return wi.positionAfter(wi.buffered
 
 // positionAfter returns the position after prefix, which must be a prefix of the buffered bytes.
 func (wi *window) positionAfter(prefix []byte) Position {
+	if wi.isBinary {
+		return Position{Off: wi.off + int64(len(prefix))}
+	}
 	p := Position{Off: wi.off + int64(len(prefix)), Line: wi.line}
 	start := wi.lineOff
 	if lines := bytes.Count(prefix, newline); lines > 0 {
@@ -142,6 +146,16 @@ func (wi *window) lookAhead(n int) []byte {
 	for wi.w-wi.r < n && wi.fill() {
 	}
 	return wi.buffered()
+}
+
+// Read consumes up to len(p) bytes.
+func (wi *window) Read(p []byte) (int, error) {
+	if len(wi.lookAhead(1)) == 0 {
+		return 0, wi.endErr
+	}
+	n := copy(p, wi.buffered())
+	wi.advance(n)
+	return n, nil
 }
 
 // readError returns the error that ended the input, or nil if the input has not failed.

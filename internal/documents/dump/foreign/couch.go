@@ -2,6 +2,7 @@ package foreign
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -9,6 +10,10 @@ import (
 
 // Couch is the dialect for CouchDB. It accepts documents, and the rows of _all_docs and _changes.
 func Couch(c *Converter, v jsondoc.Value, d *Document) error {
+	if isEndOfChanges(v) {
+		c.Log.Add(Finding{What: "the line with last_seq ends the feed of changes, and is not a document"})
+		return nil
+	}
 	if _, isDocument := v.Field("_id"); isDocument || !isCouchRow(v) {
 		return c.convertCouchDocument(v, d)
 	}
@@ -31,6 +36,11 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 }
 
 var deletedDocumentsFinding = Finding{What: "deleted documents skipped"}
+
+// isEndOfChanges reports whether v is the last line of _changes?feed=continuous.
+func isEndOfChanges(v jsondoc.Value) bool {
+	return hasField(v, "last_seq") && (v.Len() == 1 || v.Len() == 2 && hasField(v, "pending"))
+}
 
 // isCouchRow reports whether v is a row of _all_docs, including a row that reports an error, or a
 // row of _changes.
@@ -102,7 +112,7 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 	for i := range attachments.Len() {
 		name, a := attachments.Entry(i)
 		data, _ := a.Field("data")
-		if data.Kind() != jsondoc.String {
+		if data.Kind() != jsondoc.String && !isNodeBuffer(data) {
 			if !hasStubs {
 				c.appendName(fieldName)
 				c.text, hasStubs = append(c.text, '{'), true
@@ -115,7 +125,7 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 				name.Str())
 			continue
 		}
-		content, err := base64.StdEncoding.AppendDecode(nil, data.Bytes(nil))
+		content, err := decodeAttachment(data)
 		if err != nil {
 			return invalidf("attachment %s is not valid Base64: %v", Quote(name.Str()), err)
 		}
@@ -128,11 +138,30 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 	return nil
 }
 
+// isNodeBuffer reports whether v is the JSON of a Node.js Buffer, {"type":"Buffer","data":[104]},
+// which is how a dump of PouchDB holds attachments.
+func isNodeBuffer(v jsondoc.Value) bool {
+	return stringField(v, "type") == "Buffer" && hasKind(v, "data", jsondoc.Array)
+}
+
+// decodeAttachment decodes a Base64 string or a Node.js Buffer.
+func decodeAttachment(data jsondoc.Value) (content []byte, err error) {
+	if !isNodeBuffer(data) {
+		return base64.StdEncoding.AppendDecode(nil, data.Bytes(nil))
+	}
+	list, _ := data.Field("data")
+	err = json.Unmarshal(list.Raw(), &content)
+	return content, err
+}
+
 // IsCouch reports whether the first values of a file are CouchDB documents or rows. Every document
 // must have an _id and a revision such as 1-967a00df…. Rows whose document is null, because it was
 // deleted, are ignored.
 func IsCouch(sample []jsondoc.Value) bool {
-	for _, v := range sample {
+	for i, v := range sample {
+		if i > 0 && isEndOfChanges(v) {
+			continue
+		}
 		if doc, ok := v.Field("doc"); ok && isCouchRow(v) {
 			v = doc
 		}

@@ -56,6 +56,20 @@ func ParseBulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	return "", target
 }
 
+// IsBulk reports whether the first values of a file are the body of a _bulk request, in which each
+// action but delete is followed by a document.
+func IsBulk(sample []jsondoc.Value) bool {
+	wantAction := true
+	for _, v := range sample {
+		verb, _ := ParseBulkAction(v)
+		if wantAction != (verb != "") {
+			return false
+		}
+		wantAction = verb == "" || verb == "delete"
+	}
+	return len(sample) > 1
+}
+
 // AppendHit combines the target of a bulk action and the text of its document into a search hit,
 // and appends it.
 func AppendHit(dst []byte, target jsondoc.Value, source []byte) []byte {

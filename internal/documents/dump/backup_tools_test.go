@@ -1,0 +1,60 @@
+package dump_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+const (
+	couchBackupHeader = `{"name":"@cloudant/couchbackup","version":"2.11.12","mode":"full","attachments":false}`
+	// This backup was resumed twice, first in the middle of a line.
+	couchBackup = couchBackupHeader + `
+[{"_id":"a","_rev":"11-cc","_deleted":true},{"_id":"a","_rev":"10-aa","n":1},{"_id":"a","_rev":"9-bb","n":0}]
+[{"_id":"b","_re{"marker":"@cloudant/couchbackup:resume"}
+[]
+{"marker":"@cloudant/couchbackup:resume"}
+[{"_id":"b","_rev":"1-dd","n":2}]
+`
+	pouchDump = `{"version":"1.2.6","db_type":"memory","start_time":"2024-01-31T10:00:00.000Z","db_info":{"doc_count":2}}
+{"docs":[{"n":1,"_id":"a","_rev":"1-aa"}]}
+{"seq":1}
+{"docs":[{"n":2,"_id":"b","_rev":"1-bb"}]}
+{"seq":2}
+`
+)
+
+func TestBackupTools_WrapperLinesAreNotDocuments(t *testing.T) {
+	const changes = `{"seq":1,"id":"a","changes":[{"rev":"1-aa"}],"doc":{"_id":"a","_rev":"1-aa","n":1}}
+{"seq":2,"id":"b","changes":[{"rev":"1-bb"}],"doc":{"_id":"b","_rev":"1-bb","n":2}}
+{"last_seq":2,"pending":0}`
+	for _, file := range []string{couchBackup, strings.Replace(couchBackup, "name", "tool", 1), pouchDump, changes} {
+		wantDocs(t, file, autoDetect, dump.CouchDB, `a {"n":1}`, `b {"n":2}`)
+		wantDocs(t, strings.ReplaceAll(file, "\n", "\r\n"), options{Origin: dump.CouchDB}, dump.CouchDB, `a {"n":1}`, `b {"n":2}`)
+	}
+	const buffer = `{"docs":[{"_id":"c","_attachments":{"f":{"data":{"type":"Buffer","data":[104,105]},"content_type":"text/plain"}}}]}`
+	wantDocs(t, pouchDump+buffer, autoDetect, dump.CouchDB, `a {"n":1}`, `b {"n":2}`, `c {} +f text/plain "hi"`)
+	wantDocs(t, couchBackupHeader, autoDetect, dump.CouchDB)
+	wantRejected(t, strings.TrimSuffix(couchBackup, "]\n"), autoDetect, "incomplete")
+	wantRejected(t, "["+couchBackupHeader+",[]]", autoDetect, "put into an array")
+	wantRejected(t, pouchDump+`{"a":1}`, autoDetect, "a batch of documents was expected")
+
+	wantDocs(t, `{"index":{"_index":"i","_id":"1"}}`+"\n"+`{"n":1}`, autoDetect, dump.Elasticsearch, `i/1 {"n":1}`)
+
+	wantDocs(t, `{"n":1}`+"\n"+`{"$$indexCreated":{"fieldName":"n"}}`, autoDetect, dump.PlainJSON, `{"n":1}`)
+	wantRejected(t, `{"$$deleted":true,"_id":"b"}`, autoDetect, "NeDB has deleted")
+
+	const metadata = `{"indexes":[{"v":2,"key":{"n":1},"name":"n_1"}],"collectionName":"c","type":"collection"}`
+	wantReported(t, wantDocs(t, metadata, autoDetect, dump.MongoDB), `"c.n_1"`)
+	wantDocs(t, `{"ServerVersion":"8.3.7","ToolVersion":"100.13.0"}`, autoDetect, dump.MongoDB)
+}
+
+func TestBackupTools_SimilarDocumentsAreKept(t *testing.T) {
+	for _, doc := range []string{
+		`{"name":"@cloudant/couchbackup","version":"2.11.12"}`, `{"seq":1}`, `{"last_seq":1}`, `{"indexes":[1]}`, `{"indexes":[]}`,
+	} {
+		wantDocs(t, doc, autoDetect, dump.PlainJSON, doc)
+	}
+	wantDocs(t, couchBackupHeader, options{Origin: dump.PlainJSON}, dump.PlainJSON, couchBackupHeader)
+}
