@@ -18,7 +18,7 @@ import (
 // FileReport describes how the file of an import was interpreted. Table and Columns are set only
 // for a file that has columns.
 type FileReport struct {
-	Format  string          `json:",omitempty"` // dump, lines, array, document or csv
+	Format  string          `json:",omitempty"` // dump, lines, array, document, csv, xlsx or bson
 	Origin  string          `json:",omitempty"` // the database system that wrote the file
 	Table   *dump.TableInfo `json:",omitempty"`
 	Columns []dump.Column   `json:",omitempty"`

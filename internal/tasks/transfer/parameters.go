@@ -63,6 +63,7 @@ func (o *ImportOptions) parameters() []parameter {
 	read := &o.Read
 	formats := map[string]dump.Format{
 		"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV,
+		"xlsx": dump.Workbook, "bson": dump.BSON,
 	}
 	return []parameter{
 		{name: "dryRun", set: setChoice(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
@@ -74,11 +75,12 @@ func (o *ImportOptions) parameters() []parameter {
 		{name: "collection", set: setString(&o.Collection)},
 		{name: "id", set: setString(&o.IDProperty)},
 		{name: "idPrefix", set: setString(&o.IDPrefix)},
-		{name: "format", set: setChoice(&read.Format, formats, "dump, lines, array, document or csv")},
+		{name: "format", set: setChoice(&read.Format, formats, "dump, lines, array, document, csv, xlsx or bson")},
 		{name: "encoding", set: setString(&read.Encoding)},
 		{name: "decimal", set: setChoice(&read.Decimal, map[string]byte{".": '.', ",": ','}, `"." or ","`)},
 		{name: "dateOrder", set: setChoice(&read.DateOrder, map[string]string{"dmy": "dmy", "mdy": "mdy"}, "dmy or mdy")},
 		{name: "null", set: setString(&read.Null)},
+		{name: "sheet", set: setString(&read.Sheet)},
 		{name: "path", set: setString(&read.Path)},
 		{name: "key", repeatable: true, set: func(value string) string {
 			read.Keys = append(read.Keys, value)

@@ -44,7 +44,8 @@ var importParameters = []struct {
 		usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, " +
 			"postgresql-copy, ravendb, or json to convert nothing (default: detected)",
 	},
-	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits"},
+	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits; in a mongodump archive, DB or DB.COLLECTION"},
+	{name: "sheet", usage: "sheet of an Excel workbook (default: the first visible one with data)"},
 	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
 	{name: "encoding", usage: "text encoding, e.g. utf-8, utf-16 or windows-1252 (default: detected)"},
 	{name: "delimiter", usage: `CSV delimiter: one character, or "tab" (default: detected)`},
@@ -65,8 +66,9 @@ func newImportCommand() *cobra.Command {
 		Use:   "import URL/DATABASE FILE…",
 		Short: "Import files into a database",
 		Long: `Import each FILE into a database. Existing documents with the same ID are overwritten. Supported formats: files from
-"rookery export" and "rookery salvage", JSON Lines, JSON arrays, single JSON documents, CSV, and exports of other databases,
-optionally compressed with gzip or zstd. The format is detected from the content. Use "-" for standard input.
+"rookery export" and "rookery salvage", JSON Lines, JSON arrays, single JSON documents, CSV, Excel workbooks (.xlsx), and
+exports of other databases, optionally compressed with gzip or zstd. FILE can also be a directory that mongodump wrote.
+The format is detected from the content. Use "-" for standard input.
 
 Start with --dry-run: it shows columns, types, the first documents and all errors, and writes nothing.
 
@@ -89,6 +91,7 @@ with --source for the same effect.`,
 	}
 	flags.register(cmd)
 	flagSet := cmd.Flags()
+	flagSet.Lookup("format").Usage = "dump, lines, array, document, csv, xlsx or bson (default: detected)"
 	for _, p := range importParameters {
 		if p.repeated {
 			flags.listParams[p.name] = flagSet.StringArray(flagName(p.name), nil, p.usage)
@@ -148,6 +151,10 @@ type importFile struct {
 // Without --source, a stream gets a random source, because the next stream of that name may have
 // different content.
 func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
+	names, err := f.expandDirectories(names)
+	if err != nil {
+		return nil, err
+	}
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
 	}
@@ -158,9 +165,6 @@ func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
 			info, err := os.Stat(name)
 			if err != nil {
 				return nil, err
-			}
-			if info.IsDir() {
-				return nil, fmt.Errorf("%s is a directory: name the files in it", name)
 			}
 			if info.Mode().IsRegular() && filepath.Dir(name) != "/dev" {
 				file.size, file.isStream = info.Size(), false
@@ -191,6 +195,12 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 	setIfNotEmpty := func(name, value string) {
 		if value != "" {
 			params.Set(name, value)
+		}
+	}
+	if collection := bsonCollection(file.name); collection != "" {
+		params.Set("collection", collection) // The flags override these defaults.
+		if file.size == 0 || file.size == emptyGzipBytes && strings.HasSuffix(file.name, ".gz") {
+			params.Set("format", dump.BSON.String()) // An empty collection has no content to detect.
 		}
 	}
 	for name, value := range f.stringParams {

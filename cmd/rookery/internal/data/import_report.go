@@ -113,6 +113,7 @@ var optionPhrases = []struct{ phrase, flag string }{
 	{"set the encoding", "--encoding"},
 	{"header line", "--header"},
 	{"null marker", "--null"},
+	{"set the sheet", "--sheet"},
 	{"rename ", "--rename HEADER=NAME"},
 	{"set the path", "--path"},
 	{"set the key", "--key"},
@@ -136,6 +137,7 @@ func appendFlagHints(message string) string {
 // formatTitles maps the formats in a report to the names that a dry run shows.
 var formatTitles = map[string]string{
 	"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV",
+	"xlsx": "Excel workbook", "bson": "BSON",
 }
 
 // printDryRun prints how a file would be imported, and the flag that changes each setting.
@@ -154,8 +156,11 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 		if t.HeaderLine > 0 {
 			header = fmt.Sprint("line ", t.HeaderLine)
 		}
+		printSetting("Sheet", t.Sheet, "--sheet")
 		printSetting("Encoding", t.Encoding, "--encoding")
-		printSetting("Delimiter", strings.Replace(strconv.Quote(t.Delimiter), `"\t"`, "tab", 1), "--delimiter")
+		if t.Delimiter != "" {
+			printSetting("Delimiter", strings.Replace(strconv.Quote(t.Delimiter), `"\t"`, "tab", 1), "--delimiter")
+		}
 		printSetting("Header", header, "--header")
 		printSetting("Decimal separator", map[string]string{".": "point", ",": "comma"}[t.Decimal], "--decimal")
 		printSetting("Date order", t.DateOrder, "--date-order")

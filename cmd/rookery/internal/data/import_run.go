@@ -127,7 +127,7 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 	remoteErr, responded := errors.AsType[*cli.RemoteError](err)
 	switch {
 	case err == nil:
-		if len(report.Items) == 0 && file.resume == "" {
+		if len(report.Items) == 0 && file.resume == "" && report.Origin != dump.MongoDB.String() {
 			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
 		}
 		printImportReport(w, file, report)

@@ -292,12 +292,13 @@ func (h *handler) transferRoutes() []web.Route {
 				{
 					"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import creates no duplicates",
 				},
-				{"format", "'dump' | 'lines' | 'array' | 'document' | 'csv'", "file format (default: detected)"},
+				{"format", "'dump' | 'lines' | 'array' | 'document' | 'csv' | 'xlsx' | 'bson'", "file format (default: detected)"},
 				{
 					"from", "'json' | 'mongodb' | 'couchdb' | 'dynamodb' | 'elasticsearch' | 'postgresql' | 'postgresql-copy' | 'ravendb'",
 					"the database that wrote the file (default: detected); json converts nothing",
 				},
-				{"path", "string", "the property that holds the array of documents, such as data or hits.hits"},
+				{"path", "string", "the property that holds the array of documents, such as data or hits.hits; in a mongodump archive, DB or DB.COLLECTION"},
+				{"sheet", "string", "the sheet of an Excel workbook (default: the first visible one with data)"},
 				{"key", "string[]", "the properties that form the ID, such as DynamoDB's partition key and sort key"},
 				{"encoding", "string", "text encoding, such as utf-8, utf-16 or windows-1252 (default: detected)"},
 				{"delimiter", "string", "CSV delimiter: one character, or tab (default: detected)"},

@@ -1,5 +1,5 @@
 <!--
-  Imports a dump, JSON or CSV file into the database. A dry run previews the result, and is repeated
+  Imports a file into the database. A dry run previews the result, and is repeated
   whenever an option changes.
 -->
 <script lang="ts">
@@ -34,7 +34,15 @@
   const OPERATION_KIND = "DatabaseImport";
   const DEBOUNCE_MS = 250;
   const PROGRESS_POLL_MS = 250;
-  const FORMATS: Record<string, string> = { dump: "Dump", lines: "JSON Lines", array: "JSON array", document: "One document", csv: "CSV" };
+  const FORMATS: Record<string, string> = {
+    dump: "Dump",
+    lines: "JSON Lines",
+    array: "JSON array",
+    document: "One document",
+    csv: "CSV",
+    xlsx: "Excel workbook",
+    bson: "BSON",
+  };
 
   let file = $state.raw<File | null>(null);
   let dragOver = $state(false); // a file is being dragged over the view
@@ -185,7 +193,7 @@
           <span class="muted small">Choose another file</span>
         {:else}
           <span><b>Choose a file</b>, or drop it here</span>
-          <span class="muted small">Rookery and RavenDB exports, JSON, JSON Lines or CSV, optionally compressed with gzip or zstd</span>
+          <span class="muted small">Rookery and RavenDB exports, JSON, JSON Lines, CSV, Excel or mongodump; also with gzip or zstd</span>
         {/if}
         <input
           type="file"

@@ -1,5 +1,5 @@
 <!--
-  Options for a JSON or CSV import: where the documents go, and how the file is parsed. An unset
+  Options for any file but a dump: where the documents go, and how the file is parsed. An unset
   option shows the value that the server detected.
 -->
 <script lang="ts">
@@ -37,19 +37,22 @@
   const DATE_ORDERS = { dmy: "Day first", mdy: "Month first" };
 
   const detected = $derived(report?.Table); // how the server read a CSV file
+  const isWorkbook = $derived(report?.Format === "xlsx");
+  const isBson = $derived(report?.Format === "bson");
+  const sheets = $derived(Object.fromEntries((detected?.Sheets ?? []).map((name) => [name, name])));
   const fields = $derived(Object.keys(report?.Preview?.[0] ?? {}).filter((name) => name !== "@metadata"));
   const headerPlaceholder = $derived(detected ? `${detected.HeaderLine > 0 ? detected.HeaderLine : "none"} (auto)` : "Automatic");
 </script>
 
 {#snippet choice(
   label: string,
-  name: "from" | "encoding" | "delimiter" | "decimal" | "dateOrder",
+  name: "from" | "encoding" | "delimiter" | "decimal" | "dateOrder" | "sheet",
   titles: Record<string, string>,
   detectedValue = "",
 )}
   <label class="field">
     <span>{label}</span>
-    <select class="input" bind:value={options[name]}>
+    <select class="input" bind:value={options[name]} onchange={() => name === "sheet" && (options.columns = [])}>
       <option value="">{detectedValue && !options[name] ? `${titles[detectedValue] ?? detectedValue} (auto)` : "Automatic"}</option>
       {#each Object.entries(titles) as [value, title] (value)}<option {value}>{title}</option>{/each}
     </select>
@@ -87,8 +90,12 @@
   </label>
 </div>
 <div class="fields narrow">
-  {#if isCsv}
-    {@render choice("Delimiter", "delimiter", DELIMITERS, detected?.Delimiter)}
+  {#if isCsv || isWorkbook}
+    {#if isWorkbook}
+      {@render choice("Sheet", "sheet", sheets, detected?.Sheet)}
+    {:else}
+      {@render choice("Delimiter", "delimiter", DELIMITERS, detected?.Delimiter)}
+    {/if}
     {@render choice("Decimal separator", "decimal", DECIMALS, detected?.Decimal)}
     {@render choice("Date order", "dateOrder", DATE_ORDERS, detected?.DateOrder)}
     <label class="field">
@@ -102,7 +109,7 @@
   {:else}
     <label class="field">
       <span>Path to the documents</span>
-      <input class="input" bind:value={options.path} placeholder="such as hits.hits" />
+      <input class="input" bind:value={options.path} placeholder={isBson ? "database in an archive" : "such as hits.hits"} />
     </label>
     {#if report?.Origin === "dynamodb" || report?.Origin === "postgresql" || options.key}
       <label class="field">
@@ -111,8 +118,10 @@
       </label>
     {/if}
   {/if}
-  {@render choice("Source format", "from", isCsv ? CSV_ORIGINS : ORIGINS, report?.Origin)}
-  {@render choice("Encoding", "encoding", ENCODINGS, detected?.Encoding)}
+  {#if !isWorkbook && !isBson}
+    {@render choice("Source format", "from", isCsv ? CSV_ORIGINS : ORIGINS, report?.Origin)}
+    {@render choice("Encoding", "encoding", ENCODINGS, detected?.Encoding)}
+  {/if}
 </div>
 
 <style>

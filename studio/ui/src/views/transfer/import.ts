@@ -24,7 +24,15 @@ export interface DryRun extends TransferReport {
   Format: string;
   Origin?: string; // the database system that wrote the file, such as "mongodb"
   // Table is the layout of a CSV file. HeaderLine counts from 1, and is -1 if there is no header.
-  Table?: { Delimiter: string; Decimal: string; Encoding: string; HeaderLine: number; DateOrder: string };
+  Table?: {
+    Delimiter: string;
+    Decimal: string;
+    Encoding: string;
+    HeaderLine: number;
+    DateOrder: string;
+    Sheet?: string; // the sheet that was read, if the file is a workbook
+    Sheets?: string[]; // all its sheets with data
+  };
   Columns?: Column[];
   Preview?: Record<string, any>[]; // the first documents, as they would be stored
   SuggestedID?: string; // a value for the option "id", which names the field that holds the ID
@@ -41,6 +49,7 @@ export const defaultOptions = () => ({
   newIDs: false,
   from: "",
   path: "",
+  sheet: "",
   key: "",
   encoding: "",
   delimiter: "",
