@@ -5,19 +5,37 @@ import (
 	"slices"
 )
 
-// SplitAtAntimeridian returns s as it is interpreted on the Earth. A segment that spans more than
-// 180 degrees of longitude takes the shorter route, across the antimeridian, and a part that
-// crosses the antimeridian is split into parts on both sides. Rings around a pole are left
-// unchanged.
+// LongitudeMax is the largest longitude, east or west, that is wrapped around the Earth. Maps that
+// scroll sideways produce longitudes beyond 180 degrees. Each turn costs a copy of the shape.
+const LongitudeMax = 3 * 360
+
+// CanWrap reports whether s stays within LongitudeMax.
+func (s *Shape) CanWrap() bool {
+	return !slices.ContainsFunc(s.parts, func(p part) bool {
+		path, _ := p.unwrap()
+		return exceedsLongitude(path, LongitudeMax)
+	})
+}
+
+func exceedsLongitude(path []Point, limit float64) bool {
+	return slices.ContainsFunc(path, func(p Point) bool { return math.Abs(p.X) > limit })
+}
+
+// SplitAtAntimeridian returns s as it is interpreted on the Earth, with longitudes from -180 to
+// 180. A part that crosses the antimeridian is split into parts on both sides; unwrapLongitudes
+// defines which paths cross it. A part that exceeds LongitudeMax is left unchanged.
 func (s *Shape) SplitAtAntimeridian() *Shape {
-	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := unwrapLongitudes(p.points); return crosses }) {
+	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := p.unwrap(); return crosses || p.touchesAntimeridian() }) {
 		return s // the common case
 	}
 	out := &Shape{crossesAntimeridian: true}
 	for _, p := range s.parts {
-		path, crosses := unwrapLongitudes(p.points)
+		path, crosses := p.unwrap()
 		switch {
-		case !crosses:
+		case !crosses || exceedsLongitude(path, LongitudeMax):
+			out.parts = append(out.parts, p)
+		case len(path) == 1:
+			p.points = []Point{{math.Remainder(path[0].X, 360), path[0].Y}}
 			out.parts = append(out.parts, p)
 		case p.isPolygon:
 			out.parts = append(out.parts, splitPolygon(path, p.holes)...)
@@ -28,18 +46,36 @@ func (s *Shape) SplitAtAntimeridian() *Shape {
 	return out
 }
 
+// unwrap is like unwrapLongitudes for the outer path of p.
+func (p *part) unwrap() (path []Point, crosses bool) {
+	if p.wrapsEast {
+		box := boundingBox(p.points)
+		return Box{box.MaxX, box.MinY, box.MinX + 360, box.MaxY}.part().points, true
+	}
+	if p.isPolygon {
+		return unwrapRing(p.points)
+	}
+	return unwrapLongitudes(p.points, true)
+}
+
 // unwrapLongitudes returns path with longitudes that continue beyond ±180 degrees instead of
-// wrapping around. It returns path unchanged, and crosses is false, if the path does not cross the
-// antimeridian or is a ring around a pole. Such a ring is recognized because, once unwrapped, it
-// would end 360 degrees away from its start.
-func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
+// wrapping around, and reports whether it crosses the antimeridian. A path that already has such
+// longitudes is taken literally. In any other path, a segment that spans more than 180 degrees
+// takes the shorter route.
+//
+// A segment from 180 to -180 or back spans the globe, as in a box around the whole Earth. If
+// joinSides is set, it has no width where the path arrives at one side of the map and continues
+// from the other, as in 170, 180, -180, -170.
+func unwrapLongitudes(path []Point, joinSides bool) (_ []Point, crosses bool) {
+	if exceedsLongitude(path, 180+boxSlack) {
+		return path, true
+	}
 	offset := 0.0
 	var out []Point
 	for i := 1; i < len(path); i++ {
 		dx := path[i].X - path[i-1].X
-		// a segment from -180 to 180, as in a box around the whole Earth, is meant to span the
-		// globe
-		if math.Abs(dx) > 180 && math.Abs(dx) < 360 {
+		joins := joinSides && i > 1 && i+1 < len(path) && !isOnAntimeridian(path[i-2]) && !isOnAntimeridian(path[i+1])
+		if math.Abs(dx) > 180 && (math.Abs(dx) < 360 || joins) {
 			if out == nil {
 				out = slices.Clone(path)
 			}
@@ -49,10 +85,86 @@ func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 			out[i].X = path[i].X + offset
 		}
 	}
-	if out == nil || nearlyEqual(path[0], path[len(path)-1]) && offset != 0 {
+	if out == nil {
 		return path, false
 	}
 	return out, true
+}
+
+// unwrapRing is like unwrapLongitudes for a ring. A ring around a pole ends 360 degrees away from
+// its start. If such a ring reaches the equator, it is unclear which pole it encloses, so it is
+// taken as drawn on a map.
+func unwrapRing(ring []Point) (_ []Point, crosses bool) {
+	path, crosses := unwrapLongitudes(ring, true)
+	if windingDegrees(path) != 0 {
+		path, crosses = unwrapLongitudes(ring, false)
+	}
+	if windingDegrees(path) != 0 {
+		if box := boundingBox(ring); box.MinY <= 0 && box.MaxY >= 0 {
+			return ring, false
+		}
+	}
+	return path, crosses
+}
+
+// windingDegrees returns how far east of its start an unwrapped ring ends: a multiple of 360.
+func windingDegrees(ring []Point) float64 {
+	return 360 * math.Round((ring[len(ring)-1].X-ring[0].X)/360)
+}
+
+func isOnAntimeridian(p Point) bool { return math.Abs(math.Abs(p.X)-180) <= epsilon }
+
+func (p *part) touchesAntimeridian() bool {
+	return !p.isCircle && slices.ContainsFunc(p.points, isOnAntimeridian)
+}
+
+// relatesOnEitherSide reports whether relation holds for p and q, given that on the Earth, the
+// longitudes 180 and -180 are the same.
+func (s Space) relatesOnEitherSide(p, q *part, relation func(Space, *part, *part) bool) bool {
+	if relation(s, p, q) {
+		return true
+	}
+	if s.Plane || !p.touchesAntimeridian() || !q.touchesAntimeridian() {
+		return false
+	}
+	return slices.ContainsFunc([]float64{-360, 360}, func(degrees float64) bool {
+		return relation(s, &part{points: shiftLongitudes(p.points, degrees), isPolygon: p.isPolygon}, q)
+	})
+}
+
+// circleWithinAcrossAntimeridian reports whether a circle that crosses the antimeridian is within
+// the polygons of shape that meet there. On each side, a polygon must contain the point of the
+// antimeridian that is nearest to the center, and have no real boundary inside the circle.
+func (s Space) circleWithinAcrossAntimeridian(circle *part, shape *Shape) bool {
+	center := circle.points[0]
+	sin, cos := math.Sincos(center.Y * radiansPerDegree)
+	latitude := math.Atan2(sin, max(0, -cos*math.Cos(center.X*radiansPerDegree))) / radiansPerDegree
+	coversSide := func(longitude float64) bool {
+		return slices.ContainsFunc(shape.parts, func(q part) bool {
+			for a, b := range q.allSegments() {
+				isMapEdge := a.X == b.X && isOnAntimeridian(a) || a.Y == b.Y && math.Abs(a.Y) == 90
+				if !isMapEdge && s.distanceToSegment(center, a, b) < circle.radius {
+					return false
+				}
+			}
+			return q.isPolygon && q.contains(Point{longitude - math.Copysign(boxSlack, longitude), latitude})
+		})
+	}
+	return s.Distance(center, Point{180, latitude}) <= circle.radius && coversSide(180) && coversSide(-180)
+}
+
+// SearchBoxes is like Boxes, but where shape touches one side of the antimeridian, the result also
+// covers the other side.
+func (s Space) SearchBoxes(shape *Shape) []Box {
+	boxes := s.Boxes(shape)
+	for _, b := range boxes {
+		for _, x := range [...]float64{b.MinX, b.MaxX} {
+			if !s.Plane && isOnAntimeridian(Point{X: x}) {
+				boxes = append(boxes, Box{-x, b.MinY, -x, b.MaxY})
+			}
+		}
+	}
+	return boxes
 }
 
 // shiftLongitudes returns a copy of path with the given number of degrees added to each longitude.
@@ -64,25 +176,38 @@ func shiftLongitudes(path []Point, degrees float64) []Point {
 	return out
 }
 
-// splitPolygon splits a polygon that crosses the antimeridian. ring has unwrapped longitudes; each
-// copy of it that is shifted by -360, 0 or 360 degrees is clipped to the valid range, and becomes a
-// part.
+// splitPolygon splits a polygon that crosses the antimeridian. ring has unwrapped longitudes.
 func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
 	var clippedHoles [][]Point
-	for _, degrees := range [...]float64{-360, 0, 360} {
-		for _, hole := range holes {
-			hole, _ = unwrapLongitudes(hole)
-			if inside := clipRing(shiftLongitudes(hole, degrees)); inside != nil {
-				clippedHoles = append(clippedHoles, inside)
-			}
-		}
+	for _, hole := range holes {
+		hole, _ = unwrapRing(hole)
+		clippedHoles = append(clippedHoles, splitRing(hole)...)
 	}
-	for _, degrees := range [...]float64{-360, 0, 360} {
-		if inside := clipRing(shiftLongitudes(ring, degrees)); inside != nil {
-			parts = append(parts, part{points: inside, isPolygon: true, holes: clippedHoles})
-		}
+	for _, inside := range splitRing(ring) {
+		parts = append(parts, part{points: inside, isPolygon: true, holes: clippedHoles})
 	}
 	return parts
+}
+
+// splitRing shifts an unwrapped ring by each multiple of 360 degrees, and returns the pieces in the
+// valid range. A ring around a pole is instead repeated until it spans the map, and is closed along
+// that pole.
+func splitRing(ring []Point) (pieces [][]Point) {
+	if winding := windingDegrees(ring); winding != 0 {
+		path := slices.Concat(shiftLongitudes(ring, -winding), ring[1:], shiftLongitudes(ring[1:], winding))
+		pole := math.Copysign(90, ring[0].Y)
+		return [][]Point{clipRing(append(path, Point{path[len(path)-1].X, pole}, Point{path[0].X, pole}, path[0]))}
+	}
+	box := boundingBox(ring)
+	for degrees := float64(-LongitudeMax); degrees <= LongitudeMax; degrees += 360 {
+		if box.MinX+degrees > 180 || box.MaxX+degrees < -180 {
+			continue
+		}
+		if inside := clipRing(shiftLongitudes(ring, degrees)); inside != nil {
+			pieces = append(pieces, inside)
+		}
+	}
+	return pieces
 }
 
 // clipRing returns the part of a ring between -180 and 180 degrees, or nil if there is none
@@ -113,20 +238,20 @@ func pointAtLongitude(a, b Point, x float64) Point {
 }
 
 // splitLine splits a line that crosses the antimeridian one or more times. path has unwrapped
-// longitudes. Each segment becomes one part, or two if it crosses.
+// longitudes. Each segment becomes one part, and one more for each crossing.
 func splitLine(path []Point) (parts []part) {
 	wrapOffset := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
 	for i := 1; i < len(path); i++ {
 		a, b := path[i-1], path[i]
 		offsetA, offsetB := wrapOffset(a.X), wrapOffset(b.X)
-		if offsetA == offsetB {
-			parts = append(parts, part{points: []Point{{a.X - offsetA, a.Y}, {b.X - offsetB, b.Y}}})
-			continue
+		for offsetA != offsetB {
+			side := math.Copysign(180, offsetB-offsetA)
+			crossing := pointAtLongitude(path[i-1], b, offsetA+side)
+			parts = append(parts, part{points: []Point{{a.X - offsetA, a.Y}, {side, crossing.Y}}})
+			a = crossing
+			offsetA += 2 * side
 		}
-		seam := max(offsetA, offsetB) - 180
-		middle := pointAtLongitude(a, b, seam)
-		parts = append(parts, part{points: []Point{{a.X - offsetA, a.Y}, {seam - offsetA, middle.Y}}},
-			part{points: []Point{{seam - offsetB, middle.Y}, {b.X - offsetB, b.Y}}})
+		parts = append(parts, part{points: []Point{{a.X - offsetB, a.Y}, {b.X - offsetB, b.Y}}})
 	}
 	return parts
 }

@@ -114,6 +114,30 @@ func TestShape_OnGlobe(t *testing.T) {
 	wantRelations("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true)
 	wantRelations("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	wantRelations("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
+	for _, pacific := range []string{
+		"POLYGON ((170 -10, 190 -10, 190 10, 170 10, 170 -10))",
+		"POLYGON ((-190 -10, -170 -10, -170 10, -190 10, -190 -10))",
+		"POLYGON ((530 -10, 550 -10, 550 10, 530 10, 530 -10))",
+		"POLYGON ((100 -10, 300 -10, 300 10, 100 10, 100 -10))",
+		"POLYGON ((170 -10, 180 -10, -180 -10, -170 -10, -170 10, -180 10, 180 10, 170 10, 170 -10))",
+		"MULTIPOLYGON (((170 -10, 180 -10, 180 10, 170 10, 170 -10)), ((-180 -10, -170 -10, -170 10, -180 10, -180 -10)))",
+		"ENVELOPE (170, 190, 10, -10)", "ENVELOPE (60, -60, 10, -10)", "ENVELOPE (90, -90, 10, -10)", "CIRCLE (541 0 d=1000)",
+	} {
+		for _, inside := range []string{"POINT (175 0)", "POINT (-175 0)", "POINT (185 0)", "LINESTRING (178 0, 182 1)", "CIRCLE (179 0 d=300)"} {
+			wantRelations(inside, pacific, true, true)
+		}
+		wantRelations("POINT (0 0)", pacific, false, false)
+		wantRelations("CIRCLE (179 9 d=300)", pacific, false, true)
+	}
+	wantRelations("POINT (-180 0)", "ENVELOPE (170, 180, 10, -10)", true, true)
+	wantRelations("CIRCLE (179 0 d=300)", "ENVELOPE (170, 180, 10, -10)", false, true)
+	wantRelations("CIRCLE (179 0 d=300)", "LINESTRING (-179 0, -100 0)", false, true)
+	wantRelations("POINT (0 0)", "LINESTRING (-200 0, 200 0)", true, true)
+	const arctic = "POLYGON ((0 70, 120 70, -120 70, 0 70))"
+	wantRelations("POINT (170 80)", arctic, true, true)
+	wantRelations("LINESTRING (-10 80, 10 80)", arctic, true, true)
+	wantRelations("CIRCLE (0 89 d=500)", arctic, true, true)
+	wantRelations("POINT (170 60)", arctic, false, false)
 	if got := parse(t, fiji).SplitAtAntimeridian().Center(); got != (geo.Point{X: 180, Y: -15}) {
 		t.Errorf("Center() = %v, want {180 -15}", got)
 	}

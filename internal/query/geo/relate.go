@@ -9,19 +9,25 @@ import (
 // of a must be within a single part of b.
 func (s Space) Within(a, b *Shape) bool {
 	return !slices.ContainsFunc(a.parts, func(p part) bool {
-		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.partWithin(&p, &q) })
+		if p.isCircle && b.crossesAntimeridian && s.circleWithinAcrossAntimeridian(&p, b) {
+			return false
+		}
+		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.relatesOnEitherSide(&p, &q, Space.partWithin) })
 	})
 }
 
 // Intersects reports whether a and b have a point in common.
 func (s Space) Intersects(a, b *Shape) bool {
 	return slices.ContainsFunc(a.parts, func(p part) bool {
-		return slices.ContainsFunc(b.parts, func(q part) bool { return s.partsIntersect(&p, &q) })
+		return slices.ContainsFunc(b.parts, func(q part) bool { return s.relatesOnEitherSide(&p, &q, Space.partsIntersect) })
 	})
 }
 
 // ContainsPoint reports whether pt is inside shape or on the boundary of shape.
 func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
+	if !s.Plane && isOnAntimeridian(pt) {
+		return s.Intersects(PointShape(pt), shape)
+	}
 	for i := range shape.parts {
 		p := &shape.parts[i]
 		if p.isCircle && s.Distance(pt, p.points[0]) <= p.radius || !p.isCircle && p.contains(pt) {
@@ -189,6 +195,7 @@ func (s Space) distanceToSegment(pt, a, b Point) float64 {
 	lngScale := 1.0 // length of a degree of longitude, relative to a degree of latitude
 	if !s.Plane {
 		lngScale = math.Cos(pt.Y * radiansPerDegree)
+		pt.X += 360 * math.Round(((a.X+b.X)/2-pt.X)/360) // The shorter route may cross the antimeridian.
 	}
 	dx, dy := (b.X-a.X)*lngScale, b.Y-a.Y
 	fraction := 0.0

@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -14,7 +15,7 @@ type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 // Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
 	parts               []part
-	crossesAntimeridian bool // SplitAtAntimeridian has split a part at the antimeridian
+	crossesAntimeridian bool // SplitAtAntimeridian has found a part that reaches the antimeridian
 }
 
 // part is one element of a Shape: a circle, or a path through points.
@@ -22,6 +23,9 @@ type part struct {
 	points    []Point
 	isPolygon bool      // the path is a closed ring, and its interior belongs to the part
 	holes     [][]Point // rings whose interior does not belong to the part
+	// wrapsEast marks an envelope whose west side has a greater longitude than its east side. On the
+	// Earth, it covers the longitudes outside of points.
+	wrapsEast bool
 
 	isCircle bool // the part is a circle, and points holds only its center
 	radius   float64
@@ -55,26 +59,35 @@ func (s *Shape) WithRadiiInKM(kmPerUnit float64) *Shape {
 }
 
 // Center returns the center of the bounding box of the points of s; a circle counts as its center.
-// If s crosses the antimeridian, the parts with negative longitudes are first moved east by 360
-// degrees, so that the box spans the antimeridian and not the rest of the globe.
+// If s crosses the antimeridian, the box leaves out the widest range of longitudes without a part.
 func (s *Shape) Center() Point {
-	first := s.parts[0].points[0]
-	box := Box{first.X, first.Y, first.X, first.Y}
-	if s.crossesAntimeridian && first.X < 0 {
-		box.MinX, box.MaxX = first.X+360, first.X+360
-	}
+	box := boundingBox(s.parts[0].points)
 	for i := range s.parts {
-		points := s.parts[i].points
-		if s.crossesAntimeridian && slices.ContainsFunc(points, func(p Point) bool { return p.X < 0 }) {
-			points = shiftLongitudes(points, 360)
-		}
-		box = box.extend(points)
+		box = box.extend(s.parts[i].points)
 	}
 	center := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
-	if s.crossesAntimeridian && center.X > 180 {
-		center.X -= 360
+	if !s.crossesAntimeridian {
+		return center
+	}
+	boxes := make([]Box, len(s.parts))
+	for i := range s.parts {
+		boxes[i] = boundingBox(s.parts[i].points)
+	}
+	slices.SortFunc(boxes, func(a, b Box) int { return cmp.Compare(a.MinX, b.MinX) })
+	widestGap, east := box.MinX+360-box.MaxX, box.MinX
+	for _, b := range boxes {
+		if gap := b.MinX - east; gap > widestGap {
+			widestGap = gap
+			center.X = math.Remainder(east+gap/2+180, 360)
+		}
+		east = max(east, b.MaxX)
 	}
 	return center
+}
+
+func boundingBox(points []Point) Box {
+	first := points[0]
+	return Box{first.X, first.Y, first.X, first.Y}.extend(points)
 }
 
 func (b Box) extend(points []Point) Box {
@@ -123,8 +136,7 @@ func (s Space) Boxes(shape *Shape) []Box {
 			boxes = append(boxes, s.circleBoxes(p.points[0], p.radius)...)
 			continue
 		}
-		first := p.points[0]
-		boxes = append(boxes, Box{first.X, first.Y, first.X, first.Y}.extend(p.points))
+		boxes = append(boxes, boundingBox(p.points))
 	}
 	return boxes
 }

@@ -191,6 +191,7 @@ func (p *parser) envelope() part {
 	p.expect(')')
 	minX, maxX, maxY, minY := n[0], n[1], n[2], n[3]
 	box := Box{minX, minY, maxX, maxY}.part()
+	box.wrapsEast = minX > maxX && minX-maxX < 360
 	if minX < maxX { // add midpoints, so that SplitAtAntimeridian does not treat a wide box as crossing the antimeridian
 		middle := (minX + maxX) / 2
 		box.points = slices.Insert(box.points, 3, Point{middle, maxY})
