@@ -275,6 +275,7 @@ func TestMatcher_IncludesDocuments(t *testing.T) {
 	wantIncluded("from Orders as doc\ninclude doc.Company,doc.Lines[].Product", "companies/1", "products/1", "products/2", "companies/2")
 	wantIncluded("from Orders where Freight < 20 include Company", "companies/2")
 	wantIncluded("from Orders include Nothing")
+	wantIncluded("from Orders as o select { roles: { buyer: { id: o.Company } } } include roles[].id", "companies/1", "companies/2")
 	wantIncluded("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
 	wantIncluded("declare function f(o) { include(o.Company); return o.Number ? null : {} } from Orders as o select f(o) include Lines[].Product", "companies/2")
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -60,8 +61,11 @@ func (pl *planner) stripAlias(steps []step) field {
 func pathSteps(path string) []step {
 	var steps []step
 	for name := range strings.SplitSeq(path, ".") {
-		bare, items := strings.CutSuffix(name, "[]")
-		steps = append(steps, step{bare, items})
+		bare := name
+		for strings.HasSuffix(bare, "[]") {
+			bare = strings.TrimSuffix(bare, "[]")
+		}
+		steps = append(steps, step{bare, bare != name})
 	}
 	return steps
 }
@@ -213,8 +217,8 @@ func (f *field) forEachValue(v jsondoc.Value, fn func(jsondoc.Value) bool) bool 
 	return walkPath(v, f.steps, fn)
 }
 
-// walkPath calls fn with each value at steps in v, flattening arrays. It stops and returns false as
-// soon as fn returns false.
+// walkPath calls fn with each value at steps in v, flattening arrays, and dictionaries after []. It
+// stops and returns false as soon as fn returns false.
 func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 	if v.Kind() == jsondoc.Array {
 		for i := range v.Len() {
@@ -228,7 +232,14 @@ func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 		return fn(v)
 	}
 	if next, ok := v.Member(steps[0].name); ok {
-		return walkPath(next, steps[1:], fn)
+		if !steps[0].eachItem {
+			return walkPath(next, steps[1:], fn)
+		}
+		nextName := ""
+		if len(steps) > 1 {
+			nextName = steps[1].name
+		}
+		return docstore.WalkDictionary(next, nextName, func(item jsondoc.Value) bool { return walkPath(item, steps[1:], fn) })
 	}
 	for entry := range v.KeysOrValues(steps[0].name) {
 		if !walkPath(entry, steps[1:], fn) {

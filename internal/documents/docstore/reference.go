@@ -8,7 +8,7 @@ import (
 
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
-	Path           string // in the syntax of jsondoc.Value.Walk
+	Path           string // in the syntax of WalkReferences
 	prefix, suffix string // put around a value to form the ID
 }
 
@@ -39,4 +39,46 @@ func (r *Reference) ID(v jsondoc.Value) string {
 		return ""
 	}
 	return r.prefix + id + r.suffix
+}
+
+// WalkReferences calls fn with each value at an include path in v. It is like jsondoc.Value.Walk,
+// except that [] after the name of a dictionary selects its values; see WalkDictionary. It stops
+// and returns false as soon as fn does.
+func WalkReferences(v jsondoc.Value, path string, fn func(jsondoc.Value) bool) bool {
+	name, rest := jsondoc.CutPath(path)
+	segment := strings.TrimSuffix(path[:len(path)-len(rest)], ".")
+	walkRest := func(item jsondoc.Value) bool { return WalkReferences(item, rest, fn) }
+	more := true
+	v.Walk("", func(item jsondoc.Value) bool {
+		if path == "" {
+			more = fn(item)
+		} else if member, ok := item.Field(name); ok && strings.HasSuffix(segment, "[]") {
+			nextName, _ := jsondoc.CutPath(rest)
+			more = WalkDictionary(member, nextName, walkRest)
+		} else {
+			item.Walk(segment, func(member jsondoc.Value) bool {
+				more = walkRest(member)
+				return more
+			})
+		}
+		return more
+	})
+	return more
+}
+
+// WalkDictionary calls fn with each value of v if v is a dictionary, and otherwise with v itself.
+// Nested dictionaries are flattened. JSON does not mark dictionaries, so any object counts as one
+// unless the path can continue in it with nextName, which is empty at the end of the path.
+// WalkDictionary stops and returns false as soon as fn does.
+func WalkDictionary(v jsondoc.Value, nextName string, fn func(jsondoc.Value) bool) bool {
+	_, hasNext := v.Field(nextName)
+	if v.Kind() != jsondoc.Object || hasNext && nextName != "" || nextName == "$Keys" || nextName == "$Values" {
+		return fn(v)
+	}
+	for _, item := range v.Fields() {
+		if !WalkDictionary(item, nextName, fn) {
+			return false
+		}
+	}
+	return true
 }

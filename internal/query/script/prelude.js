@@ -303,11 +303,19 @@
     // loadPath loads the documents whose IDs are at path, such as 'Lines[].Product', in the object
     // `what`. It returns one document, or an array of them if the path leads through an array.
     loadPath(what, path) {
-      const walk = (value, names) => {
+      // After a name with [], an object that lacks the next name is a dictionary.
+      const walk = (value, names, eachItem) => {
         if (isArray(value)) return value.flatMap((item) => walk(item, names) ?? []);
-        return names.length === 0 || value === null || value === undefined ? value : walk(value[names[0]], names.slice(1));
+        if (value === null || value === undefined) return value;
+        const name = names[0]?.replaceAll('[]', '');
+        if (typeof value === 'object' && value[name] === undefined) {
+          if (name === '$Keys') return walk(Object.keys(value), names.slice(1));
+          if (name === '$Values') return walk(Object.values(value), names.slice(1));
+          if (eachItem) return Object.values(value).flatMap((item) => walk(item, names, true) ?? []);
+        }
+        return names.length === 0 ? value : walk(value[name], names.slice(1), name !== names[0]);
       };
-      return globalThis.load(walk(what, `${path}`.replaceAll('[]', '').split('.')) ?? null);
+      return globalThis.load(walk(what, `${path}`.split('.')) ?? null);
     },
   });
   // spatial.distance returns the great-circle distance between two points, by the haversine

@@ -58,7 +58,7 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.Loade
 		}
 		for _, path := range paths {
 			reference := docstore.ParseReference(path)
-			loaded[i].Doc.Data.Root().Walk(reference.Path, func(v jsondoc.Value) bool {
+			docstore.WalkReferences(loaded[i].Doc.Data.Root(), reference.Path, func(v jsondoc.Value) bool {
 				id := reference.ID(v)
 				key := strings.ToLower(id)
 				if id == "" || seen[key] {

@@ -29,7 +29,7 @@ func includeRevisions(
 			continue
 		}
 		for _, path := range params.All("revisions") {
-			loaded[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
+			docstore.WalkReferences(loaded[i].Doc.Data.Root(), path, func(v jsondoc.Value) bool {
 				if v.Kind() != jsondoc.String || seen[v.Str()] {
 					return true
 				}
