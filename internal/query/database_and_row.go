@@ -1,6 +1,7 @@
 package query
 
 import (
+	"bytes"
 	"strconv"
 	"time"
 
@@ -40,7 +41,8 @@ type Row struct {
 	Spatial      *Spatial // set if the result is ordered by distance
 	RawJSON      []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
-	indexRow uint64 // the number of the index entry; see inverted.Hit.Row
+	indexRow       uint64 // the number of the index entry; see inverted.Hit.Row
+	officialClient bool   // see Page.OfficialClient; set only if FoundByIndex is
 }
 
 // StoredFields gives access to the fields that an index stores with an entry, which can be read
@@ -53,7 +55,6 @@ type StoredFields interface {
 // Spatial holds the distance and location of a row, as reported in its metadata.
 type Spatial struct {
 	Distance, Latitude, Longitude float64
-	HasLocation                   bool // the coordinates are known; false if the query names its index
 }
 
 // IsDocument reports whether the row is a document rather than a reduce result.
@@ -62,18 +63,29 @@ func (r *Row) IsDocument() bool { return r.Document.ID != "" }
 // appendSearchMetadata appends the score and the spatial data as metadata properties, each preceded
 // by a comma.
 func (r *Row) appendSearchMetadata(dst []byte) []byte {
-	if r.HasScore && r.Score == 1 { // fast path: the score of every row in a query without full-text search
-		dst = append(dst, `,"@index-score":1`...)
-	} else if r.HasScore {
-		dst = strconv.AppendFloat(append(dst, `,"@index-score":`...), r.Score, 'g', -1, 64)
+	if r.HasScore {
+		dst = r.appendFloat(append(dst, `,"@index-score":`...), r.Score, 'g')
 	}
 	if s := r.Spatial; s != nil {
-		dst = strconv.AppendFloat(append(dst, `,"@spatial":{"Distance":`...), s.Distance, 'f', -1, 64)
-		if s.HasLocation {
-			dst = strconv.AppendFloat(append(dst, `,"Latitude":`...), s.Latitude, 'f', -1, 64)
-			dst = strconv.AppendFloat(append(dst, `,"Longitude":`...), s.Longitude, 'f', -1, 64)
-		}
+		dst = r.appendFloat(append(dst, `,"@spatial":{"Distance":`...), s.Distance, 'f')
+		dst = r.appendFloat(append(dst, `,"Latitude":`...), s.Latitude, 'f')
+		dst = r.appendFloat(append(dst, `,"Longitude":`...), s.Longitude, 'f')
 		dst = append(dst, '}')
+	}
+	return dst
+}
+
+// appendFloat appends n in a format of strconv.AppendFloat. Metadata has no schema, so Java and
+// Python would read a number without a decimal point as an integer.
+func (r *Row) appendFloat(dst []byte, n float64, format byte) []byte {
+	start := len(dst)
+	if n == 1 { // fast path: the score of every row in a query without full-text search
+		dst = append(dst, '1')
+	} else {
+		dst = strconv.AppendFloat(dst, n, format, -1, 64)
+	}
+	if r.officialClient && !bytes.ContainsAny(dst[start:], ".e") {
+		dst = append(dst, ".0"...)
 	}
 	return dst
 }
@@ -89,8 +101,18 @@ func (r *Row) AppendJSON(dst []byte) []byte {
 	if len(text) > len("{}") {
 		dst = append(dst, ',')
 	}
-	dst = append(dst, `"@metadata":{"@projection":true`...)
-	return append(r.appendSearchMetadata(dst), "}}"...)
+	return append(r.appendEntryMetadata(dst), '}')
+}
+
+// appendEntryMetadata appends the property @metadata of a row that the index computed. It has no
+// ID, so that no client tracks the row as a document.
+func (r *Row) appendEntryMetadata(dst []byte) []byte {
+	if r.officialClient {
+		dst = append(dst, `"@metadata":{"@change-vector":null`...)
+	} else {
+		dst = append(dst, `"@metadata":{"@projection":true`...)
+	}
+	return append(r.appendSearchMetadata(dst), '}')
 }
 
 // AppendMetadataOnly is like AppendJSON, but omits everything except the metadata.
@@ -99,8 +121,7 @@ func (r *Row) AppendMetadataOnly(dst []byte) []byte {
 	if r.IsDocument() {
 		return r.Document.AppendMetadataOnlyWith(dst, r.appendSearchMetadata(buf[:0]))
 	}
-	dst = append(dst, `{"@metadata":{"@projection":true`...)
-	return append(r.appendSearchMetadata(dst), "}}"...)
+	return append(r.appendEntryMetadata(append(dst, '{')), '}')
 }
 
 // searchMetadataBytes is large enough for the usual output of appendSearchMetadata.

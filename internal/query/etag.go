@@ -79,6 +79,7 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	for _, n := range [...]uint64{p.hash, uint64(s.documentCount), uint64(s.lastEtag), s.externalVersion, uint64(page.Start), uint64(page.Size)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
+	b = strconv.AppendBool(b, page.OfficialClient)
 	if index != nil {
 		b = binary.BigEndian.AppendUint64(b, uint64(index.Etag))
 		b = append(b, index.Name...)

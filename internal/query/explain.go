@@ -52,8 +52,12 @@ func (r *Result) scoreClauses(matches *inverted.Result, q inverted.Query) (claus
 // explain returns the explanation of a row's score: the total first and then, if the condition has
 // several scoring clauses, each contribution that is not zero.
 func (r *Result) explain(row *Row) ([]string, error) {
+	method := "BM25"
+	if r.scoresSimilarity {
+		method = "TF-IDF"
+	}
 	lines := []string{
-		fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query)),
+		fmt.Sprintf("%v = relevance score for %s (%s, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query), method),
 	}
 	if len(r.clauses) < 2 {
 		return lines, nil

@@ -21,6 +21,15 @@ func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]b
 	if err != nil {
 		return dst, err
 	}
+	if f.field != "" {
+		info, err := r.db.Index.Reader.Field(f.field)
+		if err != nil {
+			return dst, err
+		}
+		for i := range buckets {
+			buckets[i].text = info.DisplayText(buckets[i].text)
+		}
+	}
 	r.includeFacetTerms(f.field, buckets)
 	page := buckets[min(f.valuesOffset, len(buckets)):]
 	rest := page[min(f.valuesMax, len(page)):]
@@ -113,6 +122,7 @@ func (r *Result) includeFacetTerms(field string, buckets []facetBucket) {
 		}
 		for _, v := range buckets {
 			r.included.addID(v.text)
+			r.included.addID(v.Text) // IDs distinguish σ from ς, and terms do not.
 		}
 	}
 }

@@ -216,21 +216,29 @@ func (r *Result) collectProjectedIncludes(text []byte) error {
 	return nil
 }
 
+// IncludedDocument is a document that a row refers to.
+type IncludedDocument struct {
+	docstore.Document
+	Conflicted bool // the document is in conflict, and only its ID and change vector are set
+}
+
 // IncludedDocuments returns the documents that the include clause and scripts requested for the
 // rows read so far, without duplicates and in order of first appearance. IDs without a document are
 // skipped. Document.Data points into pages and is valid until the transaction ends.
-func (r *Result) IncludedDocuments() ([]docstore.Document, error) {
-	var docs []docstore.Document
+func (r *Result) IncludedDocuments() ([]IncludedDocument, error) {
+	var docs []IncludedDocument
 	for _, id := range r.included.ids {
 		doc, ok, err := r.store.Get(r.tx, id)
-		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
-			continue // a document in conflict has no single version to include
+		if c, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+			doc = docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}
+			docs = append(docs, IncludedDocument{Document: doc, Conflicted: true})
+			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("include document %q: %w", id, err)
 		}
 		if ok {
-			docs = append(docs, doc)
+			docs = append(docs, IncludedDocument{Document: doc})
 		}
 	}
 	return docs, nil

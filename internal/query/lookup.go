@@ -21,6 +21,8 @@ type lookup struct {
 	// summaries holds the facets and suggestions of the select clause. If there are any, they are
 	// the only rows of the result, and order does not apply.
 	summaries []summary
+	// officialClientErr is set if the query is valid, but official clients expect it to be rejected.
+	officialClientErr error
 }
 
 // planLookup translates the where and order by clauses into an index query, and collects the fields
@@ -49,6 +51,7 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 		l.order, l.sorters = t.translateOrder(q.OrderBy), t.sorters
 	}
 	l.queriedFields = t.queriedFields
+	l.officialClientErr = t.officialClientErr
 	return l
 }
 
@@ -63,7 +66,8 @@ type translator struct {
 	exact         bool // inside exact(…)
 	// namesAutoIndex is set if the query names an auto-index that does not group (its name lacks
 	// "ReducedBy"). Such an index has a separate field for each way in which a path is queried.
-	namesAutoIndex bool
+	namesAutoIndex    bool
+	officialClientErr error // see lookup.officialClientErr
 
 	sorters map[int]sorter
 }

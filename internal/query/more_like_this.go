@@ -10,9 +10,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index"
-	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/lucene"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // moreLikeThisQuery matches rows that share terms with a base document. Choosing the terms requires
@@ -24,14 +25,18 @@ type moreLikeThisQuery struct {
 	document jsondoc.Value
 	fields   []string // empty means all fields
 
-	termFreqMin, docFreqMin, docFreqMax int
-	docFreqPercentMax                   int
-	lengthMin, lengthMax                int // in characters
-	termsMax                            int
-	boost                               float64 // boost of the highest-weighted term; 0 disables boosting
-	stopWordsID                         string  // ID of a document with stop words; empty for none
-	pos                                 rql.Pos
+	// minimums holds the frequency limits to try, in order, until a term satisfies one of them.
+	minimums             []frequencyLimits
+	docFreqMax           int
+	docFreqPercentMax    int
+	lengthMin, lengthMax int // in characters
+	termsMax             int
+	boost                float64 // boost of the highest-weighted term; 0 disables boosting
+	stopWordsID          string  // ID of a document with stop words; empty for none
+	pos                  rql.Pos
 }
+
+type frequencyLimits struct{ termFreqMin, docFreqMin int }
 
 func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	var o options
@@ -39,11 +44,21 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		o = t.evalOptions(c.Options)
 	}
 	m := moreLikeThisQuery{
-		termFreqMin: o.integer("MinimumTermFrequency", 2), docFreqMin: o.integer("MinimumDocumentFrequency", 5),
 		docFreqMax:        o.integer("MaximumDocumentFrequency", math.MaxInt),
 		docFreqPercentMax: o.integer("MaximumDocumentFrequencyPercentage", 100),
 		lengthMin:         o.integer("MinimumWordLength", 0), lengthMax: cmp.Or(o.integer("MaximumWordLength", 0), math.MaxInt),
 		termsMax: o.integer("MaximumQueryTerms", 25), stopWordsID: o.text("StopWordsDocumentId", ""), pos: c.Pos,
+	}
+	// Lucene's defaults come first. They reject every term of a small collection or a short text.
+	sharedDocFreq := 1
+	if c.Document == nil {
+		sharedDocFreq++ // The base document is counted too.
+	}
+	for _, defaults := range []frequencyLimits{{2, 5}, {2, sharedDocFreq}, {1, sharedDocFreq}} {
+		m.minimums = append(m.minimums, frequencyLimits{
+			termFreqMin: o.integer("MinimumTermFrequency", defaults.termFreqMin),
+			docFreqMin:  o.integer("MinimumDocumentFrequency", defaults.docFreqMin),
+		})
 	}
 	if o.boolean("Boost") {
 		m.boost = o.number("BoostFactor", 1)
@@ -78,9 +93,15 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 	switch q := q.(type) {
 	case moreLikeThisQuery:
+		r.scoresSimilarity = true
 		return r.rewriteMoreLikeThis(&q)
-	case phraseQuery:
-		return r.rewritePhrase(&q)
+	case lucene.Phrase:
+		return q.Rewrite(r.db.Index.Reader)
+	case lucene.Word:
+		return q.Rewrite(r.db.Index.Reader)
+	case inverted.Intersect:
+		q.Terms, err = r.rewriteAll(q.Terms)
+		return q, err
 	case inverted.And:
 		q.Terms, err = r.rewriteAll(q.Terms)
 		return q, err
@@ -111,9 +132,9 @@ func (r *Result) rewriteAll(operands []inverted.Query) ([]inverted.Query, error)
 // weightedTerm is a term of the base document with its TF-IDF weight. The weight is high if the
 // term is frequent in that document and rare in others (Spärck Jones, 1972).
 type weightedTerm struct {
-	field, text string
-	analyzed    bool // the field is a full-text field
-	weight      float64
+	inverted.TermStats
+	field  string
+	weight float64
 }
 
 // rewriteMoreLikeThis returns a query for the terms of the base document that have the highest
@@ -144,19 +165,16 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 		if err != nil {
 			return nil, err
 		}
-		f, err := reader.Field(field)
-		if err != nil {
-			return nil, err
-		}
 		for _, term := range words {
 			if m.accepts(&term, reader.RowCount()) && !stopWords[term.Text] {
 				terms = append(terms, weightedTerm{
-					field, term.Text, f.Options.Indexing == entry.Search,
+					term, field,
 					float64(term.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(term.DocFreq)),
 				})
 			}
 		}
 	}
+	terms = m.frequentTerms(terms)
 	slices.SortStableFunc(terms, func(a, b weightedTerm) int { return cmp.Compare(b.weight, a.weight) })
 	terms = terms[:min(len(terms), m.termsMax)]
 	if len(terms) == 0 {
@@ -164,11 +182,7 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	}
 	anyTerm := inverted.Or{Terms: make([]inverted.Query, len(terms))}
 	for i, term := range terms {
-		if term.analyzed {
-			anyTerm.Terms[i] = inverted.Search{Field: term.field, Text: term.text}
-		} else {
-			anyTerm.Terms[i] = inverted.Equal{Field: term.field, Value: stringValue(term.text)}
-		}
+		anyTerm.Terms[i] = inverted.SharedTerm{Equal: inverted.Equal{Field: term.field, Value: stringValue(term.Text)}}
 		if m.boost > 0 {
 			anyTerm.Terms[i] = inverted.Boost{Term: anyTerm.Terms[i], Factor: m.boost * term.weight / terms[0].weight}
 		}
@@ -179,11 +193,23 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	return inverted.And{Terms: []inverted.Query{anyTerm, inverted.Not{Term: inverted.IDs{IDs: []string{id}}}}}, nil
 }
 
-// accepts reports whether a term satisfies the frequency and length limits of m. rowCount is the
+// frequentTerms returns the terms that satisfy the first of m.minimums that any term satisfies.
+func (m *moreLikeThisQuery) frequentTerms(terms []weightedTerm) (frequent []weightedTerm) {
+	for i := 0; i < len(m.minimums) && len(frequent) == 0; i++ {
+		for _, term := range terms {
+			if term.TermFreq >= m.minimums[i].termFreqMin && term.DocFreq >= m.minimums[i].docFreqMin {
+				frequent = append(frequent, term)
+			}
+		}
+	}
+	return frequent
+}
+
+// accepts reports whether a term satisfies the limits of m other than minimums. rowCount is the
 // number of rows in the index.
 func (m *moreLikeThisQuery) accepts(term *inverted.TermStats, rowCount int) bool {
 	length := utf8.RuneCountInString(term.Text)
-	return term.TermFreq >= m.termFreqMin && term.DocFreq >= max(m.docFreqMin, 1) && term.DocFreq <= m.docFreqMax &&
+	return term.DocFreq > 0 && term.DocFreq <= m.docFreqMax &&
 		term.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }
@@ -194,7 +220,11 @@ func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 	if m.base == nil {
 		return "", nil
 	}
-	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: m.base})
+	base, err := r.rewrite(m.base)
+	if err != nil {
+		return "", err
+	}
+	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: base})
 	if err != nil {
 		return "", err
 	}
@@ -274,7 +304,8 @@ func (r *Result) loadStopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 	}
 	words := map[string]bool{}
 	for _, term := range (options{doc.Data.Root()}).stringList("StopWords") {
-		words[fold(term)] = true
+		words[text.FoldCase(term)] = true
+		words[strings.Map(text.Default().FoldRune, term)] = true
 	}
 	return words, nil
 }

@@ -17,6 +17,9 @@ type Page struct {
 	ReturnIndexEntries bool // return the index entry of each match instead of its document
 	KeepDuplicates     bool // return every matching index entry of a document, not only the first
 	ForceDocuments     bool // return documents even from an index on counters or time series
+	// OfficialClient selects the form of rows that the official clients need: only the results of a
+	// select clause are marked as projections, and floating-point metadata has a decimal point.
+	OfficialClient bool
 }
 
 // limitClause is the plan of the limit clause. Clients that write a limit clause also send the same

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/lucene"
 )
 
 // String describes the index query in one line, for debugging and tests.
@@ -101,8 +102,10 @@ func formatAdvancedCondition(q inverted.Query) string {
 		}
 		return q.Field + [...]string{" within ", " contains ", " intersects ", " disjoint from "}[q.Relation] + shape +
 			[...]string{"", " (km)", " (miles)"}[q.Unit]
-	case phraseQuery:
-		return fmt.Sprintf("%s has the phrase %q", q.field, q.text)
+	case lucene.Word:
+		return formatCondition(q.Query)
+	case lucene.Phrase:
+		return fmt.Sprintf("%s has the phrase %q", q.Field, q.Text)
 	case moreLikeThisQuery:
 		if q.base == nil {
 			return "like a document of the query"

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"bytes"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -17,6 +19,7 @@ type projector struct {
 	callResults  jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
 	metadata     jsondoc.Value  // metadata that the projection added to the row
 	returnedNull bool           // the program that builds the whole row returned null or undefined
+	returnedID   string         // ID of the document that the last program returned, if any
 	scriptArgs   []script.Value // reusable buffer for program arguments
 	host         scriptHost
 	wholeRowBuf  []byte      // buffer for a column that is the whole row
@@ -44,8 +47,40 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 	if err != nil {
 		return dst[:start], err
 	}
-	dst = append(p.appendMetadata(dst), '}')
+	switch doc, err := p.returnedDocument(dst[start+1:]); {
+	case err != nil:
+		return dst[:start], err
+	case doc != nil:
+		dst = doc.AppendJSONWith(dst[:start], row.appendSearchMetadata(nil))
+	default:
+		dst = append(p.appendMetadata(dst), '}')
+	}
 	return dst, r.collectProjectedIncludes(dst[start:])
+}
+
+// returnedDocument returns the stored document that the function of the select clause has returned
+// unchanged, for official clients only. Otherwise it returns nil: a client that tracked a
+// changed document would save the changes. columns is the output of appendColumns.
+func (p *projector) returnedDocument(columns []byte) (doc *docstore.Document, err error) {
+	if p.returnedID == "" || !p.r.page.OfficialClient || !p.r.plan.selection.programBuildsRow {
+		return nil, nil
+	}
+	if doc = &p.row.Document; p.returnedID != doc.ID {
+		if doc, err = p.r.loadRelated(p.returnedID); doc == nil {
+			return nil, err
+		}
+	}
+	var stored projector
+	text, err := stored.appendWithoutMetadata(nil, doc.AppendJSON(nil))
+	if err != nil || !bytes.Equal(text, columns) {
+		return nil, err
+	}
+	for name, v := range p.metadata.Fields() {
+		if original, ok := stored.metadata.Field(name); !isServerMetadata(name) && (!ok || !bytes.Equal(original.Raw(), v.Raw())) {
+			return nil, nil
+		}
+	}
+	return doc, nil
 }
 
 // moveTo makes row the current row and runs the load clause for it.
@@ -104,6 +139,8 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 		}
 		dst = timestamp.Append(append(dst, `","@last-modified":"`...), doc.LastModified)
 		dst = append(dst, '"')
+	} else if p.r.page.OfficialClient {
+		dst = append(dst, `,"@change-vector":null`...)
 	}
 	for name, v := range p.metadata.Fields() {
 		if !isServerMetadata(name) {

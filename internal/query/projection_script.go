@@ -63,6 +63,7 @@ func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, 
 		}
 		return nil, text.relocateError(err)
 	}
+	p.returnedID = result.ReturnedID
 	return result.Returned, nil
 }
 

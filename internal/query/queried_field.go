@@ -17,13 +17,13 @@ type queriedField struct {
 	rql.Pos
 
 	name     string
-	optional bool // used by a facet, which is empty if the field is missing
+	optional bool // used by a facet query, in which no row has a missing field
 }
 
 // checkFields rejects fields that the index cannot have, or only stores. An unknown field is
 // usually a typo, which an empty result would hide. A field counts as known if it ever appeared in
-// an index entry, even if the definition lacks it. For a facet, an unknown field produces only a
-// hint.
+// an index entry, even if the definition lacks it. In a facet query, an unknown field produces only
+// a hint.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil

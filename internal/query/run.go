@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -54,6 +55,7 @@ type Result struct {
 	// relatedCacheBytes is the total size of the documents in relatedCache. It is limited
 	// because they may occupy heap memory, as a decompressed document does.
 	relatedCacheBytes int
+	scoresSimilarity  bool // the condition contains moreLikeThis
 }
 
 // Run counts the matches and prepares the result. page comes from the request; a limit clause in
@@ -69,7 +71,10 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 		r.highlights = make([][]keyedTexts, len(p.extras.highlights))
 	}
 	if p.lookup != nil && db.Index != nil {
-		var err error
+		err := p.lookup.officialClientErr
+		if err != nil && page.OfficialClient {
+			return nil, err
+		}
 		if r.Hints, err = db.Index.checkFields(p.lookup.queriedFields); err != nil {
 			return nil, err
 		}
@@ -104,6 +109,10 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 func (r *Result) MatchesOnPage() int64 {
 	return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size)))
 }
+
+// IsPaged reports whether the request or the query limits the number of rows. Clients send
+// math.MaxInt32 for no limit.
+func (r *Result) IsPaged() bool { return r.page.Size < math.MaxInt32 }
 
 // count returns the number of matches. sourceCount is the number of documents in the source.
 func (r *Result) count(sourceCount int64) (int64, error) {

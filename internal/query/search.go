@@ -160,6 +160,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 	if err := r.ctx.Err(); err != nil {
 		return false, r.wrapIndexError(err)
 	}
+	row.officialClient = r.page.OfficialClient
 	row.Stored = storedFields{r.db.Index.Reader, hit.Row}
 	row.FoundByIndex, row.HasScore, row.Score, row.indexRow = true, true, hit.Score, hit.Row
 	if r.page.ReturnIndexEntries {
@@ -169,7 +170,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 		}
 	}
 	if row.Document, ok, err = loadDocument(hit.ID); ok {
-		row.Spatial = r.plan.lookup.spatialMetadata(hit, row)
+		row.Spatial = r.plan.lookup.spatialMetadata(hit)
 	}
 	if err != nil {
 		return false, fmt.Errorf("read %q, found by index %q: %w", hit.ID, r.IndexName, err)

@@ -316,7 +316,8 @@ func TestRun_MoreLikeThisAndLucenePhrases(t *testing.T) {
 	// it when the query runs.
 	check("a", "from index X where lucene(body, '\"dogs chase\"')", "")
 	check("", `from index X where lucene(body, '"chase dogs" OR "cats dogs" OR "cats chase"~0')`, "")
-	check("a", `from index X where lucene(body, '"chase dogs"~1')`, "")
+	check("", `from index X where lucene(body, '"chase dogs"~1')`, "")
+	check("a", `from index X where lucene(body, '"chase dogs"~2')`, "")
 	check("a", `from index X where lucene(body, '"Dogs \\"chase* cats"')`, "")
 	check("ac", "from index X where lucene(body, 'cats AND NOT sleep') order by id()", "")
 	check("d", "from index X where moreLikeThis($d, $o)", `{"d":"{\"Body\":\"do fish fly\"}","o":{`+noMinimums+`}}`)

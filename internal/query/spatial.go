@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/geo"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -128,6 +127,7 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	default:
 		if s, err := geo.Parse(t.evalWKT(args[0])); err == nil {
 			o.Longitude, o.Latitude = s.Center().X, s.Center().Y
+			o.Shape = s
 		}
 		o.Miles = t.evalDistanceUnit(args[1:]) == inverted.Miles
 	}
@@ -138,7 +138,7 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 
 // spatialMetadata returns the distance and location of a hit. It returns nil if the result is not
 // ordered by distance or the row has no location.
-func (l *lookup) spatialMetadata(hit *inverted.Hit, row *Row) *Spatial {
+func (l *lookup) spatialMetadata(hit *inverted.Hit) *Spatial {
 	for _, o := range l.order {
 		if o.By != inverted.ByDistance {
 			continue
@@ -146,33 +146,7 @@ func (l *lookup) spatialMetadata(hit *inverted.Hit, row *Row) *Spatial {
 		if math.IsNaN(hit.Distance) || math.IsInf(hit.Distance, 0) {
 			return nil
 		}
-		s := &Spatial{Distance: hit.Distance}
-		if l.requirements != nil {
-			s.HasLocation = true
-			s.Latitude, s.Longitude = l.readLocation(o.Field, row.Document.Data)
-		}
-		return s
+		return &Spatial{Distance: hit.Distance, Latitude: hit.Location.Y, Longitude: hit.Location.X}
 	}
 	return nil
-}
-
-// readLocation reads the location of an auto-index field from doc: either two numbers or a WKT
-// string.
-func (l *lookup) readLocation(field string, doc jsondoc.Doc) (latitude, longitude float64) {
-	for _, f := range l.requirements.Fields {
-		if f.Name() != field {
-			continue
-		}
-		first, _ := doc.Root().Path(f.Path)
-		if f.Kind == index.Point {
-			second, _ := doc.Root().Path(f.Longitude)
-			latitude, _ = first.Float64()
-			longitude, _ = second.Float64()
-			return latitude, longitude
-		}
-		if s, err := geo.Parse(first.Str()); err == nil {
-			return s.Center().Y, s.Center().X
-		}
-	}
-	return 0, 0
 }

@@ -41,7 +41,11 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 			dst = append(v.AppendJSON(append(jsondoc.AppendString(dst, name), ':')), ',')
 		}
 	}
-	dst = append(p.appendMetadata(dst), '}')
+	if r.page.OfficialClient {
+		dst = append(row.appendEntryMetadata(dst), '}')
+	} else {
+		dst = append(p.appendMetadata(dst), '}')
+	}
 	return dst, r.collectProjectedIncludes(dst[start:])
 }
 

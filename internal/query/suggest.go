@@ -1,7 +1,9 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -37,7 +39,7 @@ func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 		o = t.evalOptions(c.Args[2])
 	}
 	s.fuzzy = inverted.FuzzyOptions{
-		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: o.integer("PageSize", 15),
+		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: cmp.Or(o.integer("PageSize", 0), 15),
 		ByFrequency: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
 	}
 	switch strings.ToLower(o.text("Distance", "")) {
@@ -64,22 +66,31 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 	}
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), s.name)
 	dst = append(dst, `,"Suggestions":[`...)
+	terms, err := s.findTerms(r)
+	for i, term := range terms {
+		dst = jsondoc.AppendString(appendComma(dst, i), term.Text)
+	}
+	return append(dst, `]}`...), err
+}
+
+// findTerms returns one page of distinct suggestions for all words together. They are in the order
+// of the words, unless they are sorted by frequency.
+func (s *suggestion) findTerms(r *Result) (all []inverted.Term, _ error) {
 	seen := map[string]bool{}
 	for _, word := range s.words {
-		terms, err := reader.Suggest(r.ctx, s.field, word, s.fuzzy)
+		terms, err := r.db.Index.Reader.Suggest(r.ctx, s.field, word, s.fuzzy)
 		if err != nil {
-			return dst, err
+			return nil, err
 		}
 		for _, term := range terms {
-			if seen[term.Text] {
-				continue
+			if !seen[term.Text] {
+				seen[term.Text] = true
+				all = append(all, term)
 			}
-			if len(seen) > 0 {
-				dst = append(dst, ',')
-			}
-			seen[term.Text] = true
-			dst = jsondoc.AppendString(dst, term.Text)
 		}
 	}
-	return append(dst, `]}`...), nil
+	if s.fuzzy.ByFrequency {
+		slices.SortStableFunc(all, func(a, b inverted.Term) int { return cmp.Compare(b.Rows, a.Rows) })
+	}
+	return all[:min(len(all), s.fuzzy.ResultsMax)], nil
 }

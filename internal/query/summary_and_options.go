@@ -51,10 +51,9 @@ func (t *translator) planSummaries(q *rql.Query) (summaries []summary) {
 	for _, item := range q.Select.Items {
 		switch v := item.Value.(type) {
 		case *rql.Facet:
-			before := len(t.queriedFields)
 			summaries = append(summaries, t.translateFacet(v, item.Alias)...)
-			for i := range t.queriedFields[before:] {
-				t.queriedFields[before+i].optional = true
+			for i := range t.queriedFields { // including those of the where clause
+				t.queriedFields[i].optional = true
 			}
 			continue
 		case *rql.Call:

@@ -62,5 +62,5 @@ func TestRun_Suggestions(t *testing.T) {
 	}
 	wantRows("from Users select suggest(name, 'johne')", "", `{"Name":"name","Suggestions":["john","johan"]}`)
 	wantRows("from Users select suggest(name, $w, $o) as Hints, suggest(name, 'xyz')", `{"w":["wolfgan","jon"],"o":{"pageSize":1,"distance":"JaroWinkler"}}`,
-		`{"Name":"Hints","Suggestions":["wolfgang","john"]} {"Name":"name","Suggestions":[]}`)
+		`{"Name":"Hints","Suggestions":["wolfgang"]} {"Name":"name","Suggestions":[]}`)
 }

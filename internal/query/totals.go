@@ -85,7 +85,11 @@ func (r *Result) computeTotals() (err error) {
 		}
 		row = append(row, ',')
 	}
-	row = append(row, `"@metadata":{"@projection":true}}`...)
+	row = append(row, `"@metadata":{"@projection":true`...)
+	if r.page.OfficialClient {
+		row = append(row, `,"@change-vector":null`...)
+	}
+	row = append(row, "}}"...)
 	r.Total = 1
 	r.summaries = [][]byte{row}[min(r.page.Start, 1):]
 	return nil

@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/lucene"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // translateCondition translates an RQL condition into an index query. docs/develop/queries.md
@@ -179,6 +181,16 @@ func (t *translator) translateMatch(c *rql.Match) inverted.Query {
 	return m
 }
 
+func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query {
+	at := c.Text.Position()
+	regex := func(pattern string) string { return t.regexPattern(pattern, at) }
+	q, err := lucene.Parse(lucene.Field{Name: field, Exists: existsQuery(field), Regex: regex}, t.matchText(c))
+	if err != nil {
+		t.reject(at, err.Error(), "use Lucene syntax, or search(), startsWith() and fuzzy() instead")
+	}
+	return q
+}
+
 // matchText returns the string argument of startsWith and similar functions.
 func (pl *planner) matchText(c *rql.Match) string {
 	text := pl.evalValue(c.Text)
@@ -226,6 +238,11 @@ func (t *translator) translateProximity(c *rql.Proximity) inverted.Query {
 	}
 	if t.requirements != nil {
 		t.require(index.RequiredField{Kind: index.Search, Path: t.relativePath(c.Term.Field), Positions: true})
+	}
+	if len(strings.Fields(s.Text)) < 2 && len(text.Default().Phrase(s.Text).Terms) < 2 {
+		t.officialClientErr = &InvalidError{
+			Pos: c.Term.Terms.Position(), What: "proximity() needs multiple search terms", Hint: "use search() for one word",
+		}
 	}
 	return inverted.Proximity{Search: s, Distance: int(distance)}
 }

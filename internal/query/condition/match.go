@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // match returns the predicate for startsWith, endsWith and regex. It holds if the text of some
@@ -52,6 +53,8 @@ func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(str
 	flags := "(?i)"
 	if mode == matchCase {
 		flags = ""
+	} else {
+		pattern = text.FoldPattern(pattern, text.FoldRune)
 	}
 	re, err := regexp.Compile(flags + pattern)
 	if err != nil {

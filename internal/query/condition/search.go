@@ -17,7 +17,7 @@ func (b *builder) search(c *rql.Search) predicate {
 	words := text.Default().Search(SearchText(b.value(c.Terms)))
 	predicates := make([]predicate, len(words))
 	for i, w := range words {
-		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(v), w) })
+		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(v), &w) })
 	}
 	if c.Operator == rql.SearchAnd && len(predicates) > 0 {
 		return allOf(predicates)
@@ -28,7 +28,7 @@ func (b *builder) search(c *rql.Search) predicate {
 // token is a term and its position in the text.
 type token struct {
 	position int
-	term     string
+	term     []byte
 }
 
 // tokenize analyzes the text of v and returns its tokens in order.
@@ -39,45 +39,34 @@ func tokenize(v jsondoc.Value) []token {
 	}
 	var tokens []token
 	for t := range text.Default().Terms([]byte(s)) {
-		tokens = append(tokens, token{t.Position, string(t.Text)})
+		tokens = append(tokens, token{t.Position, slices.Clone(t.Text)})
 	}
 	return tokens
 }
 
 // hasWord reports whether tokens contains w, which may be a phrase or have wildcards.
-func hasWord(tokens []token, w text.Word) bool {
+func hasWord(tokens []token, w *text.Word) bool {
 	if len(w.Terms) > 1 {
-		return hasPhrase(tokens, w.Terms)
+		return hasPhrase(tokens, w, 0)
 	}
-	want := string(w.Terms[0].Text)
-	return slices.ContainsFunc(tokens, func(t token) bool {
-		switch {
-		case w.Prefix && w.Suffix:
-			return strings.Contains(t.term, want)
-		case w.Prefix:
-			return strings.HasPrefix(t.term, want)
-		case w.Suffix:
-			return strings.HasSuffix(t.term, want)
-		}
-		return t.term == want
-	})
+	return slices.ContainsFunc(tokens, func(t token) bool { return w.MatchesTerm(0, t.term) }) ||
+		w.Tokenized != nil && hasWord(tokens, w.Tokenized)
 }
 
-// hasPhrase reports whether tokens contains the terms of the phrase at the same relative positions.
-func hasPhrase(tokens []token, phrase []text.Term) bool {
-	present := map[token]bool{}
+// hasPhrase reports whether tokens contains the phrase with at most the given slop.
+func hasPhrase(tokens []token, phrase *text.Word, slop int) bool {
+	if len(tokens) < len(phrase.Terms) {
+		return false
+	}
+	m := text.NewPhraseMatcher(phrase, slop)
 	for _, t := range tokens {
-		present[t] = true
+		m.Add(t.term, t.position)
 	}
-	return slices.ContainsFunc(tokens, func(t token) bool {
-		return !slices.ContainsFunc(phrase, func(want text.Term) bool {
-			return !present[token{t.position + want.Position, string(want.Text)}]
-		})
-	})
+	return m.Matches()
 }
 
-// proximity returns a predicate that holds if one value of the field contains all search terms, in
-// any order, with at most c.Distance other words between the first and the last of them.
+// proximity returns a predicate that holds if one value of the field contains the search terms as a
+// phrase with a slop of c.Distance; see text.PhraseMatcher.
 func (b *builder) proximity(c *rql.Proximity) predicate {
 	f := b.field(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
@@ -86,38 +75,8 @@ func (b *builder) proximity(c *rql.Proximity) predicate {
 		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
 	b.check(CheckLength(c.Term.Terms, words, "proximity", ProximityBytesMax))
-	wanted := map[string]bool{}
-	for _, w := range text.Default().Search(words) {
-		for _, t := range w.Terms {
-			wanted[string(t.Text)] = true
-		}
-	}
-	return f.matching(func(v jsondoc.Value) bool {
-		slop, ok := minSlop(tokenize(v), wanted)
-		return ok && float64(slop) <= distance
-	})
-}
-
-// minSlop finds the smallest window that contains all wanted terms, and returns the number of other
-// words in it. ok is false if a term is missing.
-func minSlop(tokens []token, wanted map[string]bool) (slop int, ok bool) {
-	tokens = slices.DeleteFunc(tokens, func(t token) bool { return !wanted[t.term] })
-	window := map[string]int{} // frequency of each term in the window from start to t
-	start := 0
-	for _, t := range tokens {
-		window[t.term]++
-		for len(window) == len(wanted) {
-			n := t.position - tokens[start].position + 1 - len(wanted)
-			if !ok || n < slop {
-				slop, ok = n, true
-			}
-			if window[tokens[start].term]--; window[tokens[start].term] == 0 {
-				delete(window, tokens[start].term)
-			}
-			start++
-		}
-	}
-	return slop, ok
+	phrase := text.Default().Phrase(words)
+	return f.matching(func(v jsondoc.Value) bool { return hasPhrase(tokenize(v), &phrase, int(distance)) })
 }
 
 // fuzzy returns a predicate that holds if the text of some value of the field is spelled similarly

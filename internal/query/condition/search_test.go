@@ -1,6 +1,9 @@
 package condition_test
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestHolds_Search(t *testing.T) {
 	check := newChecker(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
@@ -22,13 +25,15 @@ func TestHolds_Search(t *testing.T) {
 	check(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
 }
 
-// The last argument of proximity(…) is the largest number of other words, including stop words,
-// that may be between the search terms.
+// The last argument of proximity(…) is the slop of a phrase. Stop words count as words.
 func TestHolds_Proximity(t *testing.T) {
 	check := newChecker(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
-	check(yes, "proximity(search(Notes, 'red fox'), 1) and proximity(search(Notes, 'fox red hen'), 1)")
-	check(no, "proximity(search(Notes, 'red fox'), 0)")
-	check(yes, "proximity(search(Notes, 'fox hen'), 0) and proximity(search(Notes, 'fox fox'), 0)")
+	for words, slop := range map[string]int{"fox red": 1, "red fox": 3, "fox red hen": 1, "fox hen": 2, "fox fox": 7} {
+		check(yes, fmt.Sprintf("proximity(search(Notes, '%s'), %d)", words, slop))
+		check(no, fmt.Sprintf("proximity(search(Notes, '%s'), %d)", words, slop-1))
+	}
+	check(yes, "proximity(search(Notes, 'hen fox'), 0) and proximity(search(Notes, 'fox of red'), 0)")
+	check(no, "proximity(search(Notes, 'red red'), 100)")
 	check(no, "proximity(search(Notes, 'owl fox'), 100) or proximity(search(Notes, 'the'), 100)")
 }
 

@@ -5,13 +5,14 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // compareMode determines how a value is converted to text for comparison.
 type compareMode uint8
 
 const (
-	ignoreCase compareMode = iota // lowercased
+	ignoreCase compareMode = iota // see text.FoldCase
 	matchCase                     // unchanged; used inside exact(…)
 	asID                          // for id(): lowercased, and only strings have a text
 )
@@ -44,12 +45,16 @@ func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	return foldCase(text, mode), true
 }
 
-// foldCase lowercases s unless mode is matchCase.
+// foldCase returns s in the form in which the mode compares it.
 func foldCase(s string, mode compareMode) string {
-	if mode == matchCase {
+	switch mode {
+	case matchCase:
 		return s
+	case asID:
+		return strings.ToLower(s)
+	default:
+		return text.FoldCase(s)
 	}
-	return strings.ToLower(s)
 }
 
 // valueSet holds the values with which the operators = and "in" compare a field.

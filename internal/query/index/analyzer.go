@@ -117,7 +117,10 @@ func (s *Set) retainDeletedAnalyzers(open []*Index) {
 	for _, x := range open {
 		current := x.spec.Load()
 		sp, ok := s.desiredSpecs[foldName(x.Name())]
-		if !ok || sp.static == nil || current.static == nil || sp.hasAllAnalyzers() || !current.hasAllAnalyzers() {
+		if !ok || sp.static == nil || current.static == nil || !current.hasAllAnalyzers() {
+			continue
+		}
+		if sp.hasAllAnalyzers() && !sp.fallsBackToCollation(current) {
 			continue
 		}
 		if sp.analyzers = current.analyzers; x.matchesSpec(sp) {
@@ -136,6 +139,18 @@ func (s spec) hasAllAnalyzers() bool {
 	return true
 }
 
+// fallsBackToCollation reports whether a name that meant a custom analyzer in previous means a
+// collation analyzer in s, because the custom analyzer was deleted.
+func (s spec) fallsBackToCollation(previous *spec) bool {
+	for _, f := range s.static.Fields {
+		now, _ := s.resolveAnalyzer(f.Analyzer)
+		if before, _ := previous.resolveAnalyzer(f.Analyzer); now == f.Analyzer && before != now {
+			return true
+		}
+	}
+	return false
+}
+
 func isBuiltIn(analyzer string) bool {
 	_, ok := text.Find(analyzer)
 	return ok
@@ -149,9 +164,16 @@ func (s spec) resolveAnalyzer(name string) (string, bool) {
 		return name, true
 	}
 	var custom map[string]string
-	if s.analyzers == "" || json.Unmarshal([]byte(s.analyzers), &custom) != nil {
+	if s.analyzers != "" && json.Unmarshal([]byte(s.analyzers), &custom) != nil {
 		return "", false
 	}
-	recipe, ok := custom[analyzerKey(name)]
-	return recipe, ok
+	if recipe, ok := custom[analyzerKey(name)]; ok {
+		return recipe, true
+	}
+	// Custom analyzers take precedence, because a name such as MyCollationAnalyzer is also the name
+	// of a culture's analyzer.
+	if _, ok := text.FindCollation(name); ok {
+		return name, true
+	}
+	return "", false
 }

@@ -13,6 +13,7 @@ import (
 var (
 	sampleStrings = []string{
 		`"a"`, `"A"`, `"b"`, `""`, `"ab"`, `"Ab c"`, `"ä"`, `"Ä"`, `"İ"`, `"i̇"`, `"ß"`, `"Straße"`, `"STRASSE"`, `"漢字"`,
+		`"ΟΔΟΣ"`, `"οδος"`, `"ı"`, `"I"`,
 		`"🙂"`, `"a\u0000b"`, `"a\u0000"`, `"\ud800"`, `"\u00ff"`,
 		`"7"`, `"07"`, `"10"`, `"9"`, `"12.5"`, `"a9"`, `"a10"`, `"a010b"`, `"-1"`, `"1e+21"`, `"true"`, `"null"`,
 		`"NULL"`, `"NULL_VALUE"`, `"*"`, `"[]"`, `"{\"a\":1}"`, `"\\\"'"`,
@@ -34,7 +35,7 @@ var (
 	sampleOtherValues = []string{`null`, `true`, `false`, `[]`, `{}`, `{"a":1}`, `{"A":1}`, `{"a":[1,"b"]}`}
 	sampleWords       = []string{
 		"fox", "Fox", "the", "of", "heron", "herons", "half-baked", "O'Neil's", "XY-42", "ana@mail.example", "foxes",
-		"Ärger", "漢字", "U.S.A.", "7", "2024-03-08T10:00:00", "—", "fo",
+		"Ärger", "漢字", "U.S.A.", "7", "2024-03-08T10:00:00", "—", "fo", "ΟΔΟΣ", "οδος", "kır", "KIR",
 	}
 )
 

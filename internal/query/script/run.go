@@ -48,6 +48,9 @@ type Result struct {
 	Output   []string    // lines written by output and console.log
 	Actions  []Action    // calls of host functions that write, in order
 	Steps    int         // steps used by loop iterations and calls
+	// ReturnedID is the ID of the returned value if that is a document, which the script may have
+	// modified.
+	ReturnedID string
 }
 
 // run is the state of one script execution on a runtime: its limits, its resource usage, and the
@@ -314,6 +317,9 @@ func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Resu
 	}
 	if err := rn.checkStop(); err != nil && rn.stepsLeft > 0 {
 		return Result{}, err // The run timed out or was canceled while printing.
+	}
+	if object := rn.runtime.lookupLazy(returned); object != nil {
+		result.ReturnedID = object.id
 	}
 	stepsLeft := rn.stepsLeft - rn.stepsGranted + int(*rn.runtime.stepCounter())
 	result.Steps = max(0, rn.limits.Steps+1-stepsLeft)

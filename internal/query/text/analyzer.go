@@ -26,7 +26,8 @@ type Analyzer struct {
 	// gramMin and gramMax are the lengths, in characters, of the n-grams that each token is split
 	// into. If they are 0, tokens are not split.
 	gramMin, gramMax int
-	edgeGrams        bool // produce only the n-grams at the start of a token
+	edgeGrams        bool       // produce only the n-grams at the start of a token
+	collation        *Collation // the order of the terms; nil means by their bytes
 
 	// The remaining fields are set only for analyzers that are composed from a Recipe. Such an
 	// analyzer uses filters instead of lowercase, dropStopWords and the n-gram settings, and is
@@ -144,7 +145,7 @@ func (a *Analyzer) normalize(buf, w []byte, f tokenForm) (term, newBuf []byte) {
 	}
 	buf = appendForm(buf[:0], w, f)
 	if a.lowercase {
-		buf = lowerInPlace(buf)
+		buf = a.foldInPlace(buf)
 	}
 	if !a.singleTerm {
 		// Some lower-case letters take more bytes than their upper-case forms.

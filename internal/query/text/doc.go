@@ -5,7 +5,8 @@
 // Standard, the usual analyzer, are in standard.go.
 //
 // A custom analyzer is composed from a Recipe (recipe.go), which names a tokenizer and a list of
-// filters.
+// filters. FindCollation (collation.go) returns analyzers that order text by the alphabet of a
+// language, and case.go defines what it means to ignore case.
 //
 // Indexed text and search text are analyzed by the same code, so any quirk of a rule applies to
 // both sides and the terms still match. If the output of an analyzer changes, the indexes that use

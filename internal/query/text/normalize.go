@@ -2,7 +2,6 @@ package text
 
 import (
 	"bytes"
-	"unicode"
 	"unicode/utf8"
 )
 
@@ -49,7 +48,7 @@ func isLowerASCII(s []byte) bool {
 	return true
 }
 
-// lowerInPlace converts s to lower case, one character at a time. It overwrites s, and allocates a
+// lowerInPlace applies foldWordRune to each character of s. It overwrites s, and allocates a
 // new slice only if a non-ASCII letter grows.
 func lowerInPlace(s []byte) []byte {
 	for i, b := range s {
@@ -69,9 +68,9 @@ func lowerNonASCII(s []byte, i int) []byte {
 	read, write := i, i
 	for read < len(s) {
 		r, size := utf8.DecodeRune(s[read:])
-		low := unicode.ToLower(r)
+		low := foldWordRune(r)
 		if write+utf8.RuneLen(low) > read+size {
-			return append(s[:write:write], bytes.ToLower(s[read:])...)
+			return append(s[:write:write], bytes.Map(foldWordRune, s[read:])...)
 		}
 		read += size
 		write += utf8.EncodeRune(s[write:read], low)

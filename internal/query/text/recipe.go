@@ -281,6 +281,9 @@ func stopFilter(s Step) tokenFilter {
 		words = make(map[string]bool, len(s.Words))
 		for _, w := range s.Words {
 			words[w] = true
+			if w == strings.ToLower(w) { // The filter LowerCase also changes some lower-case letters.
+				words[strings.Map(foldWordRune, w)] = true
+			}
 		}
 	}
 	return func(t Term, next func(Term) bool) bool { return words[string(t.Text)] || next(t) }

@@ -1,6 +1,8 @@
 package text
 
 import (
+	"bytes"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -12,9 +14,38 @@ type Word struct {
 	Terms []Term
 	// Prefix and Suffix mark a wildcard pattern. With Prefix, as in her*, it matches any term that
 	// begins with the text. With Suffix, as in *on, it matches any term that ends with the text.
-	// With both, it matches any term that contains the text. A pattern has exactly one term, which
-	// is not tokenized and may be empty.
+	// With both, it matches any term that contains the text. A pattern that Search returns has
+	// exactly one term, which is not tokenized and may be empty.
 	Prefix, Suffix bool
+	// Tokenized is set for a pattern whose text the analyzer splits or changes, such as 東京* or
+	// half-bak*. The pattern also matches wherever Tokenized does, so that a wildcard never finds
+	// less than the word alone. If Tokenized is a phrase, its Suffix applies to the first term and
+	// its Prefix to the last.
+	Tokenized *Word
+}
+
+// Part returns term i of w as a word of its own, with the wildcards that apply to it.
+func (w *Word) Part(i int) Word {
+	return Word{Terms: w.Terms[i : i+1], Prefix: w.Prefix && i == len(w.Terms)-1, Suffix: w.Suffix && i == 0}
+}
+
+// MatchesTerm reports whether term matches term i of w. It disregards w.Tokenized.
+func (w *Word) MatchesTerm(i int, term []byte) bool {
+	want := w.Terms[i].Text
+	switch part := w.Part(i); {
+	case part.Prefix && part.Suffix:
+		return bytes.Contains(term, want)
+	case part.Prefix:
+		return bytes.HasPrefix(term, want)
+	case part.Suffix:
+		return bytes.HasSuffix(term, want)
+	}
+	return bytes.Equal(term, want)
+}
+
+// Phrase analyzes all of query as one phrase, which has no terms if the analyzer drops every word.
+func (a *Analyzer) Phrase(query string) Word {
+	return a.analyzeWord(strings.ReplaceAll(query, `"`, " "), true)
 }
 
 // Search parses the text of a search into words, in order. Words are separated by white space, and
@@ -95,14 +126,39 @@ func (a *Analyzer) wildcardWord(part string) (Word, bool) {
 	if start == 0 && end == len(part) {
 		return Word{}, false
 	}
-	t := Term{Text: []byte(part[start:end]), Start: start, End: end}
+	t := Term{Text: a.wildcardText(part[start:end]), Start: start, End: end}
+	w := Word{Terms: []Term{t}, Prefix: end < len(part) || end == start, Suffix: start > 0}
+	w.Tokenized = a.tokenizePattern(part[start:end], &w)
+	return w, true
+}
+
+// wildcardText applies to s only the steps of the analysis that are valid for a part of a word.
+func (a *Analyzer) wildcardText(s string) []byte {
+	text := []byte(s)
 	if a.lowercase {
-		t.Text = lowerInPlace(t.Text)
+		text = a.foldInPlace(text)
 	}
 	if a.wildcardAnalyzer != nil {
-		for part := range a.wildcardAnalyzer.Terms(t.Text) {
-			t.Text = part.Text
+		for t := range a.wildcardAnalyzer.Terms(text) {
+			text = t.Text
 		}
 	}
-	return Word{Terms: []Term{t}, Prefix: end < len(part) || end == start, Suffix: start > 0}, true
+	return text
+}
+
+// tokenizePattern returns Word.Tokenized for a pattern, whose text without the stars is s. A
+// wildcard is kept only next to a term that the analyzer has not shortened: c++* must not match all
+// words that begin with c, nor running* all that begin with the stem run.
+func (a *Analyzer) tokenizePattern(s string, pattern *Word) *Word {
+	w := a.analyzeWord(s, true)
+	if len(w.Terms) == 0 || len(w.Terms) == 1 && bytes.Equal(w.Terms[0].Text, pattern.Terms[0].Text) {
+		return nil
+	}
+	isWhole := func(t Term, source string) bool {
+		return bytes.Equal(t.Text, a.wildcardText(strings.ReplaceAll(source, "’", "'")))
+	}
+	first, last := w.Terms[0], w.Terms[len(w.Terms)-1]
+	w.Suffix = pattern.Suffix && isWhole(first, s[:first.End])
+	w.Prefix = pattern.Prefix && isWhole(last, s[last.Start:])
+	return &w
 }

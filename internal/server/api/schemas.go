@@ -26,7 +26,7 @@ func sharedTypes() []openapi.Type {
 			Definition: `{@metadata?: Metadata, ...}`,
 		},
 		{
-			Name: "Metadata", Definition: `{@id?: string, @collection?: string | null, @change-vector?: string, @last-modified?: string, @flags?: string, ...}`,
+			Name: "Metadata", Definition: `{@id?: string, @collection?: string | null, @change-vector?: string | null, @last-modified?: string, @flags?: string, ...}`,
 		},
 		{Name: "Documents", Definition: `{Results: (Document | null)[], Includes: {[id]: Document}, RevisionIncludes?: RevisionInclude[],
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]},
@@ -60,7 +60,7 @@ func sharedTypes() []openapi.Type {
 			Name: "Hint", Description: "A name in a query that is probably a mistake.",
 			Definition: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`,
 		},
-		{Name: "Rows", Definition: `{Results: Document[], TotalResults: int, LongTotalResults: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
+		{Name: "Rows", Definition: `{Results: Document[], TotalResults: int, LongTotalResults: int, CappedMaxResults?: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
 			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
 			ScannedResults?: int, Warnings?: string[], Hints?: Hint[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],

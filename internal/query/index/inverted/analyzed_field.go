@@ -65,35 +65,30 @@ func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	}
 }
 
-// termPosition is an occurrence of a query term in a field.
-type termPosition struct {
-	value     int // which value of the field, counting from 1
-	position  int // position in that value
-	queryTerm int // index of the term in the query's list of terms
-}
-
-// appendPositions appends, in document order, the occurrences in data of the terms for which
-// indexOf returns a non-negative index.
-func appendPositions(dst []termPosition, data *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
-	pos := termPosition{}
-	encoded := data.positions
-	for rest := data.terms; len(rest) > 0; {
+// hasPhrase reports whether one value of a full-text field contains the phrase of m.
+func (d *fieldData) hasPhrase(m *text.PhraseMatcher) (bool, error) {
+	position, encoded := 0, d.positions
+	for rest := d.terms; len(rest) > 0; {
 		term, after, err := cutTerm(rest)
 		if err != nil {
-			return dst, err
+			return false, err
 		}
 		delta, size := binary.Uvarint(encoded)
 		if size <= 0 {
-			return dst, errMalformedRecord
+			return false, errMalformedRecord
 		}
-		if delta&1 != 0 {
-			pos.value, pos.position = pos.value+1, 0
+		if delta&1 != 0 { // The previous value is complete.
+			if m.Matches() {
+				return true, nil
+			}
+			position = 0
 		}
-		pos.position += int(delta >> 1)
-		if pos.queryTerm = indexOf(term); pos.queryTerm >= 0 {
-			dst = append(dst, pos)
+		position += int(delta >> 1)
+		if term[0] == markText {
+			word, _ := termText(nil, term)
+			m.Add(word, position)
 		}
 		encoded, rest = encoded[size:], after
 	}
-	return dst, nil
+	return m.Matches(), nil
 }

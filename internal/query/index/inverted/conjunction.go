@@ -15,7 +15,7 @@ func (s *searcher) newTermMatcher(q Query) (matcher termMatcher, f *Field, err e
 	switch q := q.(type) {
 	case Range:
 		if f, err = s.field(q.Field); f != nil {
-			return newTermRange(f, &q), f, nil
+			return newRangeMatcher(f, &q), f, nil
 		}
 	case Match:
 		if f, err = s.field(q.Field); f != nil {

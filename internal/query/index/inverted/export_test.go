@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // EncodeTerm returns the term of a value.
@@ -29,7 +30,7 @@ func DecodeRecord(record []byte) error {
 			termNumber(term)
 		}
 		if data.positions != nil {
-			if _, err := appendPositions(nil, &data, func([]byte) int { return 0 }); err != nil {
+			if _, err := data.hasPhrase(text.NewPhraseMatcher(&text.Word{}, 0)); err != nil {
 				return err
 			}
 		}

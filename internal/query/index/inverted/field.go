@@ -51,6 +51,11 @@ func (f *Field) isCompatible(v *entry.Field) bool {
 
 func (f *Field) isFullText() bool { return f.Options.Indexing == entry.Search }
 
+// Splits reports whether f is a full-text field whose analyzer splits word into several terms.
+func (f *Field) Splits(word string) bool {
+	return f.isFullText() && len(f.analyzer.Phrase(word).Terms) > 1
+}
+
 // prepare derives the analyzer and the case sensitivity from the options. A full-text field is
 // case-sensitive if its analyzer keeps the case of a sample word. An error means that the options
 // are invalid.
@@ -63,6 +68,9 @@ func (f *Field) prepare() error {
 	if name := f.Options.Analyzer; name != "" {
 		var ok bool
 		if f.analyzer, ok = text.Find(name); !ok {
+			f.analyzer, ok = text.FindCollation(name)
+		}
+		if !ok {
 			return &QueryError{Field: f.Name, Reason: fmt.Sprintf("unknown analyzer %q", name)}
 		}
 	}
@@ -77,7 +85,7 @@ func (f *Field) prepare() error {
 // except that a string for a full-text field is taken as a single word.
 func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 	if f.isFullText() && v.Kind() == jsondoc.String {
-		return appendStringTerm(dst, v.Bytes(nil), f.exact)
+		return appendStringTerm(dst, []byte(f.FoldCase(v.Str())), true)
 	}
 	return appendTerm(dst, v, f.exact)
 }

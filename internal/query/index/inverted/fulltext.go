@@ -1,9 +1,6 @@
 package inverted
 
 import (
-	"bytes"
-	"slices"
-
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -41,46 +38,36 @@ func newNotFullTextError(f *Field) error {
 // searchWord returns the rows that contain w, which is a single word, a wildcard pattern or a
 // phrase.
 func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
+	if len(w.Terms) > 1 {
+		return s.searchPhrase(f, w, 0)
+	}
+	if !w.Prefix && !w.Suffix {
+		return s.rowsWithTerm(f.number, appendStringTerm(nil, w.Terms[0].Text, true))
+	}
 	builder := newRowSetBuilder(s.rowLimit)
-	term := w.Terms[0].Text
-	switch {
-	case w.Prefix || w.Suffix:
-		err := wildcardPattern(f, w).collect(s, builder)
-		return builder.build(), err
-	case len(w.Terms) == 1:
-		err := s.collectTerm(builder, f.number, appendStringTerm(nil, term, true))
-		return builder.build(), err
+	if w.Tokenized != nil {
+		rows, err := s.searchWord(f, w.Tokenized)
+		if err != nil {
+			return rowSet{}, err
+		}
+		builder.addSet(rows)
 	}
-	terms := make([][]byte, len(w.Terms))
-	for i, t := range w.Terms {
-		terms[i] = appendStringTerm(nil, t.Text, true)
+	p := &pattern{field: f, matchText: func(term []byte) bool { return w.MatchesTerm(0, term) }}
+	if !w.Suffix {
+		p.prefix = w.Terms[0].Text
 	}
-	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return hasPhrase(positions, w.Terms) })
+	err := p.collect(s, builder)
+	return builder.build(), err
 }
 
-// wildcardPattern returns the pattern for a word with * at one or both ends.
-func wildcardPattern(f *Field, w *text.Word) *pattern {
-	fragment := w.Terms[0].Text
-	switch {
-	case !w.Suffix:
-		return &pattern{field: f, prefix: fragment, matchText: func(word []byte) bool { return bytes.HasPrefix(word, fragment) }}
-	case !w.Prefix:
-		return &pattern{field: f, matchText: func(word []byte) bool { return bytes.HasSuffix(word, fragment) }}
-	}
-	return &pattern{field: f, matchText: func(word []byte) bool { return bytes.Contains(word, fragment) }}
-}
-
-// rowsWithPositions returns the rows that contain all terms at positions that satisfy accept.
-func (s *searcher) rowsWithPositions(f *Field, terms [][]byte, accept func([]termPosition) bool) (rowSet, error) {
-	rows, err := s.rowsWithAllTerms(f, terms)
+// searchPhrase returns the rows with a value that contains the phrase with at most the given slop.
+func (s *searcher) searchPhrase(f *Field, phrase *text.Word, slop int) (rowSet, error) {
+	rows, err := s.rowsWithAllTerms(f, phrase)
 	if err != nil {
 		return rowSet{}, err
 	}
-	termIndex := func(term []byte) int {
-		return slices.IndexFunc(terms, func(t []byte) bool { return bytes.Equal(t, term) })
-	}
+	matcher := text.NewPhraseMatcher(phrase, slop)
 	var matching []uint32
-	var positions []termPosition
 	for row := range rows.all() {
 		r, err := s.loadRecord(row)
 		if err != nil {
@@ -90,20 +77,21 @@ func (s *searcher) rowsWithPositions(f *Field, terms [][]byte, accept func([]ter
 		if err != nil {
 			return rowSet{}, err
 		}
-		if positions, err = appendPositions(positions[:0], &data, termIndex); err != nil {
+		found, err := data.hasPhrase(matcher)
+		if err != nil {
 			return rowSet{}, err
 		}
-		if accept(positions) {
+		if found {
 			matching = append(matching, row)
 		}
 	}
 	return newListSet(matching), nil
 }
 
-// rowsWithAllTerms returns the rows that contain all terms.
-func (s *searcher) rowsWithAllTerms(f *Field, terms [][]byte) (rows rowSet, err error) {
-	for i, term := range terms {
-		matches, err := s.rowsWithTerm(f.number, term)
+// rowsWithAllTerms returns the rows that contain all terms of a phrase, at any positions.
+func (s *searcher) rowsWithAllTerms(f *Field, phrase *text.Word) (rows rowSet, err error) {
+	for i := range phrase.Terms {
+		matches, err := s.searchWord(f, new(phrase.Part(i)))
 		if err != nil {
 			return rowSet{}, err
 		}
@@ -117,81 +105,15 @@ func (s *searcher) rowsWithAllTerms(f *Field, terms [][]byte) (rows rowSet, err 
 	return rows, nil
 }
 
-// hasPhrase reports whether the terms of the phrase occur in one value at the same relative
-// positions. It searches a short list of positions linearly, and builds a set for a longer one.
-func hasPhrase(positions []termPosition, phrase []text.Term) bool {
-	has := func(want termPosition) bool { return slices.Contains(positions, want) }
-	if len(positions) > 16 {
-		set := make(map[termPosition]bool, len(positions))
-		for _, p := range positions {
-			set[p] = true
-		}
-		has = func(want termPosition) bool { return set[want] }
-	}
-	// If a term occurs twice in the phrase, termPosition.queryTerm is the index of its first
-	// occurrence there.
-	firstIndex := func(i int) int {
-		return slices.IndexFunc(phrase, func(t text.Term) bool { return bytes.Equal(t.Text, phrase[i].Text) })
-	}
-	for _, start := range positions {
-		if start.queryTerm != 0 {
-			continue
-		}
-		matches := true
-		for i := range phrase {
-			matches = matches && has(termPosition{start.value, start.position + phrase[i].Position, firstIndex(i)})
-		}
-		if matches {
-			return true
-		}
-	}
-	return false
-}
-
-// searchProximity returns the rows with a value that contains all words, with at most q.Distance
-// other words among them.
+// searchProximity returns the rows that match q.
 func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	if !f.isFullText() {
 		return rowSet{}, newNotFullTextError(f)
 	}
-	var terms [][]byte
 	for _, word := range f.analyzer.Search(q.Search.Text) {
 		if word.Prefix || word.Suffix {
 			return rowSet{}, &QueryError{Field: f.Name, Reason: "proximity search requires whole words: remove the *"}
 		}
-		for _, t := range word.Terms {
-			term := appendStringTerm(nil, t.Text, true)
-			if !slices.ContainsFunc(terms, func(t []byte) bool { return bytes.Equal(t, term) }) {
-				terms = append(terms, term)
-			}
-		}
 	}
-	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return withinDistance(positions, len(terms), q.Distance) })
-}
-
-// withinDistance reports whether all of the query's wordCount distinct words occur in one value,
-// with at most distance other words between the first and the last.
-func withinDistance(positions []termPosition, wordCount, distance int) bool {
-	// how often each word occurs in positions[start:i+1], and how many of the words occur there
-	freq, distinct := make([]int, wordCount), 0
-	start := 0
-	for i, p := range positions {
-		if positions[start].value != p.value {
-			clear(freq)
-			start, distinct = i, 0
-		}
-		if freq[p.queryTerm]++; freq[p.queryTerm] == 1 {
-			distinct++
-		}
-		for distinct == wordCount {
-			if p.position-positions[start].position+1-wordCount <= distance {
-				return true
-			}
-			if freq[positions[start].queryTerm]--; freq[positions[start].queryTerm] == 0 {
-				distinct--
-			}
-			start++
-		}
-	}
-	return false
+	return s.searchPhrase(f, new(f.analyzer.Phrase(q.Search.Text)), q.Distance)
 }

@@ -36,7 +36,7 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 	}
 	words := []string{
 		"fox", "RED", "fo*", "*x", "*o*", "the", `"red fox"`, `"fox red fox"`, `"red of hen"`, `"fox fox"`,
-		"ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*",
+		"ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*", "red-fo*", "*ox-hen", "*x-red-f*", "fox,*",
 	}
 	isProximity := rapid.IntRange(0, 3).Draw(t, "proximity") == 0
 	if isProximity {
@@ -73,13 +73,10 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 		}
 		return slices.ContainsFunc(words, containsWord)
 	case inverted.Proximity:
-		wanted := map[string]bool{}
-		for _, w := range text.Default().Search(q.Search.Text) {
-			for _, term := range w.Terms {
-				wanted[string(term.Text)] = true
-			}
-		}
-		return len(wanted) > 0 && slices.ContainsFunc(r.analyzedLines(q.Search.Field), func(line []text.Term) bool { return containsTermsWithinDistance(line, wanted, q.Distance) })
+		phrase := text.Default().Phrase(q.Search.Text).Terms
+		return len(phrase) > 0 && slices.ContainsFunc(r.analyzedLines(q.Search.Field), func(line []text.Term) bool {
+			return hasSloppyPhrase(line, phrase, nil, q.Distance)
+		})
 	}
 	panic("BUG: unexpected query type")
 }
@@ -107,43 +104,35 @@ func (r modelRow) analyzedLines(field string) (all [][]text.Term) {
 
 // hasWord reports whether line contains a search word, which may have wildcards or be a phrase.
 func hasWord(line []text.Term, w text.Word) bool {
-	target := string(w.Terms[0].Text)
-	for _, term := range line {
-		candidate := string(term.Text)
-		switch {
-		case w.Prefix && w.Suffix && strings.Contains(candidate, target),
-			w.Prefix && !w.Suffix && strings.HasPrefix(candidate, target),
-			w.Suffix && !w.Prefix && strings.HasSuffix(candidate, target):
-			return true
-		case w.Prefix || w.Suffix:
-			continue
-		}
-		missing := slices.ContainsFunc(w.Terms, func(next text.Term) bool {
-			return !slices.ContainsFunc(line, func(other text.Term) bool {
-				return other.Position == term.Position+next.Position && string(other.Text) == string(next.Text)
+	for _, start := range line {
+		found := true
+		for i, want := range w.Terms {
+			found = found && slices.ContainsFunc(line, func(term text.Term) bool {
+				return term.Position == start.Position+want.Position &&
+					matchesWildcards(string(term.Text), string(want.Text), w.Suffix && i == 0, w.Prefix && i == len(w.Terms)-1)
 			})
-		})
-		if !missing {
+		}
+		if found {
 			return true
 		}
 	}
-	return false
+	return w.Tokenized != nil && hasWord(line, *w.Tokenized)
 }
 
-// containsTermsWithinDistance reports whether line contains all wanted terms with at most distance
-// other words among them. It tries every window that is short enough.
-func containsTermsWithinDistance(line []text.Term, wanted map[string]bool, distance int) bool {
-	for i := range line {
-		found := map[string]bool{}
-		for _, term := range line[i:] {
-			if term.Position-line[i].Position+1-len(wanted) > distance {
-				break
-			}
-			if wanted[string(term.Text)] {
-				found[string(term.Text)] = true
-			}
-		}
-		if len(found) == len(wanted) {
+func matchesWildcards(term, want string, starBefore, starAfter bool) bool {
+	return term == want || starBefore && strings.HasSuffix(term, want) || starAfter && strings.HasPrefix(term, want) ||
+		starBefore && starAfter && strings.Contains(term, want)
+}
+
+// hasSloppyPhrase tries every assignment of the words of line to the terms of phrase. shifts holds
+// how far each term that is already assigned has moved.
+func hasSloppyPhrase(line, phrase []text.Term, shifts []int, slop int) bool {
+	if len(phrase) == 0 {
+		return slices.Max(shifts)-slices.Min(shifts) <= slop
+	}
+	for i, term := range line {
+		if string(term.Text) == string(phrase[0].Text) &&
+			hasSloppyPhrase(slices.Concat(line[:i], line[i+1:]), phrase[1:], append(shifts, term.Position-phrase[0].Position), slop) {
 			return true
 		}
 	}

@@ -136,7 +136,7 @@ func (b *hitBatch) markSeen(id string, position int) bool {
 func (r *Result) buildHit(pending *pendingHit, id string, rec *record) (Hit, error) {
 	hit, err := Hit{Row: uint64(pending.row), ID: id, Score: pending.score}, pending.err
 	if r.distance != nil && err == nil {
-		hit.Distance, err = r.distance.distance(rec)
+		hit.Distance, hit.Location, err = r.distance.distance(rec)
 	}
 	return hit, err
 }

@@ -18,10 +18,7 @@ type pattern struct {
 const matchCost = 8
 
 func newPattern(f *Field, q *Match) (*pattern, error) {
-	target := []byte(q.Text)
-	if !f.exact && q.Pattern != Regex {
-		target = appendFolded(nil, target)
-	}
+	target := []byte(f.FoldCase(q.Text))
 	p := &pattern{field: f}
 	switch q.Pattern {
 	case Prefix:
@@ -43,10 +40,7 @@ func newPattern(f *Field, q *Match) (*pattern, error) {
 
 // newFuzzyPattern returns a pattern that matches texts spelled similarly to q.Text.
 func newFuzzyPattern(f *Field, q *Fuzzy) *pattern {
-	target := []byte(q.Text)
-	if !f.exact {
-		target = appendFolded(nil, target)
-	}
+	target := []byte(f.FoldCase(q.Text))
 	return &pattern{field: f, matchText: func(s []byte) bool { return text.IsSimilar(s, target, q.Similarity) }}
 }
 
@@ -55,7 +49,7 @@ func compileRegex(f *Field, pattern string) (*regexp.Regexp, error) {
 		return nil, &QueryError{Field: f.Name, Reason: "the pattern is too long"}
 	}
 	if !f.exact {
-		pattern = "(?i)" + pattern
+		pattern = "(?i)" + text.FoldPattern(pattern, f.foldRune)
 	}
 	re, err := regexp.Compile(pattern)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/sortkey"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // ordering is a list of Orders, prepared for one search.
@@ -20,9 +21,10 @@ type ordering []preparedOrder
 // the sort key of a row.
 type preparedOrder struct {
 	Order
-	field  *Field     // nil if no row has the field
-	scores *scorer    // for ByScore
-	bounds *termRange // bounds of the field's values in the matches, if known; set only for the first Order
+	field    *Field         // nil if no row has the field
+	scores   *scorer        // for ByScore
+	bounds   *termRange     // bounds of the field's values in the matches, if known; set only for the first Order
+	collator *text.Collator // nil unless the field has a collation
 }
 
 func (s *searcher) newOrdering(orders []Order) (ordering, error) {
@@ -36,6 +38,9 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 				return nil, err
 			}
 			prepared[i].field = f
+			if o.By != ByKey {
+				prepared[i].collator = f.newCollator(o.By)
+			}
 		case ByDistance:
 			f, err := s.field(o.Field)
 			if err != nil {
@@ -45,6 +50,10 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 				return nil, notSpatialError(f)
 			}
 			prepared[i].field = f
+			if f != nil && o.Shape != nil && !f.Options.Spatial.Cartesian {
+				center := o.Shape.SplitAtAntimeridian().Center()
+				prepared[i].Longitude, prepared[i].Latitude = center.X, center.Y
+			}
 		case ByRandom, ByID, ByScore:
 		default:
 			return nil, &QueryError{Field: o.Field, Reason: "the index does not support this ordering"}
@@ -131,7 +140,7 @@ func (o *preparedOrder) appendKey(dst []byte, row uint32, r *record) ([]byte, er
 	case o.field == nil:
 		return append(dst, keyMissing), nil
 	case o.By == ByDistance:
-		d, err := o.distance(r)
+		d, _, err := o.distance(r)
 		return sortkey.AppendFloat64(dst, d), err
 	}
 	data, _, err := r.field(o.field.number)
@@ -180,6 +189,10 @@ func (o *preparedOrder) appendTermKey(dst, term []byte) (_ []byte, ok bool, err 
 			n = n.truncated()
 		}
 		return appendNumber(append(dst, keyPresent), n), true, nil
+	}
+	if o.collator != nil && (term[0] == markText || term[0] == markNumber && o.By != ByValue) {
+		s, _ := termText(nil, term)
+		return appendStringTerm(append(dst, keyPresent), o.collator.Key(s), true), true, nil
 	}
 	if term[0] == markText && (o.By == ByText || o.By == ByValue) || term[0] == markNumber && o.By == ByValue {
 		return append(append(dst, keyPresent), term...), true, nil

@@ -72,12 +72,16 @@ type Search struct {
 	AllWords bool // require all words rather than any
 }
 
-// Proximity is a Search that requires all words in one value, with at most Distance other words
-// among them.
+// Proximity is a Search that requires its words as a phrase in one value, with a slop of Distance;
+// see text.PhraseMatcher.
 type Proximity struct {
 	Search   Search
 	Distance int
 }
+
+// SharedTerm is a term that rows may share with a given document. It matches like Equal, and scores
+// by the similarity to that document; see similarity.go.
+type SharedTerm struct{ Equal }
 
 // Fuzzy matches the rows with a term in Field that is spelled similarly to Text. A Similarity of 1
 // accepts only the same text, and 0 accepts anything.

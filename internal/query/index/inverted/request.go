@@ -1,5 +1,7 @@
 package inverted
 
+import "github.com/rookerydb/rookery/internal/query/geo"
+
 // SortType specifies what an Order sorts by.
 type SortType uint8
 
@@ -40,6 +42,7 @@ type Order struct {
 	Seed       string
 	Latitude   float64
 	Longitude  float64
+	Shape      *geo.Shape // if set, its center on the Earth replaces Latitude and Longitude unless the field is Cartesian
 	Miles      bool
 	RoundTo    float64 // distances are rounded down to a multiple of this before comparing; 0 disables rounding
 	Key        SortKeyFunc
@@ -74,5 +77,6 @@ type Hit struct {
 	ID  string // lowercase document ID
 	// Score is 1 if the search computes no scores.
 	Score    float64
-	Distance float64 // for the first ByDistance order, in its unit; infinite if the row has no location
+	Distance float64   // for the first ByDistance order, in its unit; infinite if the row has no location
+	Location geo.Point // the point of the row to which Distance was measured
 }

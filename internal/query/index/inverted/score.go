@@ -24,9 +24,10 @@ const (
 // numbers at a time.
 type scorer struct {
 	*searcher
-	rows    windowedSet
-	boosted windowedSet    // rows with a row-level boost
-	clauses []clauseScorer // in the order in which their scores are added
+	rows        windowedSet
+	boosted     windowedSet    // rows with a row-level boost
+	clauses     []clauseScorer // in the order in which their scores are added
+	sharedTerms int            // number of clauses that are a SharedTerm
 
 	windowNumber uint32 // number of the current window, to which scores belongs
 	windowScored bool   // scores is filled for all rows of the current window
@@ -46,6 +47,7 @@ type clauseScorer struct {
 	field    *Field
 	boosts   windowedSet // rows with a boost in the field
 	maxScore float64     // upper bound on the score of any row
+	shared   bool        // the clause is a SharedTerm
 }
 
 // fieldNorms computes the length normalization of a field from the length of each row.
@@ -58,7 +60,7 @@ type fieldNorms struct {
 // hasScores reports whether q can give different scores to different rows.
 func hasScores(q Query) bool {
 	switch q := q.(type) {
-	case Search, Proximity, Fuzzy, Boost:
+	case Search, Proximity, Fuzzy, Boost, SharedTerm:
 		return true
 	case And:
 		return slices.ContainsFunc(q.Terms, hasScores)
@@ -111,6 +113,8 @@ func (s *scorer) add(q Query, eligible rowSet, factor float64) error {
 		return s.addDisjunction(q.Terms, eligible, factor)
 	case Intersect:
 		return s.addDisjunction(q.Terms, eligible, factor)
+	case SharedTerm:
+		return s.addSharedTerm(q, eligible, factor)
 	case Search:
 		f, err := s.field(q.Field)
 		if f == nil || err != nil {
@@ -243,7 +247,13 @@ func (s *scorer) moveToWindow(n uint32) {
 // scoreWindow computes the scores of the given rows of the current window.
 func (s *scorer) scoreWindow(rows *window) error {
 	clear(s.scores[:])
+	if err := s.scoreSharedTerms(rows); err != nil {
+		return err
+	}
 	for i := range s.clauses {
+		if s.clauses[i].shared {
+			continue
+		}
 		if err := s.scoreClause(&s.clauses[i], rows); err != nil {
 			return err
 		}
@@ -271,8 +281,8 @@ func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
 	if common == (window{}) {
 		return nil
 	}
-	if clause.boosts.count > 0 {
-		return s.scoreBoostedClause(clause, &common, rows)
+	if clause.boosts.count > 0 || clause.shared {
+		return s.scoreClauseSlow(clause, &common, rows)
 	}
 	if clause.norms == nil {
 		for offset := range common.all() {
@@ -292,16 +302,18 @@ func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
 	return nil
 }
 
-// scoreBoostedClause is like scoreClause for a field with boosts. common is the subset of rows that
-// match the clause.
-func (s *scorer) scoreBoostedClause(clause *clauseScorer, common, rows *window) error {
+// scoreClauseSlow is like scoreClause for a field with boosts or a SharedTerm. common is the subset
+// of rows that match the clause.
+func (s *scorer) scoreClauseSlow(clause *clauseScorer, common, rows *window) error {
 	if err := clause.load(s.windowNumber, rows); err != nil {
 		return err
 	}
 	boosts := clause.boosts.window(s.windowNumber)
 	for offset := range common.all() {
 		score := clause.weight
-		if clause.norms != nil {
+		if clause.shared {
+			score *= clause.sharedTermFactor(offset)
+		} else if clause.norms != nil {
 			score *= clause.tfFactor(offset)
 		}
 		if boosts.has(offset) {

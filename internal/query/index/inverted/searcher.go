@@ -98,6 +98,8 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 		return s.evalNot(q)
 	case Boost:
 		return s.evalQuery(q.Term)
+	case SharedTerm:
+		return s.evalQuery(q.Equal)
 	case Intersect:
 		return s.intersect(q.Terms)
 	case IDs:

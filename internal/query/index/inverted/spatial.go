@@ -1,6 +1,7 @@
 package inverted
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -25,6 +26,9 @@ func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 		if shape, err = geo.Parse(q.WKT); err != nil {
 			return nil, &QueryError{Field: f.Name, Reason: err.Error()}
 		}
+	}
+	if !f.Options.Spatial.Cartesian && !shape.CanWrap() {
+		return nil, &QueryError{Field: f.Name, Reason: fmt.Sprintf("the shape extends beyond longitude ±%d", geo.LongitudeMax)}
 	}
 	return &spatialFilter{field: f, relation: q.Relation, shape: f.normalizeShape(shape, q.Unit), space: f.space()}, nil
 }
@@ -60,7 +64,7 @@ func (s *searcher) searchSpatial(f *Field, q *Spatial) (rowSet, error) {
 		return rowSet{}, err
 	}
 	matches := newRowSetBuilder(s.rowLimit)
-	cells := f.grid().Cover(filter.space.Boxes(filter.shape))
+	cells := f.grid().Cover(filter.space.SearchBoxes(filter.shape))
 	if err := s.collectPoints(matches, filter, cells); err != nil {
 		return rowSet{}, err
 	}
@@ -177,20 +181,21 @@ func (f *Field) decodeShapes(r *record, limit int) (shapes []*geo.Shape, err err
 // distance returns the distance from the order's point to the center of the first shape in the
 // row's record, in the order's unit. If RoundTo is set, the distance is rounded down to a multiple
 // of it. The distance is infinite if the row has no shape.
-func (o *preparedOrder) distance(r *record) (float64, error) {
+func (o *preparedOrder) distance(r *record) (_ float64, center geo.Point, _ error) {
 	if o.field == nil {
-		return math.Inf(1), nil
+		return math.Inf(1), center, nil
 	}
 	shapes, err := o.field.decodeShapes(r, 1)
 	if err != nil || len(shapes) == 0 {
-		return math.Inf(1), err
+		return math.Inf(1), center, err
 	}
-	d := o.field.space().Distance(shapes[0].Center(), geo.Point{X: o.Longitude, Y: o.Latitude})
+	center = shapes[0].Center()
+	d := o.field.space().Distance(center, geo.Point{X: o.Longitude, Y: o.Latitude})
 	if o.Miles && !o.field.Options.Spatial.Cartesian {
 		d /= geo.KMPerMile
 	}
 	if o.RoundTo > 0 {
 		d = math.Floor(d/o.RoundTo) * o.RoundTo
 	}
-	return d, nil
+	return d, center, nil
 }

@@ -37,10 +37,7 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 	if f == nil || err != nil {
 		return nil, err
 	}
-	target := []byte(word)
-	if !f.exact {
-		target = appendFolded(nil, target)
-	}
+	target := []byte(f.FoldCase(word))
 	texts, err := s.iterateTexts(f, nil, false)
 	if err != nil {
 		return nil, err
@@ -56,7 +53,7 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 			continue
 		}
 		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {
-			best.add(suggestion{Term{string(texts.text), texts.count(s.rowLimit)}, similarity})
+			best.add(suggestion{Term{f.DisplayText(string(texts.text)), texts.count(s.rowLimit)}, similarity})
 		}
 	}
 	return best.terms(), texts.err()

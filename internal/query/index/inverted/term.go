@@ -50,7 +50,7 @@ func appendStringTerm(dst, text []byte, exact bool) []byte {
 	if exact {
 		dst = append(dst, text...)
 	} else {
-		dst = appendFolded(dst, text)
+		dst = appendFoldedText(dst, text)
 	}
 	// sortkey.AppendString escapes zero bytes and adds a terminator. In the common case the text
 	// has no zero byte, so it stays in place, and appending an empty string adds just the

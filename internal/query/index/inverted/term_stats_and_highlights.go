@@ -142,8 +142,10 @@ func appendSubquerySearchWords(words []text.Word, f *Field, subqueries []Query) 
 
 // matchesWord reports whether a term of the text matches a search word.
 func matchesWord(term []byte, w *text.Word) bool {
-	if w.Prefix || w.Suffix {
-		return wildcardPattern(nil, w).matchText(term)
+	for i := range w.Terms {
+		if w.MatchesTerm(i, term) {
+			return true
+		}
 	}
-	return slices.ContainsFunc(w.Terms, func(t text.Term) bool { return string(t.Text) == string(term) })
+	return w.Tokenized != nil && matchesWord(term, w.Tokenized)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // Operator is an aggregate function over the values of a field.
@@ -69,19 +70,19 @@ func (a *Accumulator) offerNumber(n decimal) {
 
 // offerString compares strings as an order by clause does: case-insensitively, and times in UTC.
 // Their bytes break ties.
-func (a *Accumulator) offerString(text []byte) {
+func (a *Accumulator) offerString(s []byte) {
 	var buf [timestamp.TextBytes]byte
-	sortKey, isTime := timestamp.AppendCanonical(buf[:0], text)
+	sortKey, isTime := timestamp.AppendCanonical(buf[:0], s)
 	if !isTime {
-		sortKey = text
+		sortKey = s
 	}
-	sortKey = bytes.ToLower(sortKey)
+	sortKey = bytes.Map(text.FoldRune, sortKey)
 	order := 1
 	if a.isString {
-		order = cmp.Or(bytes.Compare(sortKey, a.sortKey), bytes.Compare(text, a.text))
+		order = cmp.Or(bytes.Compare(sortKey, a.sortKey), bytes.Compare(s, a.text))
 	}
 	if a.isNewExtreme(order) {
-		a.text = append(a.text[:0], text...)
+		a.text = append(a.text[:0], s...)
 		a.sortKey, a.isString = sortKey, true
 	}
 	a.count++

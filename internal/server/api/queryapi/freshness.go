@@ -30,7 +30,7 @@ func timeoutFromJSON(name string, v jsondoc.Value, present bool) (time.Duration,
 	case isInt && n >= 0 && n <= int64(executor.WaitMax/time.Millisecond):
 		return time.Duration(n) * time.Millisecond, nil
 	case v.Kind() == jsondoc.String:
-		if span, _ := timespan.Parse(v.Str()); span > 0 && span <= executor.WaitMax {
+		if span, ok := timespan.Parse(v.Str()); ok && span <= executor.WaitMax {
 			return span, nil
 		}
 	}
@@ -42,7 +42,7 @@ func parseTimeout(name, text string) (time.Duration, error) {
 	if n, err := time.ParseDuration(text + "ms"); err == nil && n >= 0 && n <= executor.WaitMax {
 		return n, nil
 	}
-	if span, _ := timespan.Parse(text); span > 0 && span <= executor.WaitMax {
+	if span, ok := timespan.Parse(text); ok && span <= executor.WaitMax {
 		return span, nil
 	}
 	return 0, &web.InvalidError{What: "parameter " + name, Value: text, Want: "milliseconds or a time span such as 00:00:15, up to one day"}

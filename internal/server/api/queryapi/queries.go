@@ -106,6 +106,7 @@ func querySource(r *web.Request) executor.Source {
 // clients that watch the node's requests can see it.
 func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
 	r.QueryText = req.Text
+	req.Page.OfficialClient = r.FromOfficialClient()
 	return env.Executor.Query(querySource(r), req)
 }
 
@@ -267,6 +268,9 @@ func (h *handler) writeQueryResult(r *web.Request, tx *storage.ReadTx, result *q
 	}
 	r.IntField(`],"TotalResults":`, result.Total)
 	r.IntField(`,"LongTotalResults":`, result.Total)
+	if result.IsPaged() && r.FromOfficialClient() {
+		r.IntField(`,"CappedMaxResults":`, result.MatchesOnPage())
+	}
 	if result.Scanned > 0 {
 		r.IntField(`,"ScannedResults":`, result.Scanned)
 	}

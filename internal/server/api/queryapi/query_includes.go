@@ -15,9 +15,12 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	if err != nil {
 		return err
 	}
-	found := make([]render.LoadedDocument, len(related))
+	found := make([]render.LoadedDocument, 0, len(related))
 	for i := range related {
-		found[i] = render.LoadedDocument{Doc: related[i], Found: true}
+		// Other callers rely on every included document having a body.
+		if d := &related[i]; !d.Conflicted || r.FromOfficialClient() {
+			found = append(found, render.LoadedDocument{Doc: d.Document, Found: true, Conflicted: d.Conflicted})
+		}
 	}
 	r.Str(`"Includes":`)
 	if err := render.Includes(r.Response, found); err != nil {

@@ -1,47 +1,54 @@
-package query
+package lucene
 
 import (
 	"fmt"
 	"strconv"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// luceneParser parses the text of lucene(field, text) in the syntax of Lucene's classic query
-// parser (lucene.apache.org, queryparsersyntax): terms, "phrases", wild*cards, [a TO b], fuzzy~0.7,
-// boosts^2, AND, OR, NOT, +, - and parentheses. All clauses apply to the one field.
-type luceneParser struct {
-	t        *translator
-	field    string
-	pos      rql.Pos
-	unparsed string
-	depth    int
+// Field describes the field that a query applies to.
+type Field struct {
+	Name   string
+	Exists inverted.Query // matches the rows that have the field
+	// Regex returns the text of the inverted.Match for a regular expression.
+	Regex func(pattern string) string
 }
 
-func (t *translator) translateLucene(field string, c *rql.Match) inverted.Query {
-	p := &luceneParser{t: t, field: field, pos: c.Text.Position(), unparsed: strings.TrimSpace(t.matchText(c))}
+type parser struct {
+	field    Field
+	unparsed string
+	depth    int
+	err      error // the first error
+}
+
+// Parse returns the query for text. The error is of kind fault.Invalid.
+func Parse(field Field, text string) (inverted.Query, error) {
+	p := &parser{field: field, unparsed: strings.TrimSpace(text)}
 	if p.unparsed == "" {
-		return inverted.None{}
+		return inverted.None{}, nil
 	}
 	q := p.parseClauses()
 	if p.unparsed != "" {
 		p.reject("unmatched )")
 	}
-	return q
+	return q, p.err
 }
 
-func (p *luceneParser) reject(what string) {
-	p.t.reject(p.pos, "invalid lucene() query: "+what,
-		"use Lucene syntax, or search(), startsWith() and fuzzy() instead")
+func (p *parser) reject(what string) {
+	if p.err == nil {
+		p.err = fault.Errorf(fault.Invalid, "invalid lucene() query: %s", what)
+	}
 	p.unparsed = ""
 }
 
 // parseClauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
 // are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
-func (p *luceneParser) parseClauses() inverted.Query {
+func (p *parser) parseClauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
 		p.reject("it is nested too deeply")
 	}
@@ -89,16 +96,16 @@ func hasPositiveClause(terms []inverted.Query) bool {
 	return false
 }
 
-func (p *luceneParser) skipSpace() { p.unparsed = strings.TrimLeft(p.unparsed, " \t\r\n") }
+func (p *parser) skipSpace() { p.unparsed = strings.TrimLeft(p.unparsed, " \t\r\n") }
 
-func (p *luceneParser) accept(s string) bool {
+func (p *parser) accept(s string) bool {
 	rest, ok := strings.CutPrefix(p.unparsed, s)
 	p.unparsed = rest
 	return ok
 }
 
 // parseClause parses one clause and its boost.
-func (p *luceneParser) parseClause() (q inverted.Query) {
+func (p *parser) parseClause() (q inverted.Query) {
 	p.skipSpace()
 	switch {
 	case p.accept("("):
@@ -107,7 +114,7 @@ func (p *luceneParser) parseClause() (q inverted.Query) {
 			p.reject("a ) is missing")
 		}
 	case p.accept(`"`):
-		q = phraseQuery{field: p.field, text: p.parseQuoted(), distance: int(p.parseNumberSuffix('~', 0))}
+		q = Phrase{Field: p.field.Name, Text: p.parseQuoted(), Slop: int(p.parseNumberSuffix('~', 0))}
 	case p.accept("["):
 		q = p.parseRange("]", false)
 	case p.accept("{"):
@@ -122,7 +129,7 @@ func (p *luceneParser) parseClause() (q inverted.Query) {
 }
 
 // parseQuoted parses up to and including the closing quote.
-func (p *luceneParser) parseQuoted() string {
+func (p *parser) parseQuoted() string {
 	var words strings.Builder
 	for i := 0; i < len(p.unparsed); i++ {
 		switch c := p.unparsed[i]; {
@@ -142,7 +149,7 @@ func (p *luceneParser) parseQuoted() string {
 
 // parseNumberSuffix parses an operator (~ or ^) followed by a number. It returns fallback if the
 // text does not start with the operator, and 0 if no number follows it.
-func (p *luceneParser) parseNumberSuffix(operator byte, fallback float64) float64 {
+func (p *parser) parseNumberSuffix(operator byte, fallback float64) float64 {
 	if p.unparsed == "" || p.unparsed[0] != operator {
 		return fallback
 	}
@@ -159,29 +166,29 @@ func (p *luceneParser) parseNumberSuffix(operator byte, fallback float64) float6
 }
 
 // parseRange parses "a TO b" and the closing bracket. An asterisk is an open end.
-func (p *luceneParser) parseRange(closing string, exclusive bool) inverted.Query {
+func (p *parser) parseRange(closing string, exclusive bool) inverted.Query {
 	inside, rest, ok := strings.Cut(p.unparsed, closing)
 	low, high, hasTo := strings.Cut(inside, " TO ")
 	if p.unparsed = rest; !ok || !hasTo {
 		p.reject("a range is written [a TO b]")
 	}
-	r := inverted.Range{Field: p.field, LowExclusive: exclusive, HighExclusive: exclusive}
-	if low = strings.Trim(low, ` "`); low != noLowerBound {
+	r := inverted.Range{Field: p.field.Name, LowExclusive: exclusive, HighExclusive: exclusive}
+	if low = strings.Trim(low, ` "`); low != "*" {
 		v := stringValue(low)
 		r.Low = &v
 	}
-	if high = strings.Trim(high, ` "`); high != noLowerBound && high != noUpperBound {
+	if high = strings.Trim(high, ` "`); high != "*" && high != "NULL" {
 		v := stringValue(high)
 		r.High = &v
 	}
 	if r.Low == nil && r.High == nil {
-		return existsQuery(p.field)
+		return p.field.Exists
 	}
 	return r
 }
 
 // parseTerm parses a term, which may have wildcards, or a ~ with a similarity (by default 0.5).
-func (p *luceneParser) parseTerm() inverted.Query {
+func (p *parser) parseTerm() inverted.Query {
 	var literal, pattern strings.Builder
 	hasWildcard := false
 	i := 0
@@ -205,25 +212,26 @@ func (p *luceneParser) parseTerm() inverted.Query {
 	}
 	switch {
 	case word == "*" || word == "*:*":
-		return existsQuery(p.field)
+		return p.field.Exists
 	case hasWildcard && strings.Trim(word, "*") == literal.String():
-		m := inverted.Match{Field: p.field, Text: literal.String(), Pattern: inverted.Infix}
+		m := inverted.Match{Field: p.field.Name, Text: literal.String(), Pattern: inverted.Infix}
 		if word[0] != '*' {
 			m.Pattern = inverted.Prefix
 		} else if word[len(word)-1] != '*' {
 			m.Pattern = inverted.Suffix
 		}
-		return m
+		return Word{Query: m, Field: p.field.Name, Text: word}
 	case hasWildcard:
-		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.regexPattern("^"+pattern.String()+"$", p.pos)}
+		return inverted.Match{Field: p.field.Name, Pattern: inverted.Regex, Text: p.field.Regex("^" + pattern.String() + "$")}
 	case p.unparsed != "" && p.unparsed[0] == '~':
 		similarity := p.parseNumberSuffix('~', 0)
 		if similarity == 0 {
 			similarity = 0.5
 		}
-		return inverted.Fuzzy{Field: p.field, Text: literal.String(), Similarity: min(similarity, 1)}
+		return inverted.Fuzzy{Field: p.field.Name, Text: literal.String(), Similarity: min(similarity, 1)}
 	}
-	return inverted.Equal{Field: p.field, Value: stringValue(literal.String())}
+	equal := inverted.Equal{Field: p.field.Name, Value: stringValue(literal.String())}
+	return Word{Query: equal, Field: p.field.Name, Text: quote(literal.String())}
 }
 
 func quoteRegexByte(c byte) string {
@@ -233,24 +241,7 @@ func quoteRegexByte(c byte) string {
 	return string([]byte{c})
 }
 
-// phraseQuery matches text that contains the words of the phrase consecutively and in order. With a
-// nonzero distance, the words may be in any order, with at most distance other words among them.
-// Only the index knows whether the field is analyzed, so Result.rewrite replaces the query at
-// search time. It embeds inverted.All only so that it can be part of a query tree until then.
-type phraseQuery struct {
-	inverted.All
-	field, text string
-	distance    int
-}
-
-func (r *Result) rewritePhrase(p *phraseQuery) (inverted.Query, error) {
-	f, err := r.db.Index.Reader.Field(p.field)
-	if err != nil || f == nil || f.Options.Indexing != entry.Search {
-		return inverted.Equal{Field: p.field, Value: stringValue(p.text)}, err
-	}
-	words := strings.NewReplacer(`"`, " ", "*", " ").Replace(p.text) // these characters are special in search()
-	if p.distance == 0 {
-		return inverted.Search{Field: p.field, Text: `"` + words + `"`}, nil
-	}
-	return inverted.Proximity{Search: inverted.Search{Field: p.field, Text: words, AllWords: true}, Distance: p.distance}, nil
+func stringValue(s string) jsondoc.Value {
+	doc, _ := jsondoc.Parse(jsondoc.AppendString(nil, s)) // AppendString always produces valid JSON.
+	return doc.Root()
 }

@@ -1,0 +1,83 @@
+package text
+
+import (
+	"bytes"
+	"regexp/syntax"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// FoldRune returns the form in which r is compared when case is ignored. That is its lower case,
+// except that lower-case letters with a common capital, such as σ and ς, get the same form. As in
+// Unicode's simple case folding, the dotless ı remains distinct from i.
+func FoldRune(r rune) rune {
+	if r == 'ı' {
+		return r
+	}
+	return foldWordRune(r)
+}
+
+// FoldCase applies FoldRune to each character of s.
+func FoldCase(s string) string { return strings.Map(FoldRune, s) }
+
+// foldWordRune is the case folding of analyzers. Unlike FoldRune, it turns ı into i, so that a
+// search for the Turkish word kırmızı finds KIRMIZI.
+func foldWordRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
+
+// FoldRune returns the form that r has in the terms of a, provided that a ignores case.
+func (a *Analyzer) FoldRune(r rune) rune {
+	if a.collation != nil {
+		return a.collation.foldRune(r)
+	}
+	return foldWordRune(r)
+}
+
+// foldInPlace applies a.FoldRune to each character of s, which it may overwrite.
+func (a *Analyzer) foldInPlace(s []byte) []byte {
+	if a.collation != nil {
+		return bytes.Map(a.collation.foldRune, s)
+	}
+	return lowerInPlace(s)
+}
+
+// FoldPattern applies fold to the literal text of a regular expression if it contains İ or ı, which
+// the flag (?i) does not relate to any other letter. An invalid pattern is returned unchanged.
+func FoldPattern(pattern string, fold func(rune) rune) string {
+	if !strings.ContainsAny(pattern, "İı") {
+		return pattern
+	}
+	re, err := syntax.Parse(pattern, syntax.Perl)
+	if err != nil {
+		return pattern
+	}
+	foldLiterals(re, fold)
+	return re.String()
+}
+
+func foldLiterals(re *syntax.Regexp, fold func(rune) rune) {
+	for i, r := range re.Rune {
+		if re.Op == syntax.OpLiteral && r >= utf8.RuneSelf {
+			re.Rune[i] = fold(r)
+		}
+	}
+	for _, sub := range re.Sub {
+		foldLiterals(sub, fold)
+	}
+}
+
+// RestoreFinalSigma returns case-folded text as it is spelled in lower case: with ς instead of σ at
+// the end of a word.
+func RestoreFinalSigma(s string) string {
+	if !strings.Contains(s, "σ") {
+		return s
+	}
+	runes := []rune(s)
+	isLetter := func(i int) bool { return i >= 0 && i < len(runes) && classifyRune(runes[i]) == letter }
+	for i, r := range runes {
+		if r == 'σ' && isLetter(i-1) && !isLetter(i+1) {
+			runes[i] = 'ς'
+		}
+	}
+	return string(runes)
+}
