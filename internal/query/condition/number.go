@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // number is a number in canonical form. If the value is an integer that fits in an int64, it is in
@@ -59,4 +60,21 @@ func (n number) String() string {
 		return strconv.FormatFloat(n.float, 'f', -1, 64)
 	}
 	return strings.Replace(strconv.FormatFloat(n.float, 'e', -1, 64), "e-0", "e-", 1)
+}
+
+// spanTicks returns the length of v, if v is a string with a time span.
+func spanTicks(v jsondoc.Value) (number, bool) {
+	if v.Kind() != jsondoc.String {
+		return number{}, false
+	}
+	n, ok := ticks.Parse(v.Bytes(nil))
+	return number{integer: n}, ok
+}
+
+// numberOrTicks is like toNumber, but also returns the length of a time span.
+func numberOrTicks(v jsondoc.Value) (number, bool) {
+	if n, ok := toNumber(v); ok {
+		return n, true
+	}
+	return spanTicks(v)
 }

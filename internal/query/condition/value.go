@@ -63,6 +63,7 @@ type valueSet struct {
 	null    bool
 	numbers map[number]bool
 	texts   map[string]bool
+	spans   map[number]bool // the ticks of the texts that are time spans
 }
 
 // add adds v, a value from the query, to the set. An array adds nothing: arrays in documents are
@@ -85,16 +86,27 @@ func (s *valueSet) add(v jsondoc.Value) {
 		}
 		s.texts[text] = true
 	}
+	if n, ok := spanTicks(v); ok {
+		if s.spans == nil {
+			s.spans = map[number]bool{}
+		}
+		s.spans[n] = true
+	}
 }
 
 // has reports whether v, a value from a document, equals a value in the set. A number in the query
-// matches only numbers, whereas a string matches the text of any value.
+// matches only numbers and time spans, whereas a string matches the text of any value.
 func (s *valueSet) has(v jsondoc.Value) bool {
 	if v.IsNull() {
 		return s.null
 	}
-	if n, ok := toNumber(v); ok && s.numbers[n] {
+	if n, ok := toNumber(v); ok && (s.numbers[n] || s.spans[n]) {
 		return true
+	}
+	if len(s.numbers)+len(s.spans) > 0 {
+		if n, ok := spanTicks(v); ok && (s.numbers[n] || s.spans[n]) {
+			return true
+		}
 	}
 	if len(s.texts) == 0 {
 		return false
@@ -127,11 +139,16 @@ func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
 }
 
 // compare compares v with w, the right operand of the condition: as numbers if w is a number, and
-// as text otherwise. ok is false if they are not comparable.
+// as text otherwise. Time spans count as their ticks. ok is false if they are not comparable.
 func compare(v, w jsondoc.Value, mode compareMode) (c int, ok bool) {
 	if want, isNumber := toNumber(w); isNumber {
-		got, ok := toNumber(v)
+		got, ok := numberOrTicks(v)
 		return got.compare(want), ok
+	}
+	if want, isSpan := spanTicks(w); isSpan {
+		if got, ok := numberOrTicks(v); ok {
+			return got.compare(want), true
+		}
 	}
 	got, ok := comparisonText(v, mode)
 	want, ok2 := comparisonText(w, mode)

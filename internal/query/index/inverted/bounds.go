@@ -25,7 +25,7 @@ func (r *termRange) narrow(q Query) bool {
 	case Equal:
 		if q.Field == r.field.Name && !q.Value.IsNull() {
 			term := r.field.appendQueryTerm(nil, q.Value)
-			r.mergeBounds(&termRange{low: term, high: term})
+			r.mergeBounds(&termRange{field: r.field, low: term, high: term})
 		}
 	case Range:
 		if q.Field == r.field.Name {
@@ -38,6 +38,12 @@ func (r *termRange) narrow(q Query) bool {
 // mergeBounds copies from other each bound that r lacks. It ignores other if one range is of
 // numbers and the other of strings.
 func (r *termRange) mergeBounds(other *termRange) {
+	if spans := newSpanRange(other); spans != nil {
+		if spans.convert {
+			return // the matching terms are not contiguous
+		}
+		other = spans.written
+	}
 	if !r.isUnbounded() && !other.isUnbounded() && r.isNumeric() != other.isNumeric() {
 		return
 	}

@@ -20,6 +20,9 @@ func newRangeMatcher(f *Field, q *Range) termMatcher {
 	r := newTermRange(f, q)
 	collator := f.newCollator(ByText)
 	if collator == nil || r.isUnbounded() || r.isNumeric() {
+		if spans := newSpanRange(r); spans != nil {
+			return spans
+		}
 		return r
 	}
 	for _, bound := range []*[]byte{&r.low, &r.high} {

@@ -232,7 +232,7 @@ func (c *facetCollector) addRow(r *record, buckets []*Bucket) error {
 			if term, rest, err = cutTerm(rest); err != nil {
 				return err
 			}
-			if n, ok := termNumber(term); ok {
+			if n, ok := termNumberOrTicks(term); ok {
 				for _, b := range buckets {
 					b.Aggregates[i].add(n.approx)
 				}

@@ -20,6 +20,10 @@ type Field struct {
 	number   uint16
 	analyzer *text.Analyzer // only for full-text fields
 	exact    bool           // comparisons are case-sensitive
+
+	// hasSpans is set once a row has had a time span as a string, and hasDaySpans once such a string
+	// has had days or a sign; see time_span.go.
+	hasSpans, hasDaySpans bool
 }
 
 // Flags in the stored form of a field.
@@ -29,6 +33,8 @@ const (
 	optionSuggestions
 	optionSpatial // the spatial options follow
 	optionArrays  // Field.HasArrays, which is not part of the definition
+	optionSpans
+	optionDaySpans
 )
 
 // Flags in the stored form of the spatial options.
@@ -94,7 +100,10 @@ func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 // listed in the order of the option constants.
 func appendField(dst []byte, f *Field) []byte {
 	var flags byte
-	for i, isSet := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.HasArrays} {
+	for i, isSet := range []bool{
+		f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.HasArrays,
+		f.hasSpans, f.hasDaySpans,
+	} {
 		if isSet {
 			flags |= 1 << i
 		}
@@ -146,6 +155,7 @@ func decodeField(name, src []byte) (*Field, error) {
 		Positions:   src[3]&optionPositions != 0,
 		Suggestions: src[3]&optionSuggestions != 0,
 	}}
+	f.hasSpans, f.hasDaySpans = src[3]&optionSpans != 0, src[3]&optionDaySpans != 0
 	rest := src[4:]
 	if src[3]&optionSpatial != 0 {
 		if len(rest) < spatialBytes {

@@ -43,6 +43,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		for _, more := range v.ExtraValues {
 			body = appendTerms(body, more, f.exact)
 		}
+		w.flagTimeSpans(f, body[start:])
 		if len(body) == start { // an empty array: the field still exists
 			body = append(body, markEmpty)
 		}

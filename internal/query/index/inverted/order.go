@@ -180,6 +180,11 @@ func randomSortKey(seed string, row uint32) uint64 {
 
 // appendTermKey appends the sort key for a term. ok is false if the term has none in this order.
 func (o *preparedOrder) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
+	if o.sortsSpans() {
+		if n, ok := termTicks(term); ok {
+			term = appendTicksTerm(nil, n)
+		}
+	}
 	if o.By == ByLong || o.By == ByDouble {
 		n, ok := termNumber(term)
 		if !ok {

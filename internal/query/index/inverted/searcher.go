@@ -220,6 +220,11 @@ func (s *searcher) evalEqual(f *Field, v jsondoc.Value) (rowSet, error) {
 // the same text.
 func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Value) error {
 	term := f.appendQueryTerm(nil, v)
+	for _, other := range f.equivalentSpanTerms(term) {
+		if err := s.collectTerm(builder, f.number, other); err != nil {
+			return err
+		}
+	}
 	if err := s.collectTerm(builder, f.number, term); err != nil || term[0] != markText {
 		return err
 	}

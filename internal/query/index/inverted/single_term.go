@@ -26,6 +26,9 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 		return nil, err
 	}
 	term := f.appendQueryTerm(nil, equal.Value)
+	if f.equivalentSpanTerms(term) != nil {
+		return nil, nil
+	}
 	if term[0] == markText {
 		if _, alsoNumber := equivalentNumberTerm(term); alsoNumber {
 			return nil, nil

@@ -28,7 +28,7 @@ func (s *searcher) prefersTermScan(matchCount int) bool {
 // canScan reports whether sortByScan supports o as the first Order, which requires that the
 // document IDs or the terms of the field can be read in that order.
 func (o *preparedOrder) canScan() bool {
-	if o.collator != nil {
+	if o.collator != nil || o.sortsSpans() {
 		return false
 	}
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
