@@ -22,10 +22,13 @@ const (
 //   - sourcePattern captures "counters" or "timeSeries", in either language.
 var (
 	commentPattern   = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
-	cSharpPattern    = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)`)
+	cSharpPattern    = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)|^(\(\s*)+from\s+\w+\s+in\s|^(` + staticCall + `)`)
 	scriptMapPattern = regexp.MustCompile(`(?i)^(timeseries|counters)\s*\.\s*map\s*\(`)
-	sourcePattern    = regexp.MustCompile(`(?i)^(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
+	sourcePattern    = regexp.MustCompile(`(?i)^(?:[(\s]|` + staticCall + `)*(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
 )
+
+// staticCall matches the start of a LINQ method in its static form, such as "Enumerable.Select(".
+const staticCall = `(?:System\.Linq\.|Dynamic)?Enumerable\.\w+\s*\(`
 
 // detectLanguage detects the language of a map from how it starts.
 func detectLanguage(text string) language {

@@ -30,8 +30,8 @@ func (c call) sumAndCount() (sum value, n int64) {
 	sum = intValue(0)
 	c.eachValue(func(v value) {
 		n++
-		if v.kind == timeSpan {
-			v = intValue(v.num)
+		if span, ok := spanToTicks(v); ok {
+			v = intValue(span.num)
 		}
 		if !v.isNumber() {
 			c.fail(c.off, "cannot add %s", v.kind)

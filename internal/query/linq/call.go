@@ -90,11 +90,19 @@ func (c *compiler) call(n *callNode) expr {
 		if !ok {
 			return c.fail(n.offset(), "the method '"+callee.name+"' is not known", suggestName(callee.name, methods))
 		}
+		if _, ok := lookupConversion(n.typ); ok && len(n.args) == 0 && (callee.name == "OfType" || callee.name == "Cast") {
+			item := &nameNode{n.pos, "(item)"}
+			method, body := "Select", node(&castNode{n.pos, n.typ, item})
+			if callee.name == "OfType" {
+				method, body = "Where", &typeTestNode{n.pos, n.typ, item}
+			}
+			return c.expr(methodNode(n.pos, callee.target, method, &lambdaNode{n.pos, []string{item.name}, body}))
+		}
 		if f.impl == nil {
 			return c.orderingCall(n, callee)
 		}
 		e := c.builtinCall(n, callee.name, f, callee.target)
-		if callee.name == "Value" && n.typ != "" {
+		if _, ok := lookupConversion(n.typ); ok && callee.name == "Value" {
 			return c.convert(n.offset(), n.typ, e)
 		}
 		return e
@@ -103,14 +111,8 @@ func (c *compiler) call(n *callNode) expr {
 }
 
 // className returns the class name that n denotes. Any name that is not a variable is taken to be a
-// class, as is a member of the namespace System. className returns false for all other expressions.
+// class. className returns false for all other expressions.
 func (c *compiler) className(n node) (string, bool) {
-	if m, ok := n.(*memberNode); ok { // qualified with its namespace, as in System.Math
-		if base, ok := m.target.(*nameNode); !ok || base.name != "System" {
-			return "", false
-		}
-		return m.name, true
-	}
 	name, ok := n.(*nameNode)
 	if !ok {
 		return "", false
@@ -123,12 +125,18 @@ func (c *compiler) className(n node) (string, bool) {
 // Enumerable.Sum(x) for x.Sum(). The name DynamicEnumerable occurs in the definitions that client
 // libraries generate.
 func isEnumerable(class string) bool {
-	return class == "Enumerable" || class == "DynamicEnumerable" || class == "Queryable"
+	return class == "Enumerable" || class == "DynamicEnumerable" || class == "Queryable" || class == "MemoryExtensions"
 }
 
 // staticCall compiles Class.Name(…).
 func (c *compiler) staticCall(n *callNode, class, name string) expr {
-	qualified := class + "." + name
+	qualified := keywordForType(class) + "." + name
+	switch {
+	case qualified == "Tuple.Create", qualified == "ValueTuple.Create":
+		return c.expr(tupleNode(n.pos, n.args))
+	case class == "Regex":
+		c.checkPattern(n)
+	}
 	// Compile the static form of an extension method as a method call on its first argument.
 	if _, ok := statics[qualified]; !ok && isEnumerable(class) && len(n.args) > 0 {
 		return c.call(&callNode{n.pos, &memberNode{n.pos, n.args[0], name}, n.typ, n.args[1:]})
@@ -207,19 +215,23 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 	}}
 }
 
-func isLambda(n node) bool {
+// skipCasts returns the operand of any casts in n. The caller expects a lambda, a list or an object,
+// which no cast changes.
+func skipCasts(n node) node {
 	if cast, ok := n.(*castNode); ok {
-		n = cast.value
+		return skipCasts(cast.value)
 	}
-	_, ok := n.(*lambdaNode)
+	return n
+}
+
+func isLambda(n node) bool {
+	_, ok := skipCasts(n).(*lambdaNode)
 	return ok
 }
 
 // lambda compiles n, which must be a lambda or a method group.
 func (c *compiler) lambda(n node) lambda {
-	if cast, ok := n.(*castNode); ok {
-		n = cast.value
-	}
+	n = skipCasts(n)
 	if m, ok := n.(*memberNode); ok { // the method group int.Parse means x => int.Parse(x)
 		if _, ok := c.className(m.target); ok {
 			item := &nameNode{m.pos, "(item)"}

@@ -15,6 +15,7 @@ import "slices"
 // caller sets that name. In the example, the clause for docs.Users gets the name u from the lambda
 // of Where.
 func (c *compiler) clauses(n node) []clause {
+	n = skipCasts(n)
 	switch n := n.(type) {
 	case *queryNode:
 		first := n.clauses[0]
@@ -44,17 +45,19 @@ func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]cla
 	switch m.name {
 	case "ToList", "ToArray", "AsEnumerable", "AsQueryable":
 		return c.clauses(m.target), len(args) == 0
+	case "Cast", "OfType":
+		if _, converts := lookupConversion(n.typ); converts && n.typ != "dynamic" && n.typ != "object" {
+			return nil, false
+		}
+		return c.clauses(m.target), len(args) == 0
 	case "Select", "Where", "SelectMany", "GroupBy", "OrderBy", "OrderByDescending", "ThenBy", "ThenByDescending":
 	default:
 		return nil, false
 	}
 	lambdas := make([]*lambdaNode, len(args))
 	for i, a := range args {
-		if cast, ok := a.(*castNode); ok {
-			a = cast.value
-		}
-		l, ok := a.(*lambdaNode)
-		if !ok || len(l.params) > 1 && (i == 0 || m.name == "GroupBy" && i < len(args)-1) {
+		l, ok := skipCasts(a).(*lambdaNode)
+		if !ok || len(l.params) == 0 || len(l.params) > 1 && (i == 0 || m.name == "GroupBy" && i < len(args)-1) {
 			return nil, false
 		}
 		lambdas[i] = l
@@ -76,6 +79,9 @@ func (c *compiler) appendMethod(off pos, m *memberNode, lambdas []*lambdaNode) [
 	result[len(result)-1].name = item.name
 	switch m.name {
 	case "Select":
+		if block, ok := fn.body.(*blockNode); ok {
+			return append(result, block.clauses...)
+		}
 		return append(result, clause{pos: off, kind: selectClause, value: fn.body})
 	case "Where":
 		result = append(result, clause{pos: off, kind: whereClause, value: fn.body})

@@ -1,6 +1,9 @@
 package linq
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // collectionMethods are the methods of .NET's arrays, lists, dictionaries and nullable values.
 var collectionMethods = map[string]builtin{
@@ -111,4 +114,47 @@ func (c call) generate(lengthArg int, fn func(i int64) value) value {
 		all = append(all, fn(i))
 	}
 	return listValue(all)
+}
+
+func (n *collectionNode) isDictionary() bool {
+	return strings.HasSuffix(n.typ, "Dictionary") || n.typ == "SortedList" || n.typ == "Hashtable"
+}
+
+// collection compiles a new collection. Its argument is a capacity, or a collection to copy.
+func (c *compiler) collection(n *collectionNode) expr {
+	args := append([]node{&arrayNode{pos: n.pos, items: n.items}}, n.args...)
+	return c.builtinCall(&callNode{pos: n.pos, args: args}, "new "+n.typ, builtin{"vV", func(c call) value {
+		all := c.items()
+		if source := c.arg(1); !source.isNumber() {
+			all = append(c.collectItems(source), all...)
+		}
+		if n.isDictionary() {
+			return newDictionary(all)
+		}
+		if strings.HasSuffix(n.typ, "Set") {
+			all = c.unique(all)
+		}
+		switch n.typ {
+		case "SortedSet":
+			slices.SortStableFunc(all, compareForSort)
+		case "Stack":
+			slices.Reverse(all)
+		}
+		return listValue(all)
+	}}, nil)
+}
+
+// newDictionary returns the object with the given key-value pairs. The last value of a key wins.
+func newDictionary(pairs []value) value {
+	o, positions := &parts{items: []value{}}, map[string]int{}
+	for _, pair := range pairs {
+		name, v := formatOrEmpty(member(pair, memberName{name: "Key"}), ""), member(pair, memberName{name: "Value"})
+		if i, ok := positions[name]; ok {
+			o.items[i] = v
+			continue
+		}
+		positions[name] = len(o.items)
+		o.names, o.items = append(o.names, name), append(o.items, v)
+	}
+	return value{kind: object, parts: o}
 }

@@ -15,12 +15,13 @@ type expr struct {
 
 // compiler compiles a syntax tree to closures, and resolves its names. The first error is sticky.
 type compiler struct {
-	text     string
-	err      *CompileError
-	scope    []binding // the names in scope, innermost last
-	slots    int       // number of variables so far
-	dynamic  bool      // the definition calls CreateField, so its entries can have any fields
-	inReduce bool      // the text is a reduce, which sees rows instead of documents
+	text          string
+	err           *CompileError
+	scope         []binding // the names in scope, innermost last
+	slots         int       // number of variables so far
+	dynamic       bool      // the definition calls CreateField, so its entries can have any fields
+	decimalFields []string  // the output fields that are cast to decimal
+	inReduce      bool      // the text is a reduce, which sees rows instead of documents
 }
 
 // binding is the meaning of a name: either a variable, whose value is in run.vars[slot], or a
@@ -83,6 +84,13 @@ func (c *compiler) expr(n node) expr {
 		return c.object(n)
 	case *arrayNode:
 		return c.array(n)
+	case *collectionNode:
+		return c.collection(n)
+	case *typeTestNode:
+		v := c.expr(n.value).eval
+		return expr{eval: func(r *run) value { return boolValue(hasType(v(r), n.typ)) }}
+	case *blockNode:
+		return c.expr(methodNode(n.pos, n.queryNode, "First"))
 	case *newNode:
 		return c.newValue(n)
 	case *castNode:
@@ -154,6 +162,8 @@ func (c *compiler) index(n *indexNode) expr {
 			return metadata(call{run: r, off: n.offset(), args: []value{v}})
 		case i.kind == text:
 			return lookupField(v, i.text)
+		case v.kind == object: // a dictionary whose keys are not strings
+			return lookupField(v, formatOrEmpty(i, ""))
 		case i.kind != smallDecimal || i.scale != 0:
 			return r.fail(n.offset(), "%s cannot be an index", i.kind)
 		case v.kind == text:

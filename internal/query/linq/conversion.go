@@ -13,13 +13,16 @@ type conversion func(v value) (value, bool)
 // conversion as int.
 func lookupConversion(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
-	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":
+	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16",
+		"UInt16", "UInt32", "UInt64", "Byte", "SByte":
 		return toInteger, true
 	case "decimal", "Decimal":
 		return toDecimal, true
 	case "double", "float", "Double", "Single":
 		return toDouble, true
-	case "string", "String", "char", "Char", "Guid":
+	case "char", "Char":
+		return toChar, true
+	case "string", "String", "Guid":
 		return toText, true
 	case "bool", "Boolean":
 		return toBool, true
@@ -30,11 +33,50 @@ func lookupConversion(typ string) (conversion, bool) {
 	case "TimeOnly":
 		return toTimeOnly, true
 	case "TimeSpan":
-		return toTimeSpan, true
+		return castToTimeSpan, true
 	case "object", "Object", "dynamic":
 		return func(v value) (value, bool) { return v, true }, true
 	}
 	return nil, false
+}
+
+// zeroValue returns the value of default(typ).
+func zeroValue(typ string) value {
+	if strings.HasSuffix(typ, "?") {
+		return nullValue
+	}
+	switch typ = simpleTypeName(typ); keywordForType(typ) {
+	case "bool":
+		return boolValue(false)
+	case "Guid":
+		return textValue(emptyGUID)
+	case "DateTimeOffset":
+		return withOffset(0, 0)
+	case "object", "dynamic", "string", "char":
+		return nullValue
+	}
+	if convert, ok := lookupConversion(typ); ok {
+		for _, zero := range []value{intValue(0), {kind: date}} {
+			if v, ok := convert(zero); ok {
+				return v
+			}
+		}
+	}
+	return nullValue
+}
+
+const emptyGUID = "00000000-0000-0000-0000-000000000000"
+
+// hasType implements "v is typ". Documents do not record classes, so any object has any class.
+func hasType(v value, typ string) bool {
+	convert, ok := lookupConversion(typ)
+	if !ok {
+		isList := strings.HasSuffix(typ, "]") || isCollectionType(typ) && !strings.Contains(typ, "Dictionary")
+		return isList && v.kind == list || !isList && v.kind == object
+	}
+	converted, ok := convert(v)
+	sameKind := converted.kind == v.kind || v.isNumber() && converted.isNumber() || v.kind == text && isTimeKind(converted.kind)
+	return ok && !v.isNull() && sameKind && equal(converted, v)
 }
 
 // toNumber converts v to a number. It also accepts booleans, time spans, enum constants and numeric
@@ -92,6 +134,13 @@ func toText(v value) (value, bool) {
 	return textValue(formatOrEmpty(v, "")), true
 }
 
+func toChar(v value) (value, bool) {
+	if v.isNumber() {
+		return textValue(string(rune(v.int()))), true
+	}
+	return toText(v)
+}
+
 func toBool(v value) (value, bool) {
 	if v.kind == text {
 		isTrue := strings.EqualFold(v.text, "true")
@@ -100,14 +149,14 @@ func toBool(v value) (value, bool) {
 	return v, v.kind == boolean
 }
 
-// cast compiles a cast. A cast to an array or generic type, such as string[] or List<int>, leaves
-// the value unchanged.
+// cast compiles a cast. A cast to a type without a conversion, such as List<int> or an enum of the
+// application, leaves the value unchanged.
 func (c *compiler) cast(n *castNode) expr {
 	if l, ok := n.value.(*lambdaNode); ok {
 		return c.expr(l) // reports an error, since lambdas are only allowed as arguments
 	}
 	e := c.expr(n.value)
-	if strings.ContainsAny(n.typ, "<[") {
+	if _, ok := lookupConversion(n.typ); !ok {
 		return e
 	}
 	return c.convert(n.offset(), n.typ, e)

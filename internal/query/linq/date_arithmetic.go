@@ -7,12 +7,23 @@ func compareTimes(a, b value) (order int, ok bool) {
 		y, isDate := toDate(b)
 		return compareInts(x.utcTicks(), y.utcTicks()), isDate
 	}
-	x, isSpan := toTimeSpan(a)
+	x, isSpan := spanOperand(a, b)
 	if !isSpan {
 		return 0, false
 	}
-	y, isSpan := toTimeSpan(b)
+	y, isSpan := spanOperand(b, a)
 	return compareInts(x.num, y.num), isSpan
+}
+
+// spanOperand is like toTimeSpan, but takes an integer as ticks if the other operand is a time span.
+// The rows of a reduce can hold both forms: a string from a map, and ticks from an earlier reduce.
+func spanOperand(v, other value) (value, bool) {
+	if v.isNumber() {
+		if _, ok := toTimeSpan(other); ok {
+			return castToTimeSpan(v)
+		}
+	}
+	return toTimeSpan(v)
 }
 
 // mayBeTime is a cheap check for whether s could be a date or a time span. It runs for every string
@@ -31,7 +42,7 @@ func (r *run) addTimes(off int, a, b value) (value, bool) {
 	if a.kind == text && !mayBeTime(a.text) || b.kind == text && !mayBeTime(b.text) {
 		return value{}, false
 	}
-	y, ok := toTimeSpan(b)
+	y, ok := spanOperand(b, a)
 	if !ok {
 		return value{}, false
 	}
@@ -41,7 +52,7 @@ func (r *run) addTimes(off int, a, b value) (value, bool) {
 	if a.kind == timeOnly {
 		return value{kind: timeOnly, num: wrapToDay(a.num + y.num)}, true
 	}
-	x, ok := toTimeSpan(a)
+	x, ok := spanOperand(a, b)
 	return value{kind: timeSpan, num: x.num + y.num}, ok
 }
 
@@ -56,11 +67,11 @@ func (r *run) subtractTimes(off int, a, b value) (value, bool) {
 		x.kind = date
 		return r.checkDateRange(off, x.withTicks(x.num-y.num)), ok
 	}
-	x, ok := toTimeSpan(a)
+	x, ok := spanOperand(a, b)
 	if !ok {
 		return value{}, false
 	}
-	y, ok := toTimeSpan(b)
+	y, ok := spanOperand(b, a)
 	switch {
 	case a.kind == timeOnly && b.kind == timeOnly: // the time from b forward to a, wrapping at midnight
 		return value{kind: timeSpan, num: wrapToDay(x.num - y.num)}, true

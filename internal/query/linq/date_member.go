@@ -48,7 +48,7 @@ func derivedDateMember(v value, name string) (value, bool) {
 		return d, true
 	case "timeofday":
 		return value{kind: timeSpan, num: v.num % ticksPerDay}, true
-	case "utcdatetime":
+	case "utcdatetime", "localdatetime": // Local time is UTC, so that all replicas agree.
 		return value{kind: date, num: v.utcTicks(), scale: zoneUTC}, true
 	case "datetime":
 		return value{kind: date, num: v.num}, true

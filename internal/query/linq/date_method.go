@@ -22,6 +22,8 @@ var dateMethods = map[string]builtin{
 	"ToDateTime":             {"v", combineDateAndTime},
 	"ToTimeSpan":             {"", func(c call) value { return c.convert(toTimeSpan, "time") }},
 	"ToUniversalTime":        {"", func(c call) value { return c.thisDateMember("utcdatetime") }},
+	"ToLocalTime":            {"", func(c call) value { return c.thisDateMember("localdatetime") }},
+	"ToShortDateString":      {"", func(c call) value { return c.stringResult(formatOrEmpty(asTime(c.this()), "MM/dd/yyyy")) }},
 	"ToOffset":               {"v", toOffset},
 	"ToUnixTimeSeconds":      {"", func(c call) value { return c.toUnix(ticksPerSecond) }},
 	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.toUnix(ticksPerSecond / 1000) }},
@@ -110,7 +112,7 @@ func (c call) addMonths(unit int) value {
 
 // mapSpan applies fn to the ticks of the receiver, which is a time span.
 func (c call) mapSpan(fn func(int64) int64) value {
-	s := c.convert(toTimeSpan, "time span")
+	s := c.convert(castToTimeSpan, "time span")
 	if s.isNull() {
 		return s
 	}

@@ -2,6 +2,7 @@ package linq
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -21,8 +22,14 @@ var constructors = map[string]struct {
 
 // newValue compiles new DateTime(…) and similar expressions.
 func (c *compiler) newValue(n *newNode) expr {
+	if keywordForType(n.typ) == "string" {
+		return c.builtinCall(&callNode{pos: n.pos, args: n.args}, "new string", builtin{"vV", newString}, nil)
+	}
+	if zero := zeroValue(n.typ); len(n.args) == 1 && (zero.isNumber() || zero.kind == boolean) {
+		return c.convert(n.offset(), n.typ, c.expr(n.args[0]))
+	}
 	evals := make([]eval, len(n.args))
-	for i, a := range n.args {
+	for i, a := range sortNamedComponents(n.args) {
 		evals[i] = c.expr(a).eval
 	}
 	off := n.offset()
@@ -44,6 +51,47 @@ func (c *compiler) newValue(n *newNode) expr {
 		}
 		return v
 	}}
+}
+
+// sortNamedComponents converts named arguments such as "year: 2024" to positional ones. All
+// constructors of dates and times take their components from the largest to the smallest.
+func sortNamedComponents(args []node) []node {
+	rank := func(n node) int {
+		if f, ok := n.(*fieldNode); ok {
+			return strings.Index(" tick year month day hour minute second millisecond kind offset ", " "+strings.TrimSuffix(f.name, "s")+" ")
+		}
+		return -1
+	}
+	args = slices.Clone(args)
+	firstNamed := len(args) // C# allows another order only after the last positional argument.
+	for firstNamed > 0 && rank(args[firstNamed-1]) >= 0 {
+		firstNamed--
+	}
+	slices.SortStableFunc(args[firstNamed:], func(a, b node) int { return rank(a) - rank(b) })
+	for i, a := range args {
+		if f, ok := a.(*fieldNode); ok && rank(f) >= 0 {
+			args[i] = f.value
+		}
+	}
+	return args
+}
+
+// newString implements new string(characters) and new string(character, count).
+func newString(c call) value {
+	if len(c.args) > 1 {
+		c.args = []value{repeatValue(c)}
+	}
+	return concat(c)
+}
+
+// specifyKind implements DateTime.SpecifyKind.
+func specifyKind(c call) value {
+	d, ok := c.thisDate()
+	if !ok {
+		return value{}
+	}
+	d, _ = newDateTime([]value{intValue(d.num), c.arg(1)})
+	return d
 }
 
 // toIntegers truncates args to integers. It returns false unless all are numbers.

@@ -1,6 +1,7 @@
 package linq
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -47,8 +48,11 @@ func lookupField(v value, name string) value {
 	if ok || v.parts == nil || !v.parts.metadata {
 		return f
 	}
-	if name == "Raven-Entity-Name" {
+	switch name {
+	case "Raven-Entity-Name":
 		name = "@collection"
+	case "Raven-Last-Modified":
+		name = "@last-modified"
 	}
 	f, _ = v.field("@" + strings.ToLower(strings.TrimPrefix(name, "@")))
 	return f
@@ -134,4 +138,23 @@ func (c call) readOptions(o *entry.Options, v value) {
 			c.fail(c.off, "the option %.20q is unknown: use Storage, Indexing or TermVector", pair[0].text)
 		}
 	}
+}
+
+// nameSpatialField converts the spatial fields of RavenDB 3, such as _ = SpatialGenerate("Name",
+// latitude, longitude), to ordinary fields. The default name is __spatial.
+func nameSpatialField(f fieldNode) fieldNode {
+	n, ok := skipCasts(f.value).(*callNode)
+	if !ok || len(n.args) < 2 {
+		return f
+	}
+	if names, _ := sourceNames(n.callee); !slices.Contains(names, "SpatialGenerate") && !slices.Contains(names, "SpatialIndex") {
+		return f
+	}
+	if name, ok := n.args[0].(*literalNode); ok && name.value.kind == text {
+		return fieldNode{f.pos, name.value.text, &callNode{n.pos, n.callee, "", n.args[1:]}}
+	}
+	if strings.Trim(f.name, "_") == "" {
+		f.name = "__spatial"
+	}
+	return f
 }

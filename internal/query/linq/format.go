@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // formatOrEmpty is like format, but returns "" for an unknown layout. Null is formatted as "".
@@ -29,7 +31,7 @@ func format(v value, layout string) (string, bool) {
 		if d, ok := parseDate(v.text); ok {
 			return formatDate(d, layout), true
 		}
-		if n, ok := parseSpan(v.text); ok {
+		if n, ok := ticks.Parse(v.text); ok {
 			return formatSpan(n, layout)
 		}
 		return v.text, true

@@ -26,6 +26,7 @@ var functions = map[string]builtin{
 	"SpatialGenerate":    {"vV", createSpatialField},
 	"Recurse":            {"vf", recurse},
 	"AsJson":             {"v", asJSON},
+	"AsDocument":         {"v", asJSON},
 	"AsDateOnly":         {"v", func(c call) value { return c.tryConvert(toDateOnly) }},
 	"AsTimeOnly":         {"v", func(c call) value { return c.tryConvert(toTimeOnly) }},
 	// passes its argument through; compiler.call adds the conversion

@@ -1,6 +1,7 @@
 package linq
 
 import (
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -107,6 +108,14 @@ func (l *lexer) scanName() string {
 // without suffix and separators.
 func (l *lexer) scanNumber(typ *numberType) string {
 	start := l.off
+	if base := l.peekByte(1) | 0x20; l.peekByte(0) == '0' && (base == 'x' || base == 'b') {
+		l.off++
+		if n, err := strconv.ParseUint("0"+strings.TrimRight(l.scanName(), "uUlL"), 0, 64); err == nil {
+			*typ = integerType
+			return strconv.FormatUint(n, 10)
+		}
+		l.off = start
+	}
 	l.skipDigits()
 	if l.peekByte(0) == '.' && isDigit(l.peekByte(1)) {
 		l.off++
@@ -157,14 +166,14 @@ func (l *lexer) skipDigits() {
 // scanPunctuator reads an operator or a bracket. In "x ?.5 : y", the characters "?." are not an
 // operator, because the dot belongs to the number.
 func (l *lexer) scanPunctuator() string {
-	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
+	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "::", "<<"} {
 		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.peekByte(2))) {
 			l.off += 2
 			return s
 		}
 	}
 	c := l.text[l.off]
-	if strings.IndexByte("()[]{}.,;:?=<>+-*/%!&|^", c) < 0 {
+	if strings.IndexByte("()[]{}.,;:?=<>+-*/%!&|^~", c) < 0 {
 		l.fail(l.off, "unexpected character "+quoteRune(rune(c)), "")
 		return ""
 	}

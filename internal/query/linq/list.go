@@ -30,7 +30,8 @@ var listMethods = map[string]builtin{
 	"SelectMany": {"fF", selectMany},
 
 	"ToArray": {"", toList}, "ToList": {"", toList}, "AsEnumerable": {"", toList}, "Cast": {"", toList}, "OfType": {"", toList},
-	"ToHashSet": {"", distinct}, "Distinct": {"", distinct},
+	"AsQueryable": {"", toList},
+	"ToHashSet":   {"", distinct}, "Distinct": {"", distinct},
 	"Reverse":   {"", reverse},
 	"Append":    {"v", func(c call) value { return listValue(append(c.items(), c.arg(1))) }},
 	"Prepend":   {"v", func(c call) value { return listValue(slices.Insert(c.items(), 0, c.arg(1))) }},
@@ -69,10 +70,13 @@ var listMethods = map[string]builtin{
 }
 
 // collectItems returns the items of v in a new slice. Null has no items, and an object's items are
-// its key-value pairs.
+// its key-value pairs. A string's items are its characters.
 func (c call) collectItems(v value) []value {
 	if v.isNull() {
 		return []value{}
+	}
+	if v.kind == text {
+		v = toCharArray(call{run: c.run, off: c.off, args: []value{v}})
 	}
 	if v.kind != list && v.kind != object {
 		c.fail(c.off, "%s has no items", v.kind)

@@ -2,6 +2,7 @@ package linq
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
@@ -9,10 +10,11 @@ import (
 // Map is a compiled map. It implements entry.Map, and reuses its memory from one document to the
 // next.
 type Map struct {
-	source       entry.Source
-	otherSources []entry.Source // further sources, each of which needs its own Map; see PerSource
-	fieldNames   []string
-	dynamic      bool
+	source        entry.Source
+	otherSources  []entry.Source // further sources, each of which needs its own Map; see PerSource
+	fieldNames    []string
+	dynamic       bool
+	decimalFields []string
 
 	query  *pipeline
 	fields []outputField
@@ -46,7 +48,7 @@ func Compile(text string) (*Map, error) {
 	p := c.planClauses(clauses)
 	m.query = p.first
 	m.fields, m.boost = c.outputs(clauses[len(clauses)-1])
-	m.dynamic = c.dynamic
+	m.dynamic, m.decimalFields = c.dynamic, c.decimalFields
 	if c.err != nil {
 		return nil, c.err
 	}
@@ -108,7 +110,7 @@ func (c *compiler) planClauses(clauses []clause) *planner {
 // outputs compiles the final select. It returns the fields of an entry. If the select has the form
 // "new { … }.Boost(x)", it also returns x, the boost of the whole entry.
 func (c *compiler) outputs(last clause) (fields []outputField, boost eval) {
-	n := last.value
+	n := skipCasts(last.value)
 	for {
 		call, ok := n.(*callNode)
 		if !ok {
@@ -133,11 +135,30 @@ func (c *compiler) outputs(last clause) (fields []outputField, boost eval) {
 		c.fail(o.offset(), "the result has no fields", "")
 	}
 	for _, f := range o.fields {
+		f = nameSpatialField(f)
+		if slices.ContainsFunc(fields, func(other outputField) bool { return other.name == f.name }) {
+			c.fail(f.offset(), "the field '"+f.name+"' is defined twice", "")
+		}
+		if isDecimalCast(f.value) {
+			c.decimalFields = append(c.decimalFields, f.name)
+		}
 		e := c.expr(f.value)
 		fields = append(fields, outputField{f.name, e.path, e.eval})
 	}
 	return fields, boost
 }
+
+// isDecimalCast reports whether n is a cast to decimal, or a conditional with such a branch.
+func isDecimalCast(n node) bool {
+	if branches, ok := n.(*conditionalNode); ok {
+		return isDecimalCast(branches.ifTrue) || isDecimalCast(branches.ifFalse)
+	}
+	cast, ok := n.(*castNode)
+	return ok && keywordForType(cast.typ) == "decimal"
+}
+
+// DecimalFields returns the names of the fields that the map casts to decimal.
+func (m *Map) DecimalFields() []string { return m.decimalFields }
 
 // memberOutputs returns the fields of a virtual object; see binding.
 func (c *compiler) memberOutputs(b binding) []outputField {

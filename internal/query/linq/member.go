@@ -67,7 +67,7 @@ func member(v value, m memberName) value {
 func objectMember(v value, name string) value {
 	isDocument := v.parts != nil && v.parts.id != ""
 	switch {
-	case isDocument && name == "Id":
+	case isDocument && (name == "Id" || name == "__document_id"):
 		return textValue(v.parts.id)
 	case !isDocument && name == "Keys":
 		return listValue(dictionaryKeys(v))
@@ -173,7 +173,7 @@ func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 	if len(chain) == 0 {
 		return c.failUnknownName(base)
 	}
-	name := base.name + "." + chain[0].name
+	name := keywordForType(base.name) + "." + chain[0].name
 	if v, ok := constants[name]; ok {
 		return compileMemberChain(expr{eval: func(*run) value { return v }}, chain[1:])
 	}
@@ -208,8 +208,10 @@ func listNames(bindings []binding) string {
 // constants holds the supported constants of .NET types. An enum constant is represented by a
 // string that the functions recognize, or by null if it selects the default behavior.
 var constants = withWeekdays(map[string]value{
-	"string.Empty": textValue(""), "String.Empty": textValue(""),
-	"int.MaxValue": intValue(1<<31 - 1), "int.MinValue": intValue(-1 << 31),
+	"string.Empty": textValue(""), "Guid.Empty": textValue(emptyGUID), "Environment.NewLine": textValue("\n"),
+	"DateTimeOffset.MinValue": withOffset(0, 0), "DateTimeOffset.MaxValue": withOffset(dateTicksMax, 0),
+	"DateTimeOffset.UnixEpoch": withOffset(secondsToUnix*ticksPerSecond, 0),
+	"int.MaxValue":             intValue(1<<31 - 1), "int.MinValue": intValue(-1 << 31),
 	"long.MaxValue": intValue(1<<63 - 1), "long.MinValue": intValue(-1 << 63),
 	"short.MaxValue": intValue(1<<15 - 1), "short.MinValue": intValue(-1 << 15), "byte.MaxValue": intValue(1<<8 - 1),
 	"byte.MinValue":   intValue(0),
@@ -244,6 +246,11 @@ var constants = withWeekdays(map[string]value{
 
 	"Encoding.UTF8": textValue("UTF8"), "CultureInfo.InvariantCulture": nullValue,
 
+	"CultureInfo.CurrentCulture": nullValue, "DateTimeStyles.None": nullValue, "DateTimeStyles.RoundtripKind": nullValue,
+	"RegexOptions.None": intValue(0), "RegexOptions.IgnoreCase": intValue(1), "RegexOptions.Multiline": intValue(2),
+	"RegexOptions.Compiled": intValue(8), "RegexOptions.Singleline": intValue(16), "RegexOptions.CultureInvariant": intValue(512),
+
+	"FieldIndexing.Analyzed": textValue("Search"), "FieldIndexing.NotAnalyzed": textValue("Exact"),
 	"FieldStorage.Yes": textValue("Yes"), "FieldStorage.No": textValue("No"),
 	"FieldIndexing.No": textValue("No"), "FieldIndexing.Search": textValue("Search"), "FieldIndexing.Exact": textValue("Exact"),
 	"FieldIndexing.Highlighting": textValue("Highlighting"), "FieldIndexing.Default": textValue("Default"),

@@ -19,6 +19,8 @@ func (c *compiler) unary(n *unaryNode) expr {
 	switch n.op {
 	case "!":
 		return expr{eval: func(r *run) value { return boolValue(!v.eval(r).isTrue()) }}
+	case "~":
+		return expr{eval: func(r *run) value { return r.bitwiseOp(off, "^", v.eval(r), intValue(-1)) }}
 	case "+":
 		return expr{eval: v.eval}
 	}
@@ -66,7 +68,7 @@ func (c *compiler) arithmetic(op string, a, b eval, off int) eval {
 		return func(r *run) value { return r.minus(off, a(r), b(r)) }
 	case "*":
 		return func(r *run) value { return r.mul(off, a(r), b(r)) }
-	case "&", "|", "^":
+	case "&", "|", "^", "<<", ">>":
 		return func(r *run) value { return r.bitwiseOp(off, op, a(r), b(r)) }
 	case "%":
 		return func(r *run) value { return r.checkedDivide(off, a(r), b(r), remainder) }
@@ -95,6 +97,10 @@ func bitwise(op string, a, b int64) int64 {
 		return a & b
 	case "|":
 		return a | b
+	case "<<":
+		return a << (b & 63)
+	case ">>":
+		return a >> (b & 63)
 	}
 	return a ^ b
 }
@@ -155,7 +161,7 @@ func (r *run) plus(off int, a, b value) value {
 
 // minus subtracts numbers, dates and time spans.
 func (r *run) minus(off int, a, b value) value {
-	if !a.isNumber() && !a.isNull() {
+	if (!a.isNumber() || !b.isNumber()) && !a.isNull() {
 		if v, ok := r.subtractTimes(off, a, b); ok {
 			return v
 		}

@@ -44,8 +44,6 @@ func trailingTokenHint(t token) string {
 		return "unmatched closing bracket"
 	case t.is("="):
 		return "values are compared with =="
-	case t.isWord("join"):
-		return "join is not supported: use LoadDocument"
 	}
 	return ""
 }
@@ -162,12 +160,12 @@ func (p *parser) coalesce() node {
 }
 
 // precedenceLevels lists the left-associative operators, from lowest to highest precedence.
-var precedenceLevels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"+", "-"}, {"*", "/", "%"}}
+var precedenceLevels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"<<", ">>"}, {"+", "-"}, {"*", "/", "%"}}
 
 // Indexes into precedenceLevels.
 const (
 	relationalLevel = 6
-	additiveLevel   = 7
+	additiveLevel   = 8
 )
 
 // binary parses an expression whose operators are in precedenceLevels at the given index or later.
@@ -196,6 +194,10 @@ func (p *parser) operator(level int) string {
 	if p.tok.kind != tokenPunctuator {
 		return ""
 	}
+	if p.tok.is(">") && p.peekByte(0) == '>' { // The lexer cannot join these, because of List<List<T>>.
+		p.off++
+		p.tok.text = ">>"
+	}
 	for _, op := range precedenceLevels[level] {
 		if p.tok.text == op {
 			return op
@@ -207,7 +209,7 @@ func (p *parser) operator(level int) string {
 func (p *parser) unary() node {
 	off := p.tok.off
 	switch {
-	case p.tok.is("!") || p.tok.is("-") || p.tok.is("+"):
+	case p.tok.is("!") || p.tok.is("-") || p.tok.is("+") || p.tok.is("~"):
 		defer p.enter()()
 		op := p.tok.text
 		p.advance()

@@ -30,6 +30,8 @@ func (p *parser) clause() []clause {
 	switch word {
 	case "from":
 		return p.fromClause(off)
+	case "join":
+		return p.joinClause(off)
 	case "let":
 		p.advance()
 		c := clause{pos: off, kind: letClause, name: p.expectName("a name")}
@@ -62,12 +64,12 @@ func (p *parser) clause() []clause {
 }
 
 // fromClause parses "from name in value" or "from type name in value". The second token after
-// "from" distinguishes them: the first is a type if the second is "<", "?", or a name other than
-// "in".
+// "from" distinguishes them: the first is a type if the second continues a type, or is a name other
+// than "in".
 func (p *parser) fromClause(off pos) []clause {
 	p.advance()
 	c := clause{pos: off, kind: fromClause}
-	if next := p.peek(); next.kind == tokenName && next.text != "in" || next.is("<") || next.is("?") {
+	if next := p.peek(); next.kind == tokenName && next.text != "in" || next.is("<") || next.is("?") || next.is(".") || next.is("[") {
 		p.typeName(0) // the type of the items is ignored
 	}
 	c.name = p.expectName("a name")
@@ -76,6 +78,33 @@ func (p *parser) fromClause(off pos) []clause {
 	}
 	c.value = p.expr()
 	return []clause{c}
+}
+
+// joinClause parses "join name in items on a equals b", with an optional into clause, and returns
+// the equivalent from and where clauses. Null keys match nothing.
+func (p *parser) joinClause(off pos) []clause {
+	from := p.fromClause(off)[0]
+	if names, ok := sourceNames(from.value); ok && names[0] == "docs" {
+		p.fail(int(off), "collections cannot be joined", "use LoadDocument")
+	}
+	var keys [2]node
+	for i, word := range []string{"on", "equals"} {
+		if !p.acceptWord(word) {
+			p.unexpected("'"+word+"'", "write join x in items on a equals x.B")
+		}
+		keys[i] = p.expr()
+	}
+	matches := &queryNode{off, []clause{
+		from,
+		{pos: off, kind: letClause, name: "(key)", value: keys[1]},
+		{pos: off, kind: whereClause, value: &typeTestNode{off, "object", &nameNode{off, "(key)"}}},
+		{pos: off, kind: whereClause, value: &binaryNode{off, "==", keys[0], &nameNode{off, "(key)"}}},
+		{pos: off, kind: selectClause, value: &nameNode{off, from.name}},
+	}}
+	if group := p.intoClause(); group != "" {
+		return []clause{{pos: off, kind: letClause, name: group, value: matches}}
+	}
+	return matches.clauses[:len(matches.clauses)-1]
 }
 
 func (p *parser) orderings(off pos) []clause {
@@ -127,7 +156,7 @@ func (p *parser) lambda() (node, bool) {
 // params parses parameter names up to the closing parenthesis, and reports whether => follows.
 func (p *parser) params() (names []string, ok bool) {
 	for p.tok.kind == tokenName {
-		name := p.expectName("")
+		name, _ := p.typeName(0)
 		if p.tok.kind == tokenName { // the previous name was the parameter's type
 			name = p.expectName("")
 		}
@@ -142,10 +171,29 @@ func (p *parser) params() (names []string, ok bool) {
 // lambdaBody parses the => and the body of a lambda with the given parameters.
 func (p *parser) lambdaBody(off pos, params []string) node {
 	p.advance()
-	if p.tok.is("{") {
-		p.unexpected("an expression", "functions with statements are not supported")
+	if !p.accept("{") {
+		return &lambdaNode{off, params, p.expr()}
 	}
-	return &lambdaNode{off, params, p.expr()}
+	// A block becomes a query with a let clause for each variable, and with a single result.
+	const hint = "a function can only declare variables and return a value"
+	block := &queryNode{pos: off}
+	for p.err == nil && !p.acceptWord("return") {
+		if p.typeName(0); p.tok.kind != tokenName {
+			p.unexpected("a variable", hint)
+		}
+		name := p.expectName("")
+		p.expect("=", hint)
+		block.clauses = append(block.clauses, clause{pos: off, kind: letClause, name: name, value: p.expr()})
+		p.expect(";", hint)
+	}
+	result := p.expr()
+	p.expect(";", hint)
+	p.expect("}", hint)
+	if len(block.clauses) > 0 {
+		block.clauses = append(block.clauses, clause{pos: off, kind: selectClause, value: result})
+		result = &blockNode{block}
+	}
+	return &lambdaNode{off, params, result}
 }
 
 // switchExpr parses the rest of "value switch { test => result, … }". The current token must be the
@@ -171,8 +219,7 @@ func (p *parser) switchExpr(value node) node {
 
 // patterns parses the pattern of one switch arm or of the operator "is", such as "1 or 2", "> 3" or
 // the wildcard _. It returns one arm for each alternative, without a result. An alternative may
-// start with a relational operator (precedenceLevels[additiveLevel-1]), and otherwise tests for
-// equality.
+// start with a relational operator and otherwise tests for equality.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {
@@ -181,7 +228,7 @@ func (p *parser) patterns() []armNode {
 			p.advance()
 			return append(arms, armNode{})
 		}
-		if op := p.operator(additiveLevel - 1); op != "" {
+		if op := p.operator(relationalLevel); op != "" {
 			a.op = op
 			p.advance()
 		}

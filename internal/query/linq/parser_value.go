@@ -19,8 +19,21 @@ func (p *parser) primary() node {
 		return p.nameExpr()
 	case t.is("("):
 		p.advance()
-		n := p.expr()
-		p.expect(")", "")
+		if p.tok.is(")") {
+			p.unexpected("a value", "")
+		}
+		items := p.args()
+		if len(items) == 1 {
+			return items[0]
+		}
+		return tupleNode(pos(t.off), items)
+	case p.accept("["): // a collection expression
+		n := &arrayNode{pos: pos(t.off)}
+		for p.err == nil && !p.accept("]") {
+			if n.items = append(n.items, p.expr()); !p.tok.is("]") {
+				p.expect(",", "")
+			}
+		}
 		return n
 	case t.is("{"):
 		p.unexpected("a value", "objects are written new { … }")
@@ -32,6 +45,7 @@ func (p *parser) primary() node {
 
 // nameExpr parses an expression that starts with a name.
 func (p *parser) nameExpr() node {
+	p.skipNamespace()
 	t := p.tok
 	p.advance()
 	switch t.text {
@@ -41,7 +55,17 @@ func (p *parser) nameExpr() node {
 		return &literalNode{pos(t.off), map[string]value{"null": nullValue, "true": boolValue(true), "false": boolValue(false)}[t.text]}
 	case "default":
 		return p.defaultValue(pos(t.off))
-	case "this": // the prefix "this." has no effect, as in this.LoadDocument(…)
+	case "checked", "unchecked": // Numbers never overflow.
+		if p.tok.is("(") {
+			return p.primary()
+		}
+	case "nameof":
+		if p.accept("(") {
+			name, _ := p.typeName(0)
+			p.expect(")", "")
+			return &literalNode{pos(t.off), textValue(baseTypeName(name))}
+		}
+	case "this", "AbstractIndexCreationTask": // these prefixes have no effect, as in this.Id(…)
 		if p.accept(".") {
 			return p.nameExpr()
 		}
@@ -58,7 +82,7 @@ func (p *parser) postfix(n node) node {
 			n = &memberNode{off, n, p.expectName("the name of a member")}
 		case p.tok.is("!"): // the null-forgiving operator has no effect
 			p.advance()
-		case p.tok.is("?") && p.peek().is("["): // a?[i] equals a[i], because indexing null yields a missing value
+		case p.tok.is("?") && p.peekByte(0) == '[': // a?[i] equals a[i], because indexing null yields a missing value
 			p.advance()
 		case p.accept("["):
 			n = &indexNode{off, n, p.expr()}
@@ -120,108 +144,6 @@ func (p *parser) args() []node {
 	return args
 }
 
-// newValue parses what follows the operator "new": an array, a dictionary, another generic
-// collection, a constructor call such as DateTime(…), or an object in braces.
-func (p *parser) newValue(off pos) node {
-	typ := ""
-	if p.tok.kind == tokenName {
-		typ, _ = p.typeName(0)
-	}
-	array := strings.HasSuffix(typ, "]") || typ == "" && p.tok.is("[") && p.peek().is("]")
-	if array && typ == "" {
-		p.advance()
-		p.advance()
-	}
-	switch {
-	case typ != "" && p.tok.is("["): // an array with a length, which must be 0, as in new string[0]
-		p.advance()
-		if p.tok.text != "0" {
-			p.unexpected("0", "arrays are written with their items: new[] { a, b }")
-		}
-		p.advance()
-		p.expect("]", "")
-		return &arrayNode{pos: off}
-	case strings.Contains(typ, "Dictionary<"):
-		if p.accept("(") {
-			p.expect(")", "use ToDictionary to build a dictionary from items")
-		}
-		return p.dictionary(off)
-	case array || strings.Contains(typ, "<"):
-		return p.collection(off, typ)
-	case p.accept("("):
-		args := p.args()
-		if len(args) > 0 || !p.tok.is("{") {
-			return &newNode{off, simpleTypeName(typ), args}
-		}
-	}
-	return p.object(off)
-}
-
-// collection parses what follows new[] or new List<T>: the items, or another collection in
-// parentheses.
-func (p *parser) collection(off pos, typ string) node {
-	if !p.accept("(") {
-		return p.array(off)
-	}
-	args := p.args()
-	switch {
-	case p.tok.is("{") && len(args) == 0:
-		return p.array(off)
-	case len(args) == 0:
-		return &arrayNode{pos: off}
-	}
-	method := "ToList"
-	if strings.Contains(typ, "Set<") {
-		method = "ToHashSet"
-	}
-	return &callNode{pos: off, callee: &memberNode{off, args[0], method}, args: args[1:]}
-}
-
-// dictionary parses an initializer such as { { "a", 1 }, ["b"] = 2 }.
-func (p *parser) dictionary(off pos) node {
-	n := &objectNode{pos: off}
-	p.expect("{", "put dictionary entries in braces")
-	for p.err == nil && !p.accept("}") {
-		closing := "]"
-		if p.accept("{") {
-			closing = "}"
-		} else {
-			p.expect("[", `entries are written { "name", value }`)
-		}
-		f := fieldNode{pos: pos(p.tok.off), name: p.tok.text}
-		if p.tok.kind != tokenString {
-			p.unexpected("a string", "use ToDictionary for a dictionary with computed keys")
-		}
-		p.advance()
-		if closing == "}" {
-			p.expect(",", "")
-			f.value = p.expr()
-			p.expect("}", "")
-		} else {
-			p.expect("]", "")
-			p.expect("=", "")
-			f.value = p.expr()
-		}
-		n.fields = append(n.fields, f)
-		if !p.tok.is("}") {
-			p.expect(",", "")
-		}
-	}
-	return n
-}
-
-func (p *parser) array(off pos) node {
-	n := &arrayNode{pos: off}
-	p.expect("{", "put array items in braces: new[] { a, b }")
-	for p.err == nil && !p.accept("}") {
-		n.items = append(n.items, p.expr())
-		if !p.tok.is("}") {
-			p.expect(",", "")
-		}
-	}
-	return n
-}
-
 func (p *parser) object(off pos) node {
 	n := &objectNode{pos: off}
 	p.expect("{", "objects are written new { … }, arrays new[] { … }")
@@ -246,7 +168,7 @@ func (p *parser) field() fieldNode {
 	if p.tok.kind == tokenName && p.peek().is("=") {
 		f.name = p.expectName("")
 		p.advance()
-		f.value = p.expr()
+		f.value = p.memberValue()
 		return f
 	}
 	f.value = p.expr()

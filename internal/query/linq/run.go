@@ -3,6 +3,7 @@ package linq
 import (
 	"context"
 	"fmt"
+	"regexp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -28,6 +29,8 @@ type run struct {
 	// a stack for the results of the nested queries in progress, and for the items that a sort or a
 	// grouping buffers; see barrier
 	results []value
+
+	patterns map[string]*regexp.Regexp // the patterns that the definition has used so far
 
 	item    parts // the current document's ID and other attributes
 	builder entryBuilder

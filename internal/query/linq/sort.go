@@ -48,7 +48,7 @@ func (c *compiler) orderingCall(n *callNode, m *memberNode) expr {
 // methodCall returns n as a method call, even if it has the static form Enumerable.OrderBy(items,
 // …). It returns nil if n is not a method call.
 func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
-	call, ok := n.(*callNode)
+	call, ok := skipCasts(n).(*callNode)
 	if !ok {
 		return nil, nil
 	}

@@ -36,6 +36,9 @@ func (c *compiler) collections(args []node) []string {
 	var names []string
 	for _, a := range args {
 		switch a := a.(type) {
+		case *collectionNode:
+			names = append(names, c.collections(slices.Concat(a.args, a.items))...)
+			continue
 		case *arrayNode:
 			names = append(names, c.collections(a.items)...)
 			continue

@@ -1,9 +1,13 @@
 package linq
 
 import (
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // Kind timeSpan represents TimeSpan, and kind timeOnly represents TimeOnly. Both hold ticks. A
@@ -18,7 +22,7 @@ func toTimeSpan(v value) (value, bool) {
 	case timeOnly:
 		return value{kind: timeSpan, num: v.num}, true
 	case text:
-		n, ok := parseSpan(v.text)
+		n, ok := ticks.Parse(v.text)
 		return value{kind: timeSpan, num: n, json: v.json}, ok
 	default:
 		return value{}, false
@@ -39,53 +43,32 @@ func toTimeOnly(v value) (value, bool) {
 	return s, ok && s.num >= 0 && s.num < ticksPerDay
 }
 
-// parseSpan parses the output of appendSpan. It accepts at most 10,675,198 days, so that the ticks
-// fit in an int64.
-func parseSpan(s string) (ticks int64, ok bool) {
-	rest := strings.TrimPrefix(s, "-")
-	if len(rest) < len("10:30:00") || !isDigit(rest[0]) {
-		return 0, false
+// castToTimeSpan is like toTimeSpan, but also accepts ticks, which is how a reduce sees a computed
+// time span, and the short forms that TimeSpan.Parse reads, such as "1:30" and "2" for two days.
+func castToTimeSpan(v value) (value, bool) {
+	if v.kind == smallDecimal && v.scale == 0 {
+		return value{kind: timeSpan, num: v.num}, true
 	}
-	days := 0
-	if i := strings.IndexByte(rest, '.'); i > 0 && i < len(rest)-len("10:30:00") && rest[2] != ':' {
-		if i > len("10675198") || parseDigits(rest[:i]) < 0 || parseDigits(rest[:i]) > 10_675_198 {
-			return 0, false
-		}
-		days = parseDigits(rest[:i])
-		rest = rest[i+1:]
+	if s, ok := toTimeSpan(v); ok || v.kind != text {
+		return s, ok
 	}
-	ticks, after, ok := parseTime(rest)
-	if !ok || after != "" || rest[5] != ':' {
-		return 0, false
+	m := shortSpan.FindStringSubmatch(strings.TrimSpace(v.text))
+	if m == nil {
+		return value{}, false
 	}
-	if ticks += int64(days) * ticksPerDay; s[0] == '-' {
-		ticks = -ticks
-	}
-	return ticks, true
+	return toTimeSpan(textValue(fmt.Sprintf("%s%01s.%02s:%02s:%02s%s", m[1], m[2]+m[3], m[4], m[5], m[6], m[7])))
 }
 
-// appendSpan appends ticks in .NET's time span format: [-][d.]hh:mm:ss[.fffffff].
-func appendSpan(dst []byte, ticks int64) []byte {
-	n := magnitude(ticks)
-	if ticks < 0 {
-		dst = append(dst, '-')
-	}
-	if days := n / ticksPerDay; days > 0 {
-		dst = append(strconv.AppendUint(dst, days, 10), '.')
-	}
-	dst = time.Unix(int64(n%ticksPerDay/ticksPerSecond), 0).UTC().AppendFormat(dst, time.TimeOnly)
-	if rest := n % ticksPerSecond; rest > 0 {
-		dst = appendFraction(dst, rest)
-	}
-	return dst
-}
+// shortSpan captures the sign, and then either days alone, or days, hours, minutes, seconds and
+// fraction.
+var shortSpan = regexp.MustCompile(`^(-?)(?:(\d+)|(?:(\d+)[.:])??(\d+):(\d+)(?::(\d+)(\.\d+)?)?)$`)
 
-// appendFraction appends a point and the ticks within a second, as seven digits.
-func appendFraction(dst []byte, ticks uint64) []byte {
+// appendFraction appends a point and n, the ticks within a second, as seven digits.
+func appendFraction(dst []byte, n uint64) []byte {
 	start := len(dst)
 	// Adding ticksPerSecond puts a 1 before the digits, which preserves their leading zeros. The
 	// point then replaces that 1.
-	dst = strconv.AppendUint(dst, ticks+ticksPerSecond, 10)
+	dst = strconv.AppendUint(dst, n+ticksPerSecond, 10)
 	dst[start] = '.'
 	return dst
 }
@@ -98,12 +81,12 @@ func appendTimeOnly(dst []byte, v value) []byte {
 
 // formatSpan formats a time span with a pattern such as hh\:mm, in which runs of d, h, m, s and f
 // represent its components, and other characters must be escaped or quoted. The empty layout and
-// .NET's standard formats c, t and T select the format of appendSpan.
-func formatSpan(ticks int64, layout string) (string, bool) {
+// .NET's standard formats c, t and T select the format of ticks.Append.
+func formatSpan(length int64, layout string) (string, bool) {
 	if layout == "" || layout == "c" || layout == "t" || layout == "T" {
-		return string(appendSpan(nil, ticks)), true
+		return string(ticks.Append(nil, length)), true
 	}
-	absTicks := int64(min(magnitude(ticks), 1<<63-1))
+	absTicks := int64(min(magnitude(length), 1<<63-1))
 	var b strings.Builder
 	for i := 0; i < len(layout); {
 		c, n := layout[i], 1

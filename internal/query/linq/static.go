@@ -14,12 +14,17 @@ var statics = withClasses(map[string]builtin{
 	"Array.Empty":       {"", func(call) value { return listValue([]value{}) }},
 	"Array.IndexOf":     {"vv", textMethods["IndexOf"].impl},
 
+	"SpatialIndex.Generate":   {"vV", createSpatialField},
 	"NoTracking.LoadDocument": {"vV", func(c call) value { return c.load(c.mapCtx.Peek) }},
 
 	"DateTime.Parse":            {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
 	"DateTimeOffset.Parse":      {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
 	"DateTime.ParseExact":       {"vvVV", parseExact},
 	"DateTimeOffset.ParseExact": {"vvVV", parseExact},
+	"DateOnly.ParseExact":       {"vvVV", func(c call) value { c.args[0] = parseExact(c); return c.convert(toDateOnly, "date") }},
+	"TimeOnly.ParseExact":       {"vvVV", func(c call) value { c.args[0] = parseExact(c); return c.convert(toTimeOnly, "time") }},
+	"DateTime.SpecifyKind":      {"vv", specifyKind},
+	"TimeSpan.Compare":          {"vv", textMethods["CompareTo"].impl},
 	"DateTime.DaysInMonth":      {"vv", daysInMonth},
 	"DateTime.IsLeapYear":       {"v", func(c call) value { return boolValue(monthLength(int(c.number(0).int()), 2) == 29) }},
 	"DateTime.Compare":          {"vv", textMethods["CompareTo"].impl},
@@ -41,6 +46,7 @@ var statics = withClasses(map[string]builtin{
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
 	"Convert.ToString":   {"vV", func(c call) value { return c.convert(toText, "string") }},
+	"Convert.ToChar":     {"v", func(c call) value { return c.convert(toChar, "character") }},
 	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "boolean") }},
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
@@ -55,6 +61,7 @@ func withClasses(table map[string]builtin) map[string]builtin {
 		{[]string{"char", "Char"}, charFunctions},
 		{[]string{"Math", "decimal", "Decimal"}, mathFunctions},
 		{[]string{"decimal", "Decimal"}, decimalFunctions},
+		{[]string{"Regex"}, regexFunctions},
 		{[]string{"Convert"}, numberConversions()},
 	} {
 		for name, b := range class.functions {
@@ -127,6 +134,9 @@ func (c call) tryConvert(convert conversion) value {
 }
 
 func concat(c call) value {
+	if len(c.args) == 1 && c.this().kind == list {
+		c.args = c.items()
+	}
 	var b strings.Builder
 	for i := range c.args {
 		if s := c.textArg(i); c.reserve(c.off, len(s)) {

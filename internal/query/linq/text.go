@@ -18,9 +18,9 @@ var textMethods = map[string]builtin{
 		}
 		return c.stringResult(s)
 	}},
-	"ToLower":          {"", func(c call) value { return c.mapText(strings.ToLower) }},
+	"ToLower":          {"V", func(c call) value { return c.mapText(strings.ToLower) }},
 	"ToLowerInvariant": {"", func(c call) value { return c.mapText(strings.ToLower) }},
-	"ToUpper":          {"", func(c call) value { return c.mapText(strings.ToUpper) }},
+	"ToUpper":          {"V", func(c call) value { return c.mapText(strings.ToUpper) }},
 	"ToUpperInvariant": {"", func(c call) value { return c.mapText(strings.ToUpper) }},
 	"Trim":             {"*", func(c call) value { return c.trim(strings.TrimFunc) }},
 	"TrimStart":        {"*", func(c call) value { return c.trim(strings.TrimLeftFunc) }},

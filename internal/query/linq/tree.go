@@ -52,8 +52,23 @@ type (
 	// arrayNode is an array literal: "new[] { item, … }".
 	arrayNode struct {
 		pos
-		items []node
+		items  []node
+		braced bool // within an initializer: the items are in plain braces, without "new"
 	}
+	// collectionNode is "new typ(args) { item, … }". The items of a dictionary are key-value pairs.
+	collectionNode struct {
+		pos
+		typ         string
+		args, items []node
+	}
+	// typeTestNode is "value is typ".
+	typeTestNode struct {
+		pos
+		typ   string
+		value node
+	}
+	// blockNode is the body of a lambda with variables: let clauses, followed by a select.
+	blockNode struct{ *queryNode }
 	// newNode is a constructor call: "new typ(args)".
 	newNode struct {
 		pos

@@ -204,6 +204,8 @@ func compare(a, b value) (order int, ok bool) {
 		a, _ = toNumber(a)
 		b, _ = toNumber(b)
 		return compareNumbers(a, b), true
+	case a.isNumber() && b.kind == text, a.kind == text && b.isNumber():
+		return compareTimes(a, b)
 	}
 	return 0, false
 }

@@ -1,0 +1,129 @@
+package linq
+
+import (
+	"regexp"
+	"strings"
+)
+
+// regexFunctions are the static functions of the class Regex. They use the syntax of package
+// regexp, which runs in linear time, and has neither lookaround nor backreferences.
+var regexFunctions = map[string]builtin{
+	"IsMatch": {"vvV", func(c call) value {
+		re := c.regex(2)
+		return boolValue(re != nil && re.MatchString(c.textArg(0)))
+	}},
+	"Replace": {"vvvV", regexReplace},
+	"Split":   {"vvV", regexSplit},
+}
+
+// unicodeClasses gives the character classes that cover all scripts in .NET, but only ASCII in Go.
+var unicodeClasses = map[byte]string{'w': `\p{L}\p{Mn}\p{Nd}\p{Pc}`, 'd': `\p{Nd}`, 's': `\s\v\x{85}\p{Z}`}
+
+// compileRegex compiles a .NET pattern.
+func compileRegex(pattern string) (*regexp.Regexp, error) {
+	var b strings.Builder
+	inClass := false
+	for i := 0; i < len(pattern); i++ {
+		if c := pattern[i]; c != '\\' || i+1 == len(pattern) {
+			inClass = c == '[' || inClass && c != ']'
+			b.WriteByte(c)
+			continue
+		}
+		i++
+		class, negated := unicodeClasses[pattern[i]|0x20], pattern[i] < 'a'
+		switch {
+		case class == "" || inClass && negated:
+			b.WriteString(pattern[i-1 : i+1])
+		case inClass:
+			b.WriteString(class)
+		case negated:
+			b.WriteString("[^" + class + "]")
+		default:
+			b.WriteString("[" + class + "]")
+		}
+	}
+	return regexp.Compile(b.String())
+}
+
+// checkPattern fails unless the second argument of n is a valid, literal pattern. Computed patterns
+// are rejected, so that a run needs to compile only a fixed number of them.
+func (c *compiler) checkPattern(n *callNode) {
+	if len(n.args) < 2 {
+		return
+	}
+	if l, ok := n.args[1].(*literalNode); !ok {
+		c.fail(n.args[1].offset(), "the pattern must be a string literal", "")
+	} else if _, err := compileRegex(l.value.text); err != nil {
+		c.fail(l.offset(), err.Error(), "lookaround and backreferences are not supported")
+	}
+}
+
+// regex returns the pattern in the second argument, with the RegexOptions in the argument at the
+// given index. It returns nil if the input is null or the run has failed.
+func (c call) regex(optionsArg int) *regexp.Regexp {
+	if c.this().isNull() || !c.reserve(c.off, len(c.this().text)) {
+		return nil
+	}
+	pattern := c.textArg(1)
+	for bit, flag := range [...]string{"(?i)", "(?m)", 4: "(?s)"} {
+		if c.arg(optionsArg).num&(1<<bit) != 0 {
+			pattern = flag + pattern
+		}
+	}
+	if c.patterns == nil {
+		c.patterns = map[string]*regexp.Regexp{}
+	}
+	if c.patterns[pattern] == nil {
+		re, err := compileRegex(pattern)
+		if err != nil {
+			c.fail(c.off, "%v", err)
+		}
+		c.patterns[pattern] = re
+	}
+	return c.patterns[pattern]
+}
+
+// substitution matches a reference such as $1 in a replacement, or a literal dollar sign.
+var substitution = regexp.MustCompile(`\$(\$|&|\d+|\{\w+\})?`)
+
+func regexReplace(c call) value {
+	re, s := c.regex(3), c.textArg(0)
+	if re == nil {
+		return value{}
+	}
+	template := substitution.ReplaceAllStringFunc(c.textArg(2), func(ref string) string {
+		if ref == "$" || ref == "$$" {
+			return "$$"
+		}
+		return "${" + strings.ReplaceAll(strings.Trim(ref, "${}"), "&", "0") + "}"
+	})
+	var out []byte
+	end, references := 0, int64(strings.Count(template, "$"))
+	for _, m := range re.FindAllStringSubmatchIndex(s, StepsMax+1) {
+		size := int64(len(template)) + references*int64(m[1]-m[0])
+		if !c.step(c.off) || !c.reserve(c.off, int(min(size, StringAllocBytesMax+1))) {
+			break
+		}
+		out, end = re.ExpandString(append(out, s[end:m[0]]...), template, s, m), m[1]
+	}
+	return textValue(string(out) + s[end:])
+}
+
+// regexSplit returns the parts between the matches and, as in .NET, the groups that these capture.
+func regexSplit(c call) value {
+	re, s := c.regex(2), c.textArg(0)
+	if re == nil {
+		return value{}
+	}
+	var all []value
+	end := 0
+	for _, m := range re.FindAllStringSubmatchIndex(s, StepsMax+1) {
+		m[0], m[1], end = end, m[0], m[1] // The part before the match takes the place of the match.
+		for i := 0; i < len(m) && c.step(c.off); i += 2 {
+			if m[i] >= 0 {
+				all = append(all, textValue(s[m[i]:m[i+1]]))
+			}
+		}
+	}
+	return listValue(append(all, textValue(s[end:])))
+}
