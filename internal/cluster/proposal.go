@@ -128,6 +128,7 @@ var decoders = map[string]func([]byte) (commandHeader, state.Command, error){
 	state.PutClientConfiguration{}.Type(): decodeEnvelope[state.PutClientConfiguration],
 	state.PutRecordFields{}.Type():        decodeEnvelope[state.PutRecordFields],
 	state.PutIndexes{}.Type():             decodeEnvelope[state.PutIndexes],
+	state.FinishIndexDeployment{}.Type():  decodeEnvelope[state.FinishIndexDeployment],
 	state.PutCode{}.Type():                decodeEnvelope[state.PutCode],
 	state.ChangeSecurity{}.Type():         decodeEnvelope[state.ChangeSecurity],
 	state.SetNodeURL{}.Type():             decodeEnvelope[state.SetNodeURL],

@@ -63,6 +63,7 @@ var exampleCommands = []state.Command{
 	state.PutSettings{Name: "a", Settings: json.RawMessage(`{"k":"v"}`)},
 	state.PutClientConfiguration{Name: "a", Configuration: json.RawMessage(`{"Disabled":true}`)},
 	state.PutRecordFields{Name: "a", Fields: json.RawMessage(`{"Studio":{}}`)},
+	state.FinishIndexDeployment{Name: "a", Index: "I", Tag: "A", Deployment: 7},
 	state.PutIndexes{Name: "a", Static: json.RawMessage(`{"I":{"Name":"I"}}`), Automatic: json.RawMessage(`{"Auto/U/Byn":{}}`), Remove: []string{"J"}},
 	state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"Code":"{}"}}`), Remove: []string{"M"}},
 	state.SetNodeURL{Tag: "A", URL: "http://x"},

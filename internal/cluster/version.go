@@ -17,9 +17,10 @@ import (
 //
 // For a command that sets up replication with another cluster, a single-node cluster also moves to
 // state.DurabilityVersion if its settings allow that. The command does not require that version,
-// but conflicts are resolved more safely with it (see state.StartsReplication).
+// but conflicts are resolved more safely with it (see state.StartsReplication). The same applies to
+// a rolling index, whose deployment is recorded only from that version on.
 func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
-	if state.StartsReplication(cmd) {
+	if state.StartsReplication(cmd) || state.PutsRollingIndex(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return err
 		}

@@ -85,6 +85,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}
+	r.DB.Indexes().SetPending(s.cluster.State().PendingIndexes(record, s.cluster.Tag()))
 	if err := r.DB.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}

@@ -95,6 +95,10 @@ var proposals = []func(c *client, name string) state.Command{
 			Name: name, Static: json.RawMessage(fmt.Sprintf(`{"i%d":{"Name":"i%d","Maps":["from d in docs select new { d.v }"]}}`, c.number%3, c.number%3)),
 		}
 	},
+	func(c *client, name string) state.Command { // the nodes follow with FinishIndexDeployment
+		const definition = `{"r":{"Name":"r","DeploymentMode":"Rolling","Maps":["from d in docs select new { v = %d }"]}}`
+		return state.PutIndexes{Name: name, Static: json.RawMessage(fmt.Sprintf(definition, c.number%3))}
+	},
 	func(c *client, _ string) state.Command {
 		return state.PutCode{Kind: state.Sorters, Put: json.RawMessage(fmt.Sprintf(`{"s%d":{"Name":"s%d","Code":"x"}}`, c.number%3, c.number%3))}
 	},

@@ -48,6 +48,7 @@ type Outcome struct {
 // a rejected command. For a command of another package, call State.WithIndex instead.
 //
 // After a successful command, Apply updates the derived parts of the State:
+//   - the rolling deployments of indexes (see withIndexDeployments);
 //   - the home nodes of backup tasks (see assignBackupHomes);
 //   - State.ownersIndex, on which SameOwnersAs relies;
 //   - State.progressSaves, on which OnlyProgressSince relies.
@@ -73,6 +74,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 	case ChangeTask:
 		next.assignBackupHomes()
 	default:
+		next = next.withIndexDeployments(s, e)
 		next.assignBackupHomes()
 		next.ownersIndex = e.Index
 	}
@@ -138,6 +140,8 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.putRecordFields(e, cmd)
 	case PutIndexes:
 		return s.putIndexes(e, cmd)
+	case FinishIndexDeployment:
+		return s, nil, nil // see withIndexDeployments
 	case PutCode:
 		return s.putCode(e, cmd)
 	case ChangeSecurity:

@@ -17,8 +17,8 @@ type Change interface {
 type EventType string
 
 // The event types. The first group is for documents, counters and time series, and the second is
-// for indexes. Mixed, IndexRenamed and RollingIndexChanged are listed for completeness; this server
-// never publishes them.
+// for indexes. Mixed and IndexRenamed are listed for completeness; this server never publishes
+// them.
 const (
 	Put       EventType = "Put"
 	Delete    EventType = "Delete"

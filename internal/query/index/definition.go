@@ -55,7 +55,7 @@ type (
 	// State is the operational state of an index.
 	State string
 	// DeploymentMode specifies whether the nodes should build the index at the same time or one
-	// after another. It is stored for clients and has no effect: all nodes build at the same time.
+	// after another; see Set.SetPending.
 	DeploymentMode string
 	// Type is the kind of an index and the language of its definition.
 	Type string

@@ -48,6 +48,7 @@ type Index struct {
 	backoff             time.Duration // the latest wait after a temporary error; 0 after a successful batch
 
 	isReplacement atomic.Bool // the index is waiting to replace the one with the same name
+	pending       atomic.Bool // the index is waiting for its turn in a rolling deployment
 	// every write wakes the loop: the maps read all collections, or load other documents
 	wakeOnAnyWrite    atomic.Bool
 	queriedAt         atomic.Int64 // Unix nanoseconds; 0 means never
@@ -173,12 +174,12 @@ func (x *Index) waitForWork(ctx context.Context) bool {
 	}
 }
 
-// runBatch runs one batch, unless the index is paused, disabled or has failed. It reports whether
-// more work is already waiting.
+// runBatch runs one batch, unless the index is paused, pending, disabled or has failed. It reports
+// whether more work is already waiting.
 func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	x.batchMu.Lock()
 	defer x.batchMu.Unlock()
-	if status, _ := x.currentStatus(); status.paused || status.err != nil || x.spec.Load().disabled() {
+	if status, _ := x.currentStatus(); status.paused || x.pending.Load() || status.err != nil || x.spec.Load().disabled() {
 		return false, nil
 	}
 	x.setInBatch(true)

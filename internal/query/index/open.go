@@ -66,6 +66,7 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 		close(x.stopped)
 		return x
 	}
+	x.pending.Store(s.mustWaitLocked(x))
 	ctx, cancel := context.WithCancel(s.ctx)
 	x.stop = cancel
 	go x.run(ctx)

@@ -100,6 +100,7 @@ type Set struct {
 	// the specs for which indexes should exist, by lowercase name; see reconcileLocked
 	desiredSpecs       map[string]spec
 	droppedProvisional map[string]bool // lowercase names of the provisional indexes that were dropped as unused
+	pendingNames       map[string]bool // lowercase; see SetPending
 	analyzers          customAnalyzers
 }
 

@@ -241,9 +241,9 @@ func (x *Index) idleDuration() time.Duration {
 	return time.Duration(x.set.queriedAt.Load() - last)
 }
 
-// Status reports to clients whether the index is indexing: "Running", "Paused" or "Disabled". An
-// index that has stopped with an error counts as paused. Clients receive this in addition to the
-// State.
+// Status reports to clients whether the index is indexing: "Running", "Paused", "Pending" or
+// "Disabled". An index that has stopped with an error counts as paused. Clients receive this in
+// addition to the State.
 func (x *Index) Status() string {
 	status, _ := x.currentStatus()
 	switch {
@@ -251,6 +251,8 @@ func (x *Index) Status() string {
 		return "Disabled"
 	case status.paused || status.err != nil:
 		return "Paused"
+	case x.pending.Load():
+		return "Pending"
 	}
 	return "Running"
 }

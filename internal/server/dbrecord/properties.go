@@ -15,7 +15,6 @@ var unsupportedFeatures = map[string]string{
 	"RemoteAttachments":          "remote attachments",
 	"Integrations":               "the PostgreSQL protocol",
 	"Studio":                     "the configuration of RavenDB's Studio",
-	"RollingIndexes":             "rolling deployment of indexes",
 	"UnusedDatabaseIds":          "removing database IDs from change vectors",
 	"AiConnectionStrings":        "AI connection strings",
 	"AiAgents":                   "AI agents",
@@ -44,7 +43,7 @@ var definitionProperties = []string{"Indexes", "AutoIndexes", "Sorters", "Analyz
 
 // statusProperties report the state of a database. A client cannot change that state through them.
 var statusProperties = []string{
-	"EtagForBackup", "DatabaseState", "DeletionInProgress", "RestoredFrom",
+	"EtagForBackup", "DatabaseState", "DeletionInProgress", "RestoredFrom", "RollingIndexes",
 	"TruncatedClusterTransactionIndex", "TruncatedClusterTransactionCommandsCount",
 }
 

@@ -29,6 +29,7 @@ var builtinJobs = []Job{
 	deadLetterCleanup,
 	autoIndexCleanup,
 	conflictResolution,
+	indexDeployment,
 }
 
 // Job describes one kind of background job. A Set runs the Jobs in builtinJobs, and the ones that

@@ -1,0 +1,114 @@
+package server_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query/index"
+)
+
+// rollingCluster has three nodes, in which node C has the first turn but has paused its indexes.
+type rollingCluster struct {
+	t     *testing.T
+	nodes []*testNode
+}
+
+func (c rollingCluster) propose(cmd state.Command) {
+	c.t.Helper()
+	if _, err := c.nodes[0].Propose(c.t.Context(), "", cmd); err != nil {
+		c.t.Fatal(err)
+	}
+	advanceSeconds(2)
+}
+
+func (c rollingCluster) put(field, options string) {
+	c.t.Helper()
+	const definition = `{"I":{"Name":"I","Maps":["from d in docs select new { d.%s }"],%s}}`
+	c.propose(state.PutIndexes{Name: "Shop", Static: fmt.Appendf(nil, definition, field, options)})
+}
+
+func (c rollingCluster) indexes(node int) *index.Set {
+	c.t.Helper()
+	db, err := c.nodes[node].Database(c.t.Context(), "Shop")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return db.Indexes()
+}
+
+// want checks the states of the nodes in the record, followed by the statuses of node A's indexes.
+func (c rollingCluster) want(want string) {
+	c.t.Helper()
+	d, err := c.nodes[0].Cluster().State().Find("Shop")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	var got []string
+	for _, tag := range []string{"A", "B", "C"} {
+		if node, ok := d.IndexDeployments()["I"].ActiveDeployments[tag]; ok {
+			got = append(got, tag+":"+string(node.State))
+		}
+	}
+	for _, x := range c.indexes(0).All() {
+		got = append(got, fmt.Sprint(x.Status(), "/built=", x.InitialBuildDone()))
+	}
+	if got := strings.Join(got, " "); got != want {
+		c.t.Fatalf("got %q, want %q", got, want)
+	}
+}
+
+func TestRollingIndex_IsBuiltNodeByNode(t *testing.T) {
+	tiertest.Medium(t)
+	t.Parallel()
+	const rolling = `"DeploymentMode":"Rolling"`
+	const waiting = "A:Pending B:Pending C:Running Pending/built=false"
+	for name, finish := range map[string]func(c rollingCluster){
+		"in order": func(c rollingCluster) {
+			c.indexes(1).Pause()
+			c.indexes(2).Resume()
+			c.put("A", rolling+`,"Priority":"High"`)
+			c.want("A:Pending B:Running C:Done Pending/built=false")
+			c.indexes(1).Resume()
+		},
+		"dead node": func(c rollingCluster) {
+			c.nodes[2].stop()
+			advanceSeconds(90)
+			c.want("A:Done B:Done C:Pending Running/built=true")
+			c.nodes[2].restart()
+		},
+		"removed replica": func(c rollingCluster) {
+			c.propose(state.DeleteDatabases{Names: []string{"Shop"}, FromNodes: []string{"C"}})
+		},
+		"restart and stale report": func(c rollingCluster) {
+			c.nodes[0].restart()
+			c.propose(state.FinishIndexDeployment{Name: "Shop", Index: "I", Tag: "C", Deployment: 1})
+			c.want(waiting)
+			c.indexes(2).Resume()
+		},
+		"parallel, then replaced": func(c rollingCluster) {
+			c.put("A", `"DeploymentMode":"Parallel"`)
+			c.want("Running/built=true")
+			c.put("B", rolling)
+			c.want("A:Pending B:Pending C:Running Running/built=true Pending/built=false")
+			c.indexes(2).Resume()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := rollingCluster{t, startThreeNodes(t)}
+				c.propose(state.CreateDatabase{Name: "Shop", Record: []byte(`{"Topology":{"Members":["A","B","C"]}}`)})
+				c.indexes(2).Pause()
+				c.put("A", rolling)
+				c.want(waiting)
+				finish(c)
+				advanceSeconds(20)
+				c.want("Running/built=true")
+			})
+		})
+	}
+}
