@@ -92,7 +92,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 			return dst, false, err
 		}
 		if ok = stored; ok {
-			dst = v.AppendJSON(dst)
+			dst = p.r.appendStored(dst, f.text(), v)
 		}
 	}
 	if fromIndex := p.row.FoundByIndex && (source == FromIndex || source == FromIndexStrict); !ok && !fromIndex {

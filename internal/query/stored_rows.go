@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -38,7 +39,7 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 			return dst[:start], fmt.Errorf("read field %s: %w", name, err)
 		}
 		if ok {
-			dst = append(v.AppendJSON(append(jsondoc.AppendString(dst, name), ':')), ',')
+			dst = append(r.appendStored(append(jsondoc.AppendString(dst, name), ':'), name, v), ',')
 		}
 	}
 	if r.page.OfficialClient {
@@ -47,6 +48,14 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 		dst = append(p.appendMetadata(dst), '}')
 	}
 	return dst, r.collectProjectedIncludes(dst[start:])
+}
+
+// appendStored appends the value of a stored field.
+func (r *Result) appendStored(dst []byte, name string, v jsondoc.Value) []byte {
+	if r.page.QuoteDecimals && v.Kind() == jsondoc.Number && slices.Contains(r.db.Index.DecimalFields, name) {
+		return append(v.AppendJSON(append(dst, '"')), '"')
+	}
+	return v.AppendJSON(dst)
 }
 
 // storedRowFields returns the fields that entries of the index can have. These are Index.Fields, in

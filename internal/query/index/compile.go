@@ -55,6 +55,9 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 			return fmt.Errorf("map %d of %d: %w", i+1, len(d.Maps), err)
 		}
 		for _, m := range compiled {
+			if cSharpMap, ok := m.(*linq.Map); ok && d.Reduce == "" {
+				p.decimalFields = append(p.decimalFields, cSharpMap.DecimalFields()...)
+			}
 			if fillNulls {
 				m = newNullFillingMap(m)
 			}

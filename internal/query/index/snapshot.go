@@ -66,6 +66,9 @@ func (sn *Snapshot) Fields() []string {
 	return nil
 }
 
+// DecimalFields returns the fields that a C# map casts to decimal, unless the index has a reduce.
+func (sn *Snapshot) DecimalFields() []string { return sn.index.program.decimalFields }
+
 // ResultFinder returns a function that looks up the reduce result for the ID of a hit. The result
 // is an object with all fields of the entry; it points into a page and is valid until Close. The
 // function is not safe for concurrent use, and its error is a *reduce.CorruptError.

@@ -126,6 +126,8 @@ type program struct {
 	outputRefs           *outputRefPattern // nil if there are no reference documents
 	readsCompareExchange bool              // the maps read compare-exchange values
 
+	decimalFields []string // the fields that a C# map casts to decimal
+
 	dropEmptyEntries bool   // entries without any field are not indexed
 	outputCollection string // the collection that reduce results are written to; empty for none
 

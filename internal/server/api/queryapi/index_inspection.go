@@ -35,7 +35,31 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 // requestedIndexes returns the indexes in the "name" parameters, or all indexes if the request
 // names none.
 func requestedIndexes(r *web.Request) ([]index.ListedIndex, error) {
-	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
+	list, err := r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
+	return list, inspectionError(r, err)
+}
+
+// inspectionError avoids status 404 for the official clients, which discard the body of such a
+// response, and so could not report which index is missing.
+func inspectionError(r *web.Request, err error) error {
+	if r.FromOfficialClient() {
+		return dbdef.MapMissingIndex(err)
+	}
+	return err
+}
+
+// distinctCollections returns one item for each collection. An index has two positions in a
+// collection that its maps both read and load documents from; the earlier position counts.
+func distinctCollections(all []index.CollectionProgress) (list []index.CollectionProgress) {
+	for _, c := range all {
+		i := slices.IndexFunc(list, func(other index.CollectionProgress) bool { return other.Name == c.Name })
+		if i < 0 {
+			list = append(list, c)
+		} else if c.DocumentLag+c.TombstoneLag > list[i].DocumentLag+list[i].TombstoneLag {
+			list[i] = c
+		}
+	}
+	return list
 }
 
 // getIndexStats returns the statistics of the requested indexes, or of all indexes by default.
@@ -85,7 +109,7 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.Str(`,"ReducedPerSecondRate":0`)
 	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.MaxEntriesPerDocument)
 	r.Str(`,"Collections":{`)
-	for i, c := range s.Collections {
+	for i, c := range distinctCollections(s.Collections) {
 		if i > 0 {
 			r.Str(`,`)
 		}
@@ -192,7 +216,7 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 	}
 	idx, err := r.DB.Indexes().Index(name)
 	if err != nil {
-		return err
+		return inspectionError(r, err)
 	}
 	snapshot, err := idx.OpenSnapshot()
 	if err != nil {

@@ -14,7 +14,7 @@ func (h *handler) indexRoutes() []web.Route {
 	names := openapi.Param{"name", "string[]", "index names (default: all)"}
 	clusterWide := openapi.Param{"clusterWide", "bool", "accepted and ignored: the change always applies to all nodes"}
 	putBodies := []string{"{Indexes: IndexDefinition[]}"}
-	putResponses := []string{"201 {Results: {Index: string, RaftCommandIndex: int}[]}"}
+	putResponses := []string{"201 {Results: {Index: string, RaftCommandIndex: int}[], Warnings?: string[]}"}
 	return web.InGroup("Indexes", []web.Route{
 		{
 			Method: "PUT", Path: "/databases/{db}/indexes", Permission: access.WriteDatabase,
@@ -122,7 +122,7 @@ func (h *handler) indexRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/indexes/status", Permission: access.ReadDatabase,
 			Handler:   h.getIndexStatus,
 			Summary:   "Returns the status of all indexes.",
-			Responses: []string{`200 {Status: 'Running' | 'Paused', Indexes: {Name: string, Status: 'Running' | 'Paused' | 'Disabled'}[]}`},
+			Responses: []string{`200 {Status: 'Running' | 'Paused', Indexes: {Name: string, Status: 'Running' | 'Paused' | 'Disabled' | 'Pending'}[]}`},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/indexes/stats", Permission: access.ReadDatabase,

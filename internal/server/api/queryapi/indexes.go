@@ -2,6 +2,7 @@ package queryapi
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -33,7 +34,13 @@ func (h *handler) putIndexes(r *web.Request) error {
 		r.IntField(`,"RaftCommandIndex":`, int64(raftIndex))
 		r.Str(`}`)
 	}
-	r.Str(`]}`)
+	r.Str(`]`)
+	isRolling := func(d *index.Definition) bool { return d.DeploymentMode == index.DeployRolling }
+	if st := h.env.Server.Cluster().State(); len(st.Nodes) > 1 && st.ClusterVersion() < state.DurabilityVersion &&
+		slices.ContainsFunc(list, isRolling) {
+		r.Warnings([]string{"all nodes build the index at once: for rolling deployment, run 'rookery cluster upgrade'"})
+	}
+	r.Str(`}`)
 	return nil
 }
 

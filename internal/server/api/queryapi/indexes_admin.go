@@ -2,6 +2,7 @@ package queryapi
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -35,6 +36,9 @@ func (h *handler) postIndexPriority(r *web.Request) error {
 		return err
 	}
 	return h.changeDefinitions(r, request.IndexNames, func(d *index.Definition) { d.Priority = request.Priority }, func(a *index.AutoDefinition) error {
+		if !slices.Contains([]index.Priority{"", index.PriorityLow, index.PriorityNormal, index.PriorityHigh}, request.Priority) {
+			return &web.InvalidError{What: "property Priority", Value: string(request.Priority), Want: "Low, Normal or High"}
+		}
 		a.Priority = request.Priority
 		return nil
 	})
