@@ -131,3 +131,16 @@ func (d *Database) updateIndexHistory(at time.Time, put []property, remove []str
 	d.setObjectProperty(indexHistory, history)
 	return nil
 }
+
+// WithIndexHistory returns a copy of d whose index history is the result of convert, for display.
+// It returns d if there is no history.
+func (d *Database) WithIndexHistory(convert func(history []byte) []byte) *Database {
+	i := slices.IndexFunc(d.opaqueProperties, func(p property) bool { return p.name == indexHistory })
+	if i < 0 {
+		return d
+	}
+	next := *d
+	next.opaqueProperties = slices.Clone(d.opaqueProperties)
+	next.opaqueProperties[i].value = convert(d.opaqueProperties[i].value)
+	return &next
+}

@@ -143,3 +143,23 @@ func ClientDefinitionsJSON(object []byte) []byte {
 	}
 	return mustMarshal(byName)
 }
+
+// ClientHistoryJSON adds the properties that clients expect to each version in the index history of
+// a database record. A history that cannot be parsed is left unchanged.
+func ClientHistoryJSON(object []byte) []byte {
+	var byName map[string][]map[string]json.RawMessage
+	if json.Unmarshal(object, &byName) != nil {
+		return object
+	}
+	for _, versions := range byName {
+		for i, stored := range versions {
+			full := map[string]json.RawMessage{"Source": []byte(`"put"`), "RollingDeployment": []byte(`{}`)}
+			maps.Copy(full, stored)
+			if d, err := ParseDefinition(stored["Definition"]); err == nil {
+				full["Definition"] = d.ClientJSON()
+			}
+			versions[i] = full
+		}
+	}
+	return mustMarshal(byName)
+}

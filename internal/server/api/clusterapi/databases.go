@@ -107,6 +107,7 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 // writeDatabaseRecord writes the record of db as clients see it: the secrets of tasks and
 // connection strings are masked, and the index definitions have the form that clients expect.
 func writeDatabaseRecord(r *web.Response, db *state.Database) {
+	db = db.WithIndexHistory(index.ClientHistoryJSON)
 	indexes := db.Field("Indexes")
 	if indexes != nil {
 		indexes = index.ClientDefinitionsJSON(indexes)

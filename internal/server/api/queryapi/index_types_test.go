@@ -78,6 +78,8 @@ func TestIndexes_ResponsesForOfficialClients(t *testing.T) {
 	if record.Get(t, "IndexesHistory", "I", 0, "RollingDeployment", "A", "StartedAt") == nil {
 		t.Errorf("the history has no deployment: %s", record.Body)
 	}
+	record.WantField(t, "put", "IndexesHistory", "I", 0, "Source")
+	record.WantField(t, false, "IndexesHistory", "I", 0, "Definition", "Fields", "__all_fields", "Suggestions")
 	if stats := n.Want(http.StatusOK, "GET", db+"/indexes/stats", ""); strings.Count(stats.Body, `"Notes":`) != 1 {
 		t.Errorf("the statistics do not list the collection once: %s", stats.Body)
 	}
