@@ -87,9 +87,6 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 		b = strconv.AppendBool(b, index.Temporary)
 		b = strconv.AppendBool(b, page.KeepDuplicates)
 		b = strconv.AppendBool(b, page.ReturnIndexEntries)
-		if len(index.DecimalFields) > 0 {
-			b = strconv.AppendBool(b, page.QuoteDecimals)
-		}
 	}
 	h := fnv.New64a()
 	h.Write(b)

@@ -16,10 +16,10 @@ type Page struct {
 	FieldSource        FieldSource
 	ReturnIndexEntries bool // return the index entry of each match instead of its document
 	KeepDuplicates     bool // return every matching index entry of a document, not only the first
-	QuoteDecimals      bool // return stored decimals as strings, as the official clients expect
 	ForceDocuments     bool // return documents even from an index on counters or time series
 	// OfficialClient selects the form of rows that the official clients need: only the results of a
-	// select clause are marked as projections, and floating-point metadata has a decimal point.
+	// select clause are marked as projections, floating-point metadata has a decimal point, and
+	// stored decimals are strings.
 	OfficialClient bool
 }
 

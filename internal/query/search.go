@@ -23,7 +23,7 @@ type Index struct {
 	Stale     bool      // some document changes are not indexed yet
 	Fields    []string  // the fields that entries can have; nil if they can have any field
 
-	// DecimalFields lists the fields to which Page.QuoteDecimals applies.
+	// DecimalFields lists the stored fields that official clients get as strings.
 	DecimalFields []string
 
 	// IndexesExtensions is set for an index on counters or time series, which has many entries per

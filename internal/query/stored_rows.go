@@ -52,7 +52,7 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 
 // appendStored appends the value of a stored field.
 func (r *Result) appendStored(dst []byte, name string, v jsondoc.Value) []byte {
-	if r.page.QuoteDecimals && v.Kind() == jsondoc.Number && slices.Contains(r.db.Index.DecimalFields, name) {
+	if r.page.OfficialClient && v.Kind() == jsondoc.Number && slices.Contains(r.db.Index.DecimalFields, name) {
 		return append(v.AppendJSON(append(dst, '"')), '"')
 	}
 	return v.AppendJSON(dst)

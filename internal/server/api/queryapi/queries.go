@@ -107,7 +107,6 @@ func querySource(r *web.Request) executor.Source {
 func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
 	r.QueryText = req.Text
 	req.Page.OfficialClient = r.FromOfficialClient()
-	req.Page.QuoteDecimals = r.FromOfficialClient()
 	return env.Executor.Query(querySource(r), req)
 }
 
