@@ -14,12 +14,12 @@ import (
 func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
-	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
+	a.WantStatus(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
 	c.CatchUp(a)
 	var key struct{ ID, Key string }
-	created := a.Want(a.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","Name":"one","SecurityClearance":"ValidUser","Permissions":{"Shop":"Read"}}`)
+	created := a.WantStatus(a.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","Name":"one","SecurityClearance":"ValidUser","Permissions":{"Shop":"Read"}}`)
 	if err := json.Unmarshal([]byte(created), &key); err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
 	if err := load(); err != nil {
 		t.Errorf("the key is refused after the node that created it has stopped: %v", err)
 	}
-	b.Want(a.Admin, 204, "DELETE", "/admin/api-keys?id="+key.ID, "")
+	b.WantStatus(a.Admin, 204, "DELETE", "/admin/api-keys?id="+key.ID, "")
 	c.CatchUp(b)
 	if load() == nil {
 		t.Error("a revoked key is accepted")

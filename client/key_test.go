@@ -90,9 +90,9 @@ func (i *interceptor) open(t *testing.T, url, key string) (*client.Store, error)
 func (i *interceptor) newKey(t *testing.T) (key string, revoke func()) {
 	t.Helper()
 	var created struct{ ID, Key string }
-	body := i.node.Want(i.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
+	body := i.node.WantStatus(i.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
 	must(t, json.Unmarshal([]byte(body), &created))
-	return created.Key, func() { i.node.Want(i.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
+	return created.Key, func() { i.node.WantStatus(i.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
 }
 
 // openWithClock returns a store with a new API key, and a function that advances the clock by which
@@ -152,8 +152,8 @@ func overwriteUser(ctx context.Context, store *client.Store) error {
 func TestKey(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir(), "--Security.AllowedHosts=a;b", "--RunInMemory=true")
-	n.Want(n.Admin, 201, "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
-	n.Want(n.Admin, 201, "PUT", "/databases/shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
+	n.WantStatus(n.Admin, 201, "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
+	n.WantStatus(n.Admin, 201, "PUT", "/databases/shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
 	transport := &http.Transport{TLSClientConfig: n.TLS(nil), MaxIdleConnsPerHost: 16}
 	defer transport.CloseIdleConnections()
 	run := func(name string, test func(*testing.T, *interceptor)) {

@@ -126,7 +126,7 @@ func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err
 		if prev.Done() {
 			break
 		}
-		tx.Prepare()
+		tx.PreEncode()
 		puts.Await(prev.Done)
 	}
 	commit, err := tx.CommitAsync()

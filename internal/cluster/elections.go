@@ -58,15 +58,15 @@ type LeaderChange struct {
 // reasonTexts has a format string for each reason. The argument of each format names the previous
 // leader.
 var reasonTexts = map[raft.Reason]string{
-	raft.Reconnected:       "contact with %s is back, without an election",
-	raft.LeaderSilent:      "%s stopped responding",
-	raft.HandOver:          "%s handed over",
-	raft.ElectionRequested: "an operator requested an election while %s was the leader",
-	raft.DiskHangs:         "%s handed over because its disk does not respond",
-	raft.DiskFull:          "%s stepped down because its disk is full",
-	raft.LoopStalled:       "%s stalled, because its disk does not respond or it was paused",
-	raft.NoMajority:        "%s stepped down because it cannot reach a majority",
-	raft.NewerTerm:         "%s was replaced while it was out of contact",
+	raft.Reconnected:        "contact with %s is back, without an election",
+	raft.LeaderSilent:       "%s stopped responding",
+	raft.LeadershipTransfer: "%s handed over",
+	raft.ElectionRequested:  "an operator requested an election while %s was the leader",
+	raft.DiskStalled:        "%s handed over because its disk does not respond",
+	raft.DiskFull:           "%s stepped down because its disk is full",
+	raft.LoopStalled:        "%s stalled, because its disk does not respond or it was paused",
+	raft.NoMajority:         "%s stepped down because it cannot reach a majority",
+	raft.NewerTerm:          "%s was replaced while it was out of contact",
 }
 
 // String returns a sentence for the event log.

@@ -20,7 +20,7 @@ type batch struct {
 	// previousCommit is the previous batch's commit, if that was still being written when this
 	// batch started, and nil otherwise. The commands see its changes, so their outcomes are valid
 	// only if it becomes durable.
-	previousCommit *storage.Pending
+	previousCommit *storage.PendingCommit
 
 	touchedCollections []string         // the collections that the batch wrote to
 	events             []changes.Change // the change events of the commands, collected only while there are subscribers
@@ -37,7 +37,7 @@ type batch struct {
 //
 // After rollbackCountMax attempts, run commits each remaining command in its own transaction, and
 // returns a nil commit.
-func (b *batch) run() (*storage.Pending, error) {
+func (b *batch) run() (*storage.PendingCommit, error) {
 	for range rollbackCountMax {
 		commit, rolledBack, err := b.runOnce()
 		if err != nil && b.failNonDeletes(err) {
@@ -53,7 +53,7 @@ func (b *batch) run() (*storage.Pending, error) {
 // runOnce runs the commands that have not failed yet, and the commands that arrive while the
 // previous commit is being written. If a command fails after changing something, runOnce commits
 // nothing and reports rolledBack.
-func (b *batch) runOnce() (commit *storage.Pending, rolledBack bool, err error) {
+func (b *batch) runOnce() (commit *storage.PendingCommit, rolledBack bool, err error) {
 	b.events = b.events[:0]
 	tx, err := b.begin()
 	if err != nil {
@@ -100,13 +100,13 @@ func (b *batch) runCommand(tx *storage.WriteTx, p *pendingCommand) (mustRollBack
 	if p.err != nil {
 		return false
 	}
-	changesBefore := tx.Changes()
+	changesBefore := tx.ChangeCount()
 	p.tx = tx.ID()
 	eventCount := b.configureEventCollection()
 	if p.err = b.db.runPending(tx, p); p.err != nil {
 		b.events = b.events[:eventCount]
 	}
-	return p.err != nil && (tx.Changes() != changesBefore || isPanic(p.err)) && !mutation.Is(mutation.CommitRejected)
+	return p.err != nil && (tx.ChangeCount() != changesBefore || isPanic(p.err)) && !mutation.Is(mutation.CommitRejected)
 }
 
 // grow adds more commands to the batch, and returns false when the batch is complete. It takes the
@@ -125,7 +125,7 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 		if baseDone {
 			return false
 		}
-		tx.Prepare()
+		tx.PreEncode()
 		if !base.Done() {
 			<-q.wakeup
 		}

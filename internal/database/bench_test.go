@@ -56,7 +56,7 @@ func BenchmarkDo(b *testing.B) {
 			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "puts/s")
 			b.ReportMetric(float64(b.N)/commits, "puts/commit")
 			b.ReportMetric(float64(switches)/float64(b.N), "handovers/put")
-			b.ReportMetric(float64(s.CommitsAhead-before.CommitsAhead)/commits, "ahead/commit")
+			b.ReportMetric(float64(s.PipelinedCommits-before.PipelinedCommits)/commits, "ahead/commit")
 		})
 	}
 }

@@ -170,9 +170,9 @@ func (h *history) addStats(db *database.DB) {
 	s := db.Env().Stats()
 	h.stats.Journals.Recycled += s.Journals.Recycled
 	h.stats.Journals.Rotations += s.Journals.Rotations
-	h.stats.FilesGrown += s.FilesGrown
+	h.stats.FileGrowthCount += s.FileGrowthCount
 	h.stats.Syncs += s.Syncs
-	h.stats.CommitsAhead += s.CommitsAhead
+	h.stats.PipelinedCommits += s.PipelinedCommits
 }
 
 // allowedStates returns the valid states after a power cut at operation op. They include all
@@ -238,9 +238,9 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 		h := recordHistory(t, seed, commands)
 		coverage.recycled += int(h.stats.Journals.Recycled)
 		coverage.rotated += int(h.stats.Journals.Rotations)
-		coverage.grown += int(h.stats.FilesGrown)
+		coverage.grown += int(h.stats.FileGrowthCount)
 		coverage.headers += int(h.stats.Syncs)
-		coverage.pipelined += int(h.stats.CommitsAhead)
+		coverage.pipelined += int(h.stats.PipelinedCommits)
 		coverage.merged += h.mergedCommands
 		n := min(images-done, 1000)
 		h.checkCrashImages(t, seed, n, &coverage)

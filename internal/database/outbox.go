@@ -28,13 +28,13 @@ type outbox struct {
 
 // commitNotification holds the change events of one commit.
 type commitNotification struct {
-	commit *storage.Pending // nil if the commit is already durable
+	commit *storage.PendingCommit // nil if the commit is already durable
 	events []changes.Change
 }
 
 // put queues the events of a batch, and returns their sequence number for publish. commit is the
 // batch's commit, or nil if that is already durable. put returns 0 if there are no events.
-func (o *outbox) put(commit *storage.Pending, events []changes.Change) (seq uint64) {
+func (o *outbox) put(commit *storage.PendingCommit, events []changes.Change) (seq uint64) {
 	if len(events) == 0 {
 		return 0
 	}

@@ -79,8 +79,8 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b4") == "" {
 		t.Errorf("a reader sees a=%s after the commands completed, want the new version and all other documents", got)
 	}
-	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.CommitsAhead != 1 {
-		t.Errorf("%d commits, %d of them pipelined (begun before the previous one was durable); want 2 and 1", s.Commits-before.Commits, s.CommitsAhead)
+	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.PipelinedCommits != 1 {
+		t.Errorf("%d commits, %d of them pipelined (begun before the previous one was durable); want 2 and 1", s.Commits-before.Commits, s.PipelinedCommits)
 	}
 }
 

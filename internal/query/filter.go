@@ -15,7 +15,7 @@ type filter struct {
 	cond        rql.Condition // nil if there is only a filter_limit
 	scope       condition.Scope
 	programs    []*program // parallel to scriptTests, the parts of cond that JavaScript evaluates
-	scriptTests []*rql.Test
+	scriptTests []*rql.CallCondition
 	limit       int // maximum number of matches to scan
 }
 
@@ -28,7 +28,7 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	f := &filter{scope: condition.Scope{Alias: pl.alias, Params: pl.params.doc}, limit: pl.evalCount(limit, allRows)}
 	f.cond = pl.extractScriptTests(c, f)
 	scope := f.scope
-	scope.CompileCall = func(t *rql.Test) (condition.CallFunc, error) {
+	scope.CompileCall = func(t *rql.CallCondition) (condition.CallFunc, error) {
 		if !slices.Contains(f.scriptTests, t) {
 			f.addScriptTest(pl, t, pl.scriptExpression(t.Call))
 		}
@@ -43,14 +43,14 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	return f
 }
 
-func (f *filter) addScriptTest(pl *planner, t *rql.Test, expression string) {
+func (f *filter) addScriptTest(pl *planner, t *rql.CallCondition, expression string) {
 	f.scriptTests = append(f.scriptTests, t)
 	f.programs = append(f.programs, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
-// extractScriptTests returns c with an rql.Test in place of each JavaScript condition, and of each
-// comparison on the result of a declared function, such as total(o) > 5. Package condition can only
-// compare fields, so a script has to do the comparison. The tests are added to f.
+// extractScriptTests returns c with an rql.CallCondition in place of each JavaScript condition, and
+// of each comparison on the result of a declared function, such as total(o) > 5. Package condition
+// can only compare fields, so a script has to do the comparison. The tests are added to f.
 func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
@@ -61,13 +61,13 @@ func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition 
 		return &rql.Not{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
 	case *rql.Exact:
 		return &rql.Exact{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
-	case *rql.ScriptTest:
-		test := &rql.Test{Pos: c.Pos}
+	case *rql.ScriptCondition:
+		test := &rql.CallCondition{Pos: c.Pos}
 		f.scriptTests, f.programs = append(f.scriptTests, test), append(f.programs, pl.planScriptCondition(&c.Script))
 		return test
 	case *rql.Compare:
 		if call, ok := c.Left.(*rql.Call); ok && pl.findDeclaration(call) != nil {
-			test := &rql.Test{Pos: c.Pos, Call: call}
+			test := &rql.CallCondition{Pos: c.Pos, Call: call}
 			f.addScriptTest(pl, test, pl.scriptExpression(call)+" "+scriptOperators[c.Op]+" "+pl.scriptExpression(c.Right))
 			return test
 		}
@@ -91,7 +91,7 @@ var scriptOperators = [...]string{
 // row of r's projector.
 func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
-	scope.CompileCall = func(t *rql.Test) (condition.CallFunc, error) {
+	scope.CompileCall = func(t *rql.CallCondition) (condition.CallFunc, error) {
 		testProgram := f.programs[slices.Index(f.scriptTests, t)]
 		compiled, err := r.db.compile(testProgram)
 		return func(string, jsondoc.Doc) (bool, error) {

@@ -57,7 +57,7 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 
 // aggregateKind returns the kind of aggregate that v computes, or false if v is not a call of a
 // built-in aggregate function. A declared function hides a built-in one.
-func (pl *planner) aggregateKind(v rql.Selected) (index.FieldKind, bool) {
+func (pl *planner) aggregateKind(v rql.SelectExpr) (index.FieldKind, bool) {
 	c, ok := v.(*rql.Call)
 	if !ok || pl.findDeclaration(c) != nil {
 		return index.Plain, false
@@ -151,7 +151,7 @@ func (t *translator) checkFilterPath(p *rql.Path) {
 }
 
 // groupColumn returns the value and the default name of a column in a query with group by.
-func (t *translator) groupColumn(v rql.Selected) (value columnValue, name string) {
+func (t *translator) groupColumn(v rql.SelectExpr) (value columnValue, name string) {
 	switch v := v.(type) {
 	case *rql.Path:
 		if t.isLoaded(v) {

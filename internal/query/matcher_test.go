@@ -490,7 +490,8 @@ func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 			t.Errorf("%s: want %q at %s, got %v", c[0], c[1], position, err)
 		}
 	}
-	// These exceed rql.ScriptTestsMax, rql.DepthMax and rql.SubscriptionBytesMax, in that order.
+	// These exceed rql.ScriptConditionsMax, rql.DepthMax and rql.SubscriptionBytesMax, in that
+	// order.
 	for _, text := range []string{
 		"from Users where " + strings.Repeat("Done or ", 65) + "true", "from Users where " + strings.Repeat("(", 200),
 		"from Users" + strings.Repeat(" ", 256<<10),

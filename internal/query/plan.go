@@ -174,7 +174,7 @@ func (pl *planner) planStoreOrder(items []rql.OrderItem) rowOrder {
 	return orderIDAsc
 }
 
-func (pl *planner) isAlias(v rql.Selected) bool {
+func (pl *planner) isAlias(v rql.SelectExpr) bool {
 	path, ok := v.(*rql.Path)
 	return ok && pl.alias != "" && path.Text() == pl.alias
 }

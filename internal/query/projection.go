@@ -90,7 +90,7 @@ func (p *projector) moveTo(r *Result, row *Row) error {
 }
 
 // appendColumns appends the columns as JSON properties, each followed by a comma. A column without
-// a value is null, or is omitted if the request wants its fields FromIndex.
+// a value is null, or is omitted if the request's FieldSource is FromIndex.
 func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 	if sel.wantsCustomMetadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)

@@ -28,7 +28,7 @@ func hasSummaries(s *rql.Select) bool {
 	return false
 }
 
-func isSummary(v rql.Selected) bool {
+func isSummary(v rql.SelectExpr) bool {
 	switch v := v.(type) {
 	case *rql.Facet:
 		return true

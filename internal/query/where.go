@@ -70,7 +70,7 @@ func (t *translator) translateAdvancedCondition(c rql.Condition) inverted.Query 
 		return t.translateSpatial(c)
 	case *rql.MoreLikeThis:
 		return t.translateMoreLikeThis(c)
-	case *rql.Test:
+	case *rql.CallCondition:
 		t.rejectDeclaredFunction(c.Call)
 	default:
 		name, _, _ := strings.Cut(rql.FormatCondition(c), "(")

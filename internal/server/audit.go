@@ -36,7 +36,7 @@ func (s *Server) AuditLog() *audit.Log { return s.audit }
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{
-		FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.Retention, KeepBytes: c.RetainedBytesMax, Now: s.now, Logger: s.log,
+		FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), Retention: c.Retention, RetainedBytesMax: c.RetainedBytesMax, Now: s.now, Logger: s.log,
 	}
 	if c.Dir != "" {
 		options.FS, options.Dir = o.FS, filepath.ToSlash(c.Dir)

@@ -89,7 +89,7 @@ func (s *Server) tryAllocate(file string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Allocate(0, replica.InitialBytes), f.Close(), s.fs.Remove(file))
+	return errors.Join(f.Allocate(0, replica.FreeDiskBytesMin), f.Close(), s.fs.Remove(file))
 }
 
 // hasEnabledReplica reports whether the named database is enabled and has a replica on the node
@@ -168,7 +168,7 @@ func (s *Server) awaitRemovalOnPeers(ctx context.Context, deleted []state.Outcom
 		}
 		slices.Sort(pending)
 		pending = slices.Compact(pending)
-		unreachable := s.membership.Unreachable(ctx)
+		unreachable := s.membership.UnreachableNodes(ctx)
 		if !slices.ContainsFunc(pending, func(tag string) bool { return !unreachable[tag] }) {
 			return pending
 		}

@@ -15,7 +15,7 @@ import (
 func (r *localReplica) update(s *Server, st *state.State, record *state.Database) {
 	oldCodeEtag := r.codeEtag.Swap(st.CodeEtag) // CodeEtag changes with the server-wide analyzers and sorters
 	upgraded := r.clusterVersion.Swap(int64(st.ClusterVersion())) != int64(st.ClusterVersion())
-	if old := r.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
+	if old := r.SwapLatestRecord(record); upgraded || old == nil || old.Etag != record.Etag ||
 		old.SubscriptionsEtag != record.SubscriptionsEtag || oldCodeEtag != st.CodeEtag {
 		r.applyRecordIfSettled(s)
 	}
@@ -57,7 +57,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	}
 	r.configMu.Lock()
 	defer r.configMu.Unlock()
-	record, store := r.Latest(), r.DB.Store()
+	record, store := r.LatestRecord(), r.DB.Store()
 	store.SetStoresOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// An invalid property is only logged. The cluster stores records without validating them (see
 	// package dbrecord), so such a property may have been stored by another version of the server,

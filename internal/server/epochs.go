@@ -22,13 +22,13 @@ import (
 func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.supportsClusterVersion(state.DurabilityVersion) },
-		IsNew:   !r.existed,
+		IsNew:   !r.existedOnNode,
 		Rand:    s.newRand(),
 
 		MayBeRestored: !r.marker.wasClean,
 		ConsumedEtag:  r.consumedEtag.Load,
 		HasUnverifiableReaders: func() bool {
-			return slices.ContainsFunc(r.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
+			return slices.ContainsFunc(r.LatestRecord().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
 		},
 	}
 }

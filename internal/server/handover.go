@@ -74,7 +74,7 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	poll := time.NewTicker(handoverPollInterval)
 	defer poll.Stop()
 	for r.isLeaving(s) {
-		record := r.Latest()
+		record := r.LatestRecord()
 		links.SetMembers(s.peerReplicas(record, record.Topology.Members))
 		if slices.ContainsFunc(links.States(), func(l replication.LinkState) bool { return l.CaughtUpTo >= lastEtag }) {
 			return nil
@@ -125,7 +125,7 @@ func (s *Server) peerReplicas(record *state.Database, tags []string) (members []
 // If the node gets a replica of the database again, that replica must start empty: the old files
 // would resurrect documents that were deleted in the meantime.
 func (s *Server) moveReplicaAside(name string) error {
-	from, to := s.layout.database(name), path.Join(s.layout.former(), s.now().UTC().Format(formerDirLayout))
+	from, to := s.layout.database(name), path.Join(s.layout.former(), s.now().UTC().Format(formerDirTimeLayout))
 	if _, err := s.fs.Stat(from); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -36,7 +36,7 @@ func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	tag := s.NodeTag()
-	peers := slices.DeleteFunc(replica.ConfirmingNodes(&r.Latest().Topology), func(t string) bool { return t == tag })
+	peers := slices.DeleteFunc(replica.ConfirmingNodes(&r.LatestRecord().Topology), func(t string) bool { return t == tag })
 	if r.initialSync.wait(ctx, peers) {
 		return tag, nil
 	}
@@ -50,11 +50,11 @@ func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 // initialSync tracks whether a replica has caught up with a majority of its group since it was
 // opened. The zero value is ready for use.
 type initialSync struct {
-	mu       sync.Mutex
-	sources  []string      // tags of the nodes that have sent all of their changes
-	added    chan struct{} // closed when sources grows; nil if no caller is waiting
-	done     bool          // stays true when the group changes later
-	timedOut bool          // a caller has timed out, so later callers do not wait
+	mu          sync.Mutex
+	sources     []string      // tags of the nodes that have sent all of their changes
+	sourceAdded chan struct{} // closed when sources grows; nil if no caller is waiting
+	done        bool          // stays true when the group changes later
+	timedOut    bool          // a caller has timed out, so later callers do not wait
 }
 
 // add records that the replica has received all of the given node's changes as of the time it
@@ -66,9 +66,9 @@ func (s *initialSync) add(tag string) {
 		return
 	}
 	s.sources = append(s.sources, tag)
-	if s.added != nil {
-		close(s.added)
-		s.added = nil
+	if s.sourceAdded != nil {
+		close(s.sourceAdded)
+		s.sourceAdded = nil
 	}
 }
 
@@ -110,8 +110,8 @@ func (s *initialSync) check(peers []string) (done bool, added <-chan struct{}) {
 	if s.done || s.timedOut {
 		return s.done, nil
 	}
-	if s.added == nil {
-		s.added = make(chan struct{})
+	if s.sourceAdded == nil {
+		s.sourceAdded = make(chan struct{})
 	}
-	return false, s.added
+	return false, s.sourceAdded
 }

@@ -26,8 +26,8 @@ import (
 func keyringOptions(c config.Config, dataFS, masterKeyFS vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
 	dirs := layout{root: c.DataDir}
 	o := keyring.Options{
-		FS: dataFS, Databases: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
-		Others: []keyring.Database{security.ClusterKey(c.DataDir)},
+		FS: dataFS, DatabasesDir: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
+		ExtraKeys: []keyring.Database{security.ClusterKey(c.DataDir)},
 		Master: keyring.MasterSource{
 			Path: dirs.masterKey(), CreateIfMissing: true,
 			Program: c.Encryption.MasterKeyProgram, Arguments: c.Encryption.MasterKeyArguments, Timeout: c.Encryption.MasterKeyTimeout,
@@ -79,7 +79,7 @@ func (s *Server) checkEncryption(ctx context.Context, name string, record json.R
 	if err := s.checkKeyTransport(ctx); err != nil {
 		return false, &EncryptionRefusedError{Name: name, Cause: err}
 	}
-	if err := s.keys.Ready(ctx); err != nil {
+	if err := s.keys.EnsureMasterKey(ctx); err != nil {
 		return false, &EncryptionRefusedError{Name: name, Cause: err}
 	}
 	return true, nil

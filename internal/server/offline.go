@@ -17,12 +17,12 @@ import (
 // next localReplica reopens the database. The work is canceled if the desired state of the database
 // changes, for example because the database is deleted.
 type offlineWork struct {
-	name    string
-	busyErr error // the error that Server.Database returns while the work runs
-	run     func(ctx context.Context, o database.Options) error
-	cancel  context.CancelFunc
-	done    chan error // receives the result once; capacity 1
-	matched bool       // whether the database was found; used only by the reconcile loop
+	name          string
+	busyErr       error // the error that Server.Database returns while the work runs
+	run           func(ctx context.Context, o database.Options) error
+	cancel        context.CancelFunc
+	done          chan error // receives the result once; capacity 1
+	databaseFound bool       // whether the database was found; used only by the reconcile loop
 }
 
 // runOffline closes the named database on this node, calls run on it, and returns the error of run

@@ -16,9 +16,9 @@ import (
 // has missed the deletions made in the meantime, and would resurrect the deleted documents. The
 // files are therefore moved to a separate directory, and the node gets new replicas.
 
-// formerDirLayout is the time layout for the subdirectories of DataDir/Former, each of which is
+// formerDirTimeLayout is the time layout for the subdirectories of DataDir/Former, each of which is
 // named after the time when its files were moved there.
-const formerDirLayout = "2006-01-02T15-04-05.000"
+const formerDirTimeLayout = "2006-01-02T15-04-05.000"
 
 // movePreJoinDataAside closes all databases and moves their files aside, if they date from before
 // this node joined its cluster. It closes the databases by applying an empty cluster state, which
@@ -64,7 +64,7 @@ func (s *Server) moveAllDatabasesAside() error {
 	if len(names) == 0 {
 		return nil
 	}
-	to := path.Join(s.layout.former(), s.now().UTC().Format(formerDirLayout))
+	to := path.Join(s.layout.former(), s.now().UTC().Format(formerDirTimeLayout))
 	if err := s.fs.MkdirAll(to); err != nil {
 		return fmt.Errorf("move databases aside: %w", err)
 	}

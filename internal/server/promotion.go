@@ -64,7 +64,7 @@ func (p *catchUpProgress) status(now time.Time) gossip.CatchUp {
 // runCatchUpChecks periodically runs checkCaughtUp for each promotable and rehab on this node,
 // until ctx ends.
 func (s *Server) runCatchUpChecks(ctx context.Context) {
-	tick := time.NewTicker(s.config.Cluster.Observer.CheckEvery)
+	tick := time.NewTicker(s.config.Cluster.Observer.CatchUpCheckInterval)
 	defer tick.Stop()
 	for {
 		m := s.replicas.Load()
@@ -94,7 +94,7 @@ func (s *Server) runCatchUpChecks(ctx context.Context) {
 
 // isCatchingUp reports whether the replica is waiting for the observer to promote it.
 func (r *localReplica) isCatchingUp(s *Server) bool {
-	record, tag := r.Latest(), s.NodeTag()
+	record, tag := r.LatestRecord(), s.NodeTag()
 	return s.cluster.State().ClusterVersion() >= state.ObserverVersion && record.Deletion == state.NotDeleting && !record.Disabled &&
 		(slices.Contains(record.Topology.Promotables, tag) || slices.Contains(record.Topology.Rehabs, tag))
 }
@@ -102,7 +102,7 @@ func (r *localReplica) isCatchingUp(s *Server) bool {
 // checkCaughtUp makes one attempt to reach the current position of the mentor, and records how far
 // the replica got.
 func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
-	record, start := r.Latest(), s.now()
+	record, start := r.LatestRecord(), s.now()
 	ctx, cancel := context.WithTimeout(ctx, catchUpLagMax)
 	defer cancel()
 	p := catchUpProgress{databaseID: record.ID, topologyStamp: record.Topology.Stamp.Index}
@@ -224,7 +224,7 @@ func (r *localReplica) promoteWithoutObserver(s *Server, sender replication.Memb
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return
 	}
-	record, tag := r.Latest(), s.NodeTag()
+	record, tag := r.LatestRecord(), s.NodeTag()
 	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, sender.Tag) ||
 		!r.promoting.CompareAndSwap(false, true) {
 		return

@@ -77,7 +77,7 @@ func (s *Server) advanceIndex(index uint64) {
 // describes them, while the databases that are no longer needed are closed in the background.
 //
 // The empty replicaMap that Open publishes has a nil byName. That identifies the first call, whose
-// replicas were already on this node when the server started (see localReplica.existed).
+// replicas were already on this node when the server started (see localReplica.existedOnNode).
 func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineWork) {
 	prev := s.replicas.Load()
 	next := &replicaMap{index: st.Index, byName: make(map[string]*localReplica, len(prev.byName)), superseded: make(chan struct{})}
@@ -90,7 +90,7 @@ func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineW
 		key := state.Key(record.Name)
 		r, isNew := nextReplica(record, cmp.Or(prev.byName[key], prev.dropped[key]), work)
 		if isNew {
-			r.existed = prev.byName == nil
+			r.existedOnNode = prev.byName == nil
 			started = append(started, r)
 		} else {
 			r.update(s, st, record)
@@ -104,7 +104,7 @@ func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineW
 	for _, r := range started {
 		s.replicaWork.Go(func() { r.run(ctx, s) })
 	}
-	if work != nil && !work.matched {
+	if work != nil && !work.databaseFound {
 		work.done <- &state.DatabaseMissingError{Name: work.name}
 	}
 }
@@ -139,7 +139,7 @@ func (s *Server) closeDropped(prev, next *replicaMap) {
 // returns a localReplica that runs it, or sends an error to work.done.
 func nextReplica(record *state.Database, r *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
 	if work != nil && state.Key(work.name) == state.Key(record.Name) {
-		work.matched = true
+		work.databaseFound = true
 		err := work.check(record, r)
 		if err == nil {
 			return newOfflineReplica(record, r, work), true

@@ -72,11 +72,11 @@ type localReplica struct {
 	// when the database was opened; see loadConsumedEtag.
 	consumedEtag atomic.Int64
 
-	// existed is true if the replica was on this node when the server started, or an earlier
+	// existedOnNode is true if the replica was on this node when the server started, or an earlier
 	// localReplica has opened it. Otherwise the replica is new, and its files cannot have been
 	// rolled back; see epochOptions.
-	existed bool
-	marker  shutdownMarker
+	existedOnNode bool
+	marker        shutdownMarker
 
 	unreadable bool // the replica could not be opened to hand over its writes
 
@@ -111,7 +111,7 @@ func newLocalReplica(record *state.Database, prev *localReplica) *localReplica {
 		ended:   make(chan struct{}),
 		closed:  make(chan struct{}),
 	}
-	r.SwapLatest(record)
+	r.SwapLatestRecord(record)
 	return r
 }
 
@@ -187,7 +187,7 @@ func (r *localReplica) closePrevious(s *Server) {
 	}
 	<-r.prev.ended
 	r.prev.closeDatabase(s)
-	r.existed = r.prev.Record.ID == r.Record.ID && (r.prev.existed || r.prev.DB != nil)
+	r.existedOnNode = r.prev.Record.ID == r.Record.ID && (r.prev.existedOnNode || r.prev.DB != nil)
 	r.prev = nil // let the garbage collector free the chain of predecessors
 }
 
@@ -316,7 +316,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 	return database.Options{
 		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(),
 		DatabaseID: record.ReplicaID(node), GroupID: record.ID,
-		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.profile.BatchBytesMax),
+		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.memoryProfile.BatchBytesMax),
 		Values: executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
@@ -326,11 +326,11 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 			SyncEvery:             c.Storage.SyncInterval,
 			SlowIOAfter:           c.Storage.SlowIOThreshold,
 			NoMmap:                c.Storage.NoMmap,
-			FlushAboveBytes:       s.profile.FlushAboveBytes,
-			MaxUnflushedBytes:     s.profile.MaxUnflushedBytes,
-			PoolBytesMax:          s.profile.PoolBytesMax,
-			TxPageBytesMax:        s.profile.TxPageBytesMax,
-			RenewSnapshotBytes:    s.profile.RenewSnapshotBytes,
+			FlushAboveBytes:       s.memoryProfile.FlushAboveBytes,
+			MaxUnflushedBytes:     s.memoryProfile.MaxUnflushedBytes,
+			PoolBytesMax:          s.memoryProfile.PoolBytesMax,
+			TxPageBytesMax:        s.memoryProfile.TxPageBytesMax,
+			RenewSnapshotBytes:    s.memoryProfile.RenewSnapshotBytes,
 			IgnoreInvalidJournal:  c.Storage.IgnoreInvalidJournal,
 			ReaderJournalBytesMax: c.Storage.RetainedBytesMax,
 			BackupJournalBytesMax: s.config.Backup.BackupJournalBytesMax,
@@ -355,7 +355,7 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 		// The condition excludes one kind of hard delete: the observer has removed the replica
 		// (leaving.Replaced), and its files could not be read for the handover. Only an operator
 		// may discard writes that were not handed over, so such files are moved aside instead.
-		err = s.erase(r.Record.Name)
+		err = s.removeDatabaseDir(r.Record.Name)
 	case r.isLeaving(s):
 		err = s.moveReplicaAside(r.Record.Name)
 	}

@@ -68,7 +68,7 @@ func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
 func (s *Server) awaitSettled(ctx context.Context, name string) (*localReplica, error) {
 	r, ok := s.replicas.Load().find(name)
 	if !ok {
-		return nil, s.missingError(name)
+		return nil, s.missingDatabaseError(name)
 	}
 	if r.Record.Deletion != state.NotDeleting {
 		// Deleting this replica may take long, so refer the caller to the other replicas at once.
@@ -89,8 +89,8 @@ func (s *Server) awaitSettled(ctx context.Context, name string) (*localReplica, 
 	}
 }
 
-// missingError returns the error for a database that is not in the replicaMap.
-func (s *Server) missingError(name string) error {
+// missingDatabaseError returns the error for a database that is not in the replicaMap.
+func (s *Server) missingDatabaseError(name string) error {
 	select {
 	case <-s.closing:
 		return &replica.ServerClosedError{}
@@ -128,11 +128,11 @@ func (s *Server) Databases() []DatabaseStatus {
 	return list
 }
 
-// elsewhereError returns a *replica.ElsewhereError if the named database exists, but this node is
+// elsewhereError returns a *replica.NotHostedError if the named database exists, but this node is
 // not in its topology. Otherwise it returns nil.
 func (s *Server) elsewhereError(name string) error {
 	if d, ok := s.cluster.State().Database(name); ok && !d.Topology.Has(s.NodeTag()) {
-		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
+		return &replica.NotHostedError{Name: d.Name, Nodes: d.Topology.Members}
 	}
 	return nil
 }

@@ -93,7 +93,7 @@ func (r *localReplica) updateLinks(s *Server, record *state.Database) {
 // mentoring returns which node should bring the replica on the node with the given tag up to date,
 // according to this node's view of the cluster. It returns the zero value for a member.
 func (r *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
-	record := r.Latest()
+	record := r.LatestRecord()
 	if slices.Contains(record.Topology.Members, tag) {
 		return replication.Mentoring{}
 	}

@@ -39,11 +39,11 @@ func (s *Server) openSecurity(ctx context.Context, o Options, peers *security.Pe
 		return nil
 	}
 	s.security, err = security.Open(ctx, security.Options{
-		Config: s.config, FS: s.fs, Disk: o.FS, Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
+		Config: s.config, FS: s.fs, HostFS: o.FS, Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
 	})
 	if err == nil {
 		s.loops.Go(func() { s.security.Run(ctx) })
-		s.loops.Go(func() { s.security.RunKeyUse(ctx) })
+		s.loops.Go(func() { s.security.RunKeyUsePublisher(ctx) })
 	}
 	return err
 }

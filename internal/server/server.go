@@ -97,10 +97,10 @@ type Server struct {
 	startedAt time.Time
 	layout    layout
 	// cache sizes and limits for the machine's memory
-	profile  memory.Profile
-	sizes    Sizes
-	requests atomic.Uint64 // number of completed requests
-	events   *eventlog.Log
+	memoryProfile memory.Profile
+	sizes         Sizes
+	requests      atomic.Uint64 // number of completed requests
+	events        *eventlog.Log
 
 	lock       io.Closer // lock on the data directory
 	operations *operation.Registry
@@ -161,7 +161,7 @@ type Server struct {
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
-		layout: layout{root: o.Config.DataDir}, profile: memoryProfile(o), sizes: o.Sizes,
+		layout: layout{root: o.Config.DataDir}, memoryProfile: memoryProfile(o), sizes: o.Sizes,
 		loadSlots:       make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineRequests: make(chan *offlineWork), reconcileWakeup: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
@@ -227,7 +227,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	}
 	s.newServices(o)
 	s.backups.RemoveTempFiles()
-	s.membership.Announce(o.URL, "")
+	s.membership.AnnounceAddresses(o.URL, "")
 	// If there are database files from before this node joined its cluster, no database may be
 	// opened yet: the reconcile loop first moves those files aside.
 	if !s.cluster.HasPreJoinDatabases() {
@@ -242,7 +242,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.clusterTx.RunApplier,
 		s.membership.RunDrain,
 		s.membership.RunObserver,
-		s.membership.RunComparison,
+		s.membership.RunNodeComparison,
 		s.backups.RunWatcher,
 		s.monitor.RunHealthReports,
 		s.monitor.RunDiskProbe,
@@ -357,8 +357,8 @@ func (s *Server) withOperationTimeout(ctx context.Context) (context.Context, con
 	return context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 }
 
-// erase durably removes the directory of a database.
-func (s *Server) erase(name string) error {
+// removeDatabaseDir durably removes the directory of a database.
+func (s *Server) removeDatabaseDir(name string) error {
 	dir := s.layout.database(name)
 	if err := s.fs.RemoveAll(dir); err != nil {
 		return fmt.Errorf("erase %s: %w", dir, err)
@@ -376,8 +376,8 @@ func memoryProfile(o Options) memory.Profile {
 		limit = o.Machine.Limit()
 	}
 	p := memory.NewProfile(limit.Bytes)
-	if o.Config.Memory.LowBytes > 0 {
-		p.LowBytes = o.Config.Memory.LowBytes
+	if o.Config.Memory.LowThresholdBytes > 0 {
+		p.LowBytes = o.Config.Memory.LowThresholdBytes
 	}
 	return p
 }

@@ -50,8 +50,8 @@ func (s *Server) newServices(o Options) {
 	// target must not count as a disk stall of the node. Targets therefore use o.FS instead of
 	// s.fs.
 	targets := objstore.Options{
-		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.Programs,
-		Secrets: s, Connect: o.OpenTarget, Policy: s.config.Outgoing,
+		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.AllowedPrograms,
+		Secrets: s, Connect: o.OpenTarget, Policy: s.config.EgressPolicy,
 	}
 	s.taskConfig = taskconfig.New(taskconfig.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Targets: targets, Random: s.cryptoRand,
@@ -65,7 +65,7 @@ func (s *Server) newServices(o Options) {
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:   newReplicaSource(s, func(r *localReplica) *subscriptions.Replica { return r.subscriptions }),
 		TaskConfig: s.taskConfig,
-		Profile:    s.profile,
+		Profile:    s.memoryProfile,
 	})
 	s.membership = membership.New(membership.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
@@ -82,7 +82,7 @@ func (s *Server) newServices(o Options) {
 		DatabasesDir: s.layout.databases(),
 		Keyring:      s.keys,
 		PageMemory:   s.pageMemory,
-		Profile:      s.profile,
+		Profile:      s.memoryProfile,
 		Executor:     s.executor,
 		Operations:   s.operations,
 		Events:       s.events,
@@ -96,7 +96,7 @@ func (s *Server) newServices(o Options) {
 		Drivers:    o.Drivers,
 		Consumers:  o.Consumers,
 		Scripts:    s.scripts,
-		Profile:    s.profile,
+		Profile:    s.memoryProfile,
 		Events:     s.events,
 	})
 	s.monitor = monitor.New(monitor.Options{
@@ -106,7 +106,7 @@ func (s *Server) newServices(o Options) {
 		Events:       s.events,
 		Disk:         s.disk,
 		Machine:      o.Machine,
-		Profile:      s.profile,
+		Profile:      s.memoryProfile,
 		PageMemory:   s.pageMemory,
 		ReportAgeMax: s.membership.ObserverOptions().ReportAgeMax(),
 		Version:      s.version,

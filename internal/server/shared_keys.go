@@ -24,10 +24,10 @@ const keyService = "database key"
 
 // Message kinds of keyService.
 const (
-	keyRequest = iota + 1 // request: the database's ID and name, separated by a space
-	keyFound              // response: the key
-	keyNone               // response: the node has neither a key nor data
-	keyUnknown            // response: the node may have a key, but cannot send it now
+	keyRequest     = iota + 1 // request: the database's ID and name, separated by a space
+	keyFound                  // response: the key
+	keyNone                   // response: the node has neither a key nor data
+	keyUnavailable            // response: the node may have a key, but cannot send it now
 )
 
 // obtainSharedKey fetches the key of a database from another node and stores it. If all other
@@ -97,11 +97,11 @@ func (s *Server) requestKeyFromPeers(ctx context.Context, record *state.Database
 }
 
 // requestKeyFromNode requests the key from the node with the given tag, and returns the kind and
-// the body of its response. If the request fails, the kind is keyUnknown.
+// the body of its response. If the request fails, the kind is keyUnavailable.
 func (s *Server) requestKeyFromNode(ctx context.Context, tag string, record *state.Database) (kind byte, body []byte) {
 	conn, err := s.cluster.Dial(ctx, tag, keyService)
 	if err != nil {
-		return keyUnknown, nil
+		return keyUnavailable, nil
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -109,7 +109,7 @@ func (s *Server) requestKeyFromNode(ctx context.Context, tag string, record *sta
 		kind, body, err = conn.Receive()
 	}
 	if err != nil {
-		return keyUnknown, nil
+		return keyUnavailable, nil
 	}
 	return kind, body
 }
@@ -149,5 +149,5 @@ func (s *Server) keyForPeer(ctx context.Context, raftID uint64, databaseID, name
 			return keyNone, nil
 		}
 	}
-	return keyUnknown, nil
+	return keyUnavailable, nil
 }

@@ -47,7 +47,7 @@ func savedTasks(st *state.State, d *state.Database) []job.TaskStatus {
 // choice. During a network partition, several nodes may each consider themselves the first.
 func (r *localReplica) firstReachableMember(self string) string {
 	links := r.Links.States()
-	for _, tag := range r.Latest().Topology.Members {
+	for _, tag := range r.LatestRecord().Topology.Members {
 		isDown := slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && !l.Connected && l.Err != nil })
 		if tag == self || !isDown {
 			return tag
@@ -112,7 +112,7 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	// The preferred node of the task (Assignment.Mentor) must have a replica. Check that before
 	// proposing: a single node raises its cluster version to the one that a command needs even if
 	// the command is then rejected, and an invalid request should not have that effect.
-	if assignment := change.Assign; assignment != nil && assignment.Mentor != "" && !r.Latest().Topology.Has(assignment.Mentor) {
+	if assignment := change.Assign; assignment != nil && assignment.Mentor != "" && !r.LatestRecord().Topology.Has(assignment.Mentor) {
 		return cluster.Result{}, &state.NodeMissingError{Tag: assignment.Mentor, Database: r.Record.Name}
 	}
 	cmd := state.ChangeTask{

@@ -25,7 +25,7 @@ func writeQuorum(nodeConfig config.Config, record *state.Database, self string) 
 	topology := &record.Topology
 	tags := replica.ConfirmingNodes(topology)
 	size := len(tags)
-	if consistency.Majority {
+	if consistency.WaitForMajority {
 		tags = topology.Nodes()
 		for _, tag := range topology.Promotables {
 			if !isReplacement(topology, tag) {
@@ -38,7 +38,7 @@ func writeQuorum(nodeConfig config.Config, record *state.Database, self string) 
 		tags = slices.Delete(tags, i, i+1)
 		needed--
 	}
-	return replication.Quorum{Tags: tags, AcksNeeded: needed, WaitForMajority: consistency.Majority, Timeout: consistency.WriteTimeout}
+	return replication.Quorum{Tags: tags, AcksNeeded: needed, WaitForMajority: consistency.WaitForMajority, Timeout: consistency.WriteTimeout}
 }
 
 // isReplacement reports whether the replica on the node with the given tag is going to replace

@@ -18,7 +18,7 @@ import (
 )
 
 // putAsync is like put, but does not wait for the commit to be durable.
-func putAsync(t testing.TB, env *storage.Env, key, value string) *storage.Pending {
+func putAsync(t testing.TB, env *storage.Env, key, value string) *storage.PendingCommit {
 	t.Helper()
 	tx, err := env.Write()
 	must(t, err)
@@ -75,8 +75,8 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	if got, before := getLatest(t, env, "a"), get(t, old, "a"); got != "2" || before != "0" {
 		t.Errorf("a new reader sees %q and the old reader %q, want 2 and 0", got, before)
 	}
-	if s := env.Stats(); s.CommitsAhead != 1 {
-		t.Errorf("%d pipelined commits, want 1", s.CommitsAhead)
+	if s := env.Stats(); s.PipelinedCommits != 1 {
+		t.Errorf("%d pipelined commits, want 1", s.PipelinedCommits)
 	}
 }
 
@@ -279,8 +279,8 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 		}
 		return nil
 	}))
-	if s := env.Stats(); s.CommitsAhead < writers || s.Flushes < 3 {
-		t.Errorf("%d pipelined commits, %d flushes; want at least as many pipelined commits as writers, and 3 flushes", s.CommitsAhead, s.Flushes)
+	if s := env.Stats(); s.PipelinedCommits < writers || s.Flushes < 3 {
+		t.Errorf("%d pipelined commits, %d flushes; want at least as many pipelined commits as writers, and 3 flushes", s.PipelinedCommits, s.Flushes)
 	}
 }
 

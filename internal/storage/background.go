@@ -21,7 +21,7 @@ type background struct {
 	// flushCh requests a flush at full speed.
 	flushCh, syncCh, journalCh chan struct{}
 	flushDueCh                 chan struct{} // requests a paced (slowed) flush; see pace.go
-	hurryCh                    chan struct{} // interrupts the pause of a paced flush
+	skipPauseCh                chan struct{} // interrupts the pause of a paced flush
 
 	lastWarning atomic.Int64 // time of the last warnWillRetry message, in Unix nanoseconds
 }
@@ -30,14 +30,14 @@ type background struct {
 func (e *Env) startBackground() {
 	b := &e.background
 	b.flushCh, b.syncCh, b.journalCh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
-	b.flushDueCh, b.hurryCh = make(chan struct{}, 1), make(chan struct{}, 1)
+	b.flushDueCh, b.skipPauseCh = make(chan struct{}, 1), make(chan struct{}, 1)
 	if e.opts.ManualFlush || e.opts.ReadOnly {
 		return
 	}
 	b.quit = make(chan struct{})
 	b.wg.Go(e.runFlusher)
 	b.wg.Go(e.runSyncer)
-	b.wg.Go(e.runPreparer)
+	b.wg.Go(e.runJournalPreparer)
 }
 
 func (b *background) stop() {
@@ -138,8 +138,8 @@ func (e *Env) runSyncer() {
 	}
 }
 
-// runPreparer prepares the next journal file when notified.
-func (e *Env) runPreparer() {
+// runJournalPreparer prepares the next journal file when notified.
+func (e *Env) runJournalPreparer() {
 	for {
 		select {
 		case <-e.background.quit:
@@ -152,11 +152,11 @@ func (e *Env) runPreparer() {
 	}
 }
 
-// warnWillRetry logs a background error that will be retried, at most once per slowLogEvery. It
+// warnWillRetry logs a background error that will be retried, at most once per slowLogInterval. It
 // ignores a *FailedError, which Env.fail has already logged.
 func (e *Env) warnWillRetry(operation string, err error) {
 	now, last := e.opts.Now().UnixNano(), e.background.lastWarning.Load()
-	if _, ok := errors.AsType[*FailedError](err); ok || last != 0 && now-last < int64(slowLogEvery) {
+	if _, ok := errors.AsType[*FailedError](err); ok || last != 0 && now-last < int64(slowLogInterval) {
 		return
 	}
 	e.background.lastWarning.Store(now)

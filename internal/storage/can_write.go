@@ -13,7 +13,7 @@ func (e *Env) CanWrite() error {
 // denied to a commit, so that they are ready for the next commit. It returns the same errors as
 // CanWrite.
 func (e *Env) RetryAllocation() error {
-	if err := e.data.allocate(e.refusedPages.Load()); err != nil {
+	if err := e.data.allocate(e.failedAllocationPages.Load()); err != nil {
 		return e.failUnlessTransient(err)
 	}
 	if !e.journalSpaceLow.Load() {

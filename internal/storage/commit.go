@@ -31,7 +31,7 @@ func (tx *WriteTx) Commit() error {
 //
 // Only one commit is written at a time, so CommitAsync first waits for the commit that this
 // transaction builds on. It returns the same errors as Commit.
-func (tx *WriteTx) CommitAsync() (*Pending, error) {
+func (tx *WriteTx) CommitAsync() (*PendingCommit, error) {
 	invariant.Assert(tx.w != nil, "write transaction ended before Commit")
 	defer tx.Rollback() // no-op once the commit is pending
 	w := tx.w

@@ -76,7 +76,7 @@ type crashImage struct {
 
 // commitUntil makes pipelined commits until stop is closed.
 func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, digests *[]uint64, acked *atomic.Int64) error {
-	var prev *storage.Pending
+	var prev *storage.PendingCommit
 	for {
 		p, err := w.CommitAsync(env)
 		if err != nil {

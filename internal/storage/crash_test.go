@@ -37,7 +37,7 @@ func recordHistory(t *testing.T, seed uint64, commits int) *history {
 	w := storagetest.NewWorkload(seed)
 	h.digests = append(h.digests, w.Digest())
 	// The unconfirmed commit, if any. An empty commit leaves it nil, but still counts as a commit.
-	var pending *storage.Pending
+	var pending *storage.PendingCommit
 	confirm := func() {
 		if len(h.acked) < len(h.digests)-1 {
 			must(t, pending.Wait())
@@ -85,10 +85,10 @@ func (h *history) addStats(env *storage.Env) {
 	s := env.Stats()
 	h.stats.Journals.Recycled += s.Journals.Recycled
 	h.stats.Journals.Rotations += s.Journals.Rotations
-	h.stats.FilesGrown += s.FilesGrown
+	h.stats.FileGrowthCount += s.FileGrowthCount
 	h.stats.Syncs += s.Syncs
 	h.stats.Flushes += s.Flushes
-	h.stats.CommitsAhead += s.CommitsAhead
+	h.stats.PipelinedCommits += s.PipelinedCommits
 }
 
 // allowedDigests returns the states that recovery may find after a power cut at operation op: the
@@ -158,9 +158,9 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 func (c *crashCoverage) add(other *crashCoverage) {
 	c.Journals.Recycled += other.Journals.Recycled
 	c.Journals.Rotations += other.Journals.Rotations
-	c.FilesGrown += other.FilesGrown
+	c.FileGrowthCount += other.FileGrowthCount
 	c.Syncs += other.Syncs
-	c.CommitsAhead += other.CommitsAhead
+	c.PipelinedCommits += other.PipelinedCommits
 	c.depth = max(c.depth, other.depth)
 	c.inFlightKept += other.inFlightKept
 	c.inFlightLost += other.inFlightLost
@@ -173,8 +173,8 @@ func (c *crashCoverage) wantAllCovered(t *testing.T) {
 	t.Helper()
 	for name, n := range map[string]int{
 		"journal recycled": int(c.Journals.Recycled), "journal rotated": int(c.Journals.Rotations),
-		"pipelined commit": int(c.CommitsAhead),
-		"data file grown":  int(c.FilesGrown), "header written": int(c.Syncs), "root split": c.depth - 1,
+		"pipelined commit": int(c.PipelinedCommits),
+		"data file grown":  int(c.FileGrowthCount), "header written": int(c.Syncs), "root split": c.depth - 1,
 		"transaction in flight kept": c.inFlightKept, "transaction in flight lost": c.inFlightLost, "records replayed": c.replayed,
 		"power cut in recovery": c.crashedInRecovery, "recovery spilled pages": c.spilled,
 	} {

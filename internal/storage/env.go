@@ -31,14 +31,14 @@ type Env struct {
 	lastReplayedJournal uint64      // number of the last journal in which recovery found records
 
 	// writerMu is the writer lock. It is held from Write to CommitAsync or Rollback, and while a
-	// flush publishes its snapshot. The fields writing and committing describe the open write
-	// transaction and the pending commit; Env.Transactions reads them without the lock.
-	writerMu            sync.Mutex
-	log                 *journal.Log // until writable is set, only the holder of initMu may use it
-	writer              writer
-	writing, committing writeStatus
-	lastOwnerID         ownerID
-	closed              bool
+	// flush publishes its snapshot. The fields writeTxStatus and commitStatus describe the open
+	// write transaction and the pending commit; Env.Transactions reads them without the lock.
+	writerMu                    sync.Mutex
+	log                         *journal.Log // until writable is set, only the holder of initMu may use it
+	writer                      writer
+	writeTxStatus, commitStatus writeStatus
+	lastOwnerID                 ownerID
+	closed                      bool
 
 	filesClosed, unlocked atomic.Bool // the last steps of Close; see unlockIfUnused
 
@@ -54,8 +54,8 @@ type Env struct {
 
 	holds holdRegistry
 
-	refusedPages    atomic.Int64 // data file length, in pages, needed by the last commit that a full disk rejected
-	journalSpaceLow atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
+	failedAllocationPages atomic.Int64 // data file length, in pages, needed by the last commit that a full disk rejected
+	journalSpaceLow       atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
 
 	counts     counters
 	background background

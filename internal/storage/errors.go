@@ -53,10 +53,10 @@ func IsDiskFull(err error) bool {
 }
 
 // ReaderTooOldError reports that a write was refused because the page versions retained for old
-// readers (HeldBytes) exceed Options.MaxUnflushedBytes (BoundBytes). Writes succeed again once
+// readers (HeldBytes) exceed Options.MaxUnflushedBytes (LimitBytes). Writes succeed again once
 // these readers close.
 type ReaderTooOldError struct {
-	HeldBytes, BoundBytes int64
+	HeldBytes, LimitBytes int64
 	Age                   time.Duration // time since the oldest snapshot in use was superseded
 }
 
@@ -64,7 +64,7 @@ func (*ReaderTooOldError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ReaderTooOldError) Error() string {
 	return fmt.Sprintf("page versions of %d bytes are retained for a reader that is %v behind; the limit is %d bytes",
-		e.HeldBytes, e.Age, e.BoundBytes)
+		e.HeldBytes, e.Age, e.LimitBytes)
 }
 
 // ClosedError reports a call on an environment after Close.

@@ -77,7 +77,7 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 
 // pendingCommit is a commit to wait for, and the digest of the state after it.
 type pendingCommit struct {
-	commit *storage.Pending
+	commit *storage.PendingCommit
 	digest uint64
 }
 

@@ -177,8 +177,8 @@ func (e *Env) sync() error {
 		first++
 	}
 	err := e.holds.retire(first, upTo)
-	// Store this only after retiring. Once synced advances, catchUp no longer makes writers wait
-	// for this sync, and they need the retired journals for reuse.
+	// Store this only after retiring. Once synced advances, flushAndSyncIfBehind no longer makes
+	// writers wait for this sync, and they need the retired journals for reuse.
 	e.synced.Store(upTo)
 	e.counts.recordSync(e.opts.Now().Sub(started))
 	if err != nil {
@@ -193,13 +193,13 @@ func (e *Env) ThrottleCount() uint64 { return e.counts.throttles.Load() }
 
 // throttleWrite applies backpressure before a write transaction begins. If page versions exceed
 // their memory limit, it flushes them, and returns an error if that does not help. It also calls
-// catchUp, which flushes and syncs if the background goroutines have fallen far behind or the disk
-// is too full for another journal.
+// flushAndSyncIfBehind, which flushes and syncs if the background goroutines have fallen far behind
+// or the disk is too full for another journal.
 func (e *Env) throttleWrite() error {
 	if err := e.ensureWritable(); err != nil {
 		return err
 	}
-	if err := e.catchUp(); err != nil {
+	if err := e.flushAndSyncIfBehind(); err != nil {
 		return err
 	}
 	if e.pool.inUseBytes.Load() <= e.opts.MaxUnflushedBytes || e.Failed() != nil {
@@ -219,15 +219,15 @@ func (e *Env) throttleWrite() error {
 	if !found {
 		return nil // no reader is to blame: later commits use the memory
 	}
-	return &ReaderTooOldError{HeldBytes: inUseBytes, BoundBytes: e.opts.MaxUnflushedBytes, Age: age}
+	return &ReaderTooOldError{HeldBytes: inUseBytes, LimitBytes: e.opts.MaxUnflushedBytes, Age: age}
 }
 
-// catchUp flushes and syncs in the caller's goroutine once the unsynced log exceeds four times
-// SyncAboveBytes. Otherwise journals would pile up whenever commits are cheaper than syncs. It does
-// the same if there is no space for the next journal, because a sync frees journals for reuse. A
-// backlog caused by an old reader or a full disk is left as it is, and does not make the write
-// fail.
-func (e *Env) catchUp() error {
+// flushAndSyncIfBehind flushes and syncs in the caller's goroutine once the unsynced log exceeds
+// four times SyncAboveBytes. Otherwise journals would pile up whenever commits are cheaper than
+// syncs. It does the same if there is no space for the next journal, because a sync frees journals
+// for reuse. A backlog caused by an old reader or a full disk is left as it is, and does not make
+// the write fail.
+func (e *Env) flushAndSyncIfBehind() error {
 	snap := e.chain.current.Load()
 	if e.opts.ManualFlush || snap == nil || e.Failed() != nil ||
 		snap.journalOffset-e.synced.Load().journalOffset <= 4*e.opts.SyncAboveBytes && !e.journalSpaceLow.Load() {

@@ -48,13 +48,13 @@ type frameSource struct {
 	counts         *counters
 }
 
-// PagesHeldError reports that a transaction has reached its limit of pinned pages. It can continue
+// PinLimitError reports that a transaction has reached its limit of pinned pages. It can continue
 // to read after ReadTx.ReleasePages.
-type PagesHeldError struct{ Bytes int64 }
+type PinLimitError struct{ Bytes int64 }
 
-func (*PagesHeldError) Kind() fault.Kind { return fault.TooLarge }
+func (*PinLimitError) Kind() fault.Kind { return fault.TooLarge }
 
-func (e *PagesHeldError) Error() string {
+func (e *PinLimitError) Error() string {
 	return fmt.Sprintf("transaction holds %d bytes of pages, which is the limit", e.Bytes)
 }
 
@@ -152,7 +152,7 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
 	if pinned := f.bytes - f.unpinnedBytes; pinned+int64(n) > f.source.pinnedBytesMax {
-		return nil, &PagesHeldError{Bytes: pinned}
+		return nil, &PinLimitError{Bytes: pinned}
 	}
 	f.evict(f.source.cachedBytesMax - int64(n))
 	return f.source.memory.alloc(n)

@@ -82,7 +82,7 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 		for ok := cursor.First(); ok; ok = cursor.Next() {
 			values = append(values, cursor.Value())
 		}
-		var limitErr *storage.PagesHeldError
+		var limitErr *storage.PinLimitError
 		if err := cursor.Err(); !errors.As(err, &limitErr) {
 			return fmt.Errorf("got %w after %d values, want *PagesHeldError", err, len(values))
 		}

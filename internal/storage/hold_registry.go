@@ -24,19 +24,19 @@ type holdRegistry struct {
 
 	// mu guards the fields below. It is held while journals are retired, and is acquired after all
 	// other Env locks.
-	mu           sync.Mutex
-	log          *journal.Log
-	active       []*LogHold
-	exportStarts []exportStart // start points of past exports, oldest first
-	firstNeeded  uint64        // the first journal that recovery may read
-	hasRetained  bool          // journals before firstNeeded may still exist because of a hold
-	closed       bool
+	mu                 sync.Mutex
+	log                *journal.Log
+	active             []*LogHold
+	exportStarts       []exportStart // start points of past exports, oldest first
+	firstNeededJournal uint64        // the first journal that recovery may read
+	hasRetained        bool          // journals before firstNeededJournal may still exist because of a hold
+	closed             bool
 }
 
 // load reads the holds file after recovery has reached transaction last. It removes the file if it
 // does not belong to the recovered history, as when recovery has dropped commits (lostCommits).
 func (h *holdRegistry) load(last TxID, firstNeeded uint64, lostCommits bool) error {
-	h.firstNeeded = firstNeeded
+	h.firstNeededJournal = firstNeeded
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
 	if errors.Is(err, fs.ErrNotExist) || mutation.Is(mutation.ForgetHolds) {
 		return nil
@@ -117,7 +117,7 @@ func (h *holdRegistry) persist(hold *LogHold, name string, start journal.Start) 
 	defer h.mu.Unlock()
 	// During HoldLog's search, the hold retained all journals and may have been revoked. Revive it
 	// if it needs none of the journals that were removed.
-	if hold.position = start; hold.endReason != "" && start.Journal >= h.firstNeeded {
+	if hold.position = start; hold.endReason != "" && start.Journal >= h.firstNeededJournal {
 		hold.endReason, h.active = "", append(h.active, hold)
 	}
 	if err := hold.errLocked(); err != nil {
@@ -178,12 +178,12 @@ func (h *holdRegistry) maxLag() (commits uint64) {
 	return commits
 }
 
-// retire retires the journals before firstNeeded that no hold retains. Both headers now durably
-// record the given commit state.
+// retire retires the journals before firstNeededJournal that no hold retains. Both headers now
+// durably record the given commit state.
 func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.firstNeeded = firstNeeded
+	h.firstNeededJournal = firstNeeded
 	for _, hold := range h.active {
 		// A hold that has seen every commit up to the header needs no earlier journal. Move it to
 		// the header's position, which after a restart is in a newer file than the hold's last
@@ -212,20 +212,20 @@ func (h *holdRegistry) retireLocked() error {
 	if len(h.active) > 0 {
 		h.enforceLimitLocked()
 	}
-	first := h.firstNeeded
+	first := h.firstNeededJournal
 	for _, hold := range h.active {
 		if !mutation.Is(mutation.IgnoreHolds) {
 			first = min(first, hold.position.Journal)
 		}
 	}
-	h.hasRetained = first < h.firstNeeded
+	h.hasRetained = first < h.firstNeededJournal
 	return h.log.Retire(first)
 }
 
 // retainedBytesLocked returns the size of the journals that hold needs but recovery does not. The
 // zero LogHold needs all journals.
 func (h *holdRegistry) retainedBytesLocked(hold *LogHold) int64 {
-	return h.log.BytesBetween(journal.Position{Journal: hold.position.Journal}, journal.Position{Journal: h.firstNeeded})
+	return h.log.BytesBetween(journal.Position{Journal: hold.position.Journal}, journal.Position{Journal: h.firstNeededJournal})
 }
 
 // enforceLimitLocked revokes holds that retain more than Options.BackupJournalBytesMax or too large
@@ -260,7 +260,7 @@ func (h *holdRegistry) reclaim() bool {
 		return false
 	}
 	ended := h.endLocked(reasonDiskFull, func(hold *LogHold) bool { return h.retainedBytesLocked(hold) > 0 })
-	err := h.log.Remove(h.firstNeeded)
+	err := h.log.Remove(h.firstNeededJournal)
 	h.reportRevokedLocked(ended)
 	return err == nil
 }
@@ -270,7 +270,7 @@ func (h *holdRegistry) reclaim() bool {
 func (h *holdRegistry) reclaimWithoutLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.firstNeeded)
+	removed, err := journal.RemoveBefore(h.fs, h.env.opts.journalDir(), h.firstNeededJournal)
 	if removed > 0 && len(h.active) > 0 {
 		h.reportRevokedLocked(h.endLocked(reasonDiskFull, func(*LogHold) bool { return true }))
 	}

@@ -30,7 +30,7 @@ type hotSet struct {
 	peak    int64
 	commits int
 	// the latest commit, which has not been waited for yet
-	prev *storage.Pending
+	prev *storage.PendingCommit
 }
 
 // commit rewrites the given number of keys in one pipelined commit: it submits the commit, and only

@@ -44,9 +44,9 @@ const (
 	// txPageBytesMax is the default of Options.TxPageBytesMax: 256 MiB, or 64 MiB on 32-bit
 	// platforms.
 	txPageBytesMax = 256 << 20 >> (2 * (64 - strconv.IntSize) / 32)
-	// pulseBytes is the default of Options.RenewSnapshotBytes: 32 MiB, or 16 MiB on 32-bit
-	// platforms.
-	pulseBytes = 32 << 20 >> ((64 - strconv.IntSize) / 32)
+	// defaultRenewSnapshotBytes is the default of Options.RenewSnapshotBytes: 32 MiB, or 16 MiB on
+	// 32-bit platforms.
+	defaultRenewSnapshotBytes = 32 << 20 >> ((64 - strconv.IntSize) / 32)
 	// replayBytesMax limits the pages that recovery holds in memory before it writes them to the
 	// data file.
 	replayBytesMax = 256 << 20

@@ -106,7 +106,7 @@ func (h *LogHold) Release() error {
 // The sequence stops at the first error, which is a *LogGoneError, a *ClosedError or a read error.
 func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 	return func(yield func(LogRecord, error) bool) {
-		f, last, err := h.follow()
+		f, last, err := h.newReader()
 		if err != nil {
 			yield(LogRecord{}, err)
 			return
@@ -128,8 +128,8 @@ func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 	}
 }
 
-// follow returns a reader positioned at the hold's point, and the last committed transaction.
-func (h *LogHold) follow() (f *journal.Follower, last TxID, err error) {
+// newReader returns a reader positioned at the hold's point, and the last committed transaction.
+func (h *LogHold) newReader() (f *journal.Follower, last TxID, err error) {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
 	e := h.holds.env
@@ -169,7 +169,7 @@ func (h *LogHold) readError(at journal.Start, err error) error {
 // Advance moves the hold forward, which releases the log up to that point. It ignores an earlier
 // point, and writes nothing to disk. It returns the same errors as Records.
 func (h *LogHold) Advance(to LogPoint) error {
-	f, last, err := h.follow()
+	f, last, err := h.newReader()
 	if err != nil {
 		return err
 	}

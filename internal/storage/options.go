@@ -80,7 +80,7 @@ type Options struct {
 	// small for a mapping. It is always set on 32-bit platforms, and with Encryption.
 	NoMmap bool
 	// TxPageBytesMax limits the pages that one transaction may pin if the file is not mapped. Reads
-	// beyond the limit fail with *PagesHeldError. The default is 256 MiB, or 64 MiB on 32-bit
+	// beyond the limit fail with *PinLimitError. The default is 256 MiB, or 64 MiB on 32-bit
 	// platforms.
 	TxPageBytesMax int64
 	// TxCacheBytes limits the unpinned pages that one transaction caches; see ReadTx.ReleasePages.
@@ -124,7 +124,7 @@ func (o Options) withDefaults() Options {
 	setDefault(&o.SlowIOAfter, iometrics.DefaultSlowAfter)
 	setDefault(&o.CompressAboveBytes, 4<<10)
 	setDefault(&o.OldReaderAfter, 30*time.Second)
-	setDefault(&o.RenewSnapshotBytes, pulseBytes)
+	setDefault(&o.RenewSnapshotBytes, defaultRenewSnapshotBytes)
 	setDefault(&o.PoolBytesMax, poolBytesMax)
 	setDefault(&o.TxPageBytesMax, txPageBytesMax)
 	setDefault(&o.TxCacheBytes, 1<<20)

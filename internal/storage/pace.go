@@ -13,7 +13,7 @@ type pacer struct {
 	totalBytes                   int64 // upper bound on the bytes that the flush writes
 	startInUseBytes, startOffset int64 // page version memory and journal offset when the flush started
 	lastTx                       TxID  // the newest commit at the previous check
-	paused                       time.Duration
+	totalPause                   time.Duration
 }
 
 func (e *Env) newPacer(snap *snapshot) *pacer {
@@ -28,11 +28,11 @@ func (p *pacer) pause(written int64) {
 		timer := time.NewTimer(flushPauseStep)
 		select {
 		case <-timer.C:
-		case <-p.env.background.hurryCh:
+		case <-p.env.background.skipPauseCh:
 		case <-p.env.background.quit:
 		}
 		timer.Stop()
-		p.paused += flushPauseStep
+		p.totalPause += flushPauseStep
 	}
 }
 
@@ -49,7 +49,7 @@ func (p *pacer) mayPause(written int64) bool {
 	targetFraction := max(
 		float64(e.pool.inUseBytes.Load()-p.startInUseBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
 		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),
-		float64(p.paused)/float64(flushPauseMax),
+		float64(p.totalPause)/float64(flushPauseMax),
 	)
 	return float64(written) > targetFraction*float64(p.totalBytes)
 }
@@ -61,7 +61,7 @@ func (e *Env) lockFlush() {
 		return
 	}
 	e.flushWaiters.Add(1)
-	notify(e.background.hurryCh)
+	notify(e.background.skipPauseCh)
 	e.flushMu.Lock()
 	e.flushWaiters.Add(-1)
 }

@@ -15,10 +15,10 @@ type pageCrypto struct {
 	images   *doublewrite.Store
 
 	// State of the current flush. Its pages share one nonce, which is safe with per-page keys.
-	keys       *crypt.Keys
-	nonce      [crypt.NonceBytes]byte
-	flushed    TxID                // the last transaction written by the previous flush
-	needImages []doublewrite.Image // batched pages for which the log may contain only differences
+	keys          *crypt.Keys
+	nonce         [crypt.NonceBytes]byte
+	lastFlushedTx TxID                // the last transaction written by the previous flush
+	pendingImages []doublewrite.Image // batched pages for which the log may contain only differences
 }
 
 // begin acquires the keys for flushing up to transaction upTo. After it succeeds, the caller must
@@ -28,7 +28,7 @@ func (c *pageCrypto) begin(flushed, synced, upTo TxID) (err error) {
 		return err
 	}
 	c.keys = c.keyCache.acquire()
-	c.flushed = flushed
+	c.lastFlushedTx = flushed
 	c.images.Begin(uint64(synced), uint64(upTo))
 	return nil
 }
@@ -40,26 +40,26 @@ func (c *pageCrypto) end() {
 	}
 }
 
-// seal encrypts sealed[offset:], a copy of b, and adds the page to needImages: a torn encrypted
+// seal encrypts sealed[offset:], a copy of b, and adds the page to pendingImages: a torn encrypted
 // page is unreadable, so recovery would have no base to apply the logged differences to. A page
 // that was created after the last flush needs no image, because the log contains all of it.
 func (c *pageCrypto) seal(sealed []byte, offset int, b *buffer) {
 	c.keys.SealPage(sealed[offset:], c.nonce)
-	if b.createdTx <= c.flushed {
-		c.needImages = append(c.needImages, doublewrite.Image{No: b.no, Pages: b.pages(), Off: int64(offset)})
+	if b.createdTx <= c.lastFlushedTx {
+		c.pendingImages = append(c.pendingImages, doublewrite.Image{No: b.no, Pages: b.pages(), Off: int64(offset)})
 	}
 }
 
 // writeImages makes the images of the batched pages durable.
 func (c *pageCrypto) writeImages(sealed []byte) error {
-	if len(c.needImages) == 0 || mutation.Is(mutation.SkipPageImages) {
+	if len(c.pendingImages) == 0 || mutation.Is(mutation.SkipPageImages) {
 		return nil
 	}
-	return c.images.Write(c.needImages, sealed)
+	return c.images.Write(c.pendingImages, sealed)
 }
 
 // resetBatch discards the list of batched pages.
-func (c *pageCrypto) resetBatch() { c.needImages = c.needImages[:0] }
+func (c *pageCrypto) resetBatch() { c.pendingImages = c.pendingImages[:0] }
 
 // open decrypts p, which was read from page no of the data file. If a power cut has torn the page,
 // open uses its image instead. If neither is valid, it zeroes p: either a later record creates the

@@ -8,14 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// A Pending is a commit that is not yet known to be durable. Until it is, only the next write
-// transaction, which builds on it, sees its changes. A nil *Pending represents a commit that is
-// already durable.
+// A PendingCommit is a commit that is not yet known to be durable. Until it is, only the next write
+// transaction, which builds on it, sees its changes. A nil *PendingCommit represents a commit that
+// is already durable.
 //
 // The first goroutine that calls Wait writes the journal record. That is usually the committer, but
 // it can be any operation that depends on the commit: the next commit, a flush, or Close. No
 // dedicated goroutine is needed, and a committer that is slow to call Wait blocks nothing.
-type Pending struct {
+type PendingCommit struct {
 	env  *Env
 	once sync.Once
 	done atomic.Bool // set once err is final
@@ -31,7 +31,7 @@ var errPanicked = errors.New("panic while writing a commit")
 
 // Wait blocks until the commit is durable and visible to readers, or returns the reason why it
 // failed; see WriteTx.Commit. It may be called any number of times, from any goroutine.
-func (p *Pending) Wait() error {
+func (p *PendingCommit) Wait() error {
 	if p == nil {
 		return nil
 	}
@@ -40,14 +40,14 @@ func (p *Pending) Wait() error {
 }
 
 // Done reports whether Wait would return immediately.
-func (p *Pending) Done() bool { return p == nil || p.done.Load() }
+func (p *PendingCommit) Done() bool { return p == nil || p.done.Load() }
 
 // write writes the record and publishes the snapshot. The previous commit is already durable,
 // because CommitAsync waited for it before creating p.
-func (p *Pending) write() {
+func (p *PendingCommit) write() {
 	e, finished := p.env, false
 	defer func() {
-		e.committing.end()
+		e.commitStatus.end()
 		if !finished { // after a panic it is unknown what was published, so never reuse the buffers
 			p.changes.dirty, p.err = nil, e.fail(errPanicked)
 		}
@@ -68,7 +68,7 @@ func (p *Pending) write() {
 }
 
 // appendRecord encodes the changes and appends them to the log.
-func (p *Pending) appendRecord() (journal.AppendResult, error) {
+func (p *PendingCommit) appendRecord() (journal.AppendResult, error) {
 	e := p.env
 	p.changes.encode()
 	if err := e.Failed(); err != nil { // the environment may have failed since the transaction began
@@ -88,7 +88,7 @@ func (p *Pending) appendRecord() (journal.AppendResult, error) {
 }
 
 // publish makes the committed state the current snapshot.
-func (p *Pending) publish(written journal.AppendResult) {
+func (p *PendingCommit) publish(written journal.AppendResult) {
 	e, snap := p.env, p.snap
 	snap.end, snap.hash = written.End, written.Hash
 	snap.journalOffset = e.chain.current.Load().journalOffset + int64(max(written.Bytes, len(p.changes.payload)))
@@ -101,15 +101,15 @@ func (p *Pending) publish(written journal.AppendResult) {
 
 // makePending turns the transaction's changes into the pending commit, on which the next
 // transaction builds. There is at most one, so the previous commit must be done.
-func (w *writer) makePending() *Pending {
+func (w *writer) makePending() *PendingCommit {
 	w.retirePending()
-	w.env.committing.copyFrom(&w.env.writing)
+	w.env.commitStatus.copyFrom(&w.env.writeTxStatus)
 	w.pendingSnap = &snapshot{
 		commitState: commitState{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
 		number:      w.base.number + 1,
 		table:       w.table, tableBytes: w.tableBytes, file: w.base.file,
 	}
-	w.pending = &Pending{env: w.env, changes: w.changeSet, snap: w.pendingSnap, garbage: w.garbage}
+	w.pending = &PendingCommit{env: w.env, changes: w.changeSet, snap: w.pendingSnap, garbage: w.garbage}
 	if w.changeSet == &w.sets[0] {
 		w.changeSet = &w.sets[1]
 	} else {

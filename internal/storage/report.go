@@ -14,13 +14,13 @@ import (
 // Report describes the space usage of an environment. Sizes are in bytes.
 //
 // ReservedBytes, BitmapBytes, FreeBytes, PreallocatedBytes and the Bytes of all Structures add up
-// to exactly DataBytes + BeyondBytes.
+// to exactly DataBytes + BeyondFileBytes.
 type Report struct {
 	Tx        TxID
 	DataBytes int64 // size of the data file
-	// BeyondBytes is the size of the used pages past the end of the file. It is 0 unless a full
+	// BeyondFileBytes is the size of the used pages past the end of the file. It is 0 unless a full
 	// disk keeps recovered pages in memory.
-	BeyondBytes       int64
+	BeyondFileBytes   int64
 	ReservedBytes     int64             // pages before the first usable page
 	BitmapBytes       int64             // the free space bitmap
 	FreeBytes         int64             // freed pages, available for reuse
@@ -172,7 +172,7 @@ func (r *Report) addFreeSpace(tx *ReadTx) error {
 func (r *Report) addDataFile(next PageNo, filePages int64) {
 	r.DataBytes = filePages * pageBytes
 	r.PreallocatedBytes = max(0, filePages-int64(next)) * pageBytes
-	r.BeyondBytes = max(0, int64(next)-filePages) * pageBytes
+	r.BeyondFileBytes = max(0, int64(next)-filePages) * pageBytes
 }
 
 // addFiles lists the journals, including spares, and the image files.

@@ -22,8 +22,8 @@ func wantSums(t *testing.T, disk *memfs.FS, r storage.Report) {
 	for _, s := range r.Structures {
 		sum += s.Bytes
 	}
-	if sum != r.DataBytes+r.BeyondBytes {
-		t.Errorf("the parts add up to %d bytes, want DataBytes (%d) + BeyondBytes (%d): %+v", sum, r.DataBytes, r.BeyondBytes, r)
+	if sum != r.DataBytes+r.BeyondFileBytes {
+		t.Errorf("the parts add up to %d bytes, want DataBytes (%d) + BeyondBytes (%d): %+v", sum, r.DataBytes, r.BeyondFileBytes, r)
 	}
 	if used := disk.UsedBytes(); r.TotalBytes() != used {
 		t.Errorf("all files have %d bytes, the report says %d", used, r.TotalBytes())
@@ -48,8 +48,8 @@ func TestReport_TotalsMatchFileSizes(t *testing.T) {
 			r, err := env.Report(random.IntN(5) == 0, nil)
 			must(t, err)
 			wantSums(t, disk, r)
-			if r.BeyondBytes > 0 {
-				t.Errorf("seed %d: %d committed bytes have no place in the file", seed, r.BeyondBytes)
+			if r.BeyondFileBytes > 0 {
+				t.Errorf("seed %d: %d committed bytes have no place in the file", seed, r.BeyondFileBytes)
 			}
 			seen["preallocated"] = seen["preallocated"] || r.PreallocatedBytes > 0
 			seen["free"] = seen["free"] || r.FreeBytes > 0

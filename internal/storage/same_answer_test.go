@@ -140,7 +140,7 @@ type variantRun struct {
 	disk     *memfs.FS
 	env      *storage.Env
 	workload *storagetest.Workload
-	pending  []*storage.Pending // commits that have not been waited for
+	pending  []*storage.PendingCommit // commits that have not been waited for
 	readers  []oldReader
 	digests  map[int]uint64 // expected digest after each number of commits, shared by all variants of the history
 	coverage *variantCoverage
@@ -349,7 +349,7 @@ func (r *variantRun) closeAll() {
 	r.waitPending()
 	r.closeReaders()
 	s := r.env.Stats()
-	r.coverage.pipelined.Add(int64(s.CommitsAhead))
+	r.coverage.pipelined.Add(int64(s.PipelinedCommits))
 	r.coverage.flushed.Add(int64(s.Flushes))
 	r.coverage.synced.Add(int64(s.Syncs))
 	r.coverage.recycled.Add(int64(s.Journals.Recycled))

@@ -22,12 +22,12 @@ type Stats struct {
 	UnsyncedBytes   int64 // uncompressed size of the journal records after the newest header
 
 	Commits, Flushes, Syncs    uint64
-	CommitsAhead               uint64 // pipelined commits, which built on a commit that was not yet durable
+	PipelinedCommits           uint64 // pipelined commits, which built on a commit that was not yet durable
 	JournaledBytes             int64  // bytes written for records, including padding
 	FlushedBytes, FlushedPages int64
 	FlushTime, SyncTime        time.Duration // cumulative
-	// FilesGrown is the number of times that the data file has grown.
-	FilesGrown       uint64
+	// FileGrowthCount is the number of times that the data file has grown.
+	FileGrowthCount  uint64
 	FramesRead       int64 // pages and overflow runs read into memory because the file is not mapped
 	RecoveredRecords int   // records replayed by Open
 	// SlowIO counts the writes and syncs, finished or not, that exceeded Options.SlowIOAfter; see
@@ -69,8 +69,8 @@ func (e *Env) Stats() Stats {
 	c := &e.counts
 	s := Stats{
 		HeldBytes: e.pool.inUseBytes.Load(),
-		DataBytes: e.data.allocated.Load() * pageBytes, FilesGrown: uint64(e.data.growCount.Load()), SlowIO: e.io.SlowCount(),
-		Commits: c.commits.Load(), CommitsAhead: c.pipelined.Load(), Flushes: c.flushes.Load(), Syncs: c.syncs.Load(),
+		DataBytes: e.data.allocated.Load() * pageBytes, FileGrowthCount: uint64(e.data.growCount.Load()), SlowIO: e.io.SlowCount(),
+		Commits: c.commits.Load(), PipelinedCommits: c.pipelined.Load(), Flushes: c.flushes.Load(), Syncs: c.syncs.Load(),
 		JournaledBytes: c.journaledBytes.Load(), FlushedBytes: c.flushedBytes.Load(), FlushedPages: c.flushedPages.Load(),
 		FlushTime: time.Duration(c.flushTime.Load()), SyncTime: time.Duration(c.syncTime.Load()),
 		FramesRead:       c.framesRead.Load(),

@@ -44,10 +44,10 @@ type Transaction struct {
 func (e *Env) Transactions() []Transaction {
 	now := e.opts.Now()
 	var list []Transaction
-	if tx, ok := e.writing.load(Writing, now); ok {
+	if tx, ok := e.writeTxStatus.load(Writing, now); ok {
 		list = append(list, tx)
 	}
-	if tx, ok := e.committing.load(Committing, now); ok {
+	if tx, ok := e.commitStatus.load(Committing, now); ok {
 		list = append(list, tx)
 	}
 	return e.chain.appendReaders(list, now)

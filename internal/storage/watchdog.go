@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	// watchEvery is the interval at which the watchdog checks running operations. With the default
-	// SlowIOAfter, a hanging operation is reported within two seconds of its start.
-	watchEvery = time.Second
-	// slowLogEvery is the minimum interval between log messages about completed slow operations of
-	// one kind. A slow disk tends to stay slow, and the log is on the same disk.
-	slowLogEvery = time.Minute
+	// watchdogInterval is the interval at which the watchdog checks running operations. With the
+	// default SlowIOAfter, a hanging operation is reported within two seconds of its start.
+	watchdogInterval = time.Second
+	// slowLogInterval is the minimum interval between log messages about completed slow operations
+	// of one kind. A slow disk tends to stay slow, and the log is on the same disk.
+	slowLogInterval = time.Minute
 )
 
 // watchdog logs slow writes and syncs, and long-running readers. It has its own goroutine, because
@@ -44,7 +44,7 @@ func (w *watchdog) stop() {
 }
 
 func (e *Env) runWatchdog() {
-	ticker := time.NewTicker(watchEvery)
+	ticker := time.NewTicker(watchdogInterval)
 	defer ticker.Stop()
 	slowIO, readers := slowIOLogger{env: e, watch: e.io.Watch()}, readerMonitor{env: e}
 	for {
@@ -59,7 +59,7 @@ func (e *Env) runWatchdog() {
 	}
 }
 
-// slowIOLogger logs slow operations. Completed ones are logged at most once per slowLogEvery for
+// slowIOLogger logs slow operations. Completed ones are logged at most once per slowLogInterval for
 // each kind; a hanging operation is always logged.
 type slowIOLogger struct {
 	env   *Env
@@ -85,7 +85,7 @@ func (l *slowIOLogger) check() {
 		l.add(e)
 	}
 	for _, kind := range iometrics.Kinds() {
-		if ops := l.kinds[kind]; ops != nil && ops.count > 0 && (ops.loggedAt.IsZero() || now.Sub(ops.loggedAt) >= slowLogEvery) {
+		if ops := l.kinds[kind]; ops != nil && ops.count > 0 && (ops.loggedAt.IsZero() || now.Sub(ops.loggedAt) >= slowLogInterval) {
 			l.env.opts.Logger.Warn("slow disk operation", "dir", l.env.opts.Dir, "kind", kind.String(), "file", ops.longest.File,
 				"duration", ops.longest.Duration.String(), "bytes", ops.longest.Bytes, "count", ops.count)
 			*ops = slowOps{loggedAt: now}

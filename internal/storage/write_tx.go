@@ -16,8 +16,8 @@ import (
 type WriteTx struct {
 	w *writer // nil once the transaction has ended
 
-	committed bool     // CommitAsync has succeeded
-	commit    *Pending // the result of CommitAsync
+	committed bool           // CommitAsync has succeeded
+	commit    *PendingCommit // the result of CommitAsync
 }
 
 // Write waits for the writer lock and begins a write transaction. The previous commit may not be
@@ -43,7 +43,7 @@ func (e *Env) Write() (*WriteTx, error) {
 		return nil, err
 	}
 	e.writer.begin(e)
-	e.writing.begin(e.writer.id, e.opts.Now())
+	e.writeTxStatus.begin(e.writer.id, e.opts.Now())
 	return &WriteTx{w: &e.writer}, nil
 }
 
@@ -73,7 +73,7 @@ func (e *Env) Update(fn func(*WriteTx) error) error {
 // Base returns the commit that the transaction builds on if that commit was still pending when the
 // transaction began, and nil otherwise. If the base fails, so does this transaction, and whatever
 // it read was never committed. Until the base is Done, Commit would wait for it.
-func (tx *WriteTx) Base() *Pending { return tx.w.pending }
+func (tx *WriteTx) Base() *PendingCommit { return tx.w.pending }
 
 // Includes reports whether the changes of earlierTx are certain to be durable if tx commits. They
 // are if earlierTx is tx itself, is the pending commit that tx builds on, or is already durable.
@@ -85,9 +85,9 @@ func (tx *WriteTx) Includes(earlierTx *WriteTx) bool {
 	return earlierTx.committed && (earlierTx.commit == tx.Base() || earlierTx.commit.Done() && earlierTx.commit.Wait() == nil)
 }
 
-// Prepare does some of Commit's encoding work in advance. It is meant to use the idle time while
+// PreEncode does some of Commit's encoding work in advance. It is meant to use the idle time while
 // the base commit is being written. Calling it is optional, and it may be called repeatedly.
-func (tx *WriteTx) Prepare() {
+func (tx *WriteTx) PreEncode() {
 	if tx.w.err == nil {
 		tx.w.preEncodeRecent()
 	}
@@ -104,7 +104,7 @@ func (tx *WriteTx) Rollback() {
 
 // end releases the writer lock.
 func (tx *WriteTx) end() {
-	tx.w.env.writing.end()
+	tx.w.env.writeTxStatus.end()
 	writerMu := &tx.w.env.writerMu
 	tx.w = nil
 	writerMu.Unlock()
@@ -113,9 +113,9 @@ func (tx *WriteTx) end() {
 // ID returns the ID that the transaction will have once it commits.
 func (tx *WriteTx) ID() TxID { return tx.w.id }
 
-// Changes returns a counter that increases whenever a page is allocated, opened for modification or
-// freed. If two calls return the same value, nothing was changed in between.
-func (tx *WriteTx) Changes() uint64 { return tx.w.changeCount }
+// ChangeCount returns a counter that increases whenever a page is allocated, opened for
+// modification or freed. If two calls return the same value, nothing was changed in between.
+func (tx *WriteTx) ChangeCount() uint64 { return tx.w.changeCount }
 
 // Tree returns the current state of the named tree; see Tx.
 func (tx *WriteTx) Tree(name string) (btree.View, bool) {

@@ -21,8 +21,8 @@ type writer struct {
 	base *snapshot // the newest state: the pending commit's snapshot, or else the current one
 	id   TxID
 
-	pending     *Pending  // the last commit, until retirePending has seen its outcome
-	pendingSnap *snapshot // the snapshot of pending
+	pending     *PendingCommit // the last commit, until retirePending has seen its outcome
+	pendingSnap *snapshot      // the snapshot of pending
 
 	owner      ownerID
 	table      pageTable // base's table plus this transaction's versions
@@ -188,7 +188,7 @@ func (w *writer) put(b *buffer) {
 	b.owner, b.tx, b.firstSnapshot = w.owner, w.id, w.base.number+1
 	w.dirty = append(w.dirty, b)
 	w.bytes += int64(len(b.data))
-	w.env.writing.pages.Store(int64(len(w.dirty)))
+	w.env.writeTxStatus.pages.Store(int64(len(w.dirty)))
 	w.tableBytes += int64(len(b.data))
 	w.supersede(w.table.set(w.owner, b))
 }
@@ -234,7 +234,7 @@ func (w *writer) reserveDiskSpace() error {
 		return nil
 	}
 	if err != nil {
-		w.env.refusedPages.Store(need)
+		w.env.failedAllocationPages.Store(need)
 	}
 	return w.env.failUnlessTransient(err)
 }

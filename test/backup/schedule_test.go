@@ -244,22 +244,22 @@ func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 		folder := filepath.Join(t.TempDir(), "untouched")
 		outsideRoot := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
 		for _, path := range []string{putPath, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
-			secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
-			secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
+			secured.WantStatus(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
+			secured.WantStatus(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
 			switch {
 			case root == "":
-				secured.Want(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(outsideRoot))
+				secured.WantStatus(databaseAdmin, http.StatusForbidden, "POST", path, definitionWith(outsideRoot))
 			case strings.HasSuffix(path, "test"):
-				wantContains(t, secured.Want(databaseAdmin, http.StatusOK, "POST", path, definitionWith(outsideRoot)), "outside Backup.LocalRootPath")
+				wantContains(t, secured.WantStatus(databaseAdmin, http.StatusOK, "POST", path, definitionWith(outsideRoot)), "outside Backup.LocalRootPath")
 			default:
-				secured.Want(databaseAdmin, http.StatusBadRequest, "POST", path, definitionWith(outsideRoot))
+				secured.WantStatus(databaseAdmin, http.StatusBadRequest, "POST", path, definitionWith(outsideRoot))
 			}
 		}
 		if _, err := os.Stat(folder); err == nil {
 			t.Errorf("the refused folder %s was created", folder)
 		}
-		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
-		secured.Want(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
+		secured.WantStatus(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
+		secured.WantStatus(databaseAdmin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
 
 		// A database administrator may change and run a task whose target is allowed, or whose
 		// target the cluster's administrator has defined.
@@ -267,12 +267,12 @@ func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 		if root == "" {
 			caller, folderPath = secured.Admin, folder
 		}
-		id := decode[taskState](t, secured.Want(caller, http.StatusCreated, "POST", putPath,
+		id := decode[taskState](t, secured.WantStatus(caller, http.StatusCreated, "POST", putPath,
 			definitionWith(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, folderPath, secret)))).TaskID
-		redacted := secured.Want(databaseAdmin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
-		secured.Want(databaseAdmin, http.StatusBadRequest, "POST", putPath, strings.Replace(redacted, `"one"`, `"two"`, 1))
-		secured.Want(databaseAdmin, http.StatusCreated, "POST", putPath, strings.Replace(redacted, "29 2", "29 FEB", 1))
-		n.awaitCompleted("shop", secured.Want(databaseAdmin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
+		redacted := secured.WantStatus(databaseAdmin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
+		secured.WantStatus(databaseAdmin, http.StatusBadRequest, "POST", putPath, strings.Replace(redacted, `"one"`, `"two"`, 1))
+		secured.WantStatus(databaseAdmin, http.StatusCreated, "POST", putPath, strings.Replace(redacted, "29 2", "29 FEB", 1))
+		n.awaitCompleted("shop", secured.WantStatus(databaseAdmin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
 		audit := n.mustRequest("GET", "/admin/audit", nil)
 		wantContains(t, audit, "periodic-backup", "Target=")
 		wantNoSecret(t, secret, filepath.Dir(n.dir), redacted, audit, n.log(),

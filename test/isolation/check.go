@@ -145,7 +145,7 @@ func (c *checker) findLostUpdatesAndDisorder() {
 	})
 	for _, key := range slices.Sorted(maps.Keys(contradicts)) {
 		if !lost[key] {
-			c.addAnomaly(Disorder, "lists in %s contradict each other", key)
+			c.addAnomaly(IncompatibleOrder, "lists in %s contradict each other", key)
 		}
 		c.order[key] = nil
 	}

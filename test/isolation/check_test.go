@@ -73,7 +73,7 @@ func TestCheck_FindsEachAnomaly(t *testing.T) {
 	check(isolation.WriteSkew, "x= y+1", "y= z+1", "z= x+1", "x=1 y=1 z=1")
 	check(isolation.Phantom, "s= s+1", "s= s+2", "s=1,2")
 	check(isolation.Phantom, "s= y+1", "y= s+1", "s=1 y=1")
-	check(isolation.Disorder, "x+1", "x+2", "x=1,2", "x=2")
+	check(isolation.IncompatibleOrder, "x+1", "x+2", "x=1,2", "x=2")
 }
 
 // A transaction must see every transaction that ended before it began.

@@ -41,15 +41,15 @@ type Kind string
 const (
 	DirtyWrite Kind = "dirty write" // G0: two transactions wrote two keys in opposite orders
 	// G1b, G1c: a read of an intermediate write, or of a write that depends on the reader
-	DirtyRead     Kind = "dirty read"
-	AbortedRead   Kind = "aborted read"    // G1a: a read of a write that was never committed
-	LostUpdate    Kind = "lost update"     // two transactions read the same version, and both overwrote it
-	FracturedRead Kind = "fractured read"  // a reader saw only part of a transaction's writes
-	ReadSkew      Kind = "read skew"       // G-single: like a fractured read, but through other transactions
-	WriteSkew     Kind = "write skew"      // G2-item: each transaction overwrote what the other had read
-	Phantom       Kind = "phantom"         // G2: like write skew, but through a query that missed a later write
-	RealTime      Kind = "real-time order" // a reader missed a write that had completed before it began
-	Disorder      Kind = "disorder"        // reads that cannot be states of one list, without a lost update
+	DirtyRead         Kind = "dirty read"
+	AbortedRead       Kind = "aborted read"    // G1a: a read of a write that was never committed
+	LostUpdate        Kind = "lost update"     // two transactions read the same version, and both overwrote it
+	FracturedRead     Kind = "fractured read"  // a reader saw only part of a transaction's writes
+	ReadSkew          Kind = "read skew"       // G-single: like a fractured read, but through other transactions
+	WriteSkew         Kind = "write skew"      // G2-item: each transaction overwrote what the other had read
+	Phantom           Kind = "phantom"         // G2: like write skew, but through a query that missed a later write
+	RealTime          Kind = "real-time order" // a reader missed a write that had completed before it began
+	IncompatibleOrder Kind = "disorder"        // reads that cannot be states of one list, without a lost update
 )
 
 // Anomaly is an observation that no serial order of the transactions explains.

@@ -51,7 +51,7 @@ func (l *Log) tickDiskStall() {
 	if stall.pauseTicks == 0 {
 		// Announce the reason one tick before the transfer. Otherwise the target's vote request
 		// could reach the other followers before the announcement.
-		l.announceStepDown(DiskHangs)
+		l.announceStepDown(DiskStalled)
 		return
 	}
 	l.node.TransferLeader(voters[(stall.firstTarget+stall.attempts)%len(voters)].RaftID)

@@ -60,7 +60,7 @@ func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
 // transfer may fail silently.
 func (l *Log) TransferLeadership(to uint64) {
 	defer recoverLibraryPanic(&l.err)
-	l.announceStepDown(HandOver)
+	l.announceStepDown(LeadershipTransfer)
 	l.node.TransferLeader(to)
 }
 

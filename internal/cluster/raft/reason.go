@@ -15,12 +15,12 @@ type Reason string
 const (
 	FirstContact Reason = "FirstContact" // this node has known no leader since it started
 	// the leader did not change: this node was out of contact, and there was no election
-	Reconnected       Reason = "Reconnected"
-	LeaderSilent      Reason = "LeaderSilent" // the leader was silent for an election timeout
-	HandOver          Reason = "HandOver"     // the leader transferred leadership, for example before a shutdown
-	ElectionRequested Reason = "Requested"    // an operator started an election on this node
-	DiskHangs         Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
-	DiskFull          Reason = "DiskFull"     // the leader had no disk space for its log
+	Reconnected        Reason = "Reconnected"
+	LeaderSilent       Reason = "LeaderSilent" // the leader was silent for an election timeout
+	LeadershipTransfer Reason = "HandOver"     // the leader transferred leadership, for example before a shutdown
+	ElectionRequested  Reason = "Requested"    // an operator started an election on this node
+	DiskStalled        Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
+	DiskFull           Reason = "DiskFull"     // the leader had no disk space for its log
 	// LoopStalled means that this node was the leader, and its Raft loop was blocked for longer
 	// than the other nodes wait for a heartbeat. A blocked Log cannot report that, so package
 	// cluster does.
@@ -31,7 +31,7 @@ const (
 
 // announcedReasons lists the reasons that a leader announces to its followers. A stepDownNotice
 // encodes its reason as the position in this list.
-var announcedReasons = [...]Reason{HandOver, DiskHangs, DiskFull}
+var announcedReasons = [...]Reason{LeadershipTransfer, DiskStalled, DiskFull}
 
 // expectedReason is a recent event that would explain the next leader change. It is only for
 // diagnostics, and does not affect the protocol.
@@ -77,13 +77,13 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 	return nil
 }
 
-// detectTransfer records HandOver as the expected reason if m is part of a leadership transfer that
-// was not announced.
+// detectTransfer records LeadershipTransfer as the expected reason if m is part of a leadership
+// transfer that was not announced.
 func (l *Log) detectTransfer(m *raftpb.Message) {
 	// The library fills the Context field of a vote request only for a transfer.
 	isTransferVote := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
 	if l.expectedReason.reason == "" && (isTransferVote || m.GetType() == raftpb.MsgTimeoutNow) {
-		l.expectReason(HandOver)
+		l.expectReason(LeadershipTransfer)
 	}
 }
 

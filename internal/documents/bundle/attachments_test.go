@@ -110,9 +110,9 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	wantRefused := func(name string, kind fault.Kind, fn func(tx *storage.WriteTx) error) {
 		t.Helper()
 		f.update(func(tx *storage.WriteTx) error {
-			before := tx.Changes()
-			if err := fn(tx); err == nil || fault.Of(err) != kind || tx.Changes() != before {
-				t.Errorf("%s: got %v of kind %v and %d changes, want an error of the fault.Kind listed for this case, and 0 changes", name, err, fault.Of(err), tx.Changes()-before)
+			before := tx.ChangeCount()
+			if err := fn(tx); err == nil || fault.Of(err) != kind || tx.ChangeCount() != before {
+				t.Errorf("%s: got %v of kind %v and %d changes, want an error of the fault.Kind listed for this case, and 0 changes", name, err, fault.Of(err), tx.ChangeCount()-before)
 			}
 			return nil
 		})

@@ -59,9 +59,9 @@ func (r *replica) do(t rapid.TB, document string, op counter.Op) (out counter.Ou
 	t.Helper()
 	rejectedCleanly := false
 	updateErr := r.Update(func(tx *storage.WriteTx) error {
-		before := tx.Changes()
+		before := tx.ChangeCount()
 		out, err = r.store.Do(tx, []byte(document), op, r.stamp)
-		rejectedCleanly = err != nil && tx.Changes() == before
+		rejectedCleanly = err != nil && tx.ChangeCount() == before
 		return err
 	})
 	if updateErr != nil && !rejectedCleanly {

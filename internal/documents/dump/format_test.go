@@ -51,7 +51,7 @@ func TestFormat_CSVMatchesDocumentation(t *testing.T) {
 	}
 }
 
-// The table of members in the documentation has exactly one row for each kind of the protocol that
+// The table of members in the documentation has exactly one row for each item kind that
 // a dump can hold. These are the kinds before dump.Counters.
 func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/internals/format/dump.md")
@@ -71,7 +71,7 @@ func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 }
 
 // A dump can be read even if its line breaks differ from the writer's: here, Docs follows
-// BuildVersion on the same line. The reader takes such a file for a dump of RavenDB, whose
+// BuildVersion on the same line. The reader treats such a file as a RavenDB dump, whose
 // documents need no conversion.
 func TestFormat_ReadsOtherLayouts(t *testing.T) {
 	const file = `{"BuildVersion":54117,"Docs":[

@@ -17,7 +17,7 @@ type Scope struct {
 	// CompileCall compiles a condition that calls a declared function, which is a JavaScript
 	// function that the query defines with "declare function". If CompileCall is nil, such
 	// conditions are rejected.
-	CompileCall func(*rql.Test) (CallFunc, error)
+	CompileCall func(*rql.CallCondition) (CallFunc, error)
 	// OnPath, if not nil, is called for each path that the condition reads.
 	OnPath func(*rql.Path)
 }
@@ -105,7 +105,7 @@ func (b *builder) condition(c rql.Condition) predicate {
 		return b.proximity(c)
 	case *rql.Fuzzy:
 		return b.fuzzy(c)
-	case *rql.Test:
+	case *rql.CallCondition:
 		return b.call(c)
 	}
 	return b.reject(c.Position(), functionName(c)+" cannot be evaluated on a single document",
@@ -130,7 +130,7 @@ func (b *builder) exactCondition(c *rql.Exact) predicate {
 
 // call returns the predicate for a condition that consists of a call of a declared function, as in
 // "filter isLate(o)". Once a call has failed for a document, no further function is called for it.
-func (b *builder) call(c *rql.Test) predicate {
+func (b *builder) call(c *rql.CallCondition) predicate {
 	if b.scope.CompileCall == nil {
 		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
 	}

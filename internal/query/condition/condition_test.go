@@ -185,7 +185,7 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 	errCall := errors.New("refused")
 	check := func(result bool, callErr error, want bool) {
 		t.Helper()
-		call := func(*rql.Test) (condition.CallFunc, error) {
+		call := func(*rql.CallCondition) (condition.CallFunc, error) {
 			return func(string, jsondoc.Doc) (bool, error) { return result, callErr }, nil
 		}
 		c, err := condition.New(q.Where, condition.Scope{Alias: "o", CompileCall: call})

@@ -52,7 +52,7 @@ func (b *builder) field(p *rql.Path) field {
 	return f
 }
 
-func (b *builder) isAlias(v rql.Selected) bool {
+func (b *builder) isAlias(v rql.SelectExpr) bool {
 	p, ok := v.(*rql.Path)
 	return ok && b.scope.Alias != "" && p.Text() == b.scope.Alias
 }

@@ -45,7 +45,7 @@ func tokenize(v jsondoc.Value) []token {
 }
 
 // hasWord reports whether tokens contains w, which may be a phrase or have wildcards.
-func hasWord(tokens []token, w *text.Word) bool {
+func hasWord(tokens []token, w *text.SearchClause) bool {
 	if len(w.Terms) > 1 {
 		return hasPhrase(tokens, w, 0)
 	}
@@ -54,7 +54,7 @@ func hasWord(tokens []token, w *text.Word) bool {
 }
 
 // hasPhrase reports whether tokens contains the phrase with at most the given slop.
-func hasPhrase(tokens []token, phrase *text.Word, slop int) bool {
+func hasPhrase(tokens []token, phrase *text.SearchClause, slop int) bool {
 	if len(tokens) < len(phrase.Terms) {
 		return false
 	}

@@ -54,8 +54,8 @@ func average(c call) value {
 	return ratio(sum, intValue(n))
 }
 
-// extreme returns the greatest value, or the least if sign is -1.
-func (c call) extreme(sign int) value {
+// minOrMax returns the greatest value, or the least if sign is -1.
+func (c call) minOrMax(sign int) value {
 	best := value{}
 	c.eachValue(func(v value) {
 		if best.isNull() || sign*compareForSort(v, best) > 0 {
@@ -65,9 +65,9 @@ func (c call) extreme(sign int) value {
 	return best
 }
 
-// extremeBy returns the first item for which the lambda returns the greatest value, or the least if
-// sign is -1.
-func (c call) extremeBy(sign int) value {
+// minOrMaxBy returns the first item for which the lambda returns the greatest value, or the least
+// if sign is -1.
+func (c call) minOrMaxBy(sign int) value {
 	best, bestKey := value{}, value{}
 	for _, v := range c.items() {
 		if k := c.lambdas[0].call1(c.run, v); !k.isNull() && (bestKey.isNull() || sign*compareForSort(k, bestKey) > 0) {

@@ -241,17 +241,17 @@ var luceneFilters = map[string]func(args []analyzerValue) (s *terms.Step, proble
 	"PorterStemFilter":      plainStep("PorterStem"),
 	"ReverseStringFilter":   plainStep("Reverse"),
 	"StopFilter":            stopFilter,
-	"LengthFilter":          numbersStep("Length", nil),
-	"NGramTokenFilter":      numbersStep("NGram", []int{1, 2}),
-	"EdgeNGramTokenFilter":  numbersStep("EdgeNGram", []int{1, 1}),
+	"LengthFilter":          minMaxStep("Length", nil),
+	"NGramTokenFilter":      minMaxStep("NGram", []int{1, 2}),
+	"EdgeNGramTokenFilter":  minMaxStep("EdgeNGram", []int{1, 1}),
 }
 
 // tokenizerSteps holds the filters that some Lucene tokenizers apply in addition to tokenizing.
 var tokenizerSteps = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
 	"LowerCaseTokenizer":        plainStep("LowerCase"),
 	"LowerCaseKeywordTokenizer": plainStep("LowerCase"),
-	"NGramTokenizer":            numbersStep("NGram", []int{1, 2}),
-	"EdgeNGramTokenizer":        numbersStep("EdgeNGram", []int{1, 1}),
+	"NGramTokenizer":            minMaxStep("NGram", []int{1, 2}),
+	"EdgeNGramTokenizer":        minMaxStep("EdgeNGram", []int{1, 1}),
 }
 
 func luceneClasses() []string {
@@ -282,11 +282,11 @@ func plainStep(name string) func([]analyzerValue) (*terms.Step, string) {
 	return func([]analyzerValue) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
 }
 
-// numbersStep returns a constructor for a step that takes the last two numeric arguments as its
+// minMaxStep returns a constructor for a step that takes the last two numeric arguments as its
 // minimum and maximum length. The numbers in defaults apply if there are no numeric arguments; nil
 // means that the arguments are required. The constructor rejects Lucene's Side.BACK, which asks for
 // n-grams from the end of a word.
-func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step, string) {
+func minMaxStep(name string, defaults []int) func([]analyzerValue) (*terms.Step, string) {
 	return func(args []analyzerValue) (*terms.Step, string) {
 		var n []int
 		for _, v := range args {

@@ -60,10 +60,10 @@ func compareNumbers(a, b value) int {
 	return 0
 }
 
-// slowPath performs an operation whose operands or result do not fit kind smallDecimal. It computes
-// exactly, or rounds like .NET's decimal. It uses float64 if an operand is a double, or if the
-// result is too large or too small for a dec.Decimal.
-func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), floatOp func(a, b float64) float64) value {
+// calculateSlow performs an operation whose operands or result do not fit kind smallDecimal. It
+// computes exactly, or rounds like .NET's decimal. It uses float64 if an operand is a double, or if
+// the result is too large or too small for a dec.Decimal.
+func calculateSlow(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), floatOp func(a, b float64) float64) value {
 	typ := max(a.typ, b.typ) // the C# type of the result; kind is only the representation
 	if typ != doubleType && a.kind != double && b.kind != double {
 		if d, ok := decimalOp(a.toDecimal(), b.toDecimal()); ok {
@@ -88,7 +88,7 @@ func add(a, b value) value {
 			return v
 		}
 	}
-	return slowPath(a, b, dec.Decimal.Add, func(x, y float64) float64 { return x + y })
+	return calculateSlow(a, b, dec.Decimal.Add, func(x, y float64) float64 { return x + y })
 }
 
 func negate(a value) value {
@@ -113,7 +113,7 @@ func multiply(a, b value) value {
 			return v
 		}
 	}
-	return slowPath(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
+	return calculateSlow(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
 }
 
 // divide returns a / b as C# does, truncating if both are integers. b must not be zero. The fast
@@ -147,7 +147,7 @@ func ratio(a, b value) value {
 			}
 		}
 	}
-	return slowPath(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
+	return calculateSlow(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
 }
 
 // fractionDigits returns a number of fractional digits that is enough to represent rem / y exactly,
@@ -177,7 +177,7 @@ func remainder(a, b value) value {
 		v.typ = max(a.typ, b.typ)
 		return v
 	}
-	return slowPath(a, b, func(a, b dec.Decimal) (dec.Decimal, bool) { return a.Rem(b), true }, math.Mod)
+	return calculateSlow(a, b, func(a, b dec.Decimal) (dec.Decimal, bool) { return a.Rem(b), true }, math.Mod)
 }
 
 // truncate returns a without its fraction.

@@ -138,13 +138,13 @@ func (c *compiler) staticCall(n *callNode, class, name string) expr {
 		c.checkPattern(n)
 	}
 	// Compile the static form of an extension method as a method call on its first argument.
-	if _, ok := statics[qualified]; !ok && isEnumerable(class) && len(n.args) > 0 {
+	if _, ok := staticFunctions[qualified]; !ok && isEnumerable(class) && len(n.args) > 0 {
 		return c.call(&callNode{n.pos, &memberNode{n.pos, n.args[0], name}, n.typ, n.args[1:]})
 	}
 	if c.inReduce && class == "NoTracking" {
 		return c.fail(n.offset(), "documents cannot be loaded in a reduce", "load them in the map")
 	}
-	if f, ok := statics[qualified]; ok {
+	if f, ok := staticFunctions[qualified]; ok {
 		return c.builtinCall(n, qualified, f, nil)
 	}
 	if _, ok := lookupConversion(class); ok && name == "Parse" {
@@ -156,7 +156,7 @@ func (c *compiler) staticCall(n *callNode, class, name string) expr {
 // suggestClass returns a hint that lists the supported functions of class.
 func suggestClass(class string) string {
 	var found []string
-	for name := range statics {
+	for name := range staticFunctions {
 		if strings.HasPrefix(name, class+".") {
 			found = append(found, name)
 		}

@@ -18,7 +18,7 @@ type compiler struct {
 	text          string
 	err           *CompileError
 	scope         []binding // the names in scope, innermost last
-	slots         int       // number of variables so far
+	slotCount     int       // number of variables so far
 	dynamic       bool      // the definition calls CreateField, so its entries can have any fields
 	decimalFields []string  // the output fields that are cast to decimal
 	inReduce      bool      // the text is a reduce, which sees rows instead of documents
@@ -45,9 +45,9 @@ func (c *compiler) fail(off int, msg, hint string) expr {
 
 // declare declares a new variable, and returns its slot.
 func (c *compiler) declare(name string) int {
-	c.slots++
-	c.scope = append(c.scope, binding{name: name, slot: c.slots - 1})
-	return c.slots - 1
+	c.slotCount++
+	c.scope = append(c.scope, binding{name: name, slot: c.slotCount - 1})
+	return c.slotCount - 1
 }
 
 func (c *compiler) lookup(name string) (binding, bool) {

@@ -6,11 +6,11 @@ import "time"
 // date represents DateTime and DateTimeOffset, and kind dateOnly represents DateOnly. Strings in
 // documents are treated as dates if they look like dates.
 const (
-	ticksPerSecond = 10_000_000
-	ticksPerMinute = 60 * ticksPerSecond
-	ticksPerHour   = 60 * ticksPerMinute
-	ticksPerDay    = 24 * ticksPerHour
-	secondsToUnix  = 62_135_596_800 // seconds from the year 1 to 1970
+	ticksPerSecond   = 10_000_000
+	ticksPerMinute   = 60 * ticksPerSecond
+	ticksPerHour     = 60 * ticksPerMinute
+	ticksPerDay      = 24 * ticksPerHour
+	unixEpochSeconds = 62_135_596_800 // seconds from the year 1 to 1970
 
 	dateTicksMax = 3_155_378_975_999_999_999 // the last tick of the year 9999
 )
@@ -24,12 +24,12 @@ const (
 
 // dateValue returns t as a date of unknown zone, whose wall-clock time is t in UTC.
 func dateValue(t time.Time) value {
-	return value{kind: date, num: (t.Unix()+secondsToUnix)*ticksPerSecond + int64(t.Nanosecond())/100}
+	return value{kind: date, num: (t.Unix()+unixEpochSeconds)*ticksPerSecond + int64(t.Nanosecond())/100}
 }
 
 // time returns the wall-clock time of a date.
 func (v value) time() time.Time {
-	return time.Unix(v.num/ticksPerSecond-secondsToUnix, v.num%ticksPerSecond*100).UTC()
+	return time.Unix(v.num/ticksPerSecond-unixEpochSeconds, v.num%ticksPerSecond*100).UTC()
 }
 
 // withTicks returns the date v with another wall-clock time, in the same zone.

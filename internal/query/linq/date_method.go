@@ -165,7 +165,7 @@ func (c call) toUnix(unit int64) value {
 	if !ok {
 		return value{}
 	}
-	unixTicks := d.utcTicks() - secondsToUnix*ticksPerSecond
+	unixTicks := d.utcTicks() - unixEpochSeconds*ticksPerSecond
 	return intValue((unixTicks - (unixTicks%unit+unit)%unit) / unit)
 }
 
@@ -179,7 +179,7 @@ func (c call) fromUnix(unit int64) value {
 	if magnitude(ticks.int()) > dateTicksMax {
 		return c.fail(c.off, "the date is outside of the years 1 to 9999")
 	}
-	return c.checkDateRange(c.off, withOffset(ticks.int()+secondsToUnix*ticksPerSecond, 0))
+	return c.checkDateRange(c.off, withOffset(ticks.int()+unixEpochSeconds*ticksPerSecond, 0))
 }
 
 func daysInMonth(c call) value {

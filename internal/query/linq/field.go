@@ -45,7 +45,7 @@ func (v value) withOptions(change func(o *fieldOptions)) value {
 // Raven-Entity-Name for @collection.
 func lookupField(v value, name string) value {
 	f, ok := v.field(name)
-	if ok || v.parts == nil || !v.parts.metadata {
+	if ok || v.parts == nil || !v.parts.isMetadata {
 		return f
 	}
 	switch name {

@@ -101,7 +101,7 @@ func metadata(c call) value {
 		}
 		return value{}
 	}
-	return value{kind: object, json: v, parts: &parts{metadata: true}}
+	return value{kind: object, json: v, parts: &parts{isMetadata: true}}
 }
 
 // metadataList returns the named list in the document's metadata, or an empty list if there is
@@ -136,7 +136,7 @@ func (c call) attachment(doc, attachments value, name string) value {
 	for i := range attachments.len() {
 		a := attachments.item(i)
 		if n, _ := a.field("Name"); strings.EqualFold(n.text, name) {
-			a.parts = &parts{attachmentOf: doc.parts.id}
+			a.parts = &parts{attachmentDocID: doc.parts.id}
 			return a
 		}
 	}
@@ -148,11 +148,11 @@ func attachmentContent(c call) value {
 	if v.isNull() {
 		return value{}
 	}
-	if v.parts == nil || v.parts.attachmentOf == "" {
+	if v.parts == nil || v.parts.attachmentDocID == "" {
 		return c.fail(c.off, "expected an attachment, found %s", v.kind)
 	}
 	name, _ := v.field("Name")
-	content, ok, err := c.mapCtx.Attachment(v.parts.attachmentOf, name.text)
+	content, ok, err := c.mapCtx.Attachment(v.parts.attachmentDocID, name.text)
 	if err != nil && c.err == nil {
 		c.err = err
 	}

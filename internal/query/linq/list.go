@@ -63,10 +63,10 @@ var listMethods = map[string]builtin{
 
 	"Sum":     {"F", func(c call) value { sum, _ := c.sumAndCount(); return sum }},
 	"Average": {"F", average},
-	"Min":     {"F", func(c call) value { return c.extreme(-1) }},
-	"Max":     {"F", func(c call) value { return c.extreme(1) }},
-	"MinBy":   {"f", func(c call) value { return c.extremeBy(-1) }},
-	"MaxBy":   {"f", func(c call) value { return c.extremeBy(1) }},
+	"Min":     {"F", func(c call) value { return c.minOrMax(-1) }},
+	"Max":     {"F", func(c call) value { return c.minOrMax(1) }},
+	"MinBy":   {"f", func(c call) value { return c.minOrMaxBy(-1) }},
+	"MaxBy":   {"f", func(c call) value { return c.minOrMaxBy(1) }},
 }
 
 // collectItems returns the items of v in a new slice. Null has no items, and an object's items are

@@ -61,7 +61,7 @@ func Compile(text string) (*Map, error) {
 		}
 	}
 	m.source, m.otherSources = sources[0], sources[1:]
-	m.prepare(text, c.slots)
+	m.prepare(text, c.slotCount)
 	return m, nil
 }
 

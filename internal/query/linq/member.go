@@ -181,7 +181,7 @@ func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 	case "DateTime.Now", "DateTime.UtcNow", "DateTime.Today", "DateTimeOffset.Now", "DateTimeOffset.UtcNow", "SystemTime.UtcNow":
 		return c.fail(base.offset(), name+" cannot be used: index definitions must be deterministic", "compare with the time in the query")
 	}
-	if _, ok := statics[name]; ok {
+	if _, ok := staticFunctions[name]; ok {
 		return c.fail(base.offset(), name+" is a function", "call it: "+name+"(…)")
 	}
 	return c.failUnknownName(base)
@@ -210,7 +210,7 @@ func listNames(bindings []binding) string {
 var constants = withWeekdays(map[string]value{
 	"string.Empty": textValue(""), "Guid.Empty": textValue(emptyGUID), "Environment.NewLine": textValue("\n"),
 	"DateTimeOffset.MinValue": withOffset(0, 0), "DateTimeOffset.MaxValue": withOffset(dateTicksMax, 0),
-	"DateTimeOffset.UnixEpoch": withOffset(secondsToUnix*ticksPerSecond, 0),
+	"DateTimeOffset.UnixEpoch": withOffset(unixEpochSeconds*ticksPerSecond, 0),
 	"int.MaxValue":             intValue(1<<31 - 1), "int.MinValue": intValue(-1 << 31),
 	"long.MaxValue": intValue(1<<63 - 1), "long.MinValue": intValue(-1 << 63),
 	"short.MaxValue": intValue(1<<15 - 1), "short.MinValue": intValue(-1 << 15), "byte.MaxValue": intValue(1<<8 - 1),
@@ -219,7 +219,7 @@ var constants = withWeekdays(map[string]value{
 	"double.Epsilon": doubleValue(math.SmallestNonzeroFloat64),
 	"float.MaxValue": doubleValue(math.MaxFloat32), "float.MinValue": doubleValue(-math.MaxFloat32),
 	"DateTime.MinValue": {kind: date}, "DateTime.MaxValue": {kind: date, num: dateTicksMax},
-	"DateTime.UnixEpoch": {kind: date, num: secondsToUnix * ticksPerSecond, scale: zoneUTC},
+	"DateTime.UnixEpoch": {kind: date, num: unixEpochSeconds * ticksPerSecond, scale: zoneUTC},
 	"DateTimeKind.Utc":   textValue("Utc"), "DateTimeKind.Local": textValue("Local"), "DateTimeKind.Unspecified": textValue("Unspecified"),
 	"DateOnly.MinValue": {kind: dateOnly}, "DateOnly.MaxValue": {kind: dateOnly, num: dateTicksMax - dateTicksMax%ticksPerDay},
 	"TimeOnly.MinValue": {kind: timeOnly}, "TimeOnly.MaxValue": {kind: timeOnly, num: ticksPerDay - 1},

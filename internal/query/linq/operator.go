@@ -151,7 +151,7 @@ func (r *run) plus(off int, a, b value) value {
 	}
 	if a.kind == text || b.kind == text {
 		x, y := formatOrEmpty(a, ""), formatOrEmpty(b, "")
-		if !r.reserve(off, len(x)+len(y)) {
+		if !r.reserveStringBytes(off, len(x)+len(y)) {
 			return value{}
 		}
 		return textValue(x + y)

@@ -228,7 +228,7 @@ func (p *parser) skipNamespace() {
 
 // isKnownClass reports whether the named class has any supported function or constant.
 func isKnownClass(name string) bool {
-	members := slices.AppendSeq(slices.Collect(maps.Keys(statics)), maps.Keys(constants))
+	members := slices.AppendSeq(slices.Collect(maps.Keys(staticFunctions)), maps.Keys(constants))
 	return isKnownType(name) || isEnumerable(name) || name == "Tuple" || name == "ValueTuple" ||
 		slices.ContainsFunc(members, func(member string) bool { return strings.HasPrefix(member, name+".") })
 }

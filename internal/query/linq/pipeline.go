@@ -193,7 +193,7 @@ func (p *planner) addSortKey(c clause) {
 	}
 	b := &barrier{next: &pipeline{}, keys: []eval{key}, descending: []bool{c.descending}}
 	p.sort = b
-	for i := range p.slots {
+	for i := range p.slotCount {
 		b.savedSlots = append(b.savedSlots, i)
 	}
 	p.last.barrier, p.last = b, b.next
@@ -214,9 +214,9 @@ func (p *planner) bind(name string, n node) binding {
 		return b
 	}
 	value := p.expr(n).eval
-	p.slots++
-	p.addStage(stage{kind: letClause, slot: p.slots - 1, value: value})
-	return binding{name: name, slot: p.slots - 1}
+	p.slotCount++
+	p.addStage(stage{kind: letClause, slot: p.slotCount - 1, value: value})
+	return binding{name: name, slot: p.slotCount - 1}
 }
 
 // subquery compiles a query that is nested in an expression. Its value is a list. A query that ends

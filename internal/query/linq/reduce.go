@@ -15,18 +15,18 @@ import (
 type Reduce struct {
 	fieldNames []string
 
-	// before holds the clauses before the grouping, of which there are usually none. It is run for
-	// a row only to set the variables of its let clauses.
-	before      *pipeline
-	keys        []outputField // the expressions that compute the key of a row
-	keyIsObject bool          // the key is an object such as new { r.A, r.B }, and keys has one element per member
-	item        eval          // computes the element x in "group x by key"; nil if x is the row itself
+	// beforeGrouping holds the clauses before the grouping, of which there are usually none. It is
+	// run for a row only to set the variables of its let clauses.
+	beforeGrouping *pipeline
+	keys           []outputField // the expressions that compute the key of a row
+	keyIsObject    bool          // the key is an object such as new { r.A, r.B }, and keys has one element per member
+	item           eval          // computes the element x in "group x by key"; nil if x is the row itself
 
 	groupSlot int // slot of the group variable
 	// the clauses between the grouping and the final select
-	after  *pipeline
-	fields []outputField
-	emit   func(*run)
+	afterGrouping *pipeline
+	fields        []outputField
+	emit          func(*run)
 
 	run        run
 	parser     jsondoc.Parser
@@ -43,7 +43,7 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 		return nil, err
 	}
 	c := &compiler{text: text, inReduce: true}
-	red := &Reduce{before: &pipeline{}}
+	red := &Reduce{beforeGrouping: &pipeline{}}
 	clauses := c.clauses(n)
 	groupIndex := slices.IndexFunc(clauses, func(c clause) bool { return c.kind == groupClause })
 	last := len(clauses) - 1
@@ -62,7 +62,7 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 		return nil, c.err
 	}
 	red.emit = red.writeResult
-	red.run = run{text: text, vars: make([]value, c.slots)}
+	red.run = run{text: text, vars: make([]value, c.slotCount)}
 	return red, nil
 }
 
@@ -80,7 +80,7 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 		red.compileClause(p, cl, "a reduce cannot filter: use where in the map")
 	}
 	g := clauses[groupIndex]
-	red.before = p.first
+	red.beforeGrouping = p.first
 	red.compileKey(c, g.key)
 	if b, ok := c.lookupNode(g.value); !ok || b.members != nil || b.slot != 0 {
 		red.item = c.expr(g.value).eval
@@ -93,7 +93,7 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	for _, cl := range clauses[groupIndex+1 : last] {
 		red.compileClause(p, cl, "a reduce must return one result per group")
 	}
-	red.after = p.first
+	red.afterGrouping = p.first
 	var boost eval
 	if red.fields, boost = c.outputs(clauses[last]); boost != nil {
 		c.fail(clauses[last].offset(), "reduce results cannot be boosted", "")
@@ -170,7 +170,7 @@ func (red *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.
 	r := &red.run
 	r.reset(context.Background(), nil)
 	r.vars[0] = value{kind: object, json: row}
-	red.before.run(r, func(*run) {})
+	red.beforeGrouping.run(r, func(*run) {})
 	for i := range red.keys {
 		k := &red.keys[i]
 		if k.path != nil {
@@ -203,7 +203,7 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 	}
 	r.vars[red.groupSlot] = g
 	red.resultJSON = red.resultJSON[:0]
-	red.after.run(r, red.emit)
+	red.afterGrouping.run(r, red.emit)
 	if r.err != nil {
 		return dst, r.err
 	}
@@ -219,7 +219,7 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 func (red *Reduce) groupKey(row jsondoc.Value) *value {
 	r := &red.run
 	r.vars[0] = value{kind: object, json: row}
-	red.before.run(r, func(*run) {})
+	red.beforeGrouping.run(r, func(*run) {})
 	if !red.keyIsObject {
 		v := orNull(red.keys[0].eval(r))
 		return &v
@@ -244,7 +244,7 @@ func (red *Reduce) groupItems(rows []jsondoc.Value) []value {
 	items := make([]value, len(rows))
 	for i, row := range rows {
 		r.vars[0] = value{kind: object, json: row}
-		red.before.run(r, func(*run) {})
+		red.beforeGrouping.run(r, func(*run) {})
 		items[i] = red.item(r)
 	}
 	return items

@@ -61,7 +61,7 @@ func (c *compiler) checkPattern(n *callNode) {
 // regex returns the pattern in the second argument, with the RegexOptions in the argument at the
 // given index. It returns nil if the input is null or the run has failed.
 func (c call) regex(optionsArg int) *regexp.Regexp {
-	if c.this().isNull() || !c.reserve(c.off, len(c.this().text)) {
+	if c.this().isNull() || !c.reserveStringBytes(c.off, len(c.this().text)) {
 		return nil
 	}
 	pattern := c.textArg(1)
@@ -101,7 +101,7 @@ func regexReplace(c call) value {
 	end, references := 0, int64(strings.Count(template, "$"))
 	for _, m := range re.FindAllStringSubmatchIndex(s, StepsMax+1) {
 		size := int64(len(template)) + references*int64(m[1]-m[0])
-		if !c.step(c.off) || !c.reserve(c.off, int(min(size, StringAllocBytesMax+1))) {
+		if !c.step(c.off) || !c.reserveStringBytes(c.off, int(min(size, StringAllocBytesMax+1))) {
 			break
 		}
 		out, end = re.ExpandString(append(out, s[end:m[0]]...), template, s, m), m[1]

@@ -66,14 +66,15 @@ func (r *run) step(off int) bool {
 
 // newString accounts for the bytes of a newly created string, and returns it as a value.
 func (r *run) newString(off int, s string) value {
-	if !r.reserve(off, len(s)) {
+	if !r.reserveStringBytes(off, len(s)) {
 		return value{}
 	}
 	return textValue(s)
 }
 
-// reserve accounts for n more bytes of strings, and reports whether the run may continue.
-func (r *run) reserve(off, n int) bool {
+// reserveStringBytes accounts for n more bytes of strings, and reports whether the run may
+// continue.
+func (r *run) reserveStringBytes(off, n int) bool {
 	r.stringBytes += n
 	if r.stringBytes > StringAllocBytesMax || n > StringAllocBytesMax {
 		r.fail(off, "the strings built for this document exceed %d bytes", StringAllocBytesMax)

@@ -4,10 +4,10 @@ import (
 	"strings"
 )
 
-// statics holds the supported static functions of .NET classes, by class and function name. The
-// type builtin explains the signatures. The optional arguments of the Parse, ParseExact and Convert
-// functions, such as a culture, are accepted and ignored.
-var statics = withClasses(map[string]builtin{
+// staticFunctions holds the supported static functions of .NET classes, by class and function name.
+// The type builtin explains the signatures. The optional arguments of the Parse, ParseExact and
+// Convert functions, such as a culture, are accepted and ignored.
+var staticFunctions = withClasses(map[string]builtin{
 	"Enumerable.Range":  {"vv", numberRange},
 	"Enumerable.Repeat": {"vv", repeatValue},
 	"Enumerable.Empty":  {"", func(call) value { return listValue([]value{}) }},
@@ -139,7 +139,7 @@ func concat(c call) value {
 	}
 	var b strings.Builder
 	for i := range c.args {
-		if s := c.textArg(i); c.reserve(c.off, len(s)) {
+		if s := c.textArg(i); c.reserveStringBytes(c.off, len(s)) {
 			b.WriteString(s)
 		}
 	}
@@ -156,7 +156,7 @@ func join(c call) value {
 	var b strings.Builder
 	for i, v := range items {
 		s := formatOrEmpty(v, "")
-		if !c.reserve(c.off, len(s)+len(c.this().text)) {
+		if !c.reserveStringBytes(c.off, len(s)+len(c.this().text)) {
 			break
 		}
 		if i > 0 {
@@ -187,7 +187,7 @@ func formatString(c call) value {
 		if !known {
 			return c.fail(c.off, "the format %q is not known", layout)
 		}
-		if !c.reserve(c.off, len(s)) {
+		if !c.reserveStringBytes(c.off, len(s)) {
 			return value{}
 		}
 		b.WriteString(s)

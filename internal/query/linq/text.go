@@ -94,7 +94,7 @@ func replace(c call) value {
 	if old == "" {
 		return c.stringResult(s)
 	}
-	if !c.reserve(c.off, len(s)+strings.Count(s, old)*max(0, len(replacement)-len(old))) {
+	if !c.reserveStringBytes(c.off, len(s)+strings.Count(s, old)*max(0, len(replacement)-len(old))) {
 		return value{}
 	}
 	return c.stringResult(strings.ReplaceAll(s, old, replacement))
@@ -204,7 +204,7 @@ func (c call) padding() string {
 	if pad == "" {
 		pad = " "
 	}
-	if n <= 0 || n > StringAllocBytesMax || !c.reserve(c.off, int(n)*len(pad)) {
+	if n <= 0 || n > StringAllocBytesMax || !c.reserveStringBytes(c.off, int(n)*len(pad)) {
 		return ""
 	}
 	return strings.Repeat(pad, int(n))

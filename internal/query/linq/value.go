@@ -62,9 +62,9 @@ type parts struct {
 	rows  []jsondoc.Value // for a group in a reduce, instead of items: the encoded results to reduce
 	key   *value          // for a group: the key that its items were grouped by
 
-	id           string // the ID if the value is a document, otherwise ""
-	metadata     bool   // the value is the metadata of a document
-	attachmentOf string // the value is an attachment of the document with this ID
+	id              string // the ID if the value is a document, otherwise ""
+	isMetadata      bool   // the value is the metadata of a document
+	attachmentDocID string // the value is an attachment of the document with this ID
 
 	field *fieldOptions // indexing options: a location, a boost, or a dynamic field name
 }

@@ -24,10 +24,10 @@ type host struct {
 	state *PlanState
 	// values provides the compare-exchange values for cmpxchg. If it is nil, that function is not
 	// available.
-	values  Values
-	plan    *Plan
-	written map[string]int // index in plan.writes of each document's last write, by folded ID
-	now     time.Time
+	values        CompareExchangeReader
+	plan          *Plan
+	lastWriteByID map[string]int // index in plan.writes of each document's last write, by folded ID
+	now           time.Time
 }
 
 // ArgumentError reports that a script called a function with an invalid argument. The script can
@@ -70,15 +70,15 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return script.Value{}, &script.UnavailableFunctionError{Name: name}
 }
 
-// observe calls a function that reads a document extension, such as a counter, and returns JSON. It
-// returns that JSON as a script value, and also records it in the plan. The plan stays valid only
-// while the function returns the same bytes.
-func (h *host) observe(read func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
+// readExtension calls a function that reads a document extension, such as a counter, and returns
+// JSON. It returns that JSON as a script value, and also records it in the plan. The plan stays
+// valid only while the function returns the same bytes.
+func (h *host) readExtension(read func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
 	text, err := read(h.tx, h.store)
 	if err != nil {
 		return script.Value{}, err
 	}
-	h.plan.observations = append(h.plan.observations, observation{read, text})
+	h.plan.extensionReads = append(h.plan.extensionReads, extensionRead{read, text})
 	return jsonValue(string(text), nil)
 }
 
@@ -110,7 +110,7 @@ func (c call) expectedArg(i int) (docstore.Expected, error) {
 // document returns the script's pending version of a document, if it wrote one. Otherwise it reads
 // the document and records the read in the plan.
 func (h *host) document(id string) (doc docstore.Document, exists bool, err error) {
-	if i, ok := h.written[string(foldID(id))]; ok {
+	if i, ok := h.lastWriteByID[string(foldID(id))]; ok {
 		w := h.plan.writes[i]
 		return docstore.Document{ID: w.ID, Data: w.Data}, w.Data != nil, nil
 	}
@@ -240,10 +240,10 @@ func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script
 			return script.Value{}, err
 		}
 	}
-	if h.written == nil {
-		h.written = map[string]int{}
+	if h.lastWriteByID == nil {
+		h.lastWriteByID = map[string]int{}
 	}
-	h.written[string(foldID(id))] = len(h.plan.writes)
+	h.lastWriteByID[string(foldID(id))] = len(h.plan.writes)
 	h.plan.add(Write{ID: id, Data: data})
 	return jsonValue(result, nil)
 }

@@ -41,7 +41,7 @@ func (h *host) counter(c call) (script.Value, error) {
 // readCounter returns the total of a counter, including the script's pending changes, or null if
 // the counter does not exist.
 func (h *host) readCounter(id, name string) (script.Value, error) {
-	stored, err := h.observe(func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
+	stored, err := h.readExtension(func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
 		c, ok, err := store.Counter(tx, id, name)
 		if err != nil || !ok {
 			return []byte("null"), err

@@ -137,7 +137,7 @@ func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 		}
 		return SeriesEntries(tx, store, id, name, from, to)
 	}
-	return h.observe(read)
+	return h.readExtension(read)
 }
 
 // SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.

@@ -33,8 +33,8 @@ type Plan struct {
 	reads []documentRead
 	// needsReplan is set if the plan depends on values that are assigned only in the writer, such
 	// as the change vector of a pending document. Such a plan is never valid.
-	needsReplan  bool
-	observations []observation
+	needsReplan    bool
+	extensionReads []extensionRead
 	// targetWrite is the write of the patched document. It is applied first, so that a new document
 	// exists before its extensions are written.
 	targetWrite *Write
@@ -244,9 +244,9 @@ func (p *Plan) add(w Write) {
 	p.sizeBytes += w.sizeBytes()
 }
 
-// observation records a read of a document extension, so that IsValid can repeat it and compare the
-// results.
-type observation struct {
+// extensionRead records a read of a document extension, so that IsValid can repeat it and compare
+// the results.
+type extensionRead struct {
 	read   func(tx storage.Tx, store *bundle.Store) ([]byte, error)
 	result []byte
 }
@@ -308,7 +308,7 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 			return false, err
 		}
 	}
-	for _, o := range p.observations {
+	for _, o := range p.extensionReads {
 		text, err := o.read(tx, store)
 		if err != nil || !bytes.Equal(text, o.result) {
 			return false, err

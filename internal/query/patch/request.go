@@ -24,7 +24,7 @@ type Request struct {
 	// precedence over IfMissing.
 	Create jsondoc.Doc
 
-	Values Values // for cmpxchg(), which is unavailable if Values is nil
+	Values CompareExchangeReader // for cmpxchg(), which is unavailable if Values is nil
 	// IgnoreStepLimit lifts the limit on script steps. The time limit still applies.
 	IgnoreStepLimit bool
 	Show            Show
@@ -42,8 +42,9 @@ func (c *Change) isZero() bool { return c.Script == "" && c.Operations == nil }
 
 func (c *Change) sizeBytes() int { return len(c.Script) + len(c.Args) }
 
-// Values gives access to the compare-exchange values of the database, which the cluster stores.
-type Values interface {
+// CompareExchangeReader gives access to the compare-exchange values of the database, which the
+// cluster stores.
+type CompareExchangeReader interface {
 	// CompareExchange returns the object stored under key, or false if there is none.
 	CompareExchange(key string) (jsondoc.Doc, bool, error)
 }

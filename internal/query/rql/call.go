@@ -149,7 +149,7 @@ func (p *parser) failUnknownFunction(word token, set *functionSet) {
 		names = append(names, f.name)
 	}
 	names = append(names, set.otherNames...)
-	for _, d := range p.declared {
+	for _, d := range p.declarations {
 		names = append(names, d.Name)
 	}
 	hint := cmp.Or(misplacedFunctionHint(word.text), set.foreignHints.lookup(word.text), didYouMean(word.text, names...), set.defaultHint)

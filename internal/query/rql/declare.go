@@ -39,9 +39,9 @@ func (p *parser) checkNotDeclared(name string, pos Pos) {
 // findDeclaration returns the declaration with the given name, ignoring case, or nil if there is
 // none.
 func (p *parser) findDeclaration(name string) *Declaration {
-	for i := range p.declared {
-		if strings.EqualFold(p.declared[i].Name, name) {
-			return &p.declared[i]
+	for i := range p.declarations {
+		if strings.EqualFold(p.declarations[i].Name, name) {
+			return &p.declarations[i]
 		}
 	}
 	return nil

@@ -9,10 +9,10 @@ const TextBytesMax = 4 << 20
 // conditions may be parsed twice: as RQL and then as JavaScript.
 const SubscriptionBytesMax = 256 << 10
 
-// ScriptTestsMax is the maximum number of conditions in a subscription that run JavaScript. Each is
-// compiled to a separate program that contains all declared functions. Expressions joined by && or
-// || count as one condition.
-const ScriptTestsMax = 64
+// ScriptConditionsMax is the maximum number of conditions in a subscription that run JavaScript.
+// Each is compiled to a separate program that contains all declared functions. Expressions joined
+// by && or || count as one condition.
+const ScriptConditionsMax = 64
 
 // DepthMax is the maximum nesting depth of parentheses and function calls. It bounds the recursion
 // of parsing, printing and planning.

@@ -75,9 +75,9 @@ type parser struct {
 	// depth is the current nesting depth; see enter.
 	depth    int
 	inSeries bool // inside a time series query, where Values[n] is a valid path
-	// declared holds the functions that the query has declared so far.
-	declared []Declaration
-	err      error
+	// declarations holds the functions that the query has declared so far.
+	declarations []Declaration
+	err          error
 
 	// subscription is true if the text is the query of a subscription.
 	subscription bool

@@ -24,9 +24,9 @@ func (p *printer) condition(c Condition) {
 		p.value(c.High)
 	case *In:
 		p.in(c)
-	case *Test:
+	case *CallCondition:
 		p.call(c.Call)
-	case *ScriptTest:
+	case *ScriptCondition:
 		p.text(c.Text)
 	default:
 		p.function(c)

@@ -21,7 +21,7 @@ func (p *printer) selectClause(s *Select) {
 	}
 }
 
-func (p *printer) selected(v Selected) {
+func (p *printer) selected(v SelectExpr) {
 	switch v := v.(type) {
 	case *Facet:
 		p.facet(v)

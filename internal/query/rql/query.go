@@ -12,7 +12,7 @@ func (p *parser) query() *Query {
 	p.rejectGraphQuery()
 	for p.isWord("declare") {
 		q.Declarations = append(q.Declarations, p.declaration())
-		p.declared = q.Declarations
+		p.declarations = q.Declarations
 		p.rejectGraphQuery()
 	}
 	q.From = p.from()

@@ -345,7 +345,7 @@ func drawSelect(t *rapid.T) *rql.Select {
 }
 
 func drawSelectItem(t *rapid.T) rql.SelectItem {
-	v := oneOf[rql.Selected](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"},
+	v := oneOf[rql.SelectExpr](t, "selected", drawPath(t), drawNumber(t), drawParam(t), &rql.Call{Name: "count"},
 		&rql.Call{Name: "counter", Args: []rql.Value{drawTextOrParam(t)}},
 		&rql.Call{Name: "suggest", Args: []rql.Value{drawPath(t), drawTextOrParam(t)}}, drawTimeSeries(t),
 		&rql.Facet{Field: drawPath(t), Aggregations: []rql.FacetAggregation{{Func: "sum", Path: drawPath(t), Alias: drawName(t)}}, Options: drawParam(t)},

@@ -34,7 +34,7 @@ func (p *parser) selectItem() SelectItem {
 
 // selected parses one item of the select list. A string is taken as a field name here, because
 // clients quote fields that way.
-func (p *parser) selected() Selected {
+func (p *parser) selected() SelectExpr {
 	if p.tok.kind == tokenIdent && p.peekIs(tokenOpenParen) {
 		switch {
 		case p.isWord("facet"):

@@ -3,7 +3,7 @@ package rql
 import "slices"
 
 // Subscription is the parsed query of a subscription. Only Declarations, From, Where, Load, Select
-// and Include are set in its Query, and Where may contain ScriptTest nodes.
+// and Include are set in its Query, and Where may contain ScriptCondition nodes.
 type Subscription struct {
 	*Query
 	// Revisions is true if the option "(Revisions = true)" follows the collection name. The option

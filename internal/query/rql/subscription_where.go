@@ -6,11 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// ScriptTest is a JavaScript expression used as a condition. It occurs only in subscriptions. A
-// single = outside braces is a comparison, as in the surrounding RQL, so Text has == in its place.
-type ScriptTest struct{ Script }
+// ScriptCondition is a JavaScript expression used as a condition. It occurs only in subscriptions.
+// A single = outside braces is a comparison, as in the surrounding RQL, so Text has == in its
+// place.
+type ScriptCondition struct{ Script }
 
-func (*ScriptTest) condition() {}
+func (*ScriptCondition) condition() {}
 
 // rqlOrScriptPrimary parses an operand of "and", "or" or "not" in the where clause of a
 // subscription. It first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes
@@ -35,7 +36,7 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 	if _, overLimit := p.err.(*LimitError); overLimit || p.errIsFinal { //nolint:errorlint // the parser's own error, never wrapped
 		return nil
 	}
-	expr := readExpression(p.lex.text[saved.tok.pos.Off:], endsScriptTest)
+	expr := readExpression(p.lex.text[saved.tok.pos.Off:], endsScriptCondition)
 	// The operand is valid RQL, and reading it as JavaScript fails at the very next token, which is
 	// probably a misspelled clause keyword. Keep the RQL operand, so that the caller reports that
 	// token with a better hint.
@@ -47,7 +48,7 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 	// Keep the count, so that JavaScript conditions inside the discarded RQL attempt count too.
 	// That bounds the amount of backtracking.
 	p.scriptCount = scripts
-	return p.scriptTest(&expr, rqlErr)
+	return p.scriptCondition(&expr, rqlErr)
 }
 
 // endsCondition reports whether the current token can follow a complete condition.
@@ -85,7 +86,7 @@ func (p *parser) looksLikeScript(c Condition, end int) bool {
 // countIfDeclaredCall counts c as a JavaScript condition if it calls a declared function.
 func (p *parser) countIfDeclaredCall(c Condition) {
 	switch c := c.(type) {
-	case *Test:
+	case *CallCondition:
 		p.countScriptCondition(c.Pos)
 	case *Compare:
 		if call, ok := c.Left.(*Call); ok && p.findDeclaration(call.Name) != nil {
@@ -95,18 +96,18 @@ func (p *parser) countIfDeclaredCall(c Condition) {
 }
 
 // countScriptCondition counts one JavaScript condition, which begins at pos, and fails if there are
-// now more than ScriptTestsMax.
+// now more than ScriptConditionsMax.
 func (p *parser) countScriptCondition(pos Pos) {
-	if p.scriptCount++; p.scriptCount > ScriptTestsMax {
-		p.stop(&LimitError{pos, "the number of JavaScript conditions", ScriptTestsMax})
+	if p.scriptCount++; p.scriptCount > ScriptConditionsMax {
+		p.stop(&LimitError{pos, "the number of JavaScript conditions", ScriptConditionsMax})
 	}
 }
 
-// scriptTest consumes expr, which begins at the current token, and returns it as a condition.
+// scriptCondition consumes expr, which begins at the current token, and returns it as a condition.
 // rqlErr is the error from parsing the same text as RQL, if any. If expr has an error that could
-// equally be a mistake in RQL, and the RQL parser got at least as far, scriptTest reports rqlErr,
-// which is more helpful.
-func (p *parser) scriptTest(expr *expression, rqlErr error) Condition {
+// equally be a mistake in RQL, and the RQL parser got at least as far, scriptCondition reports
+// rqlErr, which is more helpful.
+func (p *parser) scriptCondition(expr *expression, rqlErr error) Condition {
 	pos := p.tok.pos
 	p.countScriptCondition(pos)
 	p.lex.pos = pos
@@ -120,7 +121,7 @@ func (p *parser) scriptTest(expr *expression, rqlErr error) Condition {
 		return nil
 	}
 	p.skipTo(pos.Off + expr.end)
-	return &ScriptTest{Script{pos, expr.textWithEquality()}}
+	return &ScriptCondition{Script{pos, expr.textWithEquality()}}
 }
 
 // skipTo resumes parsing after JavaScript that ends at offset end.
@@ -130,9 +131,9 @@ func (p *parser) skipTo(end int) {
 	p.last = token{} // There is no preceding RQL token for errors to quote.
 }
 
-// endsScriptTest reports whether t, which follows a value outside all brackets, is an RQL keyword
-// that ends the JavaScript.
-func endsScriptTest(t javascript.Token) bool {
+// endsScriptCondition reports whether t, which follows a value outside all brackets, is an RQL
+// keyword that ends the JavaScript.
+func endsScriptCondition(t javascript.Token) bool {
 	word := token{kind: tokenIdent, text: t.Text}
 	return t.Kind == javascript.Name && (word.isWord("and") || word.isWord("or") || clauseStartedBy(&word) != noClause)
 }
@@ -143,8 +144,8 @@ type expression struct {
 	// the text from the start of the expression to the end of the query
 	text string
 	// offset in text just after the expression
-	end    int
-	equals []int // offsets of each single = outside braces
+	end              int
+	equalSignOffsets []int // offsets of each single = outside braces
 
 	errOff    int
 	msg, hint string // the error at errOff; empty if there is none
@@ -202,7 +203,7 @@ func (expr *expression) checkToken(last, t javascript.Token) {
 	isName := t.Kind == javascript.Name
 	switch {
 	case t.Is("="):
-		expr.equals = append(expr.equals, t.Off)
+		expr.equalSignOffsets = append(expr.equalSignOffsets, t.Off)
 	case isName && t.Text[0] == '$' && !last.Is(".") && !last.Is("?."):
 		expr.fail(t.Off, "a subscription cannot use parameters", "write the value in the query")
 	case t.Is("(") && last.Kind == javascript.Name && last.Text == "in" && !last.EndsValue:
@@ -224,7 +225,7 @@ func (expr *expression) fail(off int, msg, hint string) {
 func (expr *expression) textWithEquality() string {
 	var b strings.Builder
 	from := 0
-	for _, pos := range expr.equals {
+	for _, pos := range expr.equalSignOffsets {
 		b.WriteString(expr.text[from:pos] + "=")
 		from = pos
 	}

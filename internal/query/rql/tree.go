@@ -113,12 +113,12 @@ type Select struct {
 // SelectItem is one item of the select list. Alias is empty if there is none.
 type SelectItem struct {
 	Pos
-	Value Selected
+	Value SelectExpr
 	Alias string
 }
 
-// Selected is the expression of a SelectItem: any Value, a *Facet or a *TimeSeries.
-type Selected interface {
+// SelectExpr is the expression of a SelectItem: any Value, a *Facet or a *TimeSeries.
+type SelectExpr interface {
 	Position() Pos
 	selected()
 }

@@ -1,8 +1,9 @@
 package rql
 
-// Condition is a node of a where or filter clause: one of the types in this file, or a *ScriptTest.
-// Parentheses have no node; the shape of the tree expresses the grouping. The conditions that are
-// nested in another one are called its terms. Only the terms of a Search are words instead.
+// Condition is a node of a where or filter clause: one of the types in this file, or a
+// *ScriptCondition. Parentheses have no node; the shape of the tree expresses the grouping. The
+// conditions that are nested in another one are called its terms. Only the terms of a Search are
+// words instead.
 type Condition interface {
 	Position() Pos
 	condition()
@@ -207,27 +208,27 @@ type Spatial struct {
 	Error Value
 }
 
-// Test is a call of a declared function, used as a condition.
-type Test struct {
+// CallCondition is a call of a declared function, used as a condition.
+type CallCondition struct {
 	Pos
 	Call *Call
 }
 
-func (*Or) condition()           {}
-func (*And) condition()          {}
-func (*Not) condition()          {}
-func (*Constant) condition()     {}
-func (*Compare) condition()      {}
-func (*Between) condition()      {}
-func (*In) condition()           {}
-func (*Match) condition()        {}
-func (*Search) condition()       {}
-func (*Exists) condition()       {}
-func (*Exact) condition()        {}
-func (*Boost) condition()        {}
-func (*Fuzzy) condition()        {}
-func (*Proximity) condition()    {}
-func (*Intersect) condition()    {}
-func (*MoreLikeThis) condition() {}
-func (*Spatial) condition()      {}
-func (*Test) condition()         {}
+func (*Or) condition()            {}
+func (*And) condition()           {}
+func (*Not) condition()           {}
+func (*Constant) condition()      {}
+func (*Compare) condition()       {}
+func (*Between) condition()       {}
+func (*In) condition()            {}
+func (*Match) condition()         {}
+func (*Search) condition()        {}
+func (*Exists) condition()        {}
+func (*Exact) condition()         {}
+func (*Boost) condition()         {}
+func (*Fuzzy) condition()         {}
+func (*Proximity) condition()     {}
+func (*Intersect) condition()     {}
+func (*MoreLikeThis) condition()  {}
+func (*Spatial) condition()       {}
+func (*CallCondition) condition() {}

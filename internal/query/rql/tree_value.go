@@ -7,7 +7,7 @@ import (
 
 // Value is an operand: *StringLit, *NumberLit, *BoolLit, *NullLit, *Param, *Path or *Call.
 type Value interface {
-	Selected
+	SelectExpr
 	value()
 }
 

@@ -120,7 +120,7 @@ func (p *parser) bareOperand(pos Pos, left Value) Condition {
 		return &Constant{Pos: pos, Value: v.Value}
 	case *Call:
 		if p.findDeclaration(v.Name) != nil {
-			return &Test{Pos: pos, Call: v}
+			return &CallCondition{Pos: pos, Call: v}
 		}
 	}
 	hint := ""

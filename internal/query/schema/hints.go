@@ -57,8 +57,8 @@ type QueryFields interface {
 }
 
 // cachedHints holds the hints of a query, with the period and the collection state for which they
-// were computed. Time is divided into numbered periods of length recheckAfter, and work for hints
-// is repeated at most once in each.
+// were computed. Time is divided into numbered periods of length recheckInterval, and work for
+// hints is repeated at most once in each.
 type cachedHints struct {
 	period int64
 	state  collectionState
@@ -70,7 +70,7 @@ type cachedHints struct {
 //
 // It returns the errors of ctx and of the store.
 func (p *Presence) Hints(ctx context.Context, source Source, queryFields QueryFields, now time.Time) ([]Hint, error) {
-	hash, period := queryFields.NamesHash(), now.UnixNano()/int64(recheckAfter)
+	hash, period := queryFields.NamesHash(), now.UnixNano()/int64(recheckInterval)
 	p.mu.RLock()
 	cached, ok := p.hintCache[hash]
 	p.mu.RUnlock()

@@ -51,7 +51,7 @@ const (
 	HintsMax     = 8
 	fieldScanMax = 10_000
 	queryScanMax = 50_000
-	// recheckAfter is the minimum interval between repetitions of the work for a hint: resuming an
-	// unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
-	recheckAfter = time.Second
+	// recheckInterval is the minimum interval between repetitions of the work for a hint: resuming
+	// an unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
+	recheckInterval = time.Second
 )

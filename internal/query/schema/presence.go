@@ -45,14 +45,14 @@ type fieldState struct {
 }
 
 // scan is a resumable search for a document that has a field. Every write gives its document a new,
-// higher etag, so once no document up to absentUpTo has the field, that remains true in all later
-// snapshots.
+// higher etag, so once no document up to absentUpToEtag has the field, that remains true in all
+// later snapshots.
 type scan struct {
-	absentUpTo    int64           // no document up to this etag has the field
-	matchEtag     int64           // etag of a document that had the field; 0 if none is known
-	probed        bool            // a sample of the collection has been searched, without finding the field
-	absentIn      collectionState // the last collection state in which no document had the field
-	documentsRead int64           // total number of documents examined
+	absentUpToEtag  int64           // no document up to this etag has the field
+	matchEtag       int64           // etag of a document that had the field; 0 if none is known
+	probed          bool            // a sample of the collection has been searched, without finding the field
+	lastAbsentState collectionState // the last collection state in which no document had the field
+	documentsRead   int64           // total number of documents examined
 }
 
 // collectionState identifies a version of a collection. Every change alters one of the two numbers:
@@ -103,8 +103,8 @@ func (p *Presence) withCollection(source Source, fn func(Collection) error) erro
 // The latest snapshot is opened after the lock is taken, so it is never older than the snapshots
 // whose results the fieldState records. If source.Snapshot has a different version of the
 // collection than the latest snapshot, fn gets a temporary copy of only the parts of the fieldState
-// that also hold for older snapshots. In particular, absentUpTo is not valid for them: a document
-// that had the field may have been rewritten or deleted since.
+// that also hold for older snapshots. In particular, absentUpToEtag is not valid for them: a
+// document that had the field may have been rewritten or deleted since.
 func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
 	field := p.getOrCreateFieldState(fieldKey{source.Collection, path})
 	select {
@@ -129,7 +129,7 @@ func (p *Presence) withField(ctx context.Context, source Source, path string, fn
 		case latestState == pastState:
 			return fn(latest, field)
 		}
-		olderField := &fieldState{scan: scan{matchEtag: field.matchEtag, absentIn: field.absentIn}, suggestion: field.suggestion}
+		olderField := &fieldState{scan: scan{matchEtag: field.matchEtag, lastAbsentState: field.lastAbsentState}, suggestion: field.suggestion}
 		return past.withOwnTx(func(c Collection) error { return fn(c, olderField) })
 	})
 }
@@ -174,14 +174,14 @@ func (s *scan) resume(ctx context.Context, c Collection, path string, limit int6
 	if err != nil {
 		return unknown, err
 	}
-	if current == s.absentIn || current.lastEtag <= s.absentUpTo {
-		s.absentIn = current
+	if current == s.lastAbsentState || current.lastEtag <= s.absentUpToEtag {
+		s.lastAbsentState = current
 		return absent, nil
 	}
 	if found, err := s.probe(c, current, path); found || err != nil {
 		return present, err
 	}
-	for doc, err := range c.documentsAfter(s.absentUpTo) {
+	for doc, err := range c.documentsAfter(s.absentUpToEtag) {
 		if err == nil && s.documentsRead%256 == 0 {
 			err = ctx.Err()
 		}
@@ -191,9 +191,9 @@ func (s *scan) resume(ctx context.Context, c Collection, path string, limit int6
 		if s.hasField(doc, path) {
 			return present, nil
 		}
-		s.absentUpTo = doc.Etag
+		s.absentUpToEtag = doc.Etag
 	}
-	s.absentIn = current
+	s.lastAbsentState = current
 	return absent, nil
 }
 

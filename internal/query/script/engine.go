@@ -33,11 +33,11 @@ type Engine struct {
 	// program can run.
 	prelude []byte
 
-	mu       sync.Mutex
-	idle     []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
-	created  int        // runtimes created since New
-	closed   bool
-	programs map[programKey]*Program
+	mu              sync.Mutex
+	idle            []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
+	runtimesCreated int        // runtimes created since New
+	closed          bool
+	programs        map[programKey]*Program
 	// programBytes is the total size of the cached programs.
 	programBytes int
 	programsMax  int
@@ -100,7 +100,7 @@ func (e *Engine) Close() {
 func (e *Engine) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return Stats{Idle: len(e.idle), Created: e.created, Programs: len(e.programs)}
+	return Stats{Idle: len(e.idle), Created: e.runtimesCreated, Programs: len(e.programs)}
 }
 
 // Compile compiles source, or returns the cached program for the same source and kind. It returns a
@@ -215,7 +215,7 @@ func (e *Engine) getRuntime() (*runtime, error) {
 		e.mu.Unlock()
 		return r, nil
 	}
-	e.created++
+	e.runtimesCreated++
 	e.mu.Unlock()
 	r, err := newRuntime()
 	if err != nil {

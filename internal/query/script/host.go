@@ -66,7 +66,7 @@ func (r *runtime) newFunction(f func(args []lib.TJSValue) lib.TJSValue) lib.TJSV
 		}
 		return f(args)
 	}
-	return lib.XJS_NewCFunction2(r.tls, r.ctx, r.callback(trampoline), copyIn(r, ""), 0, lib.EJS_CFUNC_generic, 0)
+	return lib.XJS_NewCFunction2(r.tls, r.ctx, r.callback(trampoline), copyToScratch(r, ""), 0, lib.EJS_CFUNC_generic, 0)
 }
 
 // nativeID returns the document ID if its argument is the root object of a document, and undefined

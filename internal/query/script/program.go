@@ -50,8 +50,8 @@ func (p *Program) Source() string { return p.source }
 // also part of the cache key.
 func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) }
 
-// headLines is the number of lines that a wrapper adds before the source.
-const headLines = 1
+// wrapperPrefixLines is the number of lines that a wrapper adds before the source.
+const wrapperPrefixLines = 1
 
 // wrapSource returns source wrapped in a function, in two ways: runText is executed, and checkText
 // is only compiled. The two use different brackets, so a source that escapes its wrapper by closing
@@ -123,7 +123,7 @@ func (c *compiler) bytecode(file, text, source string) ([]byte, error) {
 	}
 	defer libc.Xfree(r.tls, name)
 	flags := int32(lib.MJS_EVAL_TYPE_GLOBAL | lib.MJS_EVAL_FLAG_COMPILE_ONLY)
-	f := lib.XJS_Eval(r.tls, r.ctx, copyIn(r, text), lib.Tsize_t(len(text)), name, flags)
+	f := lib.XJS_Eval(r.tls, r.ctx, copyToScratch(r, text), lib.Tsize_t(len(text)), name, flags)
 	if isException(f) {
 		return nil, c.parseError(source)
 	}
@@ -180,7 +180,7 @@ func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *S
 	}
 	e.Name = truncateMessage(r.stringProperty(thrown, "name"))
 	e.Msg = truncateMessage(r.stringProperty(thrown, "message"))
-	e.Line, e.Col = r.intProperty(thrown, "lineNumber")-headLines, r.intProperty(thrown, "columnNumber")
+	e.Line, e.Col = r.intProperty(thrown, "lineNumber")-wrapperPrefixLines, r.intProperty(thrown, "columnNumber")
 	var frames []string
 	for frame := range strings.Lines(truncateMessage(r.stringProperty(thrown, "stack"))) {
 		m := framePosition.FindStringSubmatchIndex(frame)
@@ -188,7 +188,7 @@ func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *S
 			continue // a frame of the prelude or of a built-in
 		}
 		line, _ := strconv.Atoi(frame[m[2]:m[3]])
-		line -= headLines
+		line -= wrapperPrefixLines
 		if line < 1 {
 			continue // a frame of the wrapper
 		}
@@ -249,10 +249,10 @@ func (r *runtime) intProperty(v lib.TJSValue, name string) int {
 // load returns the function of p in this runtime, loading it if necessary. The runtime owns the
 // value.
 func (r *runtime) load(p *Program) (lib.TJSValue, error) {
-	if f, ok := r.loaded[p]; ok {
+	if f, ok := r.loadedPrograms[p]; ok {
 		return f, nil
 	}
-	if len(r.loaded) >= loadedProgramsMax {
+	if len(r.loadedPrograms) >= loadedProgramsMax {
 		r.unloadPrograms()
 	}
 	f := r.evaluate(p.bytecode)
@@ -260,14 +260,14 @@ func (r *runtime) load(p *Program) (lib.TJSValue, error) {
 		r.free(lib.XJS_GetException(r.tls, r.ctx))
 		return f, &EngineError{Msg: "no memory to load a script of " + strconv.Itoa(len(p.source)) + " bytes"}
 	}
-	r.loaded[p] = f
+	r.loadedPrograms[p] = f
 	return f, nil
 }
 
 // evaluate runs bytecode as a global script and returns its value. The bytecode must have been
 // compiled by this process.
 func (r *runtime) evaluate(bytecode []byte) lib.TJSValue {
-	f := lib.XJS_ReadObject(r.tls, r.ctx, copyIn(r, bytecode), lib.Tsize_t(len(bytecode)), lib.MJS_READ_OBJ_BYTECODE)
+	f := lib.XJS_ReadObject(r.tls, r.ctx, copyToScratch(r, bytecode), lib.Tsize_t(len(bytecode)), lib.MJS_READ_OBJ_BYTECODE)
 	if isException(f) {
 		return f
 	}

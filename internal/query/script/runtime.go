@@ -35,11 +35,11 @@ type runtime struct {
 	atoms map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
 	// names is the inverse of atoms.
 	names map[lib.TJSAtom]string
-	// loaded holds the function of each program whose bytecode has been evaluated here; see
+	// loadedPrograms holds the function of each program whose bytecode has been evaluated here; see
 	// runtime.load.
-	loaded    map[*Program]lib.TJSValue
-	instances map[*Program]lib.TJSValue // the functions that Factory programs returned
-	visit     lib.TJSValue              // nativeVisit as a JavaScript function
+	loadedPrograms map[*Program]lib.TJSValue
+	instances      map[*Program]lib.TJSValue // the functions that Factory programs returned
+	visit          lib.TJSValue              // nativeVisit as a JavaScript function
 
 	run            *run         // the current run, or nil
 	emitBuf        []byte       // reusable buffer for the text passed to an Emitter
@@ -54,12 +54,12 @@ type runtime struct {
 // source text, no modules and no std library.
 func newRuntime() (*runtime, error) {
 	r := &runtime{
-		tls:       libc.NewTLS(),
-		atoms:     map[string]lib.TJSAtom{},
-		names:     map[lib.TJSAtom]string{},
-		loaded:    map[*Program]lib.TJSValue{},
-		instances: map[*Program]lib.TJSValue{},
-		visit:     jsUndefined(),
+		tls:            libc.NewTLS(),
+		atoms:          map[string]lib.TJSAtom{},
+		names:          map[lib.TJSAtom]string{},
+		loadedPrograms: map[*Program]lib.TJSValue{},
+		instances:      map[*Program]lib.TJSValue{},
+		visit:          jsUndefined(),
 	}
 	r.rt = lib.XJS_NewRuntime(r.tls)
 	if r.rt == 0 {
@@ -125,7 +125,7 @@ func (r *runtime) close() {
 }
 
 func (r *runtime) unloadPrograms() {
-	for _, functions := range []map[*Program]lib.TJSValue{r.loaded, r.instances} {
+	for _, functions := range []map[*Program]lib.TJSValue{r.loadedPrograms, r.instances} {
 		for _, f := range functions {
 			r.free(f)
 		}
@@ -183,9 +183,9 @@ func (r *runtime) shrink() {
 	}
 }
 
-// copyIn copies text to scratch memory and adds the terminating NUL that the engine's parsers
-// require.
-func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
+// copyToScratch copies text to scratch memory and adds the terminating NUL that the engine's
+// parsers require.
+func copyToScratch[T string | []byte](r *runtime, text T) (p uintptr) {
 	p = r.scratchSpace(len(text) + 1)
 	b := bytesAt(p, len(text)+1)
 	copy(b, text)
@@ -196,7 +196,7 @@ func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
 // newString converts text to an engine string. text is UTF-8 or WTF-8, which is UTF-8 that may also
 // encode unpaired surrogates. The result may be an exception.
 func newString[T string | []byte](r *runtime, text T) lib.TJSValue {
-	return lib.XJS_NewStringLen(r.tls, r.ctx, copyIn(r, text), lib.Tsize_t(len(text)))
+	return lib.XJS_NewStringLen(r.tls, r.ctx, copyToScratch(r, text), lib.Tsize_t(len(text)))
 }
 
 // atom returns the atom for name: the engine's interned ID of a property name. The caller owns a
@@ -205,7 +205,7 @@ func (r *runtime) atom(name string) lib.TJSAtom {
 	if a, ok := r.atoms[name]; ok {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
 	}
-	a := lib.XJS_NewAtomLen(r.tls, r.ctx, copyIn(r, name), lib.Tsize_t(len(name)))
+	a := lib.XJS_NewAtomLen(r.tls, r.ctx, copyToScratch(r, name), lib.Tsize_t(len(name)))
 	r.cacheAtom(a, name)
 	return a
 }

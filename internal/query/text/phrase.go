@@ -9,7 +9,7 @@ import "math"
 // minus its position in the phrase, and the shifts of all terms may differ by at most the slop. One
 // word between two terms thus needs a slop of 1, and two swapped terms need 2.
 type PhraseMatcher struct {
-	phrase    *Word
+	phrase    *SearchClause
 	slop      int
 	terms     []phraseTerm
 	byText    map[string]*occurrences // the terms without a wildcard
@@ -29,7 +29,7 @@ type phraseTerm struct {
 }
 
 // NewPhraseMatcher returns a matcher for the terms and wildcards of phrase.
-func NewPhraseMatcher(phrase *Word, slop int) *PhraseMatcher {
+func NewPhraseMatcher(phrase *SearchClause, slop int) *PhraseMatcher {
 	m := &PhraseMatcher{phrase: phrase, slop: slop, byText: map[string]*occurrences{}}
 	for i, t := range phrase.Terms {
 		list := m.byText[string(t.Text)]

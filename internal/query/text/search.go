@@ -7,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// Word is one clause of search(…): a term, a phrase of consecutive terms, or a wildcard pattern.
-type Word struct {
+// SearchClause is one clause of search(…): a term, a phrase of consecutive terms, or a wildcard
+// pattern.
+type SearchClause struct {
 	// Terms own their memory. Positions are relative to the first term, and have gaps where tokens
 	// were dropped.
 	Terms []Term
@@ -21,16 +22,16 @@ type Word struct {
 	// half-bak*. The pattern also matches wherever Tokenized does, so that a wildcard never finds
 	// less than the word alone. If Tokenized is a phrase, its Suffix applies to the first term and
 	// its Prefix to the last.
-	Tokenized *Word
+	Tokenized *SearchClause
 }
 
 // Part returns term i of w as a word of its own, with the wildcards that apply to it.
-func (w *Word) Part(i int) Word {
-	return Word{Terms: w.Terms[i : i+1], Prefix: w.Prefix && i == len(w.Terms)-1, Suffix: w.Suffix && i == 0}
+func (w *SearchClause) Part(i int) SearchClause {
+	return SearchClause{Terms: w.Terms[i : i+1], Prefix: w.Prefix && i == len(w.Terms)-1, Suffix: w.Suffix && i == 0}
 }
 
 // MatchesTerm reports whether term matches term i of w. It disregards w.Tokenized.
-func (w *Word) MatchesTerm(i int, term []byte) bool {
+func (w *SearchClause) MatchesTerm(i int, term []byte) bool {
 	want := w.Terms[i].Text
 	switch part := w.Part(i); {
 	case part.Prefix && part.Suffix:
@@ -44,14 +45,14 @@ func (w *Word) MatchesTerm(i int, term []byte) bool {
 }
 
 // Phrase analyzes all of query as one phrase, which has no terms if the analyzer drops every word.
-func (a *Analyzer) Phrase(query string) Word {
+func (a *Analyzer) Phrase(query string) SearchClause {
 	return a.analyzeWord(strings.ReplaceAll(query, `"`, " "), true)
 }
 
 // Search parses the text of a search into words, in order. Words are separated by white space, and
 // text in double quotes is a single word. Words that the analyzer drops are omitted.
-func (a *Analyzer) Search(query string) []Word {
-	var words []Word
+func (a *Analyzer) Search(query string) []SearchClause {
+	var words []SearchClause
 	for query != "" {
 		var part string
 		var quoted bool
@@ -88,7 +89,7 @@ func cutWord(query string) (part, rest string, quoted bool) {
 
 // analyzeWord converts one word of a search to a wildcard pattern or to terms. In quotes, * is not
 // a wildcard.
-func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
+func (a *Analyzer) analyzeWord(part string, quoted bool) SearchClause {
 	if !quoted {
 		if w, ok := a.wildcardWord(part); ok {
 			return w
@@ -101,7 +102,7 @@ func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
 	case a.gramMin > 0:
 		searcher = Default() // N-grams of the search word would match everything that shares one of them.
 	}
-	var w Word
+	var w SearchClause
 	for t := range searcher.Terms([]byte(part)) {
 		t.Text = append([]byte(nil), t.Text...)
 		w.Terms = append(w.Terms, t)
@@ -115,7 +116,7 @@ func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
 // wildcardWord parses a word that begins or ends with *. It returns false for any other word, so a *
 // inside a word is not a wildcard. A word that consists only of stars has an empty term with both
 // Prefix and Suffix, and so matches every term.
-func (a *Analyzer) wildcardWord(part string) (Word, bool) {
+func (a *Analyzer) wildcardWord(part string) (SearchClause, bool) {
 	start, end := 0, len(part)
 	for start < end && part[start] == '*' {
 		start++
@@ -124,10 +125,10 @@ func (a *Analyzer) wildcardWord(part string) (Word, bool) {
 		end--
 	}
 	if start == 0 && end == len(part) {
-		return Word{}, false
+		return SearchClause{}, false
 	}
 	t := Term{Text: a.wildcardText(part[start:end]), Start: start, End: end}
-	w := Word{Terms: []Term{t}, Prefix: end < len(part) || end == start, Suffix: start > 0}
+	w := SearchClause{Terms: []Term{t}, Prefix: end < len(part) || end == start, Suffix: start > 0}
 	w.Tokenized = a.tokenizePattern(part[start:end], &w)
 	return w, true
 }
@@ -149,7 +150,7 @@ func (a *Analyzer) wildcardText(s string) []byte {
 // tokenizePattern returns Word.Tokenized for a pattern, whose text without the stars is s. A
 // wildcard is kept only next to a term that the analyzer has not shortened: c++* must not match all
 // words that begin with c, nor running* all that begin with the stem run.
-func (a *Analyzer) tokenizePattern(s string, pattern *Word) *Word {
+func (a *Analyzer) tokenizePattern(s string, pattern *SearchClause) *SearchClause {
 	w := a.analyzeWord(s, true)
 	if len(w.Terms) == 0 || len(w.Terms) == 1 && bytes.Equal(w.Terms[0].Text, pattern.Terms[0].Text) {
 		return nil

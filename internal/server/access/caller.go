@@ -6,28 +6,30 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// Via is the method by which a caller was authenticated.
-type Via string
+// AuthMethod is the method by which a caller was authenticated.
+type AuthMethod string
 
 // The authentication methods.
 const (
-	ViaUnsecured   Via = "unsecured" // plain HTTP where the settings allow it, or the program that embeds the node
-	ViaCertificate Via = "certificate"
-	ViaKey         Via = "key"     // a bearer token obtained by logging in with an API key
-	ViaSession     Via = "session" // the session cookie of a user who signed in to the Studio with an API key
+	ViaUnsecured   AuthMethod = "unsecured" // plain HTTP where the settings allow it, or the program that embeds the node
+	ViaCertificate AuthMethod = "certificate"
+	ViaKey         AuthMethod = "key"     // a bearer token obtained by logging in with an API key
+	ViaSession     AuthMethod = "session" // the session cookie of a user who signed in to the Studio with an API key
 )
 
 // Caller identifies the sender of a request. The zero value is an unauthenticated caller.
 type Caller struct {
 	Grant
-	Via  Via
+	Via  AuthMethod
 	ID   string // ID of the credential, such as a certificate's thumbprint
 	Name string // name that an administrator gave the credential
 }
 
-// Unsecured returns the caller for requests on a listener without authentication. It has full
+// UnsecuredCaller returns the caller for requests on a listener without authentication. It has full
 // access.
-func Unsecured() Caller { return Caller{Grant: Grant{Clearance: ClusterAdmin}, Via: ViaUnsecured} }
+func UnsecuredCaller() Caller {
+	return Caller{Grant: Grant{Clearance: ClusterAdmin}, Via: ViaUnsecured}
+}
 
 // Check is like May, but returns an error that explains a denial. The error does not reveal whether
 // the database exists.

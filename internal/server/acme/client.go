@@ -49,12 +49,12 @@ func New(opts Options) (*Client, error) {
 		return nil, errcode.ACMEUnreachable.Errorf("the ACME URL %q must be an https URL", opts.Directory)
 	}
 	if len(opts.Names) == 0 || len(opts.Names) > namesMax {
-		return nil, errcode.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
+		return nil, errcode.ACMEInvalidName.Errorf("a certificate needs 1 to %d names", namesMax)
 	}
 	opts.Names = slices.Clone(opts.Names)
 	for i, name := range opts.Names {
 		if opts.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsNamePattern.MatchString(opts.Names[i]) {
-			return nil, errcode.ACMEName.Errorf("cannot order a certificate for %q", name)
+			return nil, errcode.ACMEInvalidName.Errorf("cannot order a certificate for %q", name)
 		}
 	}
 	slices.Sort(opts.Names)
@@ -91,8 +91,8 @@ func (c *Client) accountStoreName() string { return "account-" + shortDigest(c.o
 func shortDigest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // Obtain returns a state with a certificate that is not due for renewal, and orders one if
-// necessary. It sends no request unless the saved state is due (see State.Due). After an error, the
-// next call resumes from the saved state. Calls that share a store must not run concurrently.
+// necessary. It sends no request unless the saved state is due (see State.IsDue). After an error,
+// the next call resumes from the saved state. Calls that share a store must not run concurrently.
 func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	state, err := LoadState(store, c.StateName())
 	if err != nil {

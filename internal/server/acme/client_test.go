@@ -34,7 +34,7 @@ func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
 		"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test",
 	} {
 		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
-		wantErrorCode(t, err, errcode.ACMEName)
+		wantErrorCode(t, err, errcode.ACMEInvalidName)
 	}
 	_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "http://ca.test", Names: []string{"a.test"}}})
 	wantErrorCode(t, err, errcode.ACMEUnreachable)

@@ -98,7 +98,7 @@ func (h *harness) obtain() (acme.State, *x509.Certificate) {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	pair, err := state.Pair()
+	pair, err := state.KeyPair()
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -292,7 +292,7 @@ func TestPebble_RenewsAtScheduledTime(t *testing.T) {
 			end := start.Add(time.Second)
 			if withARI {
 				start, end = first.NotBefore.Add(lifetime/4), first.NotBefore.Add(lifetime/3)
-				p.SetWindow(first, start, end)
+				p.SetRenewalWindow(first, start, end)
 				h.clockOffset = time.Until(state.AskAt) + time.Minute
 				state, _ = h.obtain()
 			}

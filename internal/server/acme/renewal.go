@@ -20,7 +20,7 @@ import (
 // unchanged.
 func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	s := &a.state
-	pair, err := s.Pair()
+	pair, err := s.KeyPair()
 	if pair == nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (s *State) pickRenewalTime(c *x509.Certificate, start, end time.Time) time.
 // exempts the order from rate limits. It returns "" if there is no certificate or the CA does not
 // support ARI.
 func (a *attempt) replacedCertID(ctx context.Context) string {
-	pair, _ := a.state.Pair() // a corrupt certificate is renewed anyway
+	pair, _ := a.state.KeyPair() // a corrupt certificate is renewed anyway
 	if directory, err := a.ca.GetDirectory(ctx); pair == nil || err != nil || directory.RenewalInfo == "" {
 		return ""
 	}

@@ -81,16 +81,16 @@ func LoadState(store Store, name string) (s State, err error) {
 	return s, err
 }
 
-// Pair returns the certificate with its key, or nil if none has been issued yet.
-func (s *State) Pair() (*cert.Pair, error) {
+// KeyPair returns the certificate with its key, or nil if none has been issued yet.
+func (s *State) KeyPair() (*cert.Pair, error) {
 	if len(s.Certificate) == 0 {
 		return nil, nil
 	}
 	return cert.ParsePair(s.Certificate, "", "the saved public certificate")
 }
 
-// Due reports whether Obtain has work to do at the given time.
-func (s *State) Due(now time.Time) bool {
+// IsDue reports whether Obtain has work to do at the given time.
+func (s *State) IsDue(now time.Time) bool {
 	return !now.Before(s.NotBefore) && (s.Order != nil || !now.Before(s.RenewAt) || !now.Before(s.AskAt))
 }
 

@@ -15,7 +15,7 @@ import (
 func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (done func(), err error) {
 	sec, req := h.server.Security(), r.HTTP
 	if h.env.IsUnsecured(req) {
-		r.Caller = access.Unsecured()
+		r.Caller = access.UnsecuredCaller()
 		return func() {}, nil
 	}
 	if r.Caller, err = h.env.Identify(req, rt.Permission); rt.Permission == access.Anyone {

@@ -78,7 +78,7 @@ func statusFor(err error) web.ErrorStatus {
 	case isSubscriptionError:
 	case web.IsError[*state.DatabaseMissingError](err):
 		status = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptionPrefix + "Database.DatabaseDoesNotExistException"}
-	case web.IsError[*replica.ElsewhereError](err): // 410 makes clients look for the nodes that host the database.
+	case web.IsError[*replica.NotHostedError](err): // 410 makes clients look for the nodes that host the database.
 		status = web.ErrorStatus{Code: http.StatusGone, Type: exceptionPrefix + "Database.DatabaseNotRelevantException"}
 	case web.IsError[*raft.NoLeaderError](err):
 		status.Type = exceptionPrefix + "Cluster.NoLeaderException"

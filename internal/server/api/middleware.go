@@ -72,16 +72,16 @@ func checkWriteID(r *web.Request, rt *web.Route) error {
 // awaitPosition provides read-your-writes consistency: it waits, for at most positionWaitMax, until
 // this replica has the writes that the client made on other replicas. The client has received the
 // position of each write, a change vector, in its response, and sends these positions in the header
-// web.AfterHeader.
+// web.AfterPositionHeader.
 func awaitPosition(r *web.Request) error {
-	text := web.FirstValue(r.Header[web.AfterHeader])
+	text := web.FirstValue(r.Header[web.AfterPositionHeader])
 	if text == "" {
 		return nil
 	}
 	position, err := changevector.Parse(text)
 	if err != nil {
 		return &web.InvalidError{
-			What: "header " + web.AfterHeader, Value: web.Truncate(text), Want: "values of " + web.PositionHeader + ", separated by commas",
+			What: "header " + web.AfterPositionHeader, Value: web.Truncate(text), Want: "values of " + web.PositionHeader + ", separated by commas",
 		}
 	}
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), positionWaitMax)

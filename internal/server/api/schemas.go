@@ -215,6 +215,6 @@ func requestHeaders() []openapi.Param {
 		{"If-None-Match", "string", "the ETag of an earlier response: the status is 304 if nothing has changed"},
 		{"Rookery-Snapshot", "string", "the token of the snapshot to read from"},
 		{web.WriteIDHeader, "string", "WRITER/NUMBER: the write is applied once, however often it is sent"},
-		{web.TriedHeader, "string", "tags of the nodes that may have received this write already, separated by commas"},
+		{web.TriedNodesHeader, "string", "tags of the nodes that may have received this write already, separated by commas"},
 	}
 }

@@ -41,7 +41,7 @@ const (
 	// newSourceInterval limits the rate at which new refusal sources are tracked: after a burst of
 	// sourcesMax, one more is admitted per interval.
 	newSourceInterval = time.Minute
-	// A source that keeps being refused gets a summary entry after summaryIntervalFirst. The
+	// A source that keeps being refused gets a summary entry after initialSummaryInterval. The
 	// interval then quadruples each time, up to summaryIntervalMax.
-	summaryIntervalFirst, summaryIntervalMax = time.Minute, time.Hour
+	initialSummaryInterval, summaryIntervalMax = time.Minute, time.Hour
 )

@@ -14,9 +14,9 @@ type Log struct {
 	opts     Options
 	refusals refusalLimiter
 
-	maintainMu        sync.Mutex // held by Maintain; guards the next two fields
-	reportedMismatch  Anchor     // last anchor that did not match the files
-	retentionRecorded uint64     // the deletion of entries before this number has been recorded
+	maintainMu             sync.Mutex // held by Maintain; guards the next two fields
+	reportedMismatch       Anchor     // last anchor that did not match the files
+	deletionRecordedBefore uint64     // the deletion of entries before this number has been recorded
 
 	deleteMu sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
 
@@ -134,11 +134,11 @@ func (l *Log) writeLocked(e Entry) error {
 }
 
 // fitsLocked reports whether e, whose line has lineBytes bytes, belongs in the current file. A file
-// holds the entries of one day, up to fileBytesMax or a quarter of Options.KeepBytes, because
-// retention can delete only whole files. If the file's size was changed externally, fitsLocked
-// reports false, which leaves that file untouched.
+// holds the entries of one day, up to fileBytesMax or a quarter of Options.RetainedBytesMax,
+// because retention can delete only whole files. If the file's size was changed externally,
+// fitsLocked reports false, which leaves that file untouched.
 func (l *Log) fitsLocked(e Entry, lineBytes int) bool {
-	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(lineBytes) > min(fileBytesMax, l.opts.KeepBytes/4) {
+	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(lineBytes) > min(fileBytesMax, l.opts.RetainedBytesMax/4) {
 		return false
 	}
 	info, err := l.opts.FS.Stat(path.Join(l.opts.Dir, l.file.name))

@@ -43,7 +43,7 @@ func newFixture(t testing.TB, disk vfs.FS) *fixture {
 
 func (f *fixture) options() audit.Options {
 	return audit.Options{
-		FS: f.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: f.keepBytes, Anchors: f,
+		FS: f.disk, Dir: "audit", Retention: 30 * day, RetainedBytesMax: f.keepBytes, Anchors: f,
 		Now: func() time.Time { return f.now }, Logger: slog.New(slog.DiscardHandler),
 	}
 }

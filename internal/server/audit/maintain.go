@@ -59,8 +59,8 @@ func (l *Log) Maintain(ctx context.Context) error {
 	if len(files) > 0 {
 		firstKept = files[expired].firstNumber
 	}
-	if expired > 0 && firstKept != l.retentionRecorded {
-		l.retentionRecorded = firstKept
+	if expired > 0 && firstKept != l.deletionRecordedBefore {
+		l.deletionRecordedBefore = firstKept
 		l.Record(Entry{
 			Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].firstNumber, firstKept-1), Outcome: Succeeded,
 		})
@@ -95,7 +95,7 @@ func (l *Log) countExpired(files []logFile) (count int, err error) {
 		sizes[i], total = info.SizeBytes, total+info.SizeBytes
 	}
 	for ; count+1 < len(files) && files[count+1].firstNumber <= head.Number; count++ {
-		if total <= l.opts.KeepBytes && l.opts.Now().Sub(files[count].day.AddDate(0, 0, 1)) < l.opts.KeepFor {
+		if total <= l.opts.RetainedBytesMax && l.opts.Now().Sub(files[count].day.AddDate(0, 0, 1)) < l.opts.Retention {
 			break
 		}
 		total -= sizes[count]

@@ -14,13 +14,13 @@ import (
 
 // Options specifies the location and retention of a log. All fields except Anchors are required.
 type Options struct {
-	FS        vfs.FS
-	Dir       string
-	KeepFor   time.Duration // a file is deleted once all its entries are older than this
-	KeepBytes int64         // the oldest files are deleted while the total size exceeds this
-	Anchors   Anchors       // if nil, only the hash chain protects the log
-	Now       func() time.Time
-	Logger    *slog.Logger
+	FS               vfs.FS
+	Dir              string
+	Retention        time.Duration // a file is deleted once all its entries are older than this
+	RetainedBytesMax int64         // the oldest files are deleted while the total size exceeds this
+	Anchors          Anchors       // if nil, only the hash chain protects the log
+	Now              func() time.Time
+	Logger           *slog.Logger
 }
 
 // Open opens the log in o.Dir, or creates one. It also opens a damaged log, and leaves the damage

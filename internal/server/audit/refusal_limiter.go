@@ -20,12 +20,12 @@ type refusalLimiter struct {
 // sourceBudget tracks the sources of refusals for one class of callers. It limits both the number
 // of sources and, like a token bucket, the rate at which new sources are added.
 type sourceBudget struct {
-	sources map[source]*refusalCounter
-	others  refusalCounter // counts refusals from sources that exceed the budget
-	// fullAt is the time at which the token bucket will be full again. Each new source moves it
-	// newSourceInterval later. The bucket is empty while fullAt is at least sourcesMax intervals in
-	// the future.
-	fullAt time.Time
+	sources  map[source]*refusalCounter
+	overflow refusalCounter // counts refusals from sources that exceed the budget
+	// bucketFullAt is the time at which the token bucket will be full again. Each new source moves
+	// it newSourceInterval later. The bucket is empty while bucketFullAt is at least sourcesMax
+	// intervals in the future.
+	bucketFullAt time.Time
 }
 
 // source is the key under which refusals are counted together. Anonymous callers are identified by
@@ -55,21 +55,21 @@ func (r *refusalLimiter) admit(e Entry) bool {
 		counter.count++
 		return false
 	}
-	if budget.fullAt.Before(e.Time) {
-		budget.fullAt = e.Time
+	if budget.bucketFullAt.Before(e.Time) {
+		budget.bucketFullAt = e.Time
 	}
-	if len(budget.sources) >= sourcesMax || budget.fullAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
-		if budget.others.count++; budget.others.count == 1 {
-			budget.others.due = e.Time.Add(summaryIntervalFirst)
+	if len(budget.sources) >= sourcesMax || budget.bucketFullAt.Sub(e.Time) >= sourcesMax*newSourceInterval {
+		if budget.overflow.count++; budget.overflow.count == 1 {
+			budget.overflow.due = e.Time.Add(initialSummaryInterval)
 		}
-		budget.others.last = e
+		budget.overflow.last = e
 		return false
 	}
 	if budget.sources == nil {
 		budget.sources = map[source]*refusalCounter{}
 	}
-	budget.fullAt = budget.fullAt.Add(newSourceInterval)
-	budget.sources[key] = &refusalCounter{interval: summaryIntervalFirst, due: e.Time.Add(summaryIntervalFirst)}
+	budget.bucketFullAt = budget.bucketFullAt.Add(newSourceInterval)
+	budget.sources[key] = &refusalCounter{interval: initialSummaryInterval, due: e.Time.Add(initialSummaryInterval)}
 	return true
 }
 
@@ -90,8 +90,8 @@ func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 				counter.due = now.Add(counter.interval)
 			}
 		}
-		if b.others.count > 0 && (all || !now.Before(b.others.due)) {
-			e := b.others.takeSummary()
+		if b.overflow.count > 0 && (all || !now.Before(b.overflow.due)) {
+			e := b.overflow.takeSummary()
 			list = append(list, Entry{Time: e.Time, Action: "requests from other sources", Outcome: Refused, Count: e.Count})
 		}
 	}

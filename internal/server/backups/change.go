@@ -146,10 +146,10 @@ func (s *Service) checkPrivileges(def, approvedDef backupdef.Definition, byOpera
 	return s.taskConfig.CheckPrivileges(def.Privileges(&approvedDef), def.Settings, byOperator)
 }
 
-// checkApproved repeats checkPrivileges on the node that runs a task. That node may have different
-// settings, and a restore can bring in tasks that no operator has reviewed. On an unsecured node
-// every caller is an operator, so every task counts as approved.
-func (s *Service) checkApproved(b state.Backup, def backupdef.Definition) error {
+// recheckPrivileges repeats checkPrivileges on the node that runs a task. That node may have
+// different settings, and a restore can bring in tasks that no operator has reviewed. On an
+// unsecured node every caller is an operator, so every task counts as approved.
+func (s *Service) recheckPrivileges(b state.Backup, def backupdef.Definition) error {
 	if err := s.checkPrivileges(def, backupdef.Definition{}, b.ByOperator || s.security == nil); err != nil {
 		return fmt.Errorf("an operator has to save or enable this task: %w", err)
 	}
@@ -181,7 +181,7 @@ func (s *Service) checkCanEnable(d *state.Database, b state.Backup) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.checkApproved(b, def), def.ValidateSchedule(), s.taskConfig.CheckTargets(def.Settings))
+	return cmp.Or(s.recheckPrivileges(b, def), def.ValidateSchedule(), s.taskConfig.CheckTargets(def.Settings))
 }
 
 // Delete deletes a backup task of a database. The backups that the task has made are kept.

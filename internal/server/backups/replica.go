@@ -32,7 +32,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 		Open: func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (schedule.Runner, backupdef.Timetable, error) {
 			def, err := s.definitionWithSecrets(rep.Record, b)
 			if err == nil {
-				err = cmp.Or(def.ValidateSchedule(), s.checkApproved(b, def))
+				err = cmp.Or(def.ValidateSchedule(), s.recheckPrivileges(b, def))
 			}
 			if err != nil {
 				return nil, backupdef.Timetable{}, err
@@ -135,11 +135,11 @@ var errNoDatabaseKey = fault.Errorf(fault.Invalid,
 		"UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database "+
 		"uses its own key")
 
-// StartOnce starts a one-time full backup on this node. The backup belongs to no task, so there are
-// no stored secrets, and def must contain its secrets rather than masks. id is a reserved operation
-// ID, or 0 to get a new ID. StartOnce returns the errors of replica.Source.Await, or an error if
-// the definition is invalid.
-func (s *Service) StartOnce(
+// StartOneTimeBackup starts a one-time full backup on this node. The backup belongs to no task, so
+// there are no stored secrets, and def must contain its secrets rather than masks. id is a reserved
+// operation ID, or 0 to get a new ID. StartOneTimeBackup returns the errors of
+// replica.Source.Await, or an error if the definition is invalid.
+func (s *Service) StartOneTimeBackup(
 	ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID,
 ) (operation.ID, error) {
 	rep, err := s.replicas.Await(ctx, database)

@@ -116,8 +116,8 @@ type restoration struct {
 	request          RestoreRequest
 	name, databaseID string
 	registration     *runningRestore
-	// report publishes the progress of the operation.
-	report func(any)
+	// reportProgress publishes the progress of the operation.
+	reportProgress func(any)
 
 	backup      *restore.Location
 	restorePath plan.RestorePath // the backups to restore; empty if there are exports
@@ -130,9 +130,9 @@ type restoration struct {
 
 	// origin is the point in the original database's history that is restored.
 	origin state.Origin
-	// copied counts the files and bytes that have been read from the backup.
-	copied restore.Progress
-	result RestoreResult
+	// copyProgress counts the files and bytes that have been read from the backup.
+	copyProgress restore.Progress
+	result       RestoreResult
 }
 
 // release clears the keys and closes the backup. It does not touch the database.
@@ -152,8 +152,8 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	defer r.service.restores.end(r.databaseID)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(r.registration.stopped, cancel)()
-	r.report = report
+	defer context.AfterFunc(r.registration.stopCtx, cancel)()
+	r.reportProgress = report
 	err := r.writeDatabase(ctx)
 	if err == nil {
 		err = r.finish(ctx)
@@ -223,7 +223,7 @@ func (r *restoration) abandon() (finished bool) {
 
 func (r *restoration) finalResult() RestoreResult {
 	result, origin := r.result, r.origin
-	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.databaseID, r.encrypted, r.copied.Files, r.copied.Bytes
+	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.databaseID, r.encrypted, r.copyProgress.Files, r.copyProgress.Bytes
 	result.SourceDatabase = origin.Database
 	result.SourceDatabaseID = origin.DatabaseID
 	result.Timeline = origin.Timeline
@@ -237,7 +237,7 @@ func (r *restoration) finalResult() RestoreResult {
 }
 
 func (r *restoration) reportStage(name string) {
-	r.report(RestoreProgress{Stage: name, Message: name, Progress: r.copied})
+	r.reportProgress(RestoreProgress{Stage: name, Message: name, Progress: r.copyProgress})
 }
 
 func (r *restoration) addNotes(notes ...string) { r.result.Notes = append(r.result.Notes, notes...) }

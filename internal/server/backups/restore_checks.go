@@ -154,7 +154,7 @@ func (r *restoration) needsConversion() bool {
 // (see needsConversion) needs room for a second copy of the documents. A conversion does not use
 // the backup's index files, so in that case checkDiskSpace also removes them from r.restorePath.
 func (r *restoration) checkDiskSpace(context.Context) error {
-	needed := int64(replica.InitialBytes)
+	needed := int64(replica.FreeDiskBytesMin)
 	for _, e := range r.exports {
 		if e.Full {
 			needed += e.Size

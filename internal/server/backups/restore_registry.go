@@ -24,7 +24,7 @@ type restoreRegistry struct {
 // runningRestore lets other goroutines cancel a restore (by calling stop), wait for it, and read
 // from its backup.
 type runningRestore struct {
-	stopped    context.Context //nolint:containedctx // ends when the database is deleted
+	stopCtx    context.Context //nolint:containedctx // ends when the database is deleted
 	stop       context.CancelFunc
 	writesDone chan struct{} // closed when the restore has closed its files and stopped writing
 	ended      chan struct{} // closed when the restore will propose no more commands
@@ -35,7 +35,7 @@ type runningRestore struct {
 // that WatchRestore does not mistake the restore for an interrupted restore.
 func (reg *restoreRegistry) begin(id string) *runningRestore {
 	r := &runningRestore{writesDone: make(chan struct{}), ended: make(chan struct{})}
-	r.stopped, r.stop = context.WithCancel(context.Background())
+	r.stopCtx, r.stop = context.WithCancel(context.Background())
 	reg.mu.Lock()
 	defer reg.mu.Unlock()
 	if reg.running == nil {

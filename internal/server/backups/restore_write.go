@@ -117,13 +117,15 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	}
 	copied, err := restore.Copy{
 		Target: r.backup.Target, Key: r.backup.Key, FS: opts.FS, Dir: from.Dir, DropDamagedIndexes: true,
-		Progress: func(p restore.Progress) { r.report(RestoreProgress{Stage: "Copying", Message: "Copying", Progress: p}) },
+		Progress: func(p restore.Progress) {
+			r.reportProgress(RestoreProgress{Stage: "Copying", Message: "Copying", Progress: p})
+		},
 	}.Run(ctx, r.restorePath)
 	if err != nil {
 		return err
 	}
 	r.setOrigin()
-	r.origin.Transaction, r.origin.Hash, r.restorePath.Point.Tx, r.copied = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
+	r.origin.Transaction, r.origin.Hash, r.restorePath.Point.Tx, r.copyProgress = uint64(copied.Point.Tx), copied.Point.Hash, copied.Point.Tx, copied.Progress
 	if !copied.Point.Time.IsZero() {
 		r.origin.Time = copied.Point.Time
 	}
@@ -156,8 +158,8 @@ func (r *restoration) convert(ctx context.Context, src, dst database.Options) er
 		defer src.DestroyKey()
 	}
 	err := database.CopyTo(ctx, src, dst, func(p storage.CopyProgress) {
-		r.report(RestoreProgress{
-			Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copied,
+		r.reportProgress(RestoreProgress{
+			Stage: "Converting", Message: fmt.Sprintf("Converting: %d of %d entries", p.Entries, p.Total), Progress: r.copyProgress,
 		})
 	})
 	if err != nil {
@@ -236,8 +238,8 @@ func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *cl
 	files := r.prepareLogicalFiles(ctx)
 	var openers []logical.File
 	for _, f := range files {
-		r.copied.TotalFiles++
-		r.copied.TotalBytes += f.Size
+		r.copyProgress.TotalFiles++
+		r.copyProgress.TotalBytes += f.Size
 		openers = append(openers, func() (io.ReadCloser, error) {
 			content, err := f.open()
 			if err != nil {
@@ -294,14 +296,14 @@ func (r *restoration) prepareLogicalFiles(ctx context.Context) (files []logicalF
 // withProgress wraps a file of the given size so that reading it reports the progress of the
 // restore.
 func (r *restoration) withProgress(file io.ReadCloser, size int64) io.ReadCloser {
-	progress := RestoreProgress{Stage: "Importing", Message: "Importing", Progress: r.copied}
-	r.copied.Files++
-	r.copied.Bytes += size
-	end := r.copied.Bytes
+	progress := RestoreProgress{Stage: "Importing", Message: "Importing", Progress: r.copyProgress}
+	r.copyProgress.Files++
+	r.copyProgress.Bytes += size
+	end := r.copyProgress.Bytes
 	return objstore.ReadCloser(func(p []byte) (int, error) {
 		n, err := file.Read(p)
 		progress.Bytes = min(progress.Bytes+int64(n), end)
-		r.report(progress)
+		r.reportProgress(progress)
 		return n, err
 	}, file.Close)
 }

@@ -142,7 +142,7 @@ func (s *Service) summarize(status *Status) {
 			break
 		}
 	}
-	switch warnAfter := s.config.Backup.WarnAfter; {
+	switch warnAfter := s.config.Backup.WarnUnprovenAfter; {
 	case warnAfter == 0:
 	case len(status.Tasks) == 0:
 		warn(schedule.NoSchedule, 0, "This database has no backup task.")
@@ -152,18 +152,18 @@ func (s *Service) summarize(status *Status) {
 	case status.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
 	case now.Sub(status.LastProven) > warnAfter && (!isRunning || now.Sub(status.LastProven)-warnAfter > unprovenGraceMax):
-		// A running backup postpones the warning. WarnAfter is one week by default, and the drill
-		// of a weekly backup passes only after that backup has ended, so a little more than a week
-		// after the previous drill.
+		// A running backup postpones the warning. WarnUnprovenAfter is one week by default, and the
+		// drill of a weekly backup passes only after that backup has ended, so a little more than a
+		// week after the previous drill.
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.",
 			status.LastProven.UTC().Format(time.DateOnly))
 	}
 	schedule.SortWarnings(status.Warnings)
 }
 
-// Unprotected returns how long writes have been waiting to reach any target of a continuous backup
-// task. ok is false if the database has no such task.
-func (s *Status) Unprotected() (shortest time.Duration, ok bool) {
+// UnprotectedDuration returns how long writes have been waiting to reach any target of a continuous
+// backup task. ok is false if the database has no such task.
+func (s *Status) UnprotectedDuration() (shortest time.Duration, ok bool) {
 	for _, t := range s.Tasks {
 		for _, target := range t.Status.Targets {
 			if target.Continuous && !t.JobStatus.Task.Paused && (!ok || target.UnprotectedFor < shortest) {

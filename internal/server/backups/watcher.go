@@ -142,7 +142,7 @@ func (w *backupWatcher) publish(now time.Time) {
 // proven backup. It does so when a new database is among them, and otherwise once a day.
 func (w *backupWatcher) warnUnproven(st *state.State, now time.Time) {
 	s := w.service
-	if s.config.Backup.WarnAfter == 0 || s.config.RunInMemory {
+	if s.config.Backup.WarnUnprovenAfter == 0 || s.config.RunInMemory {
 		return
 	}
 	var names []string
@@ -175,7 +175,7 @@ func (w *backupWatcher) warnUnproven(st *state.State, now time.Time) {
 // new task is given time to make its first backup.
 func (s *Service) isUnproven(status Status, now time.Time) bool {
 	isNew := func(t Task) bool {
-		return !t.JobStatus.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
+		return !t.JobStatus.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnUnprovenAfter
 	}
 	return slices.ContainsFunc(status.Warnings, func(w schedule.Warning) bool {
 		return w.Kind == schedule.NoSchedule ||

@@ -20,8 +20,8 @@ const (
 	NodeLifetime      = 90 * 24 * time.Hour
 	ClientLifetime    = 5 * 365 * 24 * time.Hour
 
-	// backdating lets a machine whose clock is slightly behind accept a new certificate.
-	backdating = 10 * time.Minute
+	// clockSkewAllowance lets a machine whose clock is slightly behind accept a new certificate.
+	clockSkewAllowance = 10 * time.Minute
 )
 
 // clientKeyBits is the RSA key size that NIST SP 800-57 requires after 2030.
@@ -47,7 +47,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 	}
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + sha256Hex(public)[:12]},
-		NotBefore: now.Add(-backdating), NotAfter: now.Add(AuthorityLifetime),
+		NotBefore: now.Add(-clockSkewAllowance), NotAfter: now.Add(AuthorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
 		MaxPathLen: -1, // no limit, because each CA signs its successor, so the chain keeps growing
 	}
@@ -78,7 +78,7 @@ func NewSelfSigned(name string, now, notAfter time.Time) (*Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: notAfter}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkewAllowance), NotAfter: notAfter}
 	leaf, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	return &Pair{Key: key, Leaf: leaf}, err
 }
@@ -119,7 +119,7 @@ func NodeIdentity(c *x509.Certificate) (n Node, ok bool) {
 func (p *Pair) IssueNode(n Node, key crypto.PublicKey, now time.Time) (*x509.Certificate, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "Rookery node " + n.Instance}, URIs: []*url.URL{n.URI()},
-		NotBefore: now.Add(-backdating), NotAfter: now.Add(NodeLifetime), BasicConstraintsValid: true,
+		NotBefore: now.Add(-clockSkewAllowance), NotAfter: now.Add(NodeLifetime), BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	for _, host := range n.Hosts {
@@ -136,7 +136,7 @@ func (p *Pair) IssueNode(n Node, key crypto.PublicKey, now time.Time) (*x509.Cer
 // the CA certificate, so that the user can verify the nodes.
 func (p *Pair) IssueClient(name string, key crypto.Signer, now, notAfter time.Time) (*Pair, error) {
 	leaf, err := p.Sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: notAfter, BasicConstraintsValid: true,
+		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-clockSkewAllowance), NotAfter: notAfter, BasicConstraintsValid: true,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, key.Public())
 	if err != nil {

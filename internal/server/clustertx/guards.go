@@ -24,7 +24,7 @@ type Guards struct {
 	clusterTxID string            // ID of the database's cluster-wide transactions in change vectors
 	indexByKey  map[string]uint64 // Raft index of each existing guard, by the guard's key
 
-	recreated map[string]bool // keys of the guards that values.RestoreGuards has recreated
+	recreatedKeys map[string]bool // keys of the guards that values.RestoreGuards has recreated
 
 	// logEpochStart is the first index of the Raft log's current epoch. Each recovery of the
 	// cluster makes the log skip ahead to a new epoch (see state.IndexAfterRecovery), so entries
@@ -43,7 +43,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 		return Guards{}, err
 	}
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
-	g.recreated = map[string]bool{}
+	g.recreatedKeys = map[string]bool{}
 	g.logEpochStart = state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
 		var err error
@@ -60,7 +60,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 			}
 			if ok {
 				g.indexByKey[values.GuardKey(id)] = value.Index
-				g.recreated[values.GuardKey(id)] = value.IsRestoredGuard()
+				g.recreatedKeys[values.GuardKey(id)] = value.IsRestoredGuard()
 			}
 		}
 		return nil
@@ -207,12 +207,12 @@ func (g *Guards) setExpectedGuards(
 //
 // It also happens after a rollback, in which the server's files, including the Raft log, are
 // replaced by an older copy (see ADR 0106). External replication can then bring back the documents
-// of a transaction that the log has lost; see returnedIndex. The Raft index of that transaction may
-// be beyond the end of the log, so even a recreated guard can have a lower index. In this case the
-// indexes are therefore not compared, and only a missing guard counts as outdated.
+// of a transaction that the log has lost; see foreignTaggedIndex. The Raft index of that
+// transaction may be beyond the end of the log, so even a recreated guard can have a lower index.
+// In this case the indexes are therefore not compared, and only a missing guard counts as outdated.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	guardIndex, writtenIndex := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
-	if guardIndex == 0 && g.returnedIndex(v) > writtenIndex {
+	if guardIndex == 0 && g.foreignTaggedIndex(v) > writtenIndex {
 		return true
 	}
 	if writtenIndex == 0 {
@@ -226,11 +226,11 @@ func (g *Guards) clusterTxIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
-// returnedIndex returns the Raft index of the last transaction in v that this database committed,
-// replicated to a database outside its group, and then received back from there. External
-// replication gives the entry of such a transaction the tag changevector.ForeignRaftTag.
-// returnedIndex returns 0 if v has no such entry.
-func (g *Guards) returnedIndex(v changevector.Vector) uint64 {
+// foreignTaggedIndex returns the Raft index of the last transaction in v that this database
+// committed, replicated to a database outside its group, and then received back from there.
+// External replication gives the entry of such a transaction the tag changevector.ForeignRaftTag.
+// foreignTaggedIndex returns 0 if v has no such entry.
+func (g *Guards) foreignTaggedIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(changevector.ForeignRaftTag, g.clusterTxID))
 }
 
@@ -270,7 +270,7 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		// guard is still in place. The caller has missed that delete if it has loaded a document,
 		// rather than only the guard.
 		loadedDocument := len(g.withoutClusterTx(loaded)) > 0
-		if loadedDocument && g.returnedIndex(stored.vector) > max(index, g.returnedIndex(loaded)) {
+		if loadedDocument && g.foreignTaggedIndex(stored.vector) > max(index, g.foreignTaggedIndex(loaded)) {
 			return 0, stale
 		}
 		return index, nil
@@ -285,7 +285,7 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 	// of a recreated guard. If the caller has loaded the current version in that way, expect the
 	// recreated guard rather than the index in the vector.
 	key := values.GuardKey(id)
-	if g.recreated[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
+	if g.recreatedKeys[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
 		return g.indexByKey[key], nil
 	}
 	return index, nil

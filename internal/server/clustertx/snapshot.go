@@ -131,7 +131,7 @@ func (s *Service) checkReplicaIsComplete(d *state.Database) error {
 	}
 	// A leaving replica stays open briefly, and may never have been filled completely.
 	if _, leaving := d.Topology.LeavingReplica(s.cluster.Tag()); leaving {
-		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
+		return &replica.NotHostedError{Name: d.Name, Nodes: d.Topology.Members}
 	}
 	return nil
 }

@@ -59,16 +59,17 @@ func (s *Service) Transact(
 	return result, db, err
 }
 
-// abortGuard is an index that no atomic guard can have. A transaction that expects it conflicts.
-const abortGuard = math.MaxInt64
+// impossibleGuardIndex is an index that no atomic guard can have. A transaction that expects it
+// conflicts.
+const impossibleGuardIndex = math.MaxInt64
 
 // propose checks a transaction against this node's replica, and commits it to the log. A retry gets
 // the result that the log has recorded for requestID, whatever has happened to the documents since.
 //
 // If a document is stale, an earlier attempt of the same request may have passed this check on
 // another node, and may still be on its way to the log. A local refusal would then be false. So
-// propose commits the transaction with abortGuard, and the attempt that reaches the log first
-// decides the result of all attempts.
+// propose commits the transaction with impossibleGuardIndex, and the attempt that reaches the log
+// first decides the result of all attempts.
 func (s *Service) propose(ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string) (cluster.Result, error) {
 	err := s.checkLogIsCurrent(ctx, &cmd)
 	if err == nil {
@@ -77,7 +78,7 @@ func (s *Service) propose(ctx context.Context, requestID string, cmd values.Tran
 	stale, isStale := errors.AsType[*StaleDocumentError](err)
 	if isStale && requestID != "" {
 		i := slices.IndexFunc(cmd.Documents, func(w values.DocumentWrite) bool { return w.ID == stale.ID })
-		cmd.Documents[i].Guard, cmd.Documents[i].AnyGuard = abortGuard, false
+		cmd.Documents[i].Guard, cmd.Documents[i].AnyGuard = impossibleGuardIndex, false
 	} else if err != nil && !s.cluster.HasRequestResult(requestID) {
 		return cluster.Result{}, err
 	}
@@ -90,7 +91,7 @@ func (s *Service) propose(ctx context.Context, requestID string, cmd values.Tran
 	switch {
 	case isConflict && isStale:
 		return cluster.Result{}, stale
-	case isConflict && conflict.ID != "" && conflict.Expected == abortGuard:
+	case isConflict && conflict.ID != "" && conflict.Expected == impossibleGuardIndex:
 		return cluster.Result{}, &StaleDocumentError{ID: conflict.ID}
 	}
 	return result, err

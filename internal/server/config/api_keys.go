@@ -9,16 +9,18 @@ func apiKeySettings() []Setting {
 	}}
 }
 
-// PlainHTTPIsOpen reports whether the node's http addresses grant full access without
+// PlainHTTPIsUnauthenticated reports whether the node's http addresses grant full access without
 // authentication. On a secured node, that requires Security.UnsecuredAccessAllowed to be set
 // explicitly, to a value other than None.
-func (c Config) PlainHTTPIsOpen() bool {
+func (c Config) PlainHTTPIsUnauthenticated() bool {
 	return !c.Secured() || c.UnsecuredAccess != AccessNone && c.Origin("Security.UnsecuredAccessAllowed").Source != Default
 }
 
 // plainHTTPNeedsKey reports whether the node's http addresses only serve callers with an API key.
 // If so, they may listen on any network.
-func (c Config) plainHTTPNeedsKey() bool { return c.Security.KeysOverHTTP && !c.PlainHTTPIsOpen() }
+func (c Config) plainHTTPNeedsKey() bool {
+	return c.Security.KeysOverHTTP && !c.PlainHTTPIsUnauthenticated()
+}
 
 // checkKeysOverHTTP rejects Security.ApiKeys.AllowHttp on an unsecured node, where it would suggest
 // a protection that does not exist.

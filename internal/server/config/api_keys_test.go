@@ -21,7 +21,7 @@ func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 		if err == nil {
 			err = config.CheckExposure(c, nil)
 		}
-		got := map[bool]string{true: "is open", false: "needs a key"}[c.PlainHTTPIsOpen()]
+		got := map[bool]string{true: "is open", false: "needs a key"}[c.PlainHTTPIsUnauthenticated()]
 		if err != nil {
 			got = "settings rejected: " + err.Error()
 		}

@@ -19,11 +19,11 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 // Certificates holds the settings for certificates that are not issued by the cluster's own CA.
 type Certificates struct {
 	Path, Password string
-	// External programs. PasswordProgram prints the password of the certificate file. The program
-	// Load prints this node's certificate, and the program Renew prints a certificate for all
-	// nodes. The program Change receives a replaced certificate. The Path of a program that is not
+	// External programs. PasswordProgram prints the password of the certificate file.
+	// LoadProgram prints this node's certificate, and RenewProgram prints a certificate for all
+	// nodes. ChangeProgram receives a replaced certificate. The Path of a program that is not
 	// configured is empty.
-	PasswordProgram, Load, Renew, Change subprocess.Program
+	PasswordProgram, LoadProgram, RenewProgram, ChangeProgram subprocess.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
 	AdminIssuers     []string // file names, or base64-encoded DER certificates
@@ -33,7 +33,7 @@ type Certificates struct {
 }
 
 // Configured reports whether the node gets a certificate from a file or a program.
-func (c Certificates) Configured() bool { return c.Path != "" || c.Load.Path != "" }
+func (c Certificates) Configured() bool { return c.Path != "" || c.LoadProgram.Path != "" }
 
 // ACME holds the settings for ordering a public certificate with the ACME protocol, as from Let's
 // Encrypt. See certificateSettings for their meanings.
@@ -76,12 +76,12 @@ func certificateSettings() []Setting {
 		},
 		programSettings("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
 		programSettings("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.",
-			func(c *Certificates) *subprocess.Program { return &c.Load }),
+			func(c *Certificates) *subprocess.Program { return &c.LoadProgram }),
 		programSettings("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.",
-			func(c *Certificates) *subprocess.Program { return &c.Renew }),
+			func(c *Certificates) *subprocess.Program { return &c.RenewProgram }),
 		programSettings("Change",
 			"Program that receives a replaced server certificate on standard input, as a PFX file in base64.",
-			func(c *Certificates) *subprocess.Program { return &c.Change }),
+			func(c *Certificates) *subprocess.Program { return &c.ChangeProgram }),
 		programSettings("Dns", "Program that sets and removes TXT records for ACME (DNS-01).",
 			func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
@@ -91,7 +91,7 @@ func certificateSettings() []Setting {
 				store: func(c *Config, v value) {
 					certs := &c.Certificates
 					for _, p := range []*subprocess.Program{
-						&certs.PasswordProgram, &certs.Load, &certs.Renew, &certs.Change, &certs.ACME.Hook,
+						&certs.PasswordProgram, &certs.LoadProgram, &certs.RenewProgram, &certs.ChangeProgram, &certs.ACME.Hook,
 					} {
 						p.Timeout = v.duration()
 					}
@@ -149,7 +149,7 @@ func certificateSettings() []Setting {
 			{
 				Key: "Outgoing.AllowLoopback", IfWrong: Loud, Type: Bool, Default: "false",
 				Doc:   "Allow outgoing connections, such as those to a webhook or an ACME server, to loopback addresses.",
-				store: func(c *Config, v value) { c.Outgoing.AllowLoopback = v.flag },
+				store: func(c *Config, v value) { c.EgressPolicy.AllowLoopback = v.flag },
 			},
 			{
 				Key: "Outgoing.AllowedHosts", IfWrong: Loud, Type: Text,
@@ -163,7 +163,7 @@ func certificateSettings() []Setting {
 
 // completeCertificates derives and validates the settings for certificates and outgoing
 // connections. It must run before completeSecurity, because a configured certificate sets
-// Security.Required. Most values are only validated on a secured node, because earlier releases
+// Security.TLSRequired. Most values are only validated on a secured node, because earlier releases
 // accepted any value.
 func (c *Config) completeCertificates() error {
 	for _, text := range splitList(c.rawValue("Outgoing.AllowedHosts")) {
@@ -171,15 +171,15 @@ func (c *Config) completeCertificates() error {
 		if !ok {
 			return c.invalidError("Outgoing.AllowedHosts", "host names, IP addresses or networks without a port, separated by ;")
 		}
-		c.Outgoing.Allowed = append(c.Outgoing.Allowed, rule)
+		c.EgressPolicy.Allowed = append(c.EgressPolicy.Allowed, rule)
 	}
 	certs := &c.Certificates
 	certs.ACME.Enabled = strings.EqualFold(strings.TrimSpace(c.rawValue("Setup.Mode")), "LetsEncrypt")
-	c.Security.Required = c.Security.Required || certs.Configured() || certs.ACME.Enabled
+	c.Security.TLSRequired = c.Security.TLSRequired || certs.Configured() || certs.ACME.Enabled
 	switch {
-	case !c.Security.Required && !c.Secured():
+	case !c.Security.TLSRequired && !c.Secured():
 		return nil
-	case certs.Path != "" && certs.Load.Path != "":
+	case certs.Path != "" && certs.LoadProgram.Path != "":
 		return c.refusedError("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
 	case certs.Password != "" && certs.PasswordProgram.Path != "":
 		return c.refusedError("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")

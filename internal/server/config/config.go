@@ -39,7 +39,7 @@ type Config struct {
 	ETL                      ETL
 	Certificates             Certificates
 	SecretsDir               string // if empty, secrets come only from the cluster's store
-	Outgoing                 egress.Policy
+	EgressPolicy             egress.Policy
 	Memory                   Memory
 	Cluster                  Cluster
 	Consistency              Consistency

@@ -36,9 +36,9 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 	return c, errors.Join(errs...)
 }
 
-// IgnoredInDatabase returns a warning for each of a database's own settings that has no effect,
-// sorted by key. The warnings contain no values, which may be secrets.
-func IgnoredInDatabase(overrides map[string]string) (warnings []string) {
+// IgnoredSettingWarnings returns a warning for each of a database's own settings that has no
+// effect, sorted by key. The warnings contain no values, which may be secrets.
+func IgnoredSettingWarnings(overrides map[string]string) (warnings []string) {
 	t := newTable()
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		s, known := t.byKey[strings.ToLower(key)]

@@ -266,7 +266,7 @@ func TestParse_MemoryLimitsAreAutomaticUnlessSet(t *testing.T) {
 		t.Errorf("Memory = %+v, want %+v", got, want)
 	}
 	c, _ := mustParse(t, []string{"--Memory.LimitInMb=512", "--Memory.LowMemoryLimitInMb=40", "--memory.givebackafteridleinsec=1"}, nil, "")
-	if want := (config.Memory{LimitBytes: 512 << 20, LowBytes: 40 << 20, ScavengeAfterIdle: time.Second}); c.Memory != want {
+	if want := (config.Memory{LimitBytes: 512 << 20, LowThresholdBytes: 40 << 20, ScavengeAfterIdle: time.Second}); c.Memory != want {
 		t.Errorf("Memory = %+v, want %+v", c.Memory, want)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // Security holds the settings for TLS and authentication.
 type Security struct {
-	Required bool // TLS is required, by Setup.Mode or by a setting that implies it
+	TLSRequired bool // TLS is required, by Setup.Mode or by a setting that implies it
 	// NoRedirect disables the redirect for browsers that use http on an https port.
 	NoRedirect bool
 
@@ -30,20 +30,20 @@ func (c Config) HasPlainURL() bool {
 // completeSecurity sets the default address of a secured node, sorts TLS addresses first, and
 // rejects settings that would silently disable TLS.
 func (c *Config) completeSecurity() error {
-	joinsSecured := strings.HasPrefix(c.Cluster.Join, "https:")
-	if c.Security.Required = c.Security.Required || joinsSecured; c.Security.Required && c.Origin("ServerUrl").Source == Default {
+	joinsSecured := strings.HasPrefix(c.Cluster.JoinURL, "https:")
+	if c.Security.TLSRequired = c.Security.TLSRequired || joinsSecured; c.Security.TLSRequired && c.Origin("ServerUrl").Source == Default {
 		// A secured node is meant to be reached from other machines.
 		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}}
 	}
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
 	switch {
-	case c.Security.Required && !c.Secured():
+	case c.Security.TLSRequired && !c.Secured():
 		return c.refusedError("ServerUrl", "a secured server needs an https address")
 	case c.PublicURL != "" && strings.HasPrefix(c.PublicURL, "https:") != c.Secured():
 		return c.refusedError("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
-	case c.Cluster.Join != "" && !joinsSecured && (c.Secured() || c.Cluster.Token != ""):
+	case c.Cluster.JoinURL != "" && !joinsSecured && (c.Secured() || c.Cluster.JoinToken != ""):
 		return c.refusedError("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
-	case c.Cluster.Join == "" && c.Cluster.Token != "":
+	case c.Cluster.JoinURL == "" && c.Cluster.JoinToken != "":
 		return c.refusedError("Cluster.Token", "it needs the URL of the cluster: add --join URL")
 	case c.Secured():
 		return c.CheckPlainHTTPAllowed()

@@ -58,7 +58,7 @@ func serverSettings() []Setting {
 				"default address. `LetsEncrypt` also orders a [public certificate](../operate/network.md#server-certificates), and agrees " +
 				"to the authority's terms of service. There is no setup wizard: `None`, `Initial` and " +
 				"`Unsecured` all start the server directly.",
-			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
+			store: func(c *Config, v value) { c.Security.TLSRequired = v.text == "Secured" },
 		},
 		{
 			Key: "Databases.MaxConcurrentLoads", IfWrong: Local, Type: Int, Default: "8", Min: 1, Max: 1024,
@@ -154,13 +154,13 @@ func clusterSettings() []Setting {
 			Key: "Cluster.Join", IfWrong: Loud, Type: Endpoints,
 			Doc: "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored " +
 				"once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
-			store: func(c *Config, v value) { c.Cluster.Join = firstURL(v.endpoints) },
+			store: func(c *Config, v value) { c.Cluster.JoinURL = firstURL(v.endpoints) },
 		},
 		{
 			Key: "Cluster.Token", IfWrong: Loud, Type: Secret,
 			Doc: "Join token of the secured cluster at `Cluster.Join`. Ignored once the node is a member. " +
 				"`rookery serve --token TOKEN` sets it, and `--token -` reads it from standard input.",
-			store: func(c *Config, v value) { c.Cluster.Token = v.text },
+			store: func(c *Config, v value) { c.Cluster.JoinToken = v.text },
 		},
 		{
 			Key: "Cluster.OperationTimeoutInSec", IfWrong: Silent, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 3600,
@@ -257,8 +257,8 @@ type Storage struct {
 
 // Cluster holds the settings for consensus between nodes.
 type Cluster struct {
-	Join             string // URL of a node of the cluster to join; empty if none
-	Token            string // join token for a secured cluster
+	JoinURL          string // URL of a node of the cluster to join; empty if none
+	JoinToken        string // join token for a secured cluster
 	ElectionTimeout  time.Duration
 	OperationTimeout time.Duration // timeout of one cluster command
 	CommandBytesMax  int

@@ -11,13 +11,13 @@ type Backup struct {
 	// directory that must contain all local backup folders; if empty, only operators may use local
 	// folders, anywhere
 	LocalRoot             string
-	Programs              []string // programs that backup definitions may run
+	AllowedPrograms       []string // programs that backup definitions may run
 	BytesPerSecond        int64    // upload rate of each task; 0 means no limit
 	BackupJournalBytesMax int64    // limit of the journals that a database retains for an unreachable backup target
 	ConcurrentMax         int      // backups and restore drills that run at a time; at least 1
-	// WarnAfter is the time without a successful restore drill that causes a warning; 0 disables
-	// it.
-	WarnAfter time.Duration
+	// WarnUnprovenAfter is the time without a successful restore drill that causes a warning; 0
+	// disables it.
+	WarnUnprovenAfter time.Duration
 }
 
 func backupSettings() []Setting {
@@ -37,7 +37,7 @@ func backupSettings() []Setting {
 		{
 			Key: "Backup.AllowedPrograms", IfWrong: Loud, Type: Text,
 			Doc:   "Programs that a backup target may run as its `GetBackupConfigurationScript`, separated by `;`. Default: none.",
-			store: func(c *Config, v value) { c.Backup.Programs = splitList(v.text) },
+			store: func(c *Config, v value) { c.Backup.AllowedPrograms = splitList(v.text) },
 		},
 		{
 			Key: "Backup.MaxNumberOfConcurrentBackups", IfWrong: Local, Type: Int, Default: "2", Min: 1, Max: 1024, lenient: true,
@@ -59,7 +59,7 @@ func backupSettings() []Setting {
 			Key: "Backup.WarnAfterInHrs", IfWrong: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,
 			Doc: "Warn about a database when no restore drill has passed for this long. 0 turns this warning " +
 				"off, and the one about databases without a backup task.",
-			store: func(c *Config, v value) { c.Backup.WarnAfter = v.duration() },
+			store: func(c *Config, v value) { c.Backup.WarnUnprovenAfter = v.duration() },
 		},
 	}
 }

@@ -4,8 +4,8 @@ import "time"
 
 // Consistency holds the settings that determine when a write is acknowledged.
 type Consistency struct {
-	Majority     bool          // whether a write waits for a majority of the replicas
-	WriteTimeout time.Duration // how long a write waits for that majority; positive
+	WaitForMajority bool          // whether a write waits for a majority of the replicas
+	WriteTimeout    time.Duration // how long a write waits for that majority; positive
 }
 
 func consistencySettings() []Setting {
@@ -15,7 +15,7 @@ func consistencySettings() []Setting {
 			Default: "Local", Choices: []string{"Local", "Majority"},
 			Doc: "When a write is acknowledged: with `Local` once it is durable on the node that received it, with " +
 				"`Majority` once it is durable on a majority of the replicas. See [Write concern](../operate/write-concern.md).",
-			store: func(c *Config, v value) { c.Consistency.Majority = v.text == "Majority" },
+			store: func(c *Config, v value) { c.Consistency.WaitForMajority = v.text == "Majority" },
 		},
 		{
 			Key: "Consistency.WriteTimeoutInSec", IfWrong: Silent, Type: Int, Unit: Seconds, PerDatabase: true,

@@ -3,11 +3,11 @@ package config
 import "time"
 
 // Memory holds the settings for the memory of the process. LimitBytes is the most memory that the
-// server should use. When less than LowBytes is available, the server frees its caches. If either
-// is zero, the server determines it automatically.
+// server should use. When less than LowThresholdBytes is available, the server frees its caches. If
+// either is zero, the server determines it automatically.
 type Memory struct {
 	LimitBytes        int64
-	LowBytes          int64
+	LowThresholdBytes int64
 	ScavengeAfterIdle time.Duration // idle time before unused memory is returned to the operating system
 }
 
@@ -23,7 +23,7 @@ func memorySettings() []Setting {
 		{
 			Key: "Memory.LowMemoryLimitInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Min: 1, Max: 1 << 24,
 			Doc:   "When available memory drops below this, the server frees its caches and logs a warning. Default: 10% of the limit, up to 2048.",
-			store: func(c *Config, v value) { c.Memory.LowBytes = v.scaled },
+			store: func(c *Config, v value) { c.Memory.LowThresholdBytes = v.scaled },
 		},
 		{
 			Key: "Memory.GiveBackAfterIdleInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 86_400,

@@ -8,11 +8,11 @@ import (
 // Observer holds the intervals, timeouts and limits of the cluster observer. See observerSettings
 // for their meanings.
 type Observer struct {
-	CheckEvery, DecideEvery               time.Duration
-	SuspectAfter, Stabilization           time.Duration
-	RotateAfter, RehabAfter, ReplaceAfter time.Duration
-	DistanceMax                           int64
-	HardDelete                            bool
+	CatchUpCheckInterval, DecisionInterval time.Duration
+	SuspectAfter, Stabilization            time.Duration
+	RotateAfter, RehabAfter, ReplaceAfter  time.Duration
+	DistanceMax                            int64
+	HardDelete                             bool
 }
 
 func observerSettings() []Setting {
@@ -29,9 +29,9 @@ func observerSettings() []Setting {
 	}
 	return []Setting{
 		millisSetting("Cluster.WorkerSamplePeriodInMs", "250", "How often a promotable or a rehab checks whether it has caught up.",
-			func(o *Observer) *time.Duration { return &o.CheckEvery }),
+			func(o *Observer) *time.Duration { return &o.CatchUpCheckInterval }),
 		millisSetting("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer checks the database groups while none is changing.",
-			func(o *Observer) *time.Duration { return &o.DecideEvery }),
+			func(o *Observer) *time.Duration { return &o.DecisionInterval }),
 		millisSetting("Cluster.ReceiveFromWorkerTimeoutInMs", "5000",
 			"Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 "+
 				"count as 3000.",

@@ -235,7 +235,7 @@ func (c *checker) checkTasks(name string, value any) error {
 // checkSettings rejects new invalid values, and warns about keys that have no effect.
 func (c *checker) checkSettings(text json.RawMessage) error {
 	settings, _ := state.ParseSettings(text) // the cluster rejects anything but an object of strings
-	c.result.Warnings = append(c.result.Warnings, config.IgnoredInDatabase(settings)...)
+	c.result.Warnings = append(c.result.Warnings, config.IgnoredSettingWarnings(settings)...)
 	if c.Stored != nil {
 		maps.DeleteFunc(settings, func(key, value string) bool {
 			for storedKey, storedValue := range c.Stored.Settings {

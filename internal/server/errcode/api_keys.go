@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/base/fault"
 
 // Errors with API keys, their tokens, and Studio sessions.
 var (
-	KeyFormat = &Descriptor{
+	KeyMalformed = &Descriptor{
 		"api-key-format", fault.Unauthenticated, "The API key is incomplete or has a typo.", "copy the whole key, which begins with rk1-",
 	}
 	KeyRefused = &Descriptor{
@@ -49,6 +49,6 @@ var (
 )
 
 var apiKeyCodes = []*Descriptor{
-	KeyFormat, KeyRefused, KeyExpired, KeyAsToken, KeyOverHTTP, KeyWrongHost, WorkerWithoutCertificate, NoBearer,
+	KeyMalformed, KeyRefused, KeyExpired, KeyAsToken, KeyOverHTTP, KeyWrongHost, WorkerWithoutCertificate, NoBearer,
 	BearerRefused, BearerExpired, SessionEnded,
 }

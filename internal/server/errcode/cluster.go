@@ -22,8 +22,8 @@ var (
 	TokenExpired = &Descriptor{
 		"token-expired", fault.Forbidden, "A join token lasts an hour, unless it was created with another duration.", fixNewToken,
 	}
-	TokenUsedUp         = &Descriptor{"token-used-up", fault.Forbidden, "The join token was limited to a number of nodes.", fixNewToken}
-	TokenOfOtherCluster = &Descriptor{
+	TokenUsedUp          = &Descriptor{"token-used-up", fault.Forbidden, "The join token was limited to a number of nodes.", fixNewToken}
+	TokenClusterMismatch = &Descriptor{
 		"token-of-another-cluster", fault.Forbidden,
 		"The URL leads to another cluster, or to a server that only pretends to be this one.",
 		"check that the URL and the token belong together",
@@ -54,7 +54,7 @@ var (
 )
 
 var joinCodes = []*Descriptor{
-	PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenOfOtherCluster, ClockSkew,
+	PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenClusterMismatch, ClockSkew,
 	UnreachableFromCluster, NotAMember, HasDatabases, HasOwnAuthority,
 }
 
@@ -71,15 +71,15 @@ var (
 		"node-of-another-cluster", fault.Forbidden, "An address now leads to a node of another cluster.",
 		"check Cluster.Join and the addresses in rookery cluster status",
 	}
-	NodeExpired = &Descriptor{
+	NodeCertificateExpired = &Descriptor{
 		"node-certificate-expired", fault.Forbidden,
 		"Nodes renew their own certificates, so a clock is wrong or a disk is full.",
 		"check the clocks and the log of that node",
 	}
-	NodeRetired = &Descriptor{
+	NodeAuthorityRetired = &Descriptor{
 		"node-authority-retired", fault.Forbidden, "The node was away when the cluster's authority was rotated with --now.", fixJoinAgain,
 	}
 	NodeRemoved = &Descriptor{"node-removed", fault.Forbidden, "The node was removed from the cluster.", fixJoinAgain}
 )
 
-var nodeCodes = []*Descriptor{NotANode, OtherCluster, NodeExpired, NodeRetired, NodeRemoved}
+var nodeCodes = []*Descriptor{NotANode, OtherCluster, NodeCertificateExpired, NodeAuthorityRetired, NodeRemoved}

@@ -29,15 +29,15 @@ var (
 		"unknown-ca", fault.Forbidden, "The client does not trust the authority that signed the server's certificate.",
 		"give the client certificates/ca.pem from the server's data directory, or a PFX file of this cluster",
 	}
-	WrongName = &Descriptor{
+	HostnameMismatch = &Descriptor{
 		"wrong-name", fault.Forbidden, "The server's certificate lacks the name or address in the URL.",
 		"use one of its names, or add this one to Security.AllowedHosts and restart the server",
 	}
-	ServerExpired = &Descriptor{
+	ServerCertificateExpired = &Descriptor{
 		"server-certificate-expired", fault.Forbidden, "The server's certificate was not renewed, or a clock is wrong.",
 		"check the server's log and both clocks",
 	}
-	ServerRejected = &Descriptor{
+	ServerCertificateRejected = &Descriptor{
 		"server-certificate-rejected", fault.Forbidden, "The client ended the handshake without naming the reason.",
 		"check that the client trusts certificates/ca.pem, and uses a name that the certificate has",
 	}
@@ -47,7 +47,7 @@ var (
 	}
 )
 
-var connectionCodes = []*Descriptor{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, WrongName, ServerExpired, ServerRejected, OldTLS}
+var connectionCodes = []*Descriptor{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, HostnameMismatch, ServerCertificateExpired, ServerCertificateRejected, OldTLS}
 
 // FromDialError converts an error from connecting to address into an *Error that explains it. It
 // returns err unchanged if it does not recognize the cause.
@@ -62,10 +62,10 @@ func FromDialError(address string, err error) error {
 		return UnknownCA.Errorf("the certificate of %s is signed by an unknown authority", address)
 	}
 	if e, ok := errors.AsType[x509.HostnameError](err); ok {
-		return WrongName.Errorf("%s: %s", address, strings.TrimPrefix(e.Error(), "x509: "))
+		return HostnameMismatch.Errorf("%s: %s", address, strings.TrimPrefix(e.Error(), "x509: "))
 	}
 	if e, ok := errors.AsType[x509.CertificateInvalidError](err); ok && e.Reason == x509.Expired {
-		return ServerExpired.Errorf("the certificate of %s is valid from %s to %s", address,
+		return ServerCertificateExpired.Errorf("the certificate of %s is valid from %s to %s", address,
 			e.Cert.NotBefore.Format(time.RFC3339), e.Cert.NotAfter.Format(time.RFC3339))
 	}
 	return err
@@ -79,12 +79,12 @@ func FromHandshakeError(err error) error {
 	case contains("unknown certificate authority"):
 		return UnknownCA.Errorf("the client does not trust this server's authority")
 	case contains("expired certificate"):
-		return ServerExpired.Errorf("the client considers this server's certificate expired")
+		return ServerCertificateExpired.Errorf("the client considers this server's certificate expired")
 	case contains("bad certificate"), contains("unknown certificate"), contains("bad record MAC"):
 		// "bad record MAC" is included because of clients that use OpenSSL. When such a client
 		// rejects a certificate, it sends its alert without encryption, and the server then fails
 		// to decrypt the alert.
-		return ServerRejected.Errorf("the client rejected this server's certificate")
+		return ServerCertificateRejected.Errorf("the client rejected this server's certificate")
 	case contains("unsupported versions"), contains("no cipher suite"):
 		return OldTLS.Errorf("%v", err)
 	}

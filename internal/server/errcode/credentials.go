@@ -9,15 +9,15 @@ var (
 		"The client has no certificate. The Node.js clients also send none if its PEM file has an EC key.",
 		"use a client certificate, such as certificates/admin.pfx from the data directory of the first node",
 	}
-	Unregistered = &Descriptor{
+	UnregisteredCertificate = &Descriptor{
 		"unregistered-certificate", fault.Forbidden,
 		"The certificate was never registered with this cluster, or was deleted.",
 		"ask an operator to register it with rookery cert add",
 	}
-	Expired = &Descriptor{
+	ClientCertificateExpired = &Descriptor{
 		"certificate-expired", fault.Forbidden, "The client's certificate has expired.", "ask an operator for a new one",
 	}
-	NotYetValid = &Descriptor{
+	CertificateNotYetValid = &Descriptor{
 		"certificate-not-yet-valid", fault.Forbidden,
 		"The clock of the server is behind, or that of the issuer was ahead.", "check the clocks",
 	}
@@ -42,5 +42,5 @@ var (
 )
 
 var credentialCodes = []*Descriptor{
-	NoCredentials, Unregistered, Expired, NotYetValid, NotPermitted, FilePermissions, KeyMismatch, BadPassword, BadFile,
+	NoCredentials, UnregisteredCertificate, ClientCertificateExpired, CertificateNotYetValid, NotPermitted, FilePermissions, KeyMismatch, BadPassword, BadFile,
 }

@@ -14,12 +14,12 @@ var (
 		"A program for certificates, passwords or DNS records did not start, failed or timed out.",
 		"run it by hand as the server's user, or raise its timeout",
 	}
-	NotForServers = &Descriptor{
+	NotAServerCertificate = &Descriptor{
 		"not-a-server-certificate", fault.Invalid,
 		"The certificate lacks the usage for servers. It may be a client certificate.",
 		"use a certificate with the extended key usage serverAuth",
 	}
-	NotCurrent = &Descriptor{
+	CertificateNotCurrent = &Descriptor{
 		"certificate-not-current", fault.Invalid,
 		"The server certificate has expired, expires soon, or is not valid yet.", "renew it, or check the clock",
 	}
@@ -32,7 +32,7 @@ var (
 		"The certificate has the key of a registered one, but the cluster cannot verify that the same issuer renewed it.",
 		"register it with rookery cert add, from a file that includes its issuer",
 	}
-	ACMEName = &Descriptor{
+	ACMEInvalidName = &Descriptor{
 		"acme-name", fault.Invalid, "A name for the public certificate is an IP address or is malformed.",
 		"use DNS names such as db.example.com or *.db.example.com, in ASCII",
 	}
@@ -60,6 +60,6 @@ var (
 )
 
 var serverCertificateCodes = []*Descriptor{
-	NoCertificateFile, ProgramFailed, NotForServers, NotCurrent, NotAnIssuer, UnknownIssuer, ACMEName, ACMEUnreachable,
+	NoCertificateFile, ProgramFailed, NotAServerCertificate, CertificateNotCurrent, NotAnIssuer, UnknownIssuer, ACMEInvalidName, ACMEUnreachable,
 	ACMENoChallenge, ACMERecordMissing, ACMERejected, ACMERateLimit,
 }

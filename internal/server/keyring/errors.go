@@ -15,16 +15,16 @@ type Reason uint8
 
 // The reasons.
 const (
-	Missing     Reason = iota + 1 // the file does not exist
-	Unreadable                    // the file cannot be read
-	Shared                        // other users can read the file
-	TooShort                      // too short for a raw key
-	TooLong                       // too long for a base64 key
-	WrongLength                   // longer than a raw key, but shorter than a base64 key
-	NotBase64                     // the length of a base64 key, but not the base64 encoding of 32 bytes
-	CannotStart                   // the program cannot be started
-	TimedOut                      // the program did not exit in time
-	Failed                        // the program exited with an error
+	Missing          Reason = iota + 1 // the file does not exist
+	Unreadable                         // the file cannot be read
+	ReadableByOthers                   // other users can read the file
+	TooShort                           // too short for a raw key
+	TooLong                            // too long for a base64 key
+	WrongLength                        // longer than a raw key, but shorter than a base64 key
+	NotBase64                          // the length of a base64 key, but not the base64 encoding of 32 bytes
+	CannotStart                        // the program cannot be started
+	TimedOut                           // the program did not exit in time
+	Failed                             // the program exited with an error
 )
 
 // SourceError reports that a key, usually the master key, could not be obtained from its source.
@@ -40,7 +40,7 @@ type SourceError struct {
 // used, and fault.Unavailable otherwise.
 func (e *SourceError) Kind() fault.Kind {
 	switch e.Reason {
-	case Shared, TooShort, TooLong, WrongLength, NotBase64:
+	case ReadableByOthers, TooShort, TooLong, WrongLength, NotBase64:
 		return fault.Invalid
 	default:
 		return fault.Unavailable
@@ -68,7 +68,7 @@ func (e *SourceError) describeReason() string {
 		return "it is missing; restore the key, because the databases encrypted with it cannot be opened without it"
 	case Unreadable:
 		return "it cannot be read"
-	case Shared:
+	case ReadableByOthers:
 		return "other users can read it; restrict it to its owner (chmod 600), and rotate the key if someone may have read it"
 	case TooShort:
 		return fmt.Sprintf("%d bytes are too few: %s", e.Bytes, want)

@@ -43,7 +43,7 @@ func newClock() *clock { return &clock{now: time.Date(2026, 1, 2, 3, 4, 5, 0, ti
 // fileOptions returns the options of a server whose master key is a file in its data directory.
 func fileOptions(fsys vfs.FS) keyring.Options {
 	return keyring.Options{
-		FS: fsys, Databases: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
+		FS: fsys, DatabasesDir: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
 		Master: keyring.MasterSource{Path: "data/master.key", CreateIfMissing: true},
 	}
 }

@@ -97,9 +97,10 @@ func (k *Keyring) Has(db Database) (bool, error) {
 	return err == nil, err
 }
 
-// Ready fetches the master key unless it is already in memory, so that the caller can detect
-// problems before it creates an encrypted database. The error is a *SourceError or an I/O error.
-func (k *Keyring) Ready(ctx context.Context) error {
+// EnsureMasterKey fetches the master key unless it is already in memory, so that the caller can
+// detect problems before it creates an encrypted database. The error is a *SourceError or an I/O
+// error.
+func (k *Keyring) EnsureMasterKey(ctx context.Context) error {
 	return k.withMaster(ctx, func(*masterKey) error { return nil })
 }
 

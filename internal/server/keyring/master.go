@@ -105,7 +105,7 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 	case err != nil:
 		return &SourceError{Source: source, Reason: Unreadable, Err: err}
 	case info.Shared:
-		return &SourceError{Source: source, Reason: Shared}
+		return &SourceError{Source: source, Reason: ReadableByOthers}
 	case info.SizeBytes > masterTextBytesMax:
 		return &SourceError{Source: source, Reason: TooLong, Bytes: masterTextBytesMax}
 	}

@@ -19,7 +19,7 @@ func TestMasterFile_IsCreatedOnce(t *testing.T) {
 	if len(disk.Files()) != 0 {
 		t.Errorf("files were created before they were needed: %q", disk.Files())
 	}
-	if err := k.Ready(t.Context()); err != nil {
+	if err := k.EnsureMasterKey(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	text := readFile(t, disk, "data/master.key")
@@ -66,7 +66,7 @@ func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind,
 func TestMasterFile_ExplicitPathMustExist(t *testing.T) {
 	opts := fileOptions(newDisk(t))
 	opts.Master = keyring.MasterSource{Path: "elsewhere.key"}
-	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.Missing, fault.Unavailable, `"elsewhere.key"`)
+	wantReason(t, openKeyring(t, opts).EnsureMasterKey(t.Context()), keyring.Missing, fault.Unavailable, `"elsewhere.key"`)
 }
 
 func TestMasterFile_IsReadInEitherForm(t *testing.T) {
@@ -86,7 +86,7 @@ func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 		t.Helper()
 		disk := newDisk(t)
 		writeFile(t, disk, "data/master.key", []byte(text))
-		wantReason(t, openKeyring(t, fileOptions(disk)).Ready(t.Context()), reason, fault.Invalid, append(substrings, "data/master.key")...)
+		wantReason(t, openKeyring(t, fileOptions(disk)).EnsureMasterKey(t.Context()), reason, fault.Invalid, append(substrings, "data/master.key")...)
 	}
 	valid := encodeKey(sequentialKey(1))
 	wantRejected("", keyring.TooShort, "0 bytes")
@@ -103,7 +103,7 @@ func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 func TestMasterText_RejectsShortKeyWithoutRevealingIt(t *testing.T) {
 	opts := fileOptions(newDisk(t))
 	opts.Master = keyring.MasterSource{Text: "secret but short"}
-	err := openKeyring(t, opts).Ready(t.Context())
+	err := openKeyring(t, opts).EnsureMasterKey(t.Context())
 	wantReason(t, err, keyring.TooShort, fault.Invalid, "Master.Key")
 	if strings.Contains(err.Error(), "secret but short") {
 		t.Errorf("the error reveals the configured key: %v", err)
@@ -115,7 +115,7 @@ func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 		disk := errorfs.New(newDisk(t))
 		writeFile(t, disk, "data/master.key", sequentialKey(1)[:])
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
-		err := openKeyring(t, fileOptions(disk)).Ready(t.Context())
+		err := openKeyring(t, fileOptions(disk)).EnsureMasterKey(t.Context())
 		if err == nil {
 			continue // reading the file takes fewer than n+1 operations, so none failed
 		}
@@ -129,7 +129,7 @@ func TestMasterFile_ReturnsIOErrors(t *testing.T) {
 func TestKeyring_FailsWithoutEntropy(t *testing.T) {
 	opts := fileOptions(newDisk(t))
 	opts.Random = strings.NewReader("")
-	if err := openKeyring(t, opts).Ready(t.Context()); !errors.Is(err, io.EOF) {
+	if err := openKeyring(t, opts).EnsureMasterKey(t.Context()); !errors.Is(err, io.EOF) {
 		t.Errorf("Ready() = %v, want io.EOF", err)
 	}
 	if _, err := openKeyring(t, opts).Create(t.Context(), database("a", idA)); !errors.Is(err, io.EOF) {

@@ -16,8 +16,8 @@ import (
 func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 	dir := filepath.ToSlash(t.TempDir())
 	opts := fileOptions(vfs.OS())
-	opts.Databases, opts.Master.Path = dir+"/Databases", dir+"/master.key"
-	if err := openKeyring(t, opts).Ready(t.Context()); err != nil {
+	opts.DatabasesDir, opts.Master.Path = dir+"/Databases", dir+"/master.key"
+	if err := openKeyring(t, opts).EnsureMasterKey(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(opts.Master.Path)
@@ -28,9 +28,9 @@ func TestMasterFile_RejectsGroupOrOtherAccess(t *testing.T) {
 		if err := os.Chmod(opts.Master.Path, mode); err != nil {
 			t.Fatal(err)
 		}
-		err := openKeyring(t, opts).Ready(t.Context())
+		err := openKeyring(t, opts).EnsureMasterKey(t.Context())
 		if wantRejected {
-			wantReason(t, err, keyring.Shared, fault.Invalid, "chmod 600", "master.key")
+			wantReason(t, err, keyring.ReadableByOthers, fault.Invalid, "chmod 600", "master.key")
 		} else if err != nil {
 			t.Errorf("mode %v: Ready() = %v, want nil", mode, err)
 		}

@@ -9,17 +9,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Options configures a Keyring. FS, Databases, Random and Now are required.
+// Options configures a Keyring. FS, DatabasesDir, Random and Now are required.
 type Options struct {
-	FS        vfs.FS
-	Databases string // directory that has one subdirectory per database
-	// Others lists keys outside that directory that are also wrapped under the master key, such as
-	// the cluster key. Their key files need not exist.
-	Others []Database
-	Random io.Reader // must be cryptographically secure, such as crypto/rand.Reader
-	Now    func() time.Time
-	Master MasterSource
-	Memory secret.Options // how keys are protected in memory
+	FS           vfs.FS
+	DatabasesDir string // directory that has one subdirectory per database
+	// ExtraKeys lists keys outside that directory that are also wrapped under the master key, such
+	// as the cluster key. Their key files need not exist.
+	ExtraKeys []Database
+	Random    io.Reader // must be cryptographically secure, such as crypto/rand.Reader
+	Now       func() time.Time
+	Master    MasterSource
+	Memory    secret.Options // how keys are protected in memory
 }
 
 // MasterSource specifies where the master key comes from: Program if it is set, otherwise Text if
@@ -51,8 +51,8 @@ type Database struct {
 }
 
 func (o *Options) validateAndSetDefaults() {
-	invariant.Assert(o.FS != nil && o.Databases != "" && o.Random != nil && o.Now != nil,
-		"keyring.Options needs FS, Databases, Random and Now")
+	invariant.Assert(o.FS != nil && o.DatabasesDir != "" && o.Random != nil && o.Now != nil,
+		"keyring.Options needs FS, DatabasesDir, Random and Now")
 	if o.Master.FS == nil {
 		o.Master.FS = o.FS
 	}

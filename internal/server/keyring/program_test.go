@@ -93,7 +93,7 @@ func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
 	wantFailure := func(arguments string, reason keyring.Reason, kind fault.Kind, substrings ...string) {
 		t.Helper()
 		opts := programOptions(t, arguments)
-		err := openKeyring(t, opts).Ready(t.Context())
+		err := openKeyring(t, opts).EnsureMasterKey(t.Context())
 		wantReason(t, err, reason, kind, append(substrings, "program")...)
 		if strings.Contains(err.Error(), encodeKey(sequentialKey(9))) || strings.ContainsAny(err.Error(), "\n\x1b") {
 			t.Errorf("error = %q, want no key and no control characters in it", err)
@@ -113,13 +113,13 @@ func TestProgram_ReportsFailureOrInvalidOutput(t *testing.T) {
 func TestProgram_TimesOut(t *testing.T) {
 	opts := programOptions(t, "slow")
 	opts.Master.Timeout = 300 * time.Millisecond
-	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.TimedOut, fault.Unavailable, "Security.MasterKey.Exec.TimeoutInSec")
+	wantReason(t, openKeyring(t, opts).EnsureMasterKey(t.Context()), keyring.TimedOut, fault.Unavailable, "Security.MasterKey.Exec.TimeoutInSec")
 }
 
 func TestProgram_ReportsMissingExecutable(t *testing.T) {
 	opts := fileOptions(newDisk(t))
 	opts.Master = keyring.MasterSource{Program: "/no/such/program"}
-	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
+	wantReason(t, openKeyring(t, opts).EnsureMasterKey(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
 }
 
 // The program runs once, not once per database, and is not restarted immediately after a failure.
@@ -150,13 +150,13 @@ func TestProgram_RunsOnce(t *testing.T) {
 	opts.Now = func() time.Time { return fakeClock.now }
 	k = openKeyring(t, opts)
 	for range 5 {
-		wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
+		wantReason(t, k.EnsureMasterKey(t.Context()), keyring.Failed, fault.Unavailable)
 	}
 	if got := countRuns(file); got != 1 {
 		t.Errorf("failing program ran %d times for five calls, want 1", got)
 	}
 	fakeClock.now = fakeClock.now.Add(10 * time.Second)
-	wantReason(t, k.Ready(t.Context()), keyring.Failed, fault.Unavailable)
+	wantReason(t, k.EnsureMasterKey(t.Context()), keyring.Failed, fault.Unavailable)
 	if got := countRuns(file); got != 2 {
 		t.Errorf("failing program ran %d times after the retry delay, want 2", got)
 	}

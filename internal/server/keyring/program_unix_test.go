@@ -24,7 +24,7 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	}
 	opts := fileOptions(newDisk(t))
 	opts.Master = keyring.MasterSource{Program: dir + "/keeper", Timeout: 500 * time.Millisecond}
-	wantReason(t, openKeyring(t, opts).Ready(t.Context()), keyring.TimedOut, fault.Unavailable)
+	wantReason(t, openKeyring(t, opts).EnsureMasterKey(t.Context()), keyring.TimedOut, fault.Unavailable)
 	text, err := os.ReadFile(dir + "/child")
 	if err != nil {
 		t.Skipf("the script timed out before it started its child: %v", err)

@@ -115,10 +115,10 @@ func (k *Keyring) rewrap(ctx context.Context, current *masterKey, masters ...*ma
 	return count, nil
 }
 
-// databases lists the databases, and the entries of Options.Others, that have a key file. A
+// databases lists the databases, and the entries of Options.ExtraKeys, that have a key file. A
 // database is named after its directory.
 func (k *Keyring) databases() ([]Database, error) {
-	names, err := k.options.FS.List(k.options.Databases)
+	names, err := k.options.FS.List(k.options.DatabasesDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -127,9 +127,9 @@ func (k *Keyring) databases() ([]Database, error) {
 	}
 	var candidates, list []Database
 	for _, name := range names {
-		candidates = append(candidates, Database{Name: name, Dir: path.Join(k.options.Databases, name)})
+		candidates = append(candidates, Database{Name: name, Dir: path.Join(k.options.DatabasesDir, name)})
 	}
-	for _, db := range append(candidates, k.options.Others...) {
+	for _, db := range append(candidates, k.options.ExtraKeys...) {
 		hasKey, err := k.Has(db)
 		if err != nil {
 			return nil, err

@@ -8,14 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Announce stores this node's addresses in the cluster's state if they have changed. The parameter
-// url is the URL of the HTTP API; if it is empty, Announce does nothing. Other nodes connect to
-// address; an empty address keeps the current one.
+// AnnounceAddresses stores this node's addresses in the cluster's state if they have changed. The
+// parameter url is the URL of the HTTP API; if it is empty, AnnounceAddresses does nothing. Other
+// nodes connect to address; an empty address keeps the current one.
 //
-// Announce retries in the background until the change is committed, because the nodes may need each
-// other's new addresses to elect a leader. On a single node, which commits at once, it waits for
-// the first attempt.
-func (s *Service) Announce(url, address string) {
+// AnnounceAddresses retries in the background until the change is committed, because the nodes may
+// need each other's new addresses to elect a leader. On a single node, which commits at once, it
+// waits for the first attempt.
+func (s *Service) AnnounceAddresses(url, address string) {
 	st := s.cluster.State()
 	if node, _ := st.Node(s.cluster.Tag()); url == "" || node.URL == url && (address == "" || node.Address == address) {
 		return

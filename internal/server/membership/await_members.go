@@ -16,7 +16,7 @@ func (s *Service) CountOtherMembers(ctx context.Context, name string) (int, erro
 	if err != nil {
 		return 0, err
 	}
-	return len(slices.DeleteFunc(replica.ConfirmingNodes(&rep.Latest().Topology), func(tag string) bool { return tag == s.cluster.Tag() })), nil
+	return len(slices.DeleteFunc(replica.ConfirmingNodes(&rep.LatestRecord().Topology), func(tag string) bool { return tag == s.cluster.Tag() })), nil
 }
 
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
@@ -43,6 +43,6 @@ func (s *Service) AwaitMembers(ctx context.Context, name string, position change
 		return 0, err
 	}
 	return rep.Links.Await(ctx, position, n, func(tag string) bool {
-		return slices.Contains(replica.ConfirmingNodes(&rep.Latest().Topology), tag)
+		return slices.Contains(replica.ConfirmingNodes(&rep.LatestRecord().Topology), tag)
 	})
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// RunComparison compares the settings and builds of the nodes until ctx ends. It logs and records
-// an event when they begin to differ, and reports when they agree again. At the start, it also
-// warns if the cluster version is already above the limit in this node's settings.
-func (s *Service) RunComparison(ctx context.Context) {
+// RunNodeComparison compares the settings and builds of the nodes until ctx ends. It logs and
+// records an event when they begin to differ, and reports when they agree again. At the start, it
+// also warns if the cluster version is already above the limit in this node's settings.
+func (s *Service) RunNodeComparison(ctx context.Context) {
 	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
 		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered",
 			"version", version, "allowed", allowed)

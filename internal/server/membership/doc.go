@@ -11,7 +11,7 @@
 // denotes the nodes that vote. The members of a database group (state.Topology.Members) are its
 // up-to-date replicas, as opposed to its promotables and rehabs.
 //
-// The server runs three loops of this package: RunDrain, RunObserver and RunComparison. Announce
-// starts one more goroutine through Node.Go, which retries until the cluster knows the node's
-// address. The package has no locks.
+// The server runs three loops of this package: RunDrain, RunObserver and RunNodeComparison.
+// AnnounceAddresses starts one more goroutine through Node.Go, which retries until the cluster
+// knows the node's address. The package has no locks.
 package membership

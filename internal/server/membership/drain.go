@@ -52,7 +52,7 @@ func (s *Service) RunDrain(ctx context.Context) {
 		}
 		available := s.availableNodes(ctx, st)
 		if s.cluster.Leadership().Role == raft.Leader &&
-			s.now().Sub(lastLeadershipOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
+			s.now().Sub(lastLeadershipOffer) >= transferRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
 			lastLeadershipOffer = s.now()
 			// StartHandOver fails only when the node is stopping.
 			_ = s.cluster.StartHandOver(ctx, func(tag string) bool { return available[tag] })
@@ -80,7 +80,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // can reach them, the leader has not marked them as away (not responding), and they are not
 // draining.
 func (s *Service) availableNodes(ctx context.Context, st *state.State) map[string]bool {
-	unreachable, available := s.Unreachable(ctx), map[string]bool{}
+	unreachable, available := s.UnreachableNodes(ctx), map[string]bool{}
 	for _, n := range st.Nodes {
 		if n.Tag != s.cluster.Tag() && !unreachable[n.Tag] && !n.IsAway() && !n.Draining {
 			available[n.Tag] = true
@@ -105,7 +105,7 @@ func (s *Service) moveReplicas(ctx context.Context, available map[string]bool) {
 		case step.target != "":
 			_, err = s.node.Propose(ctx, "", state.MoveReplica{Name: d.Name, From: tag, To: step.target})
 		case step.drop:
-			err = s.dropReplicas(ctx, tag, []string{d.Name}, s.Unreachable(ctx), true)
+			err = s.dropReplicas(ctx, tag, []string{d.Name}, s.UnreachableNodes(ctx), true)
 		}
 		if err != nil {
 			s.log.Debug("cannot move replica yet", "db", d.Name, "err", err)

@@ -43,8 +43,8 @@ const (
 	// drainReplicating means that other members do not have all of the replica's writes yet, or
 	// that this cannot be confirmed yet.
 	drainReplicating = "Replicating"
-	// drainOnlyHere means that the database has no member on another node.
-	drainOnlyHere = "OnlyHere"
+	// drainSoleMember means that the database has no member on another node.
+	drainSoleMember = "OnlyHere"
 	// drainDisabled means that the database is disabled, and so does not replicate.
 	drainDisabled = "Disabled"
 	// drainFailed means that the replica cannot be opened or read.
@@ -165,7 +165,7 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == progress.NodeTag })
 	switch {
 	case len(others) == 0:
-		progress.addWarning(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", progress.NodeTag))
+		progress.addWarning(d, drainSoleMember, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", progress.NodeTag))
 		return
 	case d.Disabled:
 		progress.addWarning(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")

@@ -3,9 +3,9 @@ package membership
 import "time"
 
 const (
-	// offerRetryElectionTimeouts is the number of election timeouts between two attempts of a
+	// transferRetryElectionTimeouts is the number of election timeouts between two attempts of a
 	// draining leader to transfer leadership. The cluster commits nothing during an attempt.
-	offerRetryElectionTimeouts = 3
+	transferRetryElectionTimeouts = 3
 
 	// drainCheckTimeout is how long a draining node waits for the other members to catch up before
 	// it reports that they lag.

@@ -26,10 +26,10 @@ import (
 
 // PublishAddress informs the cluster that this node listens for other nodes at address, a host with
 // a port, and that its HTTP API is at url. It passes address to the local cluster.Cluster, and then
-// calls Announce.
+// calls AnnounceAddresses.
 func (s *Service) PublishAddress(url, address string) {
 	s.cluster.SetListenAddress(address)
-	s.Announce(url, address)
+	s.AnnounceAddresses(url, address)
 }
 
 // NodeInfo holds the identity and the address that a node publishes for other nodes that want to
@@ -112,11 +112,11 @@ func (s *Service) UpdateNodeURL(ctx context.Context, requestID, tag, nodeURL str
 	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
 }
 
-// Discover learns the current addresses of the cluster's nodes through a handshake with the node
-// whose HTTP API is at nodeURL. The result missedRecovery is true if that node refuses the
+// DiscoverAddresses learns the current addresses of the cluster's nodes through a handshake with
+// the node whose HTTP API is at nodeURL. The result missedRecovery is true if that node refuses the
 // handshake because the cluster has lost its majority and was recovered without this node. This
 // node must then join again.
-func (s *Service) Discover(ctx context.Context, nodeURL string) (missedRecovery bool, err error) {
+func (s *Service) DiscoverAddresses(ctx context.Context, nodeURL string) (missedRecovery bool, err error) {
 	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already
 		_, err = s.cluster.HandshakeAddress(ctx, info.NodeAddress)

@@ -21,11 +21,11 @@ const checksPerElectionTimeout = 5
 type observerLoop struct {
 	service *Service
 	// tag of the last known leader; a new detector receives it as the former leader
-	leader      string
-	term        uint64                    // the Raft term for which detector was created
-	detector    *observer.FailureDetector // nil unless this node is the leader
-	lastDecided time.Time                 // when decideGroups last ran
-	decideSoon  bool                      // a database group is changing, so decideGroups runs at the next tick
+	leader         string
+	term           uint64                    // the Raft term for which detector was created
+	detector       *observer.FailureDetector // nil unless this node is the leader
+	lastDecisionAt time.Time                 // when decideGroups last ran
+	decideSoon     bool                      // a database group is changing, so decideGroups runs at the next tick
 	// reports caches the decoded health reports, by node tag.
 	reports map[string]cachedReport
 }
@@ -103,7 +103,7 @@ func (o *observerLoop) step(ctx context.Context, st *state.State) {
 		}
 		o.decideSoon = true
 	}
-	if len(commands) == 0 && (o.decideSoon || now.Sub(o.lastDecided) >= s.config.Cluster.Observer.DecideEvery) {
+	if len(commands) == 0 && (o.decideSoon || now.Sub(o.lastDecisionAt) >= s.config.Cluster.Observer.DecisionInterval) {
 		o.decideGroups(ctx, st, now)
 	}
 }
@@ -114,7 +114,7 @@ func (o *observerLoop) step(ctx context.Context, st *state.State) {
 func (o *observerLoop) decideGroups(ctx context.Context, st *state.State, now time.Time) {
 	reports := o.recentReports(now)
 	changes := observer.Decide(o.detector.View(st, reports), o.service.ObserverOptions())
-	o.lastDecided, o.decideSoon = now, len(changes) > 0 && o.propose(ctx, state.Regroup{Term: o.term, Changes: changes})
+	o.lastDecisionAt, o.decideSoon = now, len(changes) > 0 && o.propose(ctx, state.Regroup{Term: o.term, Changes: changes})
 	for _, r := range reports {
 		o.decideSoon = o.decideSoon || len(r.CatchingUp) > 0 && !st.ObserverSuspended()
 	}

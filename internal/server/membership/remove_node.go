@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Removal is a request to take a node out of the cluster.
-type Removal struct {
+// RemoveNodeRequest is a request to take a node out of the cluster.
+type RemoveNodeRequest struct {
 	Tag       string
 	RequestID string // may be empty
 	Force     bool   // remove the node even if the cluster loses its majority
@@ -25,7 +25,7 @@ type Removal struct {
 // the old node is already gone.
 //
 // The error is a *RemovalError or an error of kind fault.Conflict, or comes from ChangeMembers.
-func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+func (s *Service) RemoveNode(ctx context.Context, removal RemoveNodeRequest) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if err := s.checkRemoval(ctx, removal); err != nil {
 		return result, nil, err
@@ -42,7 +42,7 @@ func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result clust
 // checkRemoval rejects a removal after which the cluster would have no majority. The leader repeats
 // this check when it removes the node, but that is too late: by then the node has given up its
 // replicas.
-func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
+func (s *Service) checkRemoval(ctx context.Context, removal RemoveNodeRequest) error {
 	if removal.Force {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
 
 // removeNode takes a node out of its database groups, and then out of the cluster. The caller must
 // have called checkRemoval.
-func (s *Service) removeNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+func (s *Service) removeNode(ctx context.Context, removal RemoveNodeRequest) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	pending, err := s.leaveDatabaseGroups(ctx, tag)
 	if err != nil {
@@ -85,7 +85,7 @@ func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending 
 			return nil, nil // the removal will be rejected, so the node must keep its replicas
 		}
 		serving, leaving := sharedDatabases(st, tag)
-		unreachable := s.Unreachable(ctx)
+		unreachable := s.UnreachableNodes(ctx)
 		if pending = slices.Concat(serving, leaving); len(pending) == 0 || unreachable[tag] {
 			return pending, nil
 		}
@@ -119,8 +119,9 @@ func sharedDatabases(st *state.State, tag string) (serving, leaving []string) {
 	return serving, leaving
 }
 
-// Unreachable maps the tags of the other nodes to whether the last connection to them has failed.
-func (s *Service) Unreachable(ctx context.Context) map[string]bool {
+// UnreachableNodes maps the tags of the other nodes to whether the last connection to them has
+// failed.
+func (s *Service) UnreachableNodes(ctx context.Context) map[string]bool {
 	unreachable := map[string]bool{}
 	for _, p := range s.cluster.Peers(ctx) {
 		unreachable[p.Tag] = p.IsDown()

@@ -18,7 +18,7 @@ import (
 //
 // The error is an *AddressError, a *state.NodeMissingError, a *state.VersionError, an error of kind
 // fault.Conflict if the node is still running, or any error that RemoveNode returns.
-func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
+func (s *Service) ReplaceNode(ctx context.Context, removal RemoveNodeRequest, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {
 		return result, nil, &AddressError{URL: nodeURL, TLS: s.security != nil}
@@ -60,7 +60,7 @@ func (s *Service) awaitDown(ctx context.Context, tag string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.heartbeatIdleTimeout+2*s.config.Cluster.ElectionTimeout+downDetectionDelay)
 	defer cancel()
 	for tag != s.cluster.Tag() {
-		if _, ok := s.cluster.State().Node(tag); !ok || s.Unreachable(ctx)[tag] {
+		if _, ok := s.cluster.State().Node(tag); !ok || s.UnreachableNodes(ctx)[tag] {
 			return nil
 		}
 		if !sleep(ctx, peerPollInterval) {

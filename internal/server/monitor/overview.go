@@ -40,7 +40,7 @@ func (s *Service) ClusterOverview() ClusterOverview {
 			n.Record, n.Err = gossip.DecodeRecord(statuses[j].Payload)
 		}
 	}
-	s.addDifferences(&o)
+	s.addSettingMismatches(&o)
 	return o
 }
 
@@ -70,9 +70,10 @@ func (o *ClusterOverview) Node(tag string) (NodeOverview, bool) {
 	return o.Nodes[i], true
 }
 
-// addDifferences adds a problem to each node for every setting in which it differs from most other
-// nodes. Nodes do not report this problem themselves, because an older build would not detect it.
-func (s *Service) addDifferences(o *ClusterOverview) {
+// addSettingMismatches adds a problem to each node for every setting in which it differs from most
+// other nodes. Nodes do not report this problem themselves, because an older build would not detect
+// it.
+func (s *Service) addSettingMismatches(o *ClusterOverview) {
 	for _, d := range s.cluster.SettingDifferences() {
 		if i := slices.IndexFunc(o.Nodes, func(n NodeOverview) bool { return n.Tag == d.Node }); i >= 0 {
 			r := &o.Nodes[i].Record

@@ -24,8 +24,8 @@ type watcher struct {
 	// ignores earlier reports: they are this node's own, sent under its former tag, which may name
 	// a different node in the new cluster.
 	joinedAt time.Time
-	// failing holds the nodes that this node cannot connect to, by tag.
-	failing      map[string]failingLink
+	// failingLinks holds the nodes that this node cannot connect to, by tag.
+	failingLinks map[string]failingLink
 	lastRefusal  uint64 // sequence number of the last refused connection that was recorded
 	lastElection uint64 // sequence number of the last leader change that was recorded
 }
@@ -109,7 +109,7 @@ func (w *watcher) recordElections() {
 	changes := w.service.cluster.LeaderChanges(w.lastElection)
 	for i, c := range changes {
 		w.lastElection = c.Seq
-		if c.Leader == "" && c.Reason == raft.HandOver && i+1 < len(changes) {
+		if c.Leader == "" && c.Reason == raft.LeadershipTransfer && i+1 < len(changes) {
 			continue // the gap during a leadership transfer needs no warning
 		}
 		e := eventlog.Event{At: c.At, Kind: eventlog.ElectionEvent, Node: c.Leader, Term: c.Term, Text: c.String()}
@@ -210,7 +210,7 @@ func (w *watcher) checkConnections(current ClusterOverview) {
 	self, unreachable, links := w.service.cluster.Tag(), w.service.cluster.UnreachableNodes(), map[string]failingLink{}
 	var partitioned []string
 	for _, peer := range current.Nodes {
-		err, link := unreachable[peer.Tag], w.failing[peer.Tag]
+		err, link := unreachable[peer.Tag], w.failingLinks[peer.Tag]
 		wasPartitioned := link.rounds >= partitionRounds
 		if err == nil {
 			if wasPartitioned {
@@ -239,7 +239,7 @@ func (w *watcher) checkConnections(current ClusterOverview) {
 			}
 		}
 	}
-	w.failing = links
+	w.failingLinks = links
 	w.service.partitioned.Store(&partitioned)
 }
 

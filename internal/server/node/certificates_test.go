@@ -223,7 +223,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 		t.Error("want the certificate presented only for the name db.test, and never to another node")
 	}
 	fixture.wantCaller(first, "ClusterNode")
-	fixture.wantCaller(fixture.newCert(), errcode.Unregistered.Code)
+	fixture.wantCaller(fixture.newCert(), errcode.UnregisteredCertificate.Code)
 	fixture.wantResponse(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
 	fixture.wantResponse(first, "GET", "/databases", nil, "Strict-Transport-Security")
 	if _, err := os.Stat(filepath.Join(fixture.dir, "data")); err == nil {
@@ -233,7 +233,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	fixture.writeFile("server.pfx", []byte("half a file"))
 	fixture.wantResponse(first, "POST", refreshPath, nil, errcode.BadFile.Code)
 	fixture.writeServerCert(fixture.issue(fixture.ca, -1, nil, nil))
-	fixture.wantResponse(first, "POST", refreshPath, nil, errcode.NotCurrent.Code)
+	fixture.wantResponse(first, "POST", refreshPath, nil, errcode.CertificateNotCurrent.Code)
 
 	second := fixture.issue(fixture.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
 	fixture.writeServerCert(second)
@@ -245,9 +245,9 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
 	})
 	fixture.writeServerCert(serverOnly)
-	fixture.must(fixture.Server.Security().Refresh(t.Context()))
-	fixture.wantCaller(first, errcode.Unregistered.Code)
-	fixture.wantCaller(serverOnly, errcode.Unregistered.Code)
+	fixture.must(fixture.Server.Security().ReloadServerCertificate(t.Context()))
+	fixture.wantCaller(first, errcode.UnregisteredCertificate.Code)
+	fixture.wantCaller(serverOnly, errcode.UnregisteredCertificate.Code)
 	if !fixture.presents(serverOnly, "") {
 		t.Error("want a certificate for 127.0.0.1 presented to a client that connects to that address without a server name")
 	}
@@ -318,7 +318,7 @@ func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 	const prefix = "--Security.Certificate."
 	wantStartError(errcode.NoCertificateFile.Code, prefix+"Path="+filepath.Join(fixture.dir, "missing"))
 	wantStartError(errcode.BadPassword.Code, prefix+"Path="+fixture.writeFile("locked.pfx", fixture.encodePFX(fixture.newCert(), "secret")))
-	wantStartError(errcode.NotForServers.Code, fixture.writeServerCert(fixture.issue(fixture.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
+	wantStartError(errcode.NotAServerCertificate.Code, fixture.writeServerCert(fixture.issue(fixture.ca, 1, nil, withUsage(x509.ExtKeyUsageClientAuth))))
 	wantStartError(errcode.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+fixture.writeFile("leaf.pem", cert.PEM(fixture.newCert().Leaf)))
 	wantStartError("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
 	wantStartError("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
@@ -379,7 +379,7 @@ func TestReplace_TheLastChangeWins(t *testing.T) {
 			t.Error("the node does not present the most recently installed certificate")
 		}
 		fixture.wantCaller(want, "ClusterNode")
-		fixture.wantCaller(replaced, errcode.Unregistered.Code)
+		fixture.wantCaller(replaced, errcode.UnregisteredCertificate.Code)
 	}
 	wantCurrentCert(uploaded, first)
 	fixture.writeServerCert(last)
@@ -447,8 +447,8 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	fixture.wantCaller(renewed, errcode.UnknownIssuer.Code)
 	register(old.Leaf, userCA.Leaf)
 	fixture.wantCaller(renewed, "Operator")
-	fixture.wantCaller(old, errcode.Expired.Code)
-	fixture.wantCaller(fixture.issue(userCA, 30, nil, nil), errcode.Unregistered.Code)
+	fixture.wantCaller(old, errcode.ClientCertificateExpired.Code)
+	fixture.wantCaller(fixture.issue(userCA, 30, nil, nil), errcode.UnregisteredCertificate.Code)
 	fixture.wantCaller(fixture.issue(fixture.lookalikeCA(userCA), 30, old.Key, nil), errcode.UnknownIssuer.Code)
 	fixture.wantCaller(fixture.issue(userCA, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), errcode.UnknownIssuer.Code)
 

@@ -58,7 +58,7 @@ func plainAddresses(o Options, nodeListener net.Listener) (list []config.BoundAd
 	for i, l := range o.Listeners {
 		// Skip an http address that requires an API key. On a secured node, every http address
 		// does, unless the settings explicitly allow unauthenticated access.
-		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() {
+		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsUnauthenticated() {
 			add("ServerUrl", "http", l)
 		}
 	}

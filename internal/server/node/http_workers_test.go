@@ -305,7 +305,7 @@ func TestStream_RedirectsToOwner(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a cluster in real time")
 	}
-	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(1)
 	first, owner := nodes[0], nodes[1]
 	s := newSecuredShopClient(t, first, &http.Transport{TLSClientConfig: first.TLS(first.Admin)})
 	s.createSubscription(2, `,"MentorNode":"`+owner.Server.NodeTag()+`"`)
@@ -333,7 +333,7 @@ func TestSecret_StoreTakesPrecedenceOverDirectory(t *testing.T) {
 		}
 	}
 	n := nodetest.Start(t, t.TempDir(), "--Security.SecretsDirectory="+dir)
-	n.Want(n.Admin, http.StatusNoContent, "PUT", "/admin/secret-store?name=both", "of the store")
+	n.WantStatus(n.Admin, http.StatusNoContent, "PUT", "/admin/secret-store?name=both", "of the store")
 	for name, want := range map[string]string{"both": "of the store", "file": "of the file"} {
 		if got, err := n.Server.Secret(name); got.Reveal() != want || err != nil {
 			t.Errorf("%s is %q (%v), want %q", name, got.Reveal(), err, want)

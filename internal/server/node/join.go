@@ -76,7 +76,7 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 		// done.
 		return false, nil
 	}
-	missedRecovery, err := n.Server.Membership().Discover(ctx, seed)
+	missedRecovery, err := n.Server.Membership().DiscoverAddresses(ctx, seed)
 	if missedRecovery {
 		return false, requestJoin(ctx, seed, ownURL)
 	}
@@ -92,10 +92,10 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 		if nodeCluster.IsSingleNode() || nodeCluster.Leadership().Leader != "" {
 			return true, nil
 		}
-		missedRecovery, err := n.Server.Membership().Discover(ctx, seed)
+		missedRecovery, err := n.Server.Membership().DiscoverAddresses(ctx, seed)
 		// The other node's refusal arrives as plain text, so search the text for the code of
-		// errcode.NodeRetired.
-		if !missedRecovery && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
+		// errcode.NodeAuthorityRetired.
+		if !missedRecovery && (err == nil || !strings.Contains(err.Error(), errcode.NodeAuthorityRetired.Code)) {
 			return false, err // not done yet: this node may still learn that it was removed
 		}
 	}
@@ -111,7 +111,7 @@ func isPermanent(err error) bool {
 	code := errcode.Of(err)
 	return code != nil && slices.Contains([]*errcode.Descriptor{
 		errcode.TokenMissing, errcode.TokenMalformed, errcode.TokenUnknown, errcode.TokenExpired, errcode.TokenUsedUp,
-		errcode.TokenOfOtherCluster,
+		errcode.TokenClusterMismatch,
 	},
 		code)
 }

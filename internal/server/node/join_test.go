@@ -35,16 +35,16 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())
-	b := a.Grow(1)[1]
-	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=2", `{"DatabaseName":"Vault","Encrypted":true}`)
-	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
+	b := a.AddNodes(1)[1]
+	a.WantStatus(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=2", `{"DatabaseName":"Vault","Encrypted":true}`)
+	a.WantStatus(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
 
 	c := b.StartJoining(t.TempDir(), b.CreateToken(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
 	c.Await("node C has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
 	if self, _ := c.Server.Cluster().State().Node("C"); self.Role != "Watcher" {
 		t.Errorf("role of the joined node = %q, want Watcher", self.Role)
 	}
-	c.Want(a.Admin, 201, "PUT", "/admin/databases/node?name=Vault&node=C", "")
+	c.WantStatus(a.Admin, 201, "PUT", "/admin/databases/node?name=Vault&node=C", "")
 	c.Await("the replica on node C is a member", func() bool {
 		d, ok := c.Server.Cluster().State().Database("Vault")
 		return ok && len(d.Topology.Members) == 3
@@ -53,15 +53,15 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 		Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read},
 	})
 	c.CatchUp(b)
-	wantText(t, c.Want(reader, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
-	wantText(t, c.Want(reader, 200, "GET", "/topology?name=Vault", ""), b.URL)
+	wantText(t, c.WantStatus(reader, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
+	wantText(t, c.WantStatus(reader, 200, "GET", "/topology?name=Vault", ""), b.URL)
 
-	b.Want(a.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
+	b.WantStatus(a.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
 	for _, n := range []*nodetest.Node{a, b, c} {
 		n.CatchUp(b)
-		wantText(t, n.Want(reader, 403, "GET", "/databases/Vault/docs?id=a", ""), errcode.Unregistered.Code)
+		wantText(t, n.WantStatus(reader, 403, "GET", "/databases/Vault/docs?id=a", ""), errcode.UnregisteredCertificate.Code)
 	}
-	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), errcode.TokenMissing.Code)
+	wantText(t, a.WantStatus(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), errcode.TokenMissing.Code)
 }
 
 // When a join is refused, both the joining node and node A, which it tries to join, log the error
@@ -94,7 +94,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	}
 	clockOffset.Store(0)
 	wantRefused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
-	wantRefused(errcode.TokenOfOtherCluster, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
+	wantRefused(errcode.TokenClusterMismatch, join.NewToken(nodetest.ForeignCertificate(t, time.Now()).Issuers[0]).Text(), nil)
 	wantRefused(errcode.ClockSkew, singleUseToken, withClockOffset(time.Hour)).Close()
 	// This node advertises A's URL instead of its own, so the cluster cannot connect to it. Since
 	// it has not joined, it cannot admit other nodes either.
@@ -106,7 +106,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	a.Log.Await(t, "a node has joined")
 	wantRefused(errcode.TokenUsedUp, singleUseToken, nil)
 	for _, part := range []string{"receive node credentials", "node B at https://", errcode.TokenExpired.Code} {
-		wantText(t, a.Want(a.Admin, 200, "GET", "/admin/audit", ""), part)
+		wantText(t, a.WantStatus(a.Admin, 200, "GET", "/admin/audit", ""), part)
 	}
 
 	wantStartError := func(code *errcode.Descriptor, dir, token string) {
@@ -122,7 +122,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	other.Close()
 	wantStartError(errcode.HasOwnAuthority, other.Dir, singleUseToken)
 	other = nodetest.Start(t, other.Dir)
-	other.Want(other.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	other.WantStatus(other.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	other.Close()
 	wantStartError(errcode.HasDatabases, other.Dir, singleUseToken)
 }
@@ -152,7 +152,7 @@ func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 	for _, n := range nodes {
 		n.AwaitVoters(7)
 	}
-	wantText(t, a.Want(a.Admin, 200, "GET", "/admin/join-tokens", ""), `"Uses":6`)
+	wantText(t, a.WantStatus(a.Admin, 200, "GET", "/admin/join-tokens", ""), `"Uses":6`)
 }
 
 // Node C first returns with a certificate that is not yet valid, and then a node of another cluster
@@ -160,7 +160,7 @@ func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	file := filepath.Join(c.Dir, "certificates", "node.pem")
 	c.Close()
@@ -168,7 +168,7 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	// The node's clock is so far ahead that it renews its certificate, which is then not yet valid
 	// for the other nodes.
 	c = a.StartJoining(c.Dir, "", withClockOffset(100*24*time.Hour), "--ServerUrl="+c.URL)
-	wantLogged(t, errcode.NodeExpired, c, a)
+	wantLogged(t, errcode.NodeCertificateExpired, c, a)
 	c.Close()
 
 	other := nodetest.Start(t, t.TempDir(), "--ServerUrl="+c.URL)
@@ -185,7 +185,7 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = a.StartJoining(c.Dir, "", nil)
-	c.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	c.WantStatus(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 }
 
 // A rotation replaces the cluster's CA. While a node is stopped, the rotation does not finish and a
@@ -194,13 +194,13 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(2)
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	token := a.CreateToken("{}")
 	c.Close()
 	const rotate = "/admin/certificates/authority/rotate"
-	wantText(t, b.Want(a.Admin, 200, "POST", rotate, ""), `"State":"Trusted"`)
-	wantText(t, b.Want(a.Admin, 400, "POST", rotate, ""), "still waits for node "+c.Server.NodeTag())
+	wantText(t, b.WantStatus(a.Admin, 200, "POST", rotate, ""), `"State":"Trusted"`)
+	wantText(t, b.WantStatus(a.Admin, 400, "POST", rotate, ""), "still waits for node "+c.Server.NodeTag())
 
 	c = a.StartJoining(c.Dir, "", nil)
 	c.Await("the old authority is retired", func() bool {
@@ -208,7 +208,7 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 		// The newest CA comes first, so all[1] is the most recently replaced.
 		return len(all) == 2 && all[1].State == "Retired"
 	})
-	c.Want(a.Admin, 200, "POST", rotate, "") // the client trusts only the first CA
+	c.WantStatus(a.Admin, 200, "POST", rotate, "") // the client trusts only the first CA
 	c.Await("the second authority is retired", func() bool {
 		all := c.Server.Security().Authorities()
 		return len(all) == 3 && all[1].State == "Retired"
@@ -222,25 +222,25 @@ func TestRotation_WaitsForOfflineNode(t *testing.T) {
 func TestRotation_ImmediateRotationLocksOutOfflineNode(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(2)
 	a, c := nodes[0], nodes[2]
-	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
+	a.WantStatus(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
 	c.CatchUp(a)
-	c.Want(a.Admin, 201, "PUT", "/databases/Shop/docs?id=kept", "{}")
+	c.WantStatus(a.Admin, 201, "PUT", "/databases/Shop/docs?id=kept", "{}")
 	oldToken := a.CreateToken("{}")
 	c.Close()
-	wantText(t, a.Want(a.Admin, 200, "POST", "/admin/certificates/authority/rotate?now=true", ""), `"State":"Retired"`)
+	wantText(t, a.WantStatus(a.Admin, 200, "POST", "/admin/certificates/authority/rotate?now=true", ""), `"State":"Retired"`)
 	nodes[1].CatchUp(a)
 
 	c = a.StartJoining(c.Dir, oldToken, nil)
-	wantLogged(t, errcode.NodeRetired, a, c)
+	wantLogged(t, errcode.NodeAuthorityRetired, a, c)
 	wantLogged(t, errcode.TokenUnknown, a, c)
 	c.Close()
 
 	c = a.StartJoining(c.Dir, a.CreateToken("{}"), nil)
 	c.CatchUp(a)
 	c.AwaitVoters(3)
-	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
+	c.WantStatus(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
 }
 
 func TestRotation_WarnsBeforeAuthorityExpires(t *testing.T) {
@@ -267,9 +267,9 @@ func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	singleUseToken := a.CreateToken(`{"MaxUses":1}`)
 	b := a.StartJoining(t.TempDir(), singleUseToken, nil)
 	b.AwaitVoters(2)
-	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	a.WantStatus(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	b.Await("node B has left the cluster", b.Server.Security().NeedsToJoin)
-	b.Want(a.Admin, 403, "GET", "/databases", "")
+	b.WantStatus(a.Admin, 403, "GET", "/databases", "")
 	b.Close()
 
 	b = a.StartJoining(b.Dir, singleUseToken, nil)
@@ -277,5 +277,5 @@ func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	b.Close()
 	b = a.StartJoining(b.Dir, a.CreateToken("{}"), nil)
 	b.AwaitVoters(2)
-	wantText(t, b.Want(a.Admin, 200, "GET", "/cluster/topology", ""), fmt.Sprintf(`"C":%q`, b.URL))
+	wantText(t, b.WantStatus(a.Admin, 200, "GET", "/cluster/topology", ""), fmt.Sprintf(`"C":%q`, b.URL))
 }

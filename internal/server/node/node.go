@@ -123,7 +123,7 @@ func Start(o Options) (*Node, error) {
 		go func() { n.serveErrs <- n.http.Serve(l) }()
 	}
 	if o.ListenNodes != nil {
-		n.startJoin(o.Config.Cluster.Join, o.URL)
+		n.startJoin(o.Config.Cluster.JoinURL, o.URL)
 	}
 	return n, nil
 }

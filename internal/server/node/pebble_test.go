@@ -14,7 +14,7 @@ import (
 func TestPebble_ANodeThatJoinsGetsThePublicCertificate(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	a := nodetest.Start(t, t.TempDir(), acmeServer.Arguments("*.db.test")...)
-	for _, n := range a.Grow(2) {
+	for _, n := range a.AddNodes(2) {
 		acmetest.Await(t, "the public certificate", func() bool {
 			presented, _ := n.Server.Security().ServerCertificate(&tls.ClientHelloInfo{ServerName: "b.db.test"})
 			return presented.Leaf.VerifyHostname("b.db.test") == nil

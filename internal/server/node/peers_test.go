@@ -55,7 +55,7 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
-	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(1)
 	a, b := nodes[0], nodes[1]
 	text, err := os.ReadFile(filepath.Join(b.Dir, "certificates", "node.pem"))
 	if err != nil {
@@ -91,13 +91,13 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	wantRefused(errcode.NotANode, issueByForeignCA(identityOfB), identityOfB.Instance)
 	wantRefused(errcode.NotANode, certOfB, "somebody else")
 	wantRefused(errcode.OtherCluster, issueByForeignCA(cert.Node{ClusterID: "other", Instance: identityOfB.Instance}), identityOfB.Instance)
-	a.Want(certOfB, 403, "GET", "/databases", "") // a node certificate is not a user credential
+	a.WantStatus(certOfB, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
 	conn, err := dialAs(t, a, certOfB, identityOfB.Instance, "members")
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	a.WantStatus(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
 	defer time.AfterFunc(time.Minute, func() { t.Error("the connection is still open a minute after the node was removed"); _ = conn.Close() }).Stop()
 	if _, _, err := conn.Receive(); err == nil {
 		t.Error("Receive succeeded after the node was removed, want an error")

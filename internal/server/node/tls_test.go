@@ -36,22 +36,22 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	t.Parallel()
 	n, now := nodetest.Start(t, t.TempDir()), time.Now()
 	for _, name := range []string{"Hidden", "Shop"} {
-		n.Want(n.Admin, 201, "PUT", "/admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
+		n.WantStatus(n.Admin, 201, "PUT", "/admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
 	}
 	readGrant := access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Read}}
 	const stats = "/databases/Shop/stats"
-	n.Want(nil, 200, "GET", "/build/version", "")
-	wantText(t, n.Want(nil, 403, "GET", stats, ""), errcode.NoCredentials.Code)
-	wantText(t, n.Want(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), errcode.Unregistered.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), readGrant), 403, "GET", stats, ""), errcode.Expired.Code)
-	wantText(t, n.Want(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), readGrant), 403, "GET", stats, ""), errcode.NotYetValid.Code)
+	n.WantStatus(nil, 200, "GET", "/build/version", "")
+	wantText(t, n.WantStatus(nil, 403, "GET", stats, ""), errcode.NoCredentials.Code)
+	wantText(t, n.WantStatus(nodetest.ForeignCertificate(t, now), 403, "GET", stats, ""), errcode.UnregisteredCertificate.Code)
+	wantText(t, n.WantStatus(n.Register(nodetest.ForeignCertificate(t, now.Add(-2*time.Hour)), readGrant), 403, "GET", stats, ""), errcode.ClientCertificateExpired.Code)
+	wantText(t, n.WantStatus(n.Register(nodetest.ForeignCertificate(t, now.Add(time.Hour)), readGrant), 403, "GET", stats, ""), errcode.CertificateNotYetValid.Code)
 
 	reader := n.Register(nodetest.ForeignCertificate(t, now), readGrant)
-	wantText(t, n.Want(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
-	wantText(t, n.Want(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
-	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), errcode.NotPermitted.Code)
+	wantText(t, n.WantStatus(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
+	wantText(t, n.WantStatus(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
+	wantText(t, n.WantStatus(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), errcode.NotPermitted.Code)
 	for _, path := range []string{"/databases/Hidden/stats", "/databases/Missing/stats", "/topology?name=Hidden", "/topology?name=Missing"} {
-		n.Want(reader, 403, "GET", path, "")
+		n.WantStatus(reader, 403, "GET", path, "")
 	}
 
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -65,8 +65,8 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Want(n.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
-	n.Want(reader, 403, "GET", stats, "")
+	n.WantStatus(n.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
+	n.WantStatus(reader, 403, "GET", stats, "")
 	for err == nil {
 		_, _, err = feed.Read(ctx)
 	}
@@ -98,10 +98,10 @@ func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 	wantText(t, get(plainURL, "", unchanged), "400")
 	wantText(t, get(plainURL+"/studio/", "text/html", unchanged), n.URL+"/studio/")
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.RootCAs = nil }), errcode.UnknownCA.Code)
-	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), errcode.WrongName.Code)
-	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), errcode.ServerExpired.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), errcode.HostnameMismatch.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), errcode.ServerCertificateExpired.Code)
 	wantText(t, get(n.URL, "", func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS11, tls.VersionTLS11 }), "protocol version")
-	for _, code := range []*errcode.Descriptor{errcode.PlainOnTLS, errcode.ServerRejected, errcode.OldTLS} {
+	for _, code := range []*errcode.Descriptor{errcode.PlainOnTLS, errcode.ServerCertificateRejected, errcode.OldTLS} {
 		n.Log.Await(t, code.Code)
 	}
 	other := httptest.NewServer(nil)
@@ -118,7 +118,7 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 	first := nodetest.Start(t, dir)
 	first.Close()
 	restarted := nodetest.Start(t, dir)
-	restarted.Want(first.Admin, 200, "GET", "/databases", "")
+	restarted.WantStatus(first.Admin, 200, "GET", "/databases", "")
 	restarted.Close()
 
 	wantStartError := func(want string, settings ...string) {

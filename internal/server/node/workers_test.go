@@ -90,10 +90,10 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	t.Parallel()
 	// This setting allows unauthenticated access only on http addresses, not on the workers' port.
 	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local")
-	n.Want(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
-	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
-	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
-	info := n.Want(n.Admin, http.StatusOK, "GET", ownerPath, "")
+	n.WantStatus(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	n.WantStatus(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
+	n.WantStatus(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
+	info := n.WantStatus(n.Admin, http.StatusOK, "GET", ownerPath, "")
 	wantText(t, info, `"tcp://`+strings.TrimPrefix(n.URL, "https://"))
 	newUser := func(database string, level access.Level) *cert.Pair {
 		return n.Register(nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute)), access.Grant{
@@ -115,7 +115,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	plain := httptest.NewRecorder()
 	n.Handler().ServeHTTP(plain, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+ownerPath, nil))
 	wantText(t, plain.Body.String(), "/subscriptions/stream")
-	wantText(t, n.Want(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
+	wantText(t, n.WantStatus(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
 	wantRefused(n.TLS(nil), "worker-needs-certificate")
 	unregistered := nodetest.ForeignCertificate(t, time.Now().Add(-time.Minute))
 	for range 6 {
@@ -128,7 +128,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	reader := newUser("Shop", access.Read)
 	wantRefused(n.TLS(reader), "not-permitted")
 	wantRefused(n.TLS(newUser("Blog", access.Admin)), "not-permitted")
-	n.Want(reader, http.StatusForbidden, "GET", ownerPath, "")
+	n.WantStatus(reader, http.StatusForbidden, "GET", ownerPath, "")
 
 	writer := newUser("Shop", access.ReadWrite)
 	w := dialWorker(t, info, n.TLS(writer), opening)

@@ -79,7 +79,7 @@ func (s *Service) nodeResources(d *state.Database, c connection.String) connecti
 // node's certificate is included only if an operator has approved c.
 func (s *Service) newNodeResources(d *state.Database, c connection.String, approved bool) connection.Node {
 	resources := connection.Node{
-		Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
+		Policy: s.config.EgressPolicy, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
 	}
 	if s.security != nil {
 		if resources.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {

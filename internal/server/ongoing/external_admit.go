@@ -172,7 +172,7 @@ func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths rep
 	}
 	terms.caller, err = peer.Caller()
 	switch {
-	case peer.Hub != "" && errcode.Of(err) == errcode.Unregistered:
+	case peer.Hub != "" && errcode.Of(err) == errcode.UnregisteredCertificate:
 		return paths, false, errNoHubAccess(peer.Hub, "it does not exist, or this one is not registered or was revoked")
 	case err != nil:
 		return paths, false, err

@@ -63,7 +63,7 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, na
 	case hubDef.WithFiltering && paths.Directions() == 0:
 		return &kindError{
 			FaultKind: fault.Invalid,
-			Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`,
+			Text: fmt.Sprintf(`hub %q has filtering enabled: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`,
 				def.Name),
 		}
 	}

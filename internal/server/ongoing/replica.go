@@ -64,7 +64,9 @@ func (rep *Replica) definitions(d *state.Database, kind string) iter.Seq[job.Def
 
 func (rep *Replica) plan(def state.OngoingTask, handle *job.Task) job.Plan {
 	// Each call uses the newest record, which has the current connection string.
-	bind := func() boundTask { return boundTask{service: rep.service, replica: rep, record: rep.Latest(), def: def} }
+	bind := func() boundTask {
+		return boundTask{service: rep.service, replica: rep, record: rep.LatestRecord(), def: def}
+	}
 	plan := job.LongPass(func(ctx context.Context) error { return bind().run(ctx, handle) })
 	plan.Lag = func(position string) (job.Lag, error) { return bind().lag(position) }
 	plan.Seek = func(position, from string) (string, error) { return bind().seek(position, from) }

@@ -60,7 +60,8 @@ func New(o Options) *Registry {
 	}
 }
 
-// Reserve issues an ID for an operation of database that will be started later with StartAs or Run.
+// Reserve issues an ID for an operation of database that will be started later with StartWithID or
+// Run.
 func (r *Registry) Reserve(database string) ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -98,18 +99,18 @@ func (r *Registry) start(spec Spec, work Work) (ID, error) {
 	return r.lastID, nil
 }
 
-// StartAs is like Start, but uses an ID that Reserve issued for the same database. It returns an
-// error of kind fault.Conflict if the ID was not reserved or is already used.
-func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
-	err := r.startAs(id, spec, work)
+// StartWithID is like Start, but uses an ID that Reserve issued for the same database. It returns
+// an error of kind fault.Conflict if the ID was not reserved or is already used.
+func (r *Registry) StartWithID(id ID, spec Spec, work Work) error {
+	err := r.startWithID(id, spec, work)
 	if err == nil {
 		r.notify(spec.Database, id)
 	}
 	return err
 }
 
-// startAs is the part of StartAs that holds r.mu.
-func (r *Registry) startAs(id ID, spec Spec, work Work) error {
+// startWithID is the part of StartWithID that holds r.mu.
+func (r *Registry) startWithID(id ID, spec Spec, work Work) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.claimLocked(id, spec.Database); err != nil {
@@ -132,7 +133,7 @@ func (r *Registry) claimLocked(id ID, database string) error {
 	return nil
 }
 
-// Run is like StartAs, but runs work in the caller's goroutine, and also cancels it when ctx is
+// Run is like StartWithID, but runs work in the caller's goroutine, and also cancels it when ctx is
 // canceled. By the time Run returns the outcome, Status reports the same outcome.
 func (r *Registry) Run(ctx context.Context, id ID, spec Spec, work Work) (result any, err error) {
 	ctx, op, err := r.beginInline(ctx, id, spec)

@@ -140,17 +140,17 @@ func TestReserve_IssuesIDsForLaterWork(t *testing.T) {
 			t.Errorf("Status of a reserved ID = %+v, %v, want InProgress", s, err)
 		}
 		importSpec := operation.Spec{Database: "Shop", Kind: "Import"}
-		wantKind(t, r.StartAs(id, operation.Spec{Database: "Other"}, waitForCancel), fault.Conflict)
-		if err := r.StartAs(id, importSpec, waitForCancel); err != nil {
+		wantKind(t, r.StartWithID(id, operation.Spec{Database: "Other"}, waitForCancel), fault.Conflict)
+		if err := r.StartWithID(id, importSpec, waitForCancel); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(id, importSpec, waitForCancel), fault.Conflict)
-		wantKind(t, r.StartAs(id+1, importSpec, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartWithID(id, importSpec, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartWithID(id+1, importSpec, waitForCancel), fault.Conflict)
 		killed := r.Reserve("Shop")
 		if err := r.Kill("Shop", killed); err != nil {
 			t.Fatal(err)
 		}
-		wantKind(t, r.StartAs(killed, importSpec, waitForCancel), fault.Conflict)
+		wantKind(t, r.StartWithID(killed, importSpec, waitForCancel), fault.Conflict)
 		if s, err := r.Status("Shop", killed); err != nil || s.State != operation.Canceled {
 			t.Errorf("Status of a killed reservation = %+v, %v, want Canceled", s, err)
 		}

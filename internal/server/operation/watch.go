@@ -2,10 +2,10 @@ package operation
 
 import "github.com/rookerydb/rookery/internal/documents/changes"
 
-// Join notifies s whenever an operation of database starts or ends, until leave is called. It sends
-// no notifications for progress, which may be reported a thousand times per second; an interested
-// subscriber should poll Status instead.
-func (r *Registry) Join(database string, s *changes.Subscription) (leave func()) {
+// Subscribe notifies s whenever an operation of database starts or ends, until leave is called. It
+// sends no notifications for progress, which may be reported a thousand times per second; an
+// interested subscriber should poll Status instead.
+func (r *Registry) Subscribe(database string, s *changes.Subscription) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	hub, ok := r.subscribers[database]
@@ -14,12 +14,12 @@ func (r *Registry) Join(database string, s *changes.Subscription) (leave func())
 		r.subscribers[database] = hub
 	}
 	hub.Join(s)
-	return func() { r.leave(database, s) }
+	return func() { r.unsubscribe(database, s) }
 }
 
-// leave unsubscribes s. If s was the last subscriber of the database, leave also removes the
+// unsubscribe unsubscribes s. If s was the last subscriber of the database, leave also removes the
 // changes.Hub that distributes the database's notifications.
-func (r *Registry) leave(database string, s *changes.Subscription) {
+func (r *Registry) unsubscribe(database string, s *changes.Subscription) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	hub, ok := r.subscribers[database]

@@ -64,14 +64,14 @@ func (e *ServerClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ServerClosedError) Error() string { return "the server is closed" }
 
-// ElsewhereError reports a database that has no replica on this node.
-type ElsewhereError struct {
+// NotHostedError reports a database that has no replica on this node.
+type NotHostedError struct {
 	Name  string
 	Nodes []string // tags of the nodes that have a replica
 }
 
-func (e *ElsewhereError) Kind() fault.Kind { return fault.NotFound }
+func (e *NotHostedError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *ElsewhereError) Error() string {
+func (e *NotHostedError) Error() string {
 	return fmt.Sprintf("database %q is not on this node: ask %s", e.Name, strings.Join(e.Nodes, ", "))
 }

@@ -3,9 +3,9 @@ package replica
 import "time"
 
 const (
-	// InitialBytes is the free disk space that a new replica requires: twice the size of its first
-	// files.
-	InitialBytes = 1 << 20
+	// FreeDiskBytesMin is the free disk space that a new replica requires: twice the size of its
+	// first files.
+	FreeDiskBytesMin = 1 << 20
 	// dirNameBytesMax is the length at which DirName truncates a name, before it appends the hash.
 	// Most file systems allow 255 bytes.
 	dirNameBytesMax = 200

@@ -20,7 +20,7 @@ import (
 // not reassigned afterwards. A Replica must not be copied.
 type Replica struct {
 	// Record is the database record with which the replica was opened. Its name and ID stay valid;
-	// Latest returns the current version of everything else.
+	// LatestRecord returns the current version of everything else.
 	Record *state.Database
 	DB     *database.DB
 	Key    *secret.Sealed // nil unless the database is encrypted
@@ -29,15 +29,17 @@ type Replica struct {
 	Jobs     *job.Set
 	Failures FailureCounters
 
-	latest atomic.Pointer[state.Database]
+	latestRecord atomic.Pointer[state.Database]
 }
 
-// Latest returns the newest version of the database record that this node has applied.
-func (r *Replica) Latest() *state.Database { return r.latest.Load() }
+// LatestRecord returns the newest version of the database record that this node has applied.
+func (r *Replica) LatestRecord() *state.Database { return r.latestRecord.Load() }
 
-// SwapLatest stores a newer version of the record and returns the previous one. Only the server
-// calls it.
-func (r *Replica) SwapLatest(record *state.Database) *state.Database { return r.latest.Swap(record) }
+// SwapLatestRecord stores a newer version of the record and returns the previous one. Only the
+// server calls it.
+func (r *Replica) SwapLatestRecord(record *state.Database) *state.Database {
+	return r.latestRecord.Swap(record)
+}
 
 // ExternalKeys returns a function that derives the keys for data that leaves the database's files,
 // such as messages to other replicas. It returns nil if the database is not encrypted.

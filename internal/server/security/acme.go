@@ -54,7 +54,7 @@ func (s *Service) openACME() (err error) {
 	if !settings.Enabled {
 		return nil
 	}
-	if manager.transport, err = acme.NewTransport(s.opts.Config.Outgoing, s.opts.Disk, settings.CAPath); err != nil {
+	if manager.transport, err = acme.NewTransport(s.opts.Config.EgressPolicy, s.opts.HostFS, settings.CAPath); err != nil {
 		return err
 	}
 	manager.client, err = acme.New(acme.Options{ACME: settings, Transport: manager.transport, Now: s.opts.Now, Logger: s.opts.Logger})
@@ -117,7 +117,7 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 	name, self := manager.client.StateName(), s.opts.Cluster.Tag()
 	saved, err := acme.LoadState(&sealedStore{service: s, snapshot: snapshot}, name)
 	lease := manager.leases.rows(snapshot)[name]
-	if err != nil || !saved.Due(now) || lease.value.Node != self && now.Before(lease.value.Until) {
+	if err != nil || !saved.IsDue(now) || lease.value.Node != self && now.Before(lease.value.Until) {
 		return err
 	}
 	newLease := orderLease{self, now.Add(acme.AttemptTimeout)}
@@ -176,7 +176,7 @@ func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedC
 	if err != nil {
 		return ServedCertificate{}, err
 	}
-	pair, err := saved.Pair()
+	pair, err := saved.KeyPair()
 	if pair == nil {
 		return ServedCertificate{}, err
 	}

@@ -59,7 +59,7 @@ func newTestCluster(t *testing.T, settings ...string) *testCluster {
 		go func() { _ = member.Serve(port) }()
 		s := &Service{
 			opts: Options{
-				Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log,
+				Config: cfg, FS: disk, HostFS: vfs.OS(), Cluster: member, Logger: log,
 				Now: func() time.Time { return time.Now().Add(time.Duration(c.clockOffset.Load())) },
 			},
 		}
@@ -190,9 +190,9 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	c.must(err)
 	c.run(1)
 	key := c.nodes[2].clusterKey.Swap(nil) // simulate a node that is still joining
-	c.must(c.nodes[0].Replace(t.Context(), "", text, ""))
+	c.must(c.nodes[0].ReplaceServerCertificate(t.Context(), "", text, ""))
 	c.must(c.nodes[2].opts.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
-	c.must(c.nodes[2].startServing(t.Context()))
+	c.must(c.nodes[2].initServingCerts(t.Context()))
 	c.nodes[2].clusterKey.Store(key)
 	c.run(2)
 	c.awaitPresented("db.test", nil, 0, 1, 2)

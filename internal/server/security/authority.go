@@ -90,7 +90,7 @@ func (s *Service) putSigner(ca *cert.Pair, chain [][]byte) (state.SecurityChange
 // writes the files before it proposes the change to the cluster state. If the node crashes in
 // between, the next start replaces the files.
 func (s *Service) bootstrap(ctx context.Context) error {
-	if _, err := s.opts.Disk.Stat(s.File(nodeFile)); err == nil && s.opts.Config.RunInMemory {
+	if _, err := s.opts.HostFS.Stat(s.FilePath(nodeFile)); err == nil && s.opts.Config.RunInMemory {
 		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")
 	}
 	if err := s.newClusterKey(ctx); err != nil {
@@ -107,7 +107,7 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	if s.canSkipAdmin() {
 		return s.propose(ctx, "", signerChange)
 	}
-	admin, err := s.writeAdmin(ca)
+	admin, err := s.writeAdminCert(ca)
 	if err != nil {
 		return err
 	}
@@ -116,9 +116,9 @@ func (s *Service) bootstrap(ctx context.Context) error {
 		s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
 }
 
-// writeAdmin issues an administrator certificate, and writes it to files for the operator to
+// writeAdminCert issues an administrator certificate, and writes it to files for the operator to
 // collect.
-func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
+func (s *Service) writeAdminCert(ca *cert.Pair) (*cert.Pair, error) {
 	key, err := cert.NewClientKey()
 	if err != nil {
 		return nil, err
@@ -129,16 +129,16 @@ func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
 	}
 	pem, pemErr := admin.PEM()
 	pfx, pfxErr := admin.PFX("")
-	if err := errors.Join(pemErr, pfxErr, s.opts.Disk.MkdirAll(s.File(""))); err != nil {
+	if err := errors.Join(pemErr, pfxErr, s.opts.HostFS.MkdirAll(s.FilePath(""))); err != nil {
 		return nil, err
 	}
 	for name, data := range map[string][]byte{AdminPEMFile: pem, AdminPFXFile: pfx, AuthoritiesFile: cert.PEM(ca.Leaf)} {
-		if err := vfs.WriteFileDurable(s.opts.Disk, s.File(name), data); err != nil {
+		if err := vfs.WriteFileDurable(s.opts.HostFS, s.FilePath(name), data); err != nil {
 			return nil, err
 		}
 	}
 	s.opts.Logger.Warn("created a certificate with full access: move its files to a safe place",
-		"pfx", s.File(AdminPFXFile), "pem", s.File(AdminPEMFile))
+		"pfx", s.FilePath(AdminPFXFile), "pem", s.FilePath(AdminPEMFile))
 	return admin, nil
 }
 

@@ -46,13 +46,13 @@ func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 	return c, ok
 }
 
-// findRenewed returns the registered certificate that leaf renews: one with the same key, subject
-// and issuer as leaf, but an earlier expiration. It verifies leaf against the issuer certificate
-// from the registration, never against one that the client presents.
-func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
+// findRenewedClient returns the registered certificate that leaf renews: one with the same key,
+// subject and issuer as leaf, but an earlier expiration. It verifies leaf against the issuer
+// certificate from the registration, never against one that the client presents.
+func (s *Service) findRenewedClient(leaf *x509.Certificate) (Client, error) {
 	old, ok := s.latestWithKey(cert.KeyHash(leaf))
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {
-		return old, errcode.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
+		return old, errcode.UnregisteredCertificate.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
 	}
 	verified := len(old.IssuerCertificate) > 0 &&
 		s.serving.verifyCache.check(cert.Fingerprint(leaf)+old.Thumbprint, s.opts.Now(), func() bool {

@@ -47,10 +47,10 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	case err != nil:
 		return access.Caller{}, err
 	case now.After(leaf.NotAfter):
-		return access.Caller{}, errcode.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint,
+		return access.Caller{}, errcode.ClientCertificateExpired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint,
 			leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		return access.Caller{}, errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name,
+		return access.Caller{}, errcode.CertificateNotYetValid.Errorf("certificate %q (%s) is not valid before %s", c.Name,
 			c.Thumbprint, leaf.NotBefore.Format(time.RFC3339))
 	}
 	return access.Caller{Grant: c.Grant, Via: access.ViaCertificate, ID: c.Thumbprint, Name: c.Name}, nil
@@ -67,7 +67,7 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 	if r, ok := s.clients.rows(s.state())[cert.Fingerprint(leaf)]; ok {
 		return r.value, nil
 	}
-	return s.findRenewed(leaf)
+	return s.findRenewedClient(leaf)
 }
 
 // issuerHints caches the result of Issuers for one version of the registered certificates.

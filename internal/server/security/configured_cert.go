@@ -37,9 +37,9 @@ type configuredCert struct {
 	retryAt  time.Time         // when to retry the same content; zero unless the last load failed
 }
 
-// Refresh reloads the configured server certificate immediately. On error, the previous certificate
-// stays in use.
-func (s *Service) Refresh(ctx context.Context) error {
+// ReloadServerCertificate reloads the configured server certificate immediately. On error, the
+// previous certificate stays in use.
+func (s *Service) ReloadServerCertificate(ctx context.Context) error {
 	if err := s.reload(ctx, true); err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	}
 	configured.loadMu.Lock()
 	defer configured.loadMu.Unlock()
-	data, source, worldReadable, err := s.fetchConfigured(ctx)
+	data, source, worldReadable, err := s.fetchConfiguredCert(ctx)
 	if err != nil {
 		return err
 	}
@@ -98,20 +98,20 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	return nil
 }
 
-// fetchConfigured reads the configured certificate from its file or program. source describes the
-// origin for messages, and worldReadable reports whether other users can read the file.
-func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, worldReadable bool, err error) {
+// fetchConfiguredCert reads the configured certificate from its file or program. source describes
+// the origin for messages, and worldReadable reports whether other users can read the file.
+func (s *Service) fetchConfiguredCert(ctx context.Context) (data []byte, source string, worldReadable bool, err error) {
 	settings := &s.opts.Config.Certificates
 	if settings.Path == "" {
-		data, err = runProgram(ctx, settings.Load, "LoadCertificate", certificateBytesMax)
-		return data, describeOutput(settings.Load), false, err
+		data, err = runProgram(ctx, settings.LoadProgram, "LoadCertificate", certificateBytesMax)
+		return data, describeOutput(settings.LoadProgram), false, err
 	}
-	info, err := s.opts.Disk.Stat(settings.Path)
+	info, err := s.opts.HostFS.Stat(settings.Path)
 	if err == nil && info.SizeBytes > certificateBytesMax {
 		return nil, "", false, errcode.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
 	}
 	if err == nil {
-		data, err = vfs.ReadFile(s.opts.Disk, settings.Path)
+		data, err = vfs.ReadFile(s.opts.HostFS, settings.Path)
 	}
 	if err != nil {
 		err = errcode.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
@@ -154,7 +154,7 @@ func parseServerPair(data []byte, password, source string) (*cert.Pair, error) {
 	}
 	pair, err := cert.ParsePair(data, password, source)
 	if err == nil && !hasUsage(pair.Leaf, x509.ExtKeyUsageServerAuth) {
-		return nil, errcode.NotForServers.Errorf("the certificate %.64q in %s is not for servers", pair.Leaf.Subject.CommonName, source)
+		return nil, errcode.NotAServerCertificate.Errorf("the certificate %.64q in %s is not for servers", pair.Leaf.Subject.CommonName, source)
 	}
 	return pair, err
 }

@@ -121,9 +121,9 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 	switch a, now := r.value, s.opts.Now(); {
 	case !found:
 	case now.After(leaf.NotAfter):
-		err = errcode.Expired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
+		err = errcode.ClientCertificateExpired.Errorf("certificate %q (%s) expired at %s", a.Name, a.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
-		err = errcode.NotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint,
+		err = errcode.CertificateNotYetValid.Errorf("certificate %q (%s) is not valid before %s", a.Name, a.Thumbprint,
 			leaf.NotBefore.Format(time.RFC3339))
 	}
 	return r.value, found, err

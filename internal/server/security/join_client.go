@@ -16,11 +16,11 @@ import (
 
 // checkJoin returns an error if the node is configured to join a cluster but never can: it has no
 // valid token, or it has databases or a CA of its own. A node that is already a member passes, even
-// if it is the last member left, provided that Cluster.Token is then empty or refers to one of the
-// node's CAs.
+// if it is the last member left, provided that Cluster.JoinToken is then empty or refers to one of
+// the node's CAs.
 func (s *Service) checkJoin() error {
 	c := s.opts.Config.Cluster
-	if c.Join == "" || !s.opts.Cluster.IsSingleNode() || c.Token == "" && s.canSign() {
+	if c.JoinURL == "" || !s.opts.Cluster.IsSingleNode() || c.JoinToken == "" && s.canSign() {
 		return nil
 	}
 	token, err := s.configuredToken()
@@ -34,18 +34,18 @@ func (s *Service) checkJoin() error {
 	}
 	switch n := s.state().DatabaseCount(); {
 	case n > 0:
-		return errcode.HasDatabases.Errorf("it is configured to join %s, but has databases (%d)", c.Join, n)
+		return errcode.HasDatabases.Errorf("it is configured to join %s, but has databases (%d)", c.JoinURL, n)
 	case s.canSign():
-		return errcode.HasOwnAuthority.Errorf("it is configured to join %s, but has its own certificate authority", c.Join)
+		return errcode.HasOwnAuthority.Errorf("it is configured to join %s, but has its own certificate authority", c.JoinURL)
 	}
 	return nil
 }
 
 func (s *Service) configuredToken() (join.Token, error) {
-	if c := s.opts.Config.Cluster; c.Token == "" {
-		return join.Token{}, errcode.TokenMissing.Errorf("joining %s needs a token", c.Join)
+	if c := s.opts.Config.Cluster; c.JoinToken == "" {
+		return join.Token{}, errcode.TokenMissing.Errorf("joining %s needs a token", c.JoinURL)
 	}
-	return join.ParseToken(s.opts.Config.Cluster.Token)
+	return join.ParseToken(s.opts.Config.Cluster.JoinToken)
 }
 
 // isAddedToCluster reports whether the node has been added to the cluster that issued its
@@ -132,7 +132,7 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 	chain := peerChain(conn)
 	member, isNode := cert.NodeIdentity(chain[0])
 	if !isNode || verifyChain(chain, roots, s.opts.Now()) != nil {
-		return errcode.TokenOfOtherCluster.Errorf("the join token is not for the cluster at %s", address)
+		return errcode.TokenClusterMismatch.Errorf("the join token is not for the cluster at %s", address)
 	}
 	if ownClusterID := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != ownClusterID {
 		return errcode.OtherCluster.Errorf("the joining node belongs to cluster %s, and %s to cluster %s", ownClusterID,

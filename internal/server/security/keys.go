@@ -21,9 +21,9 @@ import (
 // apiKeys holds a node's state for API keys. All tables are indexed by key ID. See ADR 0068.
 type apiKeys struct {
 	records table[keyRecord]
-	// uses holds the time of each key's last use. It is separate from records, so that recording a
-	// use never conflicts with an edit.
-	uses     table[time.Time]
+	// lastUses holds the time of each key's last use. It is separate from records, so that
+	// recording a use never conflicts with an edit.
+	lastUses table[time.Time]
 	signOuts table[signOuts]
 
 	server   login.Server
@@ -31,7 +31,7 @@ type apiKeys struct {
 }
 
 func (k *apiKeys) init() {
-	k.records.kind, k.uses.kind, k.signOuts.kind = "api-key", "api-key-use", "api-key-sign-outs"
+	k.records.kind, k.lastUses.kind, k.signOuts.kind = "api-key", "api-key-use", "api-key-sign-outs"
 }
 
 // APIKey describes an API key. It contains no secret. Several keys can belong to one Account, and
@@ -133,7 +133,7 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 			"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one")
 	}
 	tables := &k.service.keys
-	return k.service.applyChanges(ctx, k.requestID, tables.records.remove(id).IfEtag(old.etag), tables.uses.remove(id), tables.signOuts.remove(id))
+	return k.service.applyChanges(ctx, k.requestID, tables.records.remove(id).IfEtag(old.etag), tables.lastUses.remove(id), tables.signOuts.remove(id))
 }
 
 // find returns the key with the given ID, if the caller may manage it. If this node does not know

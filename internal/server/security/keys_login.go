@@ -89,13 +89,13 @@ func (s *Service) isOwnHostName(host string) bool {
 // completeLogin authenticates a caller as the holder of the key id, and records the successful
 // login. The function verify reports whether the caller's credentials match the key's record.
 func (s *Service) completeLogin(
-	ctx context.Context, source string, id login.ID, via access.Via, verify func(*keyRecord) bool,
+	ctx context.Context, source string, id login.ID, via access.AuthMethod, verify func(*keyRecord) bool,
 ) (*unsealedKey, access.Caller, error) {
 	r, err := s.authenticateKey(ctx, source, id, verify)
 	if err != nil {
 		return nil, access.Caller{}, err
 	}
-	s.loginThrottle.Succeeded(source, r.ID)
+	s.loginThrottle.RecordSuccess(source, r.ID)
 	return s.acceptKey(r, via)
 }
 
@@ -125,7 +125,7 @@ func (s *Service) authenticateKey(ctx context.Context, source string, id login.I
 	if r := lookupAndVerify(); r != nil {
 		return r, nil
 	}
-	if s.loginThrottle.Failed(source, name); catchUpErr != nil {
+	if s.loginThrottle.RecordFailure(source, name); catchUpErr != nil {
 		return nil, catchUpErr
 	}
 	return nil, errKeyRefused
@@ -145,7 +145,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 
 // acceptKey checks that an authenticated key has not expired, and records its use. It returns the
 // key's secrets and the caller.
-func (s *Service) acceptKey(r *keyRecord, via access.Via) (*unsealedKey, access.Caller, error) {
+func (s *Service) acceptKey(r *keyRecord, via access.AuthMethod) (*unsealedKey, access.Caller, error) {
 	now := s.opts.Now()
 	if r.isExpired(now) {
 		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID,

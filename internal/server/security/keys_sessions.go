@@ -55,9 +55,9 @@ func (so signOuts) add(t login.Token, now time.Time) signOuts {
 	return so
 }
 
-// SessionCookie returns the name of the Studio's session cookie. Cookies are not scoped by port, so
-// the name includes a hash of the cluster ID to separate clusters on the same host.
-func (s *Service) SessionCookie() string {
+// SessionCookieName returns the name of the Studio's session cookie. Cookies are not scoped by
+// port, so the name includes a hash of the cluster ID to separate clusters on the same host.
+func (s *Service) SessionCookieName() string {
 	sum := sha256.Sum256([]byte(s.state().ClusterID))
 	return "__Host-rookery-" + hex.EncodeToString(sum[:4])
 }
@@ -67,7 +67,7 @@ func (s *Service) SessionCookie() string {
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {
-		return "", caller, s.failLogin(ctx, source, "", errcode.KeyFormat.Errorf("this is not an API key"))
+		return "", caller, s.failLogin(ctx, source, "", errcode.KeyMalformed.Errorf("this is not an API key"))
 	}
 	public := key.Public()
 	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaSession,

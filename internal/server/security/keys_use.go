@@ -42,7 +42,7 @@ func (s *Service) unsealKey(r *keyRecord) (*unsealedKey, error) {
 // lastUse returns when the key id was last used. That is exact for uses on this node, and lags by
 // up to keyUseInterval for uses on other nodes.
 func (s *Service) lastUse(id string) time.Time {
-	last := s.keys.uses.rows(s.state())[id].value
+	last := s.keys.lastUses.rows(s.state())[id].value
 	if cached, ok := s.keys.unsealed.Load(id); ok {
 		if local := cached.(*unsealedKey).lastUse.Load(); local > max(last.Unix(), 0) {
 			return time.Unix(local, 0).UTC()
@@ -51,9 +51,9 @@ func (s *Service) lastUse(id string) time.Time {
 	return last
 }
 
-// RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from the loop in
-// Run, which rechecks permissions and so must not be delayed by waiting for a quorum.
-func (s *Service) RunKeyUse(ctx context.Context) {
+// RunKeyUsePublisher calls PublishKeyUse periodically until ctx is canceled. It is separate from
+// the loop in Run, which rechecks permissions and so must not be delayed by waiting for a quorum.
+func (s *Service) RunKeyUsePublisher(ctx context.Context) {
 	ticker := time.NewTicker(keyUseInterval)
 	defer ticker.Stop()
 	for {
@@ -72,11 +72,11 @@ func (s *Service) RunKeyUse(ctx context.Context) {
 // state of revoked keys.
 func (s *Service) PublishKeyUse(ctx context.Context) error {
 	st := s.state()
-	records, uses := s.keys.records.rows(st), s.keys.uses.rows(st)
+	records, uses := s.keys.records.rows(st), s.keys.lastUses.rows(st)
 	var changes []state.SecurityChange
 	for id := range uses {
 		if _, ok := records[id]; !ok { // the key was revoked while its first use was being published
-			changes = append(changes, s.keys.uses.remove(id))
+			changes = append(changes, s.keys.lastUses.remove(id))
 		}
 	}
 	for name := range s.keys.unsealed.Range {
@@ -84,7 +84,7 @@ func (s *Service) PublishKeyUse(ctx context.Context) error {
 		if _, ok := records[id]; !ok {
 			s.keys.unsealed.Delete(id)
 		} else if last := s.lastUse(id); last.After(uses[id].value) {
-			changes = append(changes, s.keys.uses.put(id, last).IfEtag(uses[id].etag))
+			changes = append(changes, s.keys.lastUses.put(id, last).IfEtag(uses[id].etag))
 		}
 	}
 	if len(changes) == 0 {

@@ -40,9 +40,9 @@ const (
 	// every authorityWarnInterval.
 	authorityWarnBefore   = 365 * 24 * time.Hour
 	authorityWarnInterval = 24 * time.Hour
-	// retiredMax is the number of retired CAs that are kept. All of them are sent to a joining
-	// node.
-	retiredMax = 32
+	// retiredAuthoritiesMax is the number of retired CAs that are kept. All of them are sent to a
+	// joining node.
+	retiredAuthoritiesMax = 32
 	// renewAllTimeout is the longest that a request to rotate the CA waits for the nodes to renew
 	// their certificates. It does not wait for nodes that are known to be down.
 	renewAllTimeout = 5 * time.Second

@@ -16,7 +16,7 @@ import (
 )
 
 func (s *Service) loadNodeCert() error {
-	pair, err := readPair(s.opts.FS, s.File(nodeFile), "")
+	pair, err := readPair(s.opts.FS, s.FilePath(nodeFile), "")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -170,10 +170,10 @@ func (s *Service) installNodeCert(pair *cert.Pair) error {
 	if err != nil {
 		return err
 	}
-	if err := s.opts.FS.MkdirAll(s.File("")); err != nil {
+	if err := s.opts.FS.MkdirAll(s.FilePath("")); err != nil {
 		return err
 	}
-	if err := vfs.WriteFileDurable(s.opts.FS, s.File(nodeFile), text); err != nil {
+	if err := vfs.WriteFileDurable(s.opts.FS, s.FilePath(nodeFile), text); err != nil {
 		return err
 	}
 	s.nodeCert.Store(pair)

@@ -49,9 +49,10 @@ type uploadMarker struct {
 	Announced string // fingerprint of the last certificate that Change.Exec accepted
 }
 
-// Replace installs a server certificate, in PEM or PFX format, on all nodes. This node serves it by
-// the time Replace returns, and every other node within a second of applying the change.
-func (s *Service) Replace(ctx context.Context, requestID string, data []byte, password string) error {
+// ReplaceServerCertificate installs a server certificate, in PEM or PFX format, on all nodes. This
+// node serves it by the time the call returns, and every other node within a second of applying the
+// change.
+func (s *Service) ReplaceServerCertificate(ctx context.Context, requestID string, data []byte, password string) error {
 	const source = "the request"
 	pair, err := parseServerPair(data, password, source)
 	if err == nil {
@@ -119,12 +120,12 @@ func (s *Service) chooseServerCert(st *state.State, configured *cert.Pair) (*cer
 func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker, err error) {
 	replacement := &s.serving.replacement
 	if replacement.marker == nil {
-		text, err := vfs.ReadFile(s.opts.FS, s.File(markerFile))
+		text, err := vfs.ReadFile(s.opts.FS, s.FilePath(markerFile))
 		if err == nil {
 			err = json.Unmarshal(text, &marker)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return marker, fmt.Errorf("read %s: %w", s.File(markerFile), err)
+			return marker, fmt.Errorf("read %s: %w", s.FilePath(markerFile), err)
 		}
 		replacement.marker = new(marker)
 	}
@@ -132,7 +133,7 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 	if change(&marker); marker == *replacement.marker {
 		return marker, nil
 	}
-	if err := vfs.WriteFileDurable(s.opts.FS, s.File(markerFile), state.MustMarshal(marker)); err != nil {
+	if err := vfs.WriteFileDurable(s.opts.FS, s.FilePath(markerFile), state.MustMarshal(marker)); err != nil {
 		return marker, err
 	}
 	*replacement.marker = marker
@@ -143,7 +144,7 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 // certificate that the program prints. Unless the current certificate is from ACME, the printed one
 // only replaces it if it expires later, so that outdated output cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
-	replacement, renewProgram, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
+	replacement, renewProgram, now := &s.serving.replacement, s.opts.Config.Certificates.RenewProgram, s.opts.Now()
 	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewExecAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {
 		// Only the leader renews. A joining node leads a cluster of its own, but has no cluster
 		// key, and nothing to renew.
@@ -189,7 +190,7 @@ func (s *Service) runChangeExec(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := s.opts.Config.Certificates.Change.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
+	if _, err := s.opts.Config.Certificates.ChangeProgram.Run(ctx, base64.StdEncoding.AppendEncode(nil, pfx), 0); err != nil {
 		return errcode.ProgramFailed.Errorf("%v", err)
 	}
 	if _, err := update(func(marker *uploadMarker) { marker.Announced = fingerprint }); err != nil {

@@ -67,8 +67,8 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 	return list
 }
 
-// Nodes returns the certificate status of the members, ordered by tag.
-func (s *Service) Nodes() []NodeStatus { return s.nodeStatuses(s.state()) }
+// NodeCertificates returns the certificate status of the members, ordered by tag.
+func (s *Service) NodeCertificates() []NodeStatus { return s.nodeStatuses(s.state()) }
 
 // nodeStatuses returns the certificate status of each node in st. If a node has several admission
 // records, the one that was written last counts.
@@ -103,9 +103,10 @@ func (s *Service) nodesNotRenewed(st *state.State) (tags []string, voters int) {
 	return tags, voters
 }
 
-// Rotate replaces the signing CA, and waits briefly for the nodes to renew their certificates. The
-// old CA is only retired once all nodes have done so, however long a node stays offline.
-func (s *Service) Rotate(ctx context.Context) error {
+// RotateAuthority replaces the signing CA, and waits briefly for the nodes to renew their
+// certificates. The old CA is only retired once all nodes have done so, however long a node stays
+// offline.
+func (s *Service) RotateAuthority(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
 	}
@@ -125,10 +126,11 @@ func (s *Service) Rotate(ctx context.Context) error {
 	return nil
 }
 
-// RotateNow is like Rotate, for use after a compromise. It revokes all join tokens, and retires the
-// old CA without waiting for offline nodes, which then have to join again. If the voters that have
-// renewed are not a majority, it leaves the old CA trusted and returns an error.
-func (s *Service) RotateNow(ctx context.Context) error {
+// RotateAuthorityNow is like RotateAuthority, for use after a compromise. It revokes all join
+// tokens, and retires the old CA without waiting for offline nodes, which then have to join again.
+// If the voters that have renewed are not a majority, it leaves the old CA trusted and returns an
+// error.
+func (s *Service) RotateAuthorityNow(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
 	}
@@ -223,7 +225,8 @@ func (s *Service) finishRotation(ctx context.Context) error {
 }
 
 // retireAuthorities marks all CAs in st except the signing one as retired, so that they are no
-// longer trusted. Of the CAs that were retired earlier, it removes all but the last retiredMax.
+// longer trusted. Of the CAs that were retired earlier, it removes all but the last
+// retiredAuthoritiesMax.
 func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retiredEtags []uint64
@@ -240,7 +243,7 @@ func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error 
 	}
 	slices.Sort(retiredEtags)
 	for name, r := range rows {
-		if r.value.Retired && len(retiredEtags) > retiredMax && r.etag < retiredEtags[len(retiredEtags)-retiredMax] {
+		if r.value.Retired && len(retiredEtags) > retiredAuthoritiesMax && r.etag < retiredEtags[len(retiredEtags)-retiredAuthoritiesMax] {
 			changes = append(changes, s.authorities.remove(name))
 		}
 	}

@@ -72,7 +72,7 @@ func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {
 	}
 	plain, err := aead.Open(nil, nil, sealed, []byte(label))
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be decrypted with the cluster key in %s: %w", label, s.File(keyring.FileName), err)
+		return nil, fmt.Errorf("%s cannot be decrypted with the cluster key in %s: %w", label, s.FilePath(keyring.FileName), err)
 	}
 	return plain, nil
 }

@@ -36,7 +36,7 @@ const (
 type Options struct {
 	Config  config.Config
 	FS      vfs.FS // file system of the data directory
-	Disk    vfs.FS // file system for files that users read or provide, even if the data is in memory
+	HostFS  vfs.FS // file system for files that users read or provide, even if the data is in memory
 	Cluster *cluster.Cluster
 	Peers   *Peers // the Peers that Cluster was opened with
 	// Keys is the keyring that stores the cluster key. It is unrelated to API keys.
@@ -79,7 +79,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s.authorities.kind, s.admissions.kind, s.joinTokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
-	for _, step := range []func(context.Context) error{s.loadServingCerts, s.openNode, s.startServing} {
+	for _, step := range []func(context.Context) error{s.loadServingCerts, s.ensureNodeCert, s.initServingCerts} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
 		}
@@ -88,9 +88,9 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	return s, nil
 }
 
-// openNode ensures that the node has a certificate. The steps depend on whether the node is a
+// ensureNodeCert ensures that the node has a certificate. The steps depend on whether the node is a
 // member, is about to join, or starts a new cluster.
-func (s *Service) openNode(ctx context.Context) error {
+func (s *Service) ensureNodeCert(ctx context.Context) error {
 	err := cmp.Or(s.loadNodeCert(), s.loadSavedAuthorities(), s.checkJoin())
 	switch {
 	case err != nil:
@@ -98,7 +98,7 @@ func (s *Service) openNode(ctx context.Context) error {
 		err = s.loadClusterKey(ctx)
 	case !s.opts.Cluster.IsSingleNode():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
-	case s.opts.Config.Cluster.Join != "":
+	case s.opts.Config.Cluster.JoinURL != "":
 		err = s.ensureJoinKey()
 	default:
 		err = s.bootstrap(ctx)
@@ -132,8 +132,10 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// File returns the path of a file in the node's certificate directory.
-func (s *Service) File(name string) string { return path.Join(s.opts.Config.DataDir, DirName, name) }
+// FilePath returns the path of a file in the node's certificate directory.
+func (s *Service) FilePath(name string) string {
+	return path.Join(s.opts.Config.DataDir, DirName, name)
+}
 
 // state returns the latest cluster state that this node has applied.
 func (s *Service) state() *state.State { return s.opts.Cluster.State() }

@@ -107,8 +107,8 @@ func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.C
 	return s.nodeCert.Load().TLS()
 }
 
-// Served returns the server certificates in order of preference.
-func (s *Service) Served() []ServedCertificate {
+// ServedCertificates returns the server certificates in order of preference.
+func (s *Service) ServedCertificates() []ServedCertificate {
 	nodeLeaf := s.nodeCert.Load().Leaf
 	return append(slices.Clone(s.currentCerts().list), ServedCertificate{Source: FromCluster, Leaf: nodeLeaf, RenewAt: cert.RenewAt(nodeLeaf)})
 }
@@ -146,7 +146,7 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 // came from, for the error message.
 func checkValidityPeriod(c *x509.Certificate, now time.Time, location string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
-		return errcode.NotCurrent.Errorf("the certificate in %s has expired or is not yet valid: it is valid from %s to %s", location,
+		return errcode.CertificateNotCurrent.Errorf("the certificate in %s has expired or is not yet valid: it is valid from %s to %s", location,
 			c.NotBefore.Format(time.RFC3339), c.NotAfter.Format(time.RFC3339))
 	}
 	return nil
@@ -159,7 +159,7 @@ func (s *Service) loadServingCerts(ctx context.Context) error {
 	if err := s.openACME(); err != nil {
 		return err
 	}
-	if err := s.loadWellKnown(); err != nil {
+	if err := s.loadWellKnownIssuers(); err != nil {
 		return err
 	}
 	return s.reload(ctx, true)
@@ -180,13 +180,13 @@ func (s *Service) maintainServingCerts(ctx context.Context) {
 	if settings.Path != "" {
 		startPeriodic(pollInterval, "reload the certificate file", s.reloadIfChanged)
 	}
-	if settings.Load.Path != "" {
-		startPeriodic(execInterval, "run Load.Exec", s.Refresh)
+	if settings.LoadProgram.Path != "" {
+		startPeriodic(execInterval, "run Load.Exec", s.ReloadServerCertificate)
 	}
-	if settings.Renew.Path != "" {
+	if settings.RenewProgram.Path != "" {
 		startPeriodic(pollInterval, "run Renew.Exec", s.renewIfDue)
 	}
-	if settings.Change.Path != "" {
+	if settings.ChangeProgram.Path != "" {
 		startPeriodic(pollInterval, "run Change.Exec", s.runChangeExec)
 	}
 	if settings.ACME.Enabled {
@@ -221,7 +221,7 @@ func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.currentCerts().list {
 		remaining := c.Leaf.NotAfter.Sub(s.opts.Now())
 		if remaining < min(c.Leaf.NotAfter.Sub(c.Leaf.NotBefore)/9, warnBeforeMax) && (remaining > 0 || c.Source != FromACME) {
-			err = errors.Join(err, errcode.NotCurrent.Errorf("the server certificate %s is only valid until %s",
+			err = errors.Join(err, errcode.CertificateNotCurrent.Errorf("the server certificate %s is only valid until %s",
 				cert.Thumbprint(c.Leaf), c.Leaf.NotAfter.Format(time.RFC3339)))
 		}
 	}

@@ -16,9 +16,9 @@ type servingInputs struct {
 	uploaded, acme *state.SecurityTable
 }
 
-// startServing calls updateServingCerts for Open, and ignores errors. A joining node cannot read
-// the cluster's certificates yet, and maintainServingCerts retries.
-func (s *Service) startServing(ctx context.Context) error {
+// initServingCerts calls updateServingCerts for Open, and ignores errors. A joining node cannot
+// read the cluster's certificates yet, and maintainServingCerts retries.
+func (s *Service) initServingCerts(ctx context.Context) error {
 	_ = s.updateServingCerts(ctx) // maintainServingCerts logs the error if it persists
 	return nil
 }

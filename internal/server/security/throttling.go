@@ -17,7 +17,7 @@ import (
 // may be empty.
 func (s *Service) failLogin(ctx context.Context, source, name string, refusal error) error {
 	err := s.loginThrottle.Wait(ctx, source, name)
-	s.loginThrottle.Failed(source, name)
+	s.loginThrottle.RecordFailure(source, name)
 	return busyOrRefusal(err, refusal)
 }
 

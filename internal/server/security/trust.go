@@ -79,7 +79,7 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	case peer.ClusterID != self.ClusterID:
 		return peer, errcode.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", peer.ClusterID, self.ClusterID)
 	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):
-		return peer, errcode.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", peer.Instance,
+		return peer, errcode.NodeCertificateExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", peer.Instance,
 			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
 	if _, ok := store.verified.Load(cert.Fingerprint(leaf)); ok {
@@ -87,7 +87,7 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	}
 	if err := verifyChain(chain, store.authorities, now); err != nil {
 		if _, known := s.findIssuer(s.state(), leaf); known {
-			return peer, errcode.NodeRetired.Errorf("the certificate of node %.36s is signed by a retired CA", peer.Instance)
+			return peer, errcode.NodeAuthorityRetired.Errorf("the certificate of node %.36s is signed by a retired CA", peer.Instance)
 		}
 		return peer, errcode.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", peer.Instance, err)
 	}
@@ -112,7 +112,7 @@ func newCertPool(list []*x509.Certificate) *x509.CertPool {
 
 // loadSavedAuthorities reads the CAs that this node last trusted from AuthoritiesFile.
 func (s *Service) loadSavedAuthorities() error {
-	text, err := vfs.ReadFile(s.opts.FS, s.File(AuthoritiesFile))
+	text, err := vfs.ReadFile(s.opts.FS, s.FilePath(AuthoritiesFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -131,7 +131,7 @@ func (s *Service) saveAuthorities(authorities []*x509.Certificate) error {
 	if slices.EqualFunc(*s.savedAuthorities.Load(), authorities, (*x509.Certificate).Equal) {
 		return nil
 	}
-	if err := vfs.WriteFileDurable(s.opts.FS, s.File(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
+	if err := vfs.WriteFileDurable(s.opts.FS, s.FilePath(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
 		return err
 	}
 	s.savedAuthorities.Store(&authorities)

@@ -30,7 +30,7 @@ type wellKnownIssuers struct {
 	roots   *x509.CertPool
 }
 
-func (s *Service) loadWellKnown() error {
+func (s *Service) loadWellKnownIssuers() error {
 	wellKnown := &s.serving.wellKnown
 	wellKnown.roots = x509.NewCertPool()
 	for _, entry := range s.opts.Config.Certificates.AdminIssuers {
@@ -38,7 +38,7 @@ func (s *Service) loadWellKnown() error {
 		data, _ := base64.StdEncoding.DecodeString(entry)
 		issuer, err := x509.ParseCertificate(data)
 		if err != nil {
-			if data, err = vfs.ReadFile(s.opts.Disk, entry); err != nil {
+			if data, err = vfs.ReadFile(s.opts.HostFS, entry); err != nil {
 				return errcode.NoCertificateFile.Errorf("cannot read Security.WellKnownIssuers.Admin (%.300s)", err)
 			}
 			if issuer, err = cert.Parse(data, "", entry); err != nil {

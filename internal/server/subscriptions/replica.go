@@ -38,7 +38,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	name, id := r.Record.Name, r.Record.ID
 	runWebhook := func(ctx context.Context, def state.Subscription, w *subscription.Worker) error {
 		return webhook.Run(ctx, def, w, webhook.Options{
-			Database: name, DatabaseID: id, Policy: s.config.Outgoing, Secrets: s.node, Jitter: s.node.NewRand().Float64,
+			Database: name, DatabaseID: id, Policy: s.config.EgressPolicy, Secrets: s.node, Jitter: s.node.NewRand().Float64,
 		})
 	}
 	hub := subscription.New(subscription.Options{

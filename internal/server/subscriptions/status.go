@@ -34,8 +34,8 @@ type workersRequest struct {
 type workersResponse struct {
 	subscription.Status
 	// Lag is computed from the owner's current position, which may be ahead of the saved position.
-	Lag     *job.Lag                   `json:",omitempty"`
-	History []samples.Sample[Delivery] `json:",omitempty"`
+	Lag     *job.Lag                         `json:",omitempty"`
+	History []samples.Sample[DeliverySample] `json:",omitempty"`
 }
 
 // LiveStatus is a subscription with the status that its owner reports. Unlike in the result of

@@ -54,37 +54,37 @@ func (ref Ref) FindSubscription(d *state.Database) (state.Subscription, error) {
 	return def, nil
 }
 
-// ServerWide is a list of tasks that apply to all databases.
-type ServerWide[T any] struct {
+// ServerWideTasks is a list of tasks that apply to all databases.
+type ServerWideTasks[T any] struct {
 	Tasks    []T // belongs to the cluster's state, and must not be modified
 	Identify func(T) (id uint64, name string)
 }
 
 // ServerWideBackups returns the server-wide backup tasks of s.
-func ServerWideBackups(s *state.State) ServerWide[state.ServerWideBackup] {
-	return ServerWide[state.ServerWideBackup]{
+func ServerWideBackups(s *state.State) ServerWideTasks[state.ServerWideBackup] {
+	return ServerWideTasks[state.ServerWideBackup]{
 		Tasks:    s.ServerWideBackups,
 		Identify: func(b state.ServerWideBackup) (uint64, string) { return b.ID, b.Name },
 	}
 }
 
 // ServerWideReplications returns the server-wide external replications of s.
-func ServerWideReplications(s *state.State) ServerWide[state.ServerWideReplication] {
-	return ServerWide[state.ServerWideReplication]{
+func ServerWideReplications(s *state.State) ServerWideTasks[state.ServerWideReplication] {
+	return ServerWideTasks[state.ServerWideReplication]{
 		Tasks:    s.ServerWideReplications,
 		Identify: func(r state.ServerWideReplication) (uint64, string) { return r.Task.ID, r.Task.Name },
 	}
 }
 
 // List returns a new slice with the tasks that ref selects. The zero Ref selects all of them.
-func (w ServerWide[T]) List(ref Ref) []T {
+func (w ServerWideTasks[T]) List(ref Ref) []T {
 	return slices.DeleteFunc(slices.Clone(w.Tasks), func(t T) bool {
 		return ref != Ref{} && !ref.Matches(w.Identify(t))
 	})
 }
 
 // Find returns the task that ref selects, and reports whether there is one.
-func (w ServerWide[T]) Find(ref Ref) (task T, ok bool) {
+func (w ServerWideTasks[T]) Find(ref Ref) (task T, ok bool) {
 	for _, t := range w.Tasks {
 		if ref.Matches(w.Identify(t)) {
 			return t, true
@@ -94,7 +94,7 @@ func (w ServerWide[T]) Find(ref Ref) (task T, ok bool) {
 }
 
 // HasName reports whether one of the tasks has this name.
-func (w ServerWide[T]) HasName(name string) bool {
+func (w ServerWideTasks[T]) HasName(name string) bool {
 	_, ok := w.Find(Ref{Name: name})
 	return ok
 }

@@ -42,7 +42,7 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 	if err == nil {
 		return sec.Watch(closerFunc(revoke), func() error { _, err := check(); return err }), nil
 	}
-	if errcode.Of(err) == errcode.Unregistered {
+	if errcode.Of(err) == errcode.UnregisteredCertificate {
 		sec.DelayUnregistered(ctx, conn.RemoteAddr().String(), chain[0])
 	}
 	n.Audit(refusalEntry(caller, conn, database, err))

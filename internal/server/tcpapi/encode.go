@@ -17,7 +17,7 @@ import (
 var errStalled = errors.New("the worker has stopped reading")
 
 // bufferPool holds the write buffers, so that an idle worker does not need one.
-var bufferPool = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
+var bufferPool = sync.Pool{New: func() any { return new(make([]byte, 0, writeChunkBytes)) }}
 
 // encoder writes the server's messages. It is safe for concurrent use.
 //

@@ -14,10 +14,10 @@ const (
 	// heartbeatInterval is the time between heartbeats. They keep proxies from closing the
 	// connection, and a host that does not acknowledge their packets is detected as dead.
 	heartbeatInterval = time.Second
-	// writeBytes is the size of the largest single write of a batch. Splitting a batch gives each
-	// write the full Http.StalledClientTimeoutInSec, and avoids a second copy of a large batch in
-	// memory.
-	writeBytes = 256 << 10
+	// writeChunkBytes is the size of the largest single write of a batch. Splitting a batch gives
+	// each write the full Http.StalledClientTimeoutInSec, and avoids a second copy of a large batch
+	// in memory.
+	writeChunkBytes = 256 << 10
 	// closeTimeout is how long a closing connection has to finish a write, save an acknowledgment,
 	// and send the reason for closing.
 	closeTimeout = 2 * time.Second

@@ -41,7 +41,7 @@ type serverNode struct{ *server.Server }
 // it returns a *subscription.NotOwnerError, which redirects the worker to the owner.
 func (n serverNode) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
 	hub, err := n.Subscriptions().Hub(ctx, database)
-	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
+	if _, elsewhere := errors.AsType[*replica.NotHostedError](err); elsewhere {
 		owner, ownerErr := n.Subscriptions().Owner(ctx, database, name)
 		return nil, cmp.Or[error](ownerErr, &subscription.NotOwnerError{Name: name, Tag: owner, Reason: err.Error()})
 	}

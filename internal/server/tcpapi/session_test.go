@@ -197,7 +197,7 @@ func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 		`{"Type":"CounterIncludes","CounterIncludes":{"u/1":[null]},"IncludedCounterNames":{"u/1":["likes"]}}`,
 		`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":{"u/1":{}}}`,
 	}
-	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
+	large := `{"Text":"` + strings.Repeat("0123456789", writeChunkBytes/4) + `"}`
 	for version, includeCount := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
 		runCase(t, fmt.Sprint(version), func(fake *fakeNode) {
 			c := fake.open(version)

@@ -3,12 +3,13 @@ package throttle
 import "time"
 
 const (
-	// After freeFailures failures, an attempt is delayed by delayMin. The delay doubles with each
-	// further failure, up to delayMax. A failure count is reset failureTTL after its last failure.
-	freeFailures = 5
-	delayMin     = 100 * time.Millisecond
-	delayMax     = 5 * time.Second
-	failureTTL   = time.Minute
+	// After failuresBeforeDelay failures, an attempt is delayed by delayMin. The delay doubles with
+	// each further failure, up to delayMax. A failure count is reset failureTTL after its last
+	// failure.
+	failuresBeforeDelay = 5
+	delayMin            = 100 * time.Millisecond
+	delayMax            = 5 * time.Second
+	failureTTL          = time.Minute
 
 	// successTTL is how long a source that has logged in with a name is exempt from the delay for
 	// that name's failures. Failed guesses from elsewhere thus do not slow down the rightful user

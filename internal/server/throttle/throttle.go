@@ -17,11 +17,11 @@ import (
 // header, which the client could forge. A name is the identity that the client claims, such as the
 // ID of a key, or empty if there is none.
 type Throttle struct {
-	mu              sync.Mutex   // guards the fields below
-	sources, names  counterTable // recent failures
-	successes       counterTable // recent successes, by source and name
-	waitingBySource map[string]int
-	waitingTotal    int
+	mu                               sync.Mutex   // guards the fields below
+	failuresBySource, failuresByName counterTable // recent failures
+	successes                        counterTable // recent successes, by source and name
+	waitingBySource                  map[string]int
+	waitingTotal                     int
 }
 
 // Wait delays an attempt according to the recent failures of its source and name. It returns a
@@ -36,20 +36,20 @@ func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 	return retry.Sleep(ctx, delay)
 }
 
-// Failed records a failed attempt.
-func (t *Throttle) Failed(source, name string) {
+// RecordFailure records a failed attempt.
+func (t *Throttle) RecordFailure(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.sources.add(sourceKey(source), failureTTL)
+	t.failuresBySource.add(sourceKey(source), failureTTL)
 	if name != "" {
-		t.names.add(name, failureTTL)
+		t.failuresByName.add(name, failureTTL)
 	}
 }
 
-// Succeeded records a successful login, which exempts source from delays caused by other sources'
-// failures for this name. The source's own failures still count, so that one valid login does not
-// buy further guesses.
-func (t *Throttle) Succeeded(source, name string) {
+// RecordSuccess records a successful login, which exempts source from delays caused by other
+// sources' failures for this name. The source's own failures still count, so that one valid login
+// does not buy further guesses.
+func (t *Throttle) RecordSuccess(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.successes.add(sourceKey(source)+" "+name, successTTL)
@@ -61,11 +61,11 @@ func (t *Throttle) Succeeded(source, name string) {
 func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	failures := t.sources.count(source)
+	failures := t.failuresBySource.count(source)
 	if t.successes.count(source+" "+name) == 0 {
-		failures = max(failures, t.names.count(name))
+		failures = max(failures, t.failuresByName.count(name))
 	}
-	if failures < freeFailures {
+	if failures < failuresBeforeDelay {
 		return 0, nil
 	}
 	if t.waitingTotal >= waitingMax || t.waitingBySource[source] >= waitingPerSourceMax {
@@ -76,7 +76,7 @@ func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	}
 	t.waitingBySource[source]++
 	t.waitingTotal++
-	return min(delayMin<<min(failures-freeFailures, 16), delayMax), nil
+	return min(delayMin<<min(failures-failuresBeforeDelay, 16), delayMax), nil
 }
 
 func (t *Throttle) releaseSlot(source string) {

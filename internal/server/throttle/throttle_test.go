@@ -11,7 +11,7 @@ import (
 
 func (t *Throttle) recordFailures(n int, source, name string) {
 	for range n {
-		t.Failed(source, name)
+		t.RecordFailure(source, name)
 	}
 }
 
@@ -29,13 +29,13 @@ func TestThrottle_DoublesDelayAndExpiresFailures(t *testing.T) {
 		var th Throttle
 		for _, ms := range []time.Duration{0, 0, 0, 0, 0, 100, 200, 400, 800, 1600, 3200, 5000, 5000} {
 			wantDelay(t, &th, "192.0.2.1:1", "", ms*time.Millisecond)
-			th.Failed("192.0.2.1:2", "")
+			th.RecordFailure("192.0.2.1:2", "")
 		}
 		th.recordFailures(100, "192.0.2.1", "")
 		wantDelay(t, &th, "192.0.2.1", "", delayMax)
 		wantDelay(t, &th, "192.0.2.2", "", 0)
 		<-time.After(failureTTL)
-		th.Failed("192.0.2.1", "")
+		th.RecordFailure("192.0.2.1", "")
 		wantDelay(t, &th, "192.0.2.1", "", 0)
 	})
 }
@@ -43,10 +43,10 @@ func TestThrottle_DoublesDelayAndExpiresFailures(t *testing.T) {
 func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
-		th.Succeeded("192.0.2.9:1", "ann")
+		th.RecordSuccess("192.0.2.9:1", "ann")
 		th.recordFailures(5, "192.0.2.1:1", "ann")
 		th.recordFailures(5, "[2001:db8::1%eth0]:1", "bob")
-		th.Succeeded("192.0.2.1:1", "eve")
+		th.RecordSuccess("192.0.2.1:1", "eve")
 		// a success does not reset the source's own failures
 		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayMin)
 		// A name's failures delay a new source, but not one that has logged in with that name.
@@ -97,12 +97,12 @@ func TestThrottle_BoundsItsMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle
 		for i := range entriesMax + 100 {
-			th.Failed(fmt.Sprint(i), fmt.Sprint(i))
-			th.Succeeded(fmt.Sprint(i), "")
+			th.RecordFailure(fmt.Sprint(i), fmt.Sprint(i))
+			th.RecordSuccess(fmt.Sprint(i), "")
 		}
 		th.recordFailures(5, "new", "")
 		wantDelay(t, &th, "new", "", delayMin)
-		if got := max(len(th.sources), len(th.names), len(th.successes)); got != entriesMax {
+		if got := max(len(th.failuresBySource), len(th.failuresByName), len(th.successes)); got != entriesMax {
 			t.Errorf("the largest table has %d entries, want entriesMax", got)
 		}
 	})

@@ -16,7 +16,7 @@ const (
 
 	// SectionPagesMax is the number of pages in the seventh and later sections, including the
 	// header. 4 MiB is large enough for efficient sequential reads. A larger section would need
-	// more than the 511 bytes that the header has for levels.
+	// more than the 511 bytes that the header has for per-page free-space levels.
 	SectionPagesMax = 512
 
 	// slotsMax is the maximum number of slots in a page. Slot numbers have 10 bits, and the highest

@@ -62,7 +62,7 @@ func (w *Workload) Commit(env *storage.Env) error {
 
 // CommitAsync is like Commit, but does not wait for durability. After an error from it or from
 // Wait, the workload must not be used for further commits.
-func (w *Workload) CommitAsync(env *storage.Env) (*storage.Pending, error) {
+func (w *Workload) CommitAsync(env *storage.Env) (*storage.PendingCommit, error) {
 	pending, err := w.commit(env)
 	if err != nil {
 		return nil, fmt.Errorf("commit %d: %w", w.commits+1, err)
@@ -71,10 +71,10 @@ func (w *Workload) CommitAsync(env *storage.Env) (*storage.Pending, error) {
 	return pending, nil
 }
 
-// commit makes the changes of the next transaction and submits it. It also calls WriteTx.Prepare,
+// commit makes the changes of the next transaction and submits it. It also calls WriteTx.PreEncode,
 // which does some of the commit's encoding in advance and must not alter the result, at random
 // points. A separate generator chooses these points, so that they do not affect the changes.
-func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
+func (w *Workload) commit(env *storage.Env) (*storage.PendingCommit, error) {
 	random := rand.New(rand.NewPCG(w.seed, uint64(w.commits)))
 	prepareRandom := rand.New(rand.NewPCG(w.seed, ^uint64(w.commits)))
 	tx, err := env.Write()
@@ -84,7 +84,7 @@ func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
 	defer tx.Rollback()
 	for range 1 + random.IntN(12) {
 		if prepareRandom.IntN(3) == 0 {
-			tx.Prepare()
+			tx.PreEncode()
 		}
 		if err := w.change(tx, random); err != nil {
 			return nil, err

@@ -52,7 +52,7 @@ type model struct {
 	docCount int
 
 	cursor        cursor
-	openRows      []feed.Row
+	inFlightRows  []feed.Row
 	unsaved       []feed.Row // done, but not yet covered by a saved position
 	savedPosition string
 
@@ -266,14 +266,14 @@ func (m *model) readSome(limit int) {
 	for _, row := range m.cursor.read(limit) {
 		m.logf("read %d %v %v", row.Etag, rowVersion(row), row.Flags)
 		// A row that the replica rewrites under the same vector is delivered again by the same
-		// cursor. A departure may be too, because its vector belongs to a document in another
-		// collection.
+		// cursor. A delete caused by a move to another collection may be too, because its vector
+		// belongs to a document in another collection.
 		m.seenFlags[rowVersion(row)] |= row.Flags // a rewrite may also remove the last counter
 		isRewritten := m.seenFlags[rowVersion(row)]&(docstore.HasCounters|docstore.HasRevisions) != 0
 		if confirmedBy := m.confirmed[rowVersion(row)]; confirmedBy != nil && !(confirmedBy == m.cursor.Cursor && isRewritten) && !m.isDeparture(row) {
 			m.t.Fatalf("%v was confirmed, but delivered again", rowVersion(row))
 		}
-		m.openRows, m.readAt[row.Etag] = append(m.openRows, row), len(m.trace)
+		m.inFlightRows, m.readAt[row.Etag] = append(m.inFlightRows, row), len(m.trace)
 	}
 }
 
@@ -290,10 +290,10 @@ func (m *model) isDeparture(row feed.Row) (left bool) {
 
 // handle closes a few rows, usually the oldest. Rows whose documents have changed may be dropped.
 func (m *model) handle() {
-	for n := 1 + m.rand.IntN(6); n > 0 && len(m.openRows) > 0; n-- {
-		i := m.rand.IntN(len(m.openRows)) * m.rand.IntN(2)
-		row := m.openRows[i]
-		m.openRows = slices.Delete(m.openRows, i, i+1)
+	for n := 1 + m.rand.IntN(6); n > 0 && len(m.inFlightRows) > 0; n-- {
+		i := m.rand.IntN(len(m.inFlightRows)) * m.rand.IntN(2)
+		row := m.inFlightRows[i]
+		m.inFlightRows = slices.Delete(m.inFlightRows, i, i+1)
 		m.cursor.r.view(func(tx *storage.ReadTx) {
 			current, ok, err := m.cursor.Get(tx, row.ID, row.Etag)
 			if must(m.t, err); (!ok || current.Etag != row.Etag) && m.rand.IntN(4) > 0 {
@@ -323,7 +323,7 @@ func (m *model) save() {
 
 func (m *model) rewind() {
 	m.cursor.Rewind()
-	m.openRows = nil
+	m.inFlightRows = nil
 	m.logf("rewind")
 }
 
@@ -345,7 +345,7 @@ func (m *model) moveOwnership() {
 		m.replicas[(i+1)%3].send(m.replicas[i], noLimit, true)
 		m.logf("%s is lost", old.tag)
 	}
-	m.cursor, m.openRows, m.unsaved = m.anyReplica().openCursor(m.source, m.savedPosition), nil, nil
+	m.cursor, m.inFlightRows, m.unsaved = m.anyReplica().openCursor(m.source, m.savedPosition), nil, nil
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 	// Forget the confirmed versions that the new owner lacks. A real acknowledgment would have
 	// waited until the live replicas had them.
@@ -376,7 +376,7 @@ func (m *model) finish() {
 		}
 	}
 	m.converge()
-	for m.readSome(noLimit); len(m.openRows) > 0; {
+	for m.readSome(noLimit); len(m.inFlightRows) > 0; {
 		m.handle()
 	}
 	m.save()

@@ -20,7 +20,7 @@ import (
 type program struct {
 	*Script
 	runner *patch.Runner
-	values patch.Values
+	values patch.CompareExchangeReader
 
 	// setsMetadata is true if the script's text contains ['@metadata'. Scripts written for RavenDB
 	// assign to this['@metadata'][...] without creating that object, so parseBody adds it for them.

@@ -21,7 +21,7 @@ import (
 // Options holds the dependencies of a sink. Try needs only DB, Values and Now.
 type Options struct {
 	DB         *database.DB
-	Values     patch.Values // the compare-exchange values that scripts read with cmpxchg(); may be nil
+	Values     patch.CompareExchangeReader // the compare-exchange values that scripts read with cmpxchg(); may be nil
 	Now        func() time.Time
 	Key        uint64 // the task's permanent ID
 	Definition Definition

@@ -24,7 +24,7 @@ func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
 		x.start(a)
 		must(t, err)
 		if settle(); task.status(0).AcknowledgedEtag == 0 {
-			t.Errorf("status after compaction = %+v, want Acknowledged > 0", task.status(0))
+			t.Errorf("status after compaction = %+v, want AcknowledgedEtag > 0", task.status(0))
 		}
 	})
 }

@@ -98,7 +98,7 @@ test("a server-wide schedule with a new key is restored on an empty server", ski
   await button(editor, "Save").click();
   await waitForProvenBackup(sourceStudio, "Scratch");
   await button(editor, "Delete Main").click();
-  await editor.getByText("The server forgets their encryption key.").waitFor();
+  await editor.getByText("The encryption key for these backups will be deleted from the server.").waitFor();
   await button(editor, "Delete schedule").click();
   await editor.getByText("No server-wide schedules yet.").waitFor();
   await editor.context().close();

@@ -67,7 +67,7 @@ func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	id := strings.Split(key, "-")[1]
 	runAPIKey(id, "list", httpsURL, withKey)
 	runAPIKey("needs an API key", "token", httpsURL)
-	runAPIKey(errcode.KeyFormat.Code, "list", httpsURL, "--key-file="+os.Getenv("ROOKERY_CA"))
+	runAPIKey(errcode.KeyMalformed.Code, "list", httpsURL, "--key-file="+os.Getenv("ROOKERY_CA"))
 	runAPIKey(`{"Id":"`+id+`"`, "list", httpsURL, asAdmin, "-o", "ndjson")
 	if got := runAPIKey("not the key", "list", httpsURL, "--key-file="+key) + runAPIKey("32 hexadecimal", "revoke", httpsURL, key, asAdmin); strings.Contains(got, id) {
 		t.Errorf("an error message leaks the key: %s", got)

@@ -116,7 +116,7 @@ func orderCertificateIfDue(cmd *cobra.Command, settings config.ACME, dir string)
 	if err != nil {
 		return err
 	}
-	pair, err := state.Pair()
+	pair, err := state.KeyPair()
 	if err != nil {
 		return err
 	}

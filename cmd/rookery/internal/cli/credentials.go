@@ -96,7 +96,7 @@ func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, 
 	}
 	transport, err := client.NewKeyTransport(c.key, base)
 	if err != nil {
-		return nil, errcode.KeyFormat.Errorf("%s does not contain an API key", source)
+		return nil, errcode.KeyMalformed.Errorf("%s does not contain an API key", source)
 	}
 	return transport, nil
 }

@@ -161,7 +161,7 @@ func waitUntilJoined(ctx context.Context, n *launch.Node) error {
 // secured.
 func (d *clusterDemo) adminCertFile() string {
 	if sec := d.nodes[0].running.Server.Security(); sec != nil {
-		return sec.File(security.AdminPFXFile)
+		return sec.FilePath(security.AdminPFXFile)
 	}
 	return ""
 }

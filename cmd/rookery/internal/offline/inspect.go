@@ -83,7 +83,7 @@ func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error 
 // column ends with a tab, for a tabwriter.
 //
 // The lines above "= data file" add up to the size of that file. Used pages that are not in the
-// file yet (r.BeyondBytes) are therefore subtracted.
+// file yet (r.BeyondFileBytes) are therefore subtracted.
 func printStorageReport(out io.Writer, r storage.Report, details bool) {
 	header := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
 	if details {
@@ -112,7 +112,7 @@ func printStorageReport(out io.Writer, r storage.Report, details bool) {
 		{r.ReservedBytes + r.BitmapBytes, "reserved pages and free-page bitmaps"},
 		{r.FreeBytes, "free pages"},
 		{r.PreallocatedBytes, "preallocated pages"},
-		{-r.BeyondBytes, "of which not flushed yet"},
+		{-r.BeyondFileBytes, "of which not flushed yet"},
 		{r.DataBytes, "= data file"},
 		{r.HeaderBytes, "headers"},
 		{r.TotalBytes() - r.DataBytes - r.HeaderBytes, "journals and page images"},

@@ -77,7 +77,7 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 		return err
 	}
 	if info.Definition.WithFiltering && len(f.HubToSink)+len(f.SinkToHub) == 0 {
-		return cli.Usagef("hub %s filters: give paths with --hub-to-sink or --sink-to-hub, '*' for all documents", hub)
+		return cli.Usagef("hub %s has filtering enabled: give paths with --hub-to-sink or --sink-to-hub, '*' for all documents", hub)
 	}
 	if f.certFile != "" {
 		return f.registerCertificateFile(cmd, db, hub)

@@ -30,7 +30,7 @@ func DecodeRecord(record []byte) error {
 			termNumber(term)
 		}
 		if data.positions != nil {
-			if _, err := data.hasPhrase(text.NewPhraseMatcher(&text.Word{}, 0)); err != nil {
+			if _, err := data.hasPhrase(text.NewPhraseMatcher(&text.SearchClause{}, 0)); err != nil {
 				return err
 			}
 		}

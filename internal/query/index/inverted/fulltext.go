@@ -37,7 +37,7 @@ func newNotFullTextError(f *Field) error {
 
 // searchWord returns the rows that contain w, which is a single word, a wildcard pattern or a
 // phrase.
-func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
+func (s *searcher) searchWord(f *Field, w *text.SearchClause) (rowSet, error) {
 	if len(w.Terms) > 1 {
 		return s.searchPhrase(f, w, 0)
 	}
@@ -61,7 +61,7 @@ func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
 }
 
 // searchPhrase returns the rows with a value that contains the phrase with at most the given slop.
-func (s *searcher) searchPhrase(f *Field, phrase *text.Word, slop int) (rowSet, error) {
+func (s *searcher) searchPhrase(f *Field, phrase *text.SearchClause, slop int) (rowSet, error) {
 	rows, err := s.rowsWithAllTerms(f, phrase)
 	if err != nil {
 		return rowSet{}, err
@@ -89,7 +89,7 @@ func (s *searcher) searchPhrase(f *Field, phrase *text.Word, slop int) (rowSet, 
 }
 
 // rowsWithAllTerms returns the rows that contain all terms of a phrase, at any positions.
-func (s *searcher) rowsWithAllTerms(f *Field, phrase *text.Word) (rows rowSet, err error) {
+func (s *searcher) rowsWithAllTerms(f *Field, phrase *text.SearchClause) (rows rowSet, err error) {
 	for i := range phrase.Terms {
 		matches, err := s.searchWord(f, new(phrase.Part(i)))
 		if err != nil {

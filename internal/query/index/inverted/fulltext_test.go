@@ -65,11 +65,11 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 		})
 	case inverted.Search:
 		words := text.Default().Search(q.Text)
-		containsWord := func(w text.Word) bool {
+		containsWord := func(w text.SearchClause) bool {
 			return slices.ContainsFunc(r.analyzedLines(q.Field), func(line []text.Term) bool { return hasWord(line, w) })
 		}
 		if q.AllWords {
-			return len(words) > 0 && !slices.ContainsFunc(words, func(w text.Word) bool { return !containsWord(w) })
+			return len(words) > 0 && !slices.ContainsFunc(words, func(w text.SearchClause) bool { return !containsWord(w) })
 		}
 		return slices.ContainsFunc(words, containsWord)
 	case inverted.Proximity:
@@ -103,7 +103,7 @@ func (r modelRow) analyzedLines(field string) (all [][]text.Term) {
 }
 
 // hasWord reports whether line contains a search word, which may have wildcards or be a phrase.
-func hasWord(line []text.Term, w text.Word) bool {
+func hasWord(line []text.Term, w text.SearchClause) bool {
 	for _, start := range line {
 		found := true
 		for i, want := range w.Terms {

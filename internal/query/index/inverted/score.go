@@ -376,7 +376,7 @@ func (s *searcher) loadNorms(f *Field) (*fieldNorms, error) {
 
 // newFrequencyReader returns a reader for the frequencies of a word. Wildcards and phrases always
 // have a frequency of 1.
-func (s *searcher) newFrequencyReader(f *Field, w *text.Word) *countReader {
+func (s *searcher) newFrequencyReader(f *Field, w *text.SearchClause) *countReader {
 	if len(w.Terms) == 1 && !w.Prefix && !w.Suffix {
 		return s.newCountReader(f.number, appendStringTerm(nil, w.Terms[0].Text, true))
 	}

@@ -99,7 +99,7 @@ func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 	words := appendSearchWords(nil, f, q)
 	var ranges []TextRange
 	for t := range f.analyzer.Terms([]byte(s)) {
-		if !slices.ContainsFunc(words, func(w text.Word) bool { return matchesWord(t.Text, &w) }) {
+		if !slices.ContainsFunc(words, func(w text.SearchClause) bool { return matchesWord(t.Text, &w) }) {
 			continue
 		}
 		// Tokens of the same word can overlap. Merge them into one range.
@@ -113,7 +113,7 @@ func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 }
 
 // appendSearchWords appends the words that q searches for in a field.
-func appendSearchWords(words []text.Word, f *Field, q Query) []text.Word {
+func appendSearchWords(words []text.SearchClause, f *Field, q Query) []text.SearchClause {
 	switch q := q.(type) {
 	case Search:
 		if q.Field == f.Name {
@@ -133,7 +133,7 @@ func appendSearchWords(words []text.Word, f *Field, q Query) []text.Word {
 	return words
 }
 
-func appendSubquerySearchWords(words []text.Word, f *Field, subqueries []Query) []text.Word {
+func appendSubquerySearchWords(words []text.SearchClause, f *Field, subqueries []Query) []text.SearchClause {
 	for _, q := range subqueries {
 		words = appendSearchWords(words, f, q)
 	}
@@ -141,7 +141,7 @@ func appendSubquerySearchWords(words []text.Word, f *Field, subqueries []Query) 
 }
 
 // matchesWord reports whether a term of the text matches a search word.
-func matchesWord(term []byte, w *text.Word) bool {
+func matchesWord(term []byte, w *text.SearchClause) bool {
 	for i := range w.Terms {
 		if w.MatchesTerm(i, term) {
 			return true

@@ -15,20 +15,20 @@ const (
 	Up
 )
 
-// discarded classifies the digits that truncation removed, relative to half a unit of the last
+// lostFraction classifies the digits that truncation removed, relative to half a unit of the last
 // remaining digit. It is exact if they were all zero.
-type discarded uint8
+type lostFraction uint8
 
 const (
-	exact     discarded = iota
-	belowHalf           // greater than zero, less than half
+	exact     lostFraction = iota
+	belowHalf              // greater than zero, less than half
 	half
 	aboveHalf
 )
 
 // truncate removes the given number of trailing digits from u, and classifies them. sticky is true
 // if nonzero digits after the last digit of u have been discarded already.
-func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
+func (u uint192) truncate(digits int, sticky bool) (uint192, lostFraction) {
 	dropped := exact
 	if sticky {
 		dropped = belowHalf
@@ -53,7 +53,7 @@ func (u uint192) truncate(digits int, sticky bool) (uint192, discarded) {
 
 // roundsAway reports whether mode r rounds a number away from zero. coeff is the number's truncated
 // coefficient, and dropped classifies the digits that the truncation removed.
-func (r Rounding) roundsAway(coeff uint192, dropped discarded, negative bool) bool {
+func (r Rounding) roundsAway(coeff uint192, dropped lostFraction, negative bool) bool {
 	switch r {
 	case ToEven:
 		return dropped == aboveHalf || dropped == half && coeff.low&1 == 1

@@ -145,8 +145,8 @@ func (p *Pebble) SetTXT(name, value string) {
 	p.send(http.MethodPost, p.dnsAPI+"/set-txt", map[string]string{"Host": name + ".", "Value": value})
 }
 
-// SetWindow sets the renewal window that the CA suggests for c.
-func (p *Pebble) SetWindow(c *x509.Certificate, start, end time.Time) {
+// SetRenewalWindow sets the renewal window that the CA suggests for c.
+func (p *Pebble) SetRenewalWindow(c *x509.Certificate, start, end time.Time) {
 	window := fmt.Sprintf(`{"suggestedWindow":{"start":%q,"end":%q}}`, start.Format(time.RFC3339), end.Format(time.RFC3339))
 	p.send(http.MethodPost, p.admin+"/set-renewal-info/", map[string]string{"Certificate": string(cert.PEM(c)), "ARIResponse": window})
 }

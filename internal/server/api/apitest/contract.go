@@ -73,7 +73,7 @@ func newCompiler(text []byte, strict bool) (*jsonschema.Compiler, error) {
 		return nil, err
 	}
 	if strict {
-		closeObjects(doc)
+		forbidAdditionalProperties(doc)
 	} else {
 		foldEnumCase(doc)
 	}
@@ -82,20 +82,20 @@ func newCompiler(text []byte, strict bool) (*jsonschema.Compiler, error) {
 	return c, c.AddResource("openapi.json", doc)
 }
 
-// closeObjects forbids additional properties in every object schema in v that lists properties and
-// does not set additionalProperties itself.
-func closeObjects(v any) {
+// forbidAdditionalProperties forbids additional properties in every object schema in v that lists
+// properties and does not set additionalProperties itself.
+func forbidAdditionalProperties(v any) {
 	switch v := v.(type) {
 	case []any:
 		for _, item := range v {
-			closeObjects(item)
+			forbidAdditionalProperties(item)
 		}
 	case map[string]any:
 		if _, isSet := v["additionalProperties"]; v["type"] == "object" && v["properties"] != nil && !isSet {
 			v["additionalProperties"] = false
 		}
 		for _, item := range v {
-			closeObjects(item)
+			forbidAdditionalProperties(item)
 		}
 	}
 }

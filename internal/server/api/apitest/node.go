@@ -173,11 +173,11 @@ func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout 
 }
 
 // WantAsAdmin sends a request to a node from StartFullNode as its administrator, and checks the
-// response as Node.Want does. It is for routes whose behavior is tested in package node and under
-// test/, and only checks that their successful responses match their descriptions.
+// response as Node.Want does. It is for routes whose behavior is tested in package node and
+// under test/, and only checks that their successful responses match their descriptions.
 func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body string) Response {
 	t.Helper()
-	trip := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}
+	trip := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.WantStatus(n.Admin, status, method, path, body)}
 	if trip.Answer != "" {
 		trip.AnswerType = "application/json"
 	}

@@ -76,8 +76,8 @@ func (n *Node) DoTLS(h http.Handler, authenticate func(*http.Request), method, p
 }
 
 // StartSecured starts a node that authenticates the callers of requests over TLS (see Node.DoTLS).
-// The node also serves plain HTTP to local callers, with full access; Node.Do and Node.Want use
-// that address.
+// The node also serves plain HTTP to local callers, with full access; Node.Do and Node.Want
+// use that address.
 func StartSecured(t *testing.T) *Node {
 	t.Helper()
 	return StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",

@@ -154,13 +154,13 @@ func (h *handler) deleteNode(r *web.Request) error {
 
 // readRemoval reads the parameters of a route that removes a node. The parameter "force" removes
 // the node even if the cluster then loses its majority.
-func readRemoval(r *web.Request) (membership.Removal, error) {
+func readRemoval(r *web.Request) (membership.RemoveNodeRequest, error) {
 	tag, err := nodeTagParam(r)
 	if err != nil {
-		return membership.Removal{}, err
+		return membership.RemoveNodeRequest{}, err
 	}
 	force, err := r.BoolParam("force")
-	return membership.Removal{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
+	return membership.RemoveNodeRequest{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
 }
 
 // promoteNode makes a node a voter in Raft.

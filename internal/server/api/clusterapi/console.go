@@ -13,7 +13,7 @@ import (
 // statements that the drivers send, emulates their effect, and rejects all others.
 
 // ConsolePath is the path of the admin console. It is the only route that a node still serves after
-// a script has simulated its failure (see consoleSilence).
+// a script has simulated its failure (see consoleRejectRequests).
 const ConsolePath = "/admin/console"
 
 // consoleStatement is a statement that the console supports. In its pattern, VALUE and BOOL are
@@ -39,7 +39,7 @@ var consoleStatements = []consoleStatement{
 	{pattern: `server.Dispose()`, run: (*handler).consoleStop},
 	// Drivers send this together with the next statement.
 	{pattern: `server.ServerStore.InitializationCompleted.Reset(true)`, run: doNothing},
-	{pattern: `server.ServerStore.Initialized = false`, run: (*handler).consoleSilence},
+	{pattern: `server.ServerStore.Initialized = false`, run: (*handler).consoleRejectRequests},
 	{pattern: `var leader = server.ServerStore.Engine.CurrentLeader`, run: doNothing},
 	{pattern: `if (leader) leader.StepDown()`, run: (*handler).consoleStepDown},
 }
@@ -154,9 +154,9 @@ func (h *handler) consoleStop(*web.Request, []string) error {
 	return nil
 }
 
-// consoleSilence makes the node reject all requests except console scripts until it is restarted.
-// The node stays in the cluster.
-func (h *handler) consoleSilence(*web.Request, []string) error {
+// consoleRejectRequests makes the node reject all requests except console scripts until it is
+// restarted. The node stays in the cluster.
+func (h *handler) consoleRejectRequests(*web.Request, []string) error {
 	h.log.Warn("a console script silenced this node: it rejects requests until it is restarted")
 	h.env.Silenced.Store(true)
 	return nil

@@ -130,8 +130,8 @@ func (h *handler) withCompleteTimeSeries(r *web.Request, db *state.Database) *st
 	return db.WithField("TimeSeries", complete)
 }
 
-// getRecordOfRequestDatabase returns the record of the database named in the URL path.
-func (h *handler) getRecordOfRequestDatabase(r *web.Request) error {
+// getDatabaseRecordByPath returns the record of the database named in the URL path.
+func (h *handler) getDatabaseRecordByPath(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
@@ -486,7 +486,7 @@ func (h *handler) putSettings(r *web.Request) error {
 		state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
 		return err
 	}
-	if warnings := config.IgnoredInDatabase(parsed); len(warnings) > 0 {
+	if warnings := config.IgnoredSettingWarnings(parsed); len(warnings) > 0 {
 		h.logIgnoredProperties(r.DBName, warnings)
 		r.SetHeader("Rookery-Warning", strings.Map(web.SanitizeHeaderRune, joinWarnings(warnings)))
 	}

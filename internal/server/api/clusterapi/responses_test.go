@@ -21,7 +21,7 @@ func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 		t.Errorf("remote-task/tcp returned %s, want a tcp:// URL on 127.0.0.1", resp.Body)
 	}
 
-	last := node.Grow(2)[2]
+	last := node.AddNodes(2)[2]
 	tag := last.Server.NodeTag()
 	drain := "/admin/cluster/drain?nodeTag=" + tag
 	apitest.WantAsAdmin(t, node, http.StatusOK, "POST", drain, "").WantField(t, true, "Draining")

@@ -240,7 +240,7 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/record", Permission: access.AdminDatabase,
-			Handler:   h.getRecordOfRequestDatabase,
+			Handler:   h.getDatabaseRecordByPath,
 			Summary:   "Returns the record of a database.",
 			Responses: []string{"200 DatabaseRecord"},
 		},

@@ -60,7 +60,7 @@ func sendConcatenatedAttachments(r *web.Request, refs []attachmentRef, found []*
 	manifest.Str(`]}`)
 
 	r.ContentType = "application/octet-stream"
-	r.WriteHeader(-1)
+	r.SendHeaders(-1)
 	r.HeadersSent = true
 	if _, err := r.Writer.Write(manifest.Buf); err != nil {
 		return err
@@ -93,7 +93,7 @@ func sendMultipartAttachments(r *web.Request, refs []attachmentRef, found []*bun
 
 	parts := multipart.NewWriter(r.Writer)
 	r.ContentType = parts.FormDataContentType()
-	r.WriteHeader(-1)
+	r.SendHeaders(-1)
 	r.HeadersSent = true
 	if err := writePart(parts, "main", "application/json; charset=utf-8", func(w io.Writer) error {
 		_, err := w.Write(manifest.Buf)

@@ -18,7 +18,7 @@ func attachmentFields(v jsondoc.Value) (id, name string, expected docstore.Expec
 	if name, err = requiredStringField(v, "Name", "the attachment's name"); err != nil {
 		return
 	}
-	expected, err = expectedField(v)
+	expected, err = preconditionField(v)
 	return
 }
 

@@ -26,7 +26,7 @@ func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	if err != nil {
 		return bulkCommand{}, err
 	}
-	expected, err := expectedField(v)
+	expected, err := preconditionField(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -53,7 +53,7 @@ func (*bulkRequest) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	if id == "" {
 		return bulkCommand{}, &web.InvalidError{What: "property Id of a DELETE", Want: "the document ID"}
 	}
-	expected, err := expectedField(v)
+	expected, err := preconditionField(v)
 	if err != nil {
 		return bulkCommand{}, err
 	}
@@ -84,9 +84,9 @@ func (*bulkRequest) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeRevisionResult(r, c) }}, err
 }
 
-// expectedField reads the property ChangeVector as a concurrency check. If it is null or absent,
-// there is no check. An empty string requires that the document does not exist.
-func expectedField(v jsondoc.Value) (docstore.Expected, error) {
+// preconditionField reads the property ChangeVector as a concurrency check. If it is null or
+// absent, there is no check. An empty string requires that the document does not exist.
+func preconditionField(v jsondoc.Value) (docstore.Expected, error) {
 	cv, present, err := web.LookupStringField(v, "ChangeVector")
 	return expectedFromChangeVector(cv, present), err
 }

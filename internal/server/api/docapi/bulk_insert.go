@@ -57,7 +57,7 @@ func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
 	// The request's context is canceled as soon as the connection closes, but the commands received
 	// until then must still be stored. The operation does not need the cancellation: it ends when
 	// reading the body fails.
-	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.Throttled(r.DB, insert.run))
+	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.WithLoadThrottling(r.DB, insert.run))
 	return insert, err
 }
 
@@ -100,9 +100,9 @@ type bulkInsert struct {
 	stopped     chan struct{}  // closed when no more batches will be stored
 	reader      sync.WaitGroup // waits for the reader goroutine
 
-	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partialBatch
-	batches []*insertBatch // all allocated batches, at most four
-	readErr error          // the error that ended the stream; valid once fullBatches is closed
+	currentBatch *insertBatch   // the batch being filled; owned by the reader, except while it is in partialBatch
+	batches      []*insertBatch // all allocated batches, at most four
+	readErr      error          // the error that ended the stream; valid once fullBatches is closed
 
 	progress insertProgress
 }
@@ -125,7 +125,7 @@ func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 	err := b.storeAll(ctx, report)
 	close(b.stopped)
 	if err != nil {
-		return nil, &BulkInsertError{stored: b.progress.Total, err: err}
+		return nil, &BulkInsertError{storedCommands: b.progress.Total, err: err}
 	}
 	return b.progress, nil
 }
@@ -260,8 +260,8 @@ func (p *insertProgress) add(batch *insertBatch, n int) {
 
 // BulkInsertError reports why a bulk insert failed, and how many commands were stored.
 type BulkInsertError struct {
-	stored int64 // number of commands
-	err    error
+	storedCommands int64 // number of commands
+	err            error
 }
 
 func (e *BulkInsertError) Kind() fault.Kind {
@@ -273,9 +273,9 @@ func (e *BulkInsertError) Kind() fault.Kind {
 
 func (e *BulkInsertError) Error() string {
 	if errors.Is(e.err, context.Canceled) {
-		return fmt.Sprintf("the bulk insert was canceled; commands stored: %d", e.stored)
+		return fmt.Sprintf("the bulk insert was canceled; commands stored: %d", e.storedCommands)
 	}
-	return fmt.Sprintf("%v; commands stored before the error: %d", e.err, e.stored)
+	return fmt.Sprintf("%v; commands stored before the error: %d", e.err, e.storedCommands)
 }
 
 func (e *BulkInsertError) Unwrap() error { return e.err }
@@ -284,7 +284,7 @@ func (e *BulkInsertError) Unwrap() error { return e.err }
 // end of the stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) readBatches() {
 	defer close(b.fullBatches)
-	b.filling = b.nextBatch()
+	b.currentBatch = b.nextBatch()
 	stream := bulkinsert.NewReader(b)
 	stream.SetCommandBytesMax(b.r.BodyBytesMax())
 	for {
@@ -292,11 +292,11 @@ func (b *bulkInsert) readBatches() {
 		if err == nil {
 			err = b.decode(stream, command)
 		}
-		if err == nil && !b.filling.isFull() {
+		if err == nil && !b.currentBatch.isFull() {
 			continue
 		}
 		select {
-		case b.fullBatches <- b.filling:
+		case b.fullBatches <- b.currentBatch:
 		case <-b.stopped:
 			return
 		}
@@ -306,7 +306,7 @@ func (b *bulkInsert) readBatches() {
 			}
 			return
 		}
-		b.filling = b.nextBatch()
+		b.currentBatch = b.nextBatch()
 	}
 }
 
@@ -314,12 +314,12 @@ func (b *bulkInsert) readBatches() {
 // current batch is offered on b.partialBatch so that it can be stored. b.currentBatch may thus be a
 // different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
-	b.partialBatch <- b.filling
+	b.partialBatch <- b.currentBatch
 	n, err := b.body.Read(p)
 	select {
-	case b.filling = <-b.partialBatch:
+	case b.currentBatch = <-b.partialBatch:
 	default:
-		b.filling = b.nextBatch()
+		b.currentBatch = b.nextBatch()
 	}
 	select {
 	case <-b.stopped:

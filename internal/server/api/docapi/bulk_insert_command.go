@@ -62,15 +62,16 @@ func (k insertKind) progressCounter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
 
-// newInsertBatch returns an empty batch. Its data buffer is a quarter larger than insertBytesMax,
-// because a batch is full only after the command that reaches the limit has been added.
+// newInsertBatch returns an empty batch. Its data buffer is a quarter larger than
+// insertBatchBytesMax, because a batch is full only after the command that reaches the limit has
+// been added.
 func newInsertBatch() *insertBatch {
-	return &insertBatch{puts: make([]database.Put, 0, insertCountMax), data: make([]byte, 0, insertBytesMax+insertBytesMax/4)}
+	return &insertBatch{puts: make([]database.Put, 0, insertBatchCommandsMax), data: make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4)}
 }
 
 // isFull reports whether the batch has reached its count or size limit.
 func (b *insertBatch) isFull() bool {
-	return len(b.commands) >= insertCountMax || b.sizeBytes >= insertBytesMax
+	return len(b.commands) >= insertBatchCommandsMax || b.sizeBytes >= insertBatchBytesMax
 }
 
 // reset empties the batch and closes its uploads. It drops the data buffer if a huge document made
@@ -85,8 +86,8 @@ func (b *insertBatch) reset() {
 	clear(b.positions)
 	clear(b.puts)
 	b.commands, b.positions, b.puts, b.data = b.commands[:0], b.positions[:0], b.puts[:0], b.data[:0]
-	if cap(b.data) > 2*insertBytesMax {
-		b.data = make([]byte, 0, insertBytesMax+insertBytesMax/4)
+	if cap(b.data) > 2*insertBatchBytesMax {
+		b.data = make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4)
 	}
 }
 
@@ -144,7 +145,7 @@ func (b *bulkInsert) decodeObject(stream *bulkinsert.Reader, c bulkinsert.Comman
 
 // addPut adds a document put to the current batch.
 func (b *bulkInsert) addPut(c bulkinsert.Command, id string, document []byte) error {
-	batch := b.filling
+	batch := b.currentBatch
 	start := len(batch.data)
 	data, err := batch.parser.Append(batch.data, document)
 	if err != nil {

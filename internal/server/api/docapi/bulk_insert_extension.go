@@ -22,7 +22,7 @@ func (b *bulkInsert) addCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	}
 	cmd, err := decodeCounterOps(counters)
 	if err == nil {
-		b.filling.add(c, insertCounters, id, cmd)
+		b.currentBatch.add(c, insertCounters, id, cmd)
 	}
 	return err
 }
@@ -60,7 +60,7 @@ func (b *bulkInsert) addSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 		}
 		cmd.In.Appends = append(cmd.In.Appends, e)
 	}
-	b.filling.add(c, insertTimeSeries, id, cmd)
+	b.currentBatch.add(c, insertTimeSeries, id, cmd)
 	return nil
 }
 
@@ -119,8 +119,8 @@ func (b *bulkInsert) addAttachment(stream *bulkinsert.Reader, c bulkinsert.Comma
 	}
 	// The uploads are added only now, as reading the content may have replaced b.currentBatch (see
 	// bulkInsert.Read).
-	b.filling.uploads = append(b.filling.uploads, uploads)
-	b.filling.add(c, insertAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
+	b.currentBatch.uploads = append(b.currentBatch.uploads, uploads)
+	b.currentBatch.add(c, insertAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
 		DocumentID: id, Name: name, ContentType: contentType, Expected: docstore.Any(), Content: content,
 	}})
 	return nil

@@ -57,7 +57,7 @@ func (f *changesSocket) run(ctx context.Context, conn *websocket.Conn) {
 	}
 	f.db.Changes().Join(f.subscription)
 	defer f.db.Changes().Leave(f.subscription)
-	leave := f.operations.Join(f.db.Name(), f.subscription)
+	leave := f.operations.Subscribe(f.db.Name(), f.subscription)
 	defer leave()
 	feed := web.Feed{
 		Poll: f.sendPending, Ready: f.subscription.Ready(), Tick: f.sendProgress, Done: f.db.Closing(), CloseReason: web.DatabaseClosing,

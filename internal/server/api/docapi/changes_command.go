@@ -15,7 +15,7 @@ import (
 // invalid command closes the connection with a reason. It does not produce a message of type Error,
 // which would crash a Node.js process that does not handle such messages.
 func (f *changesSocket) listen(ctx context.Context, conn *websocket.Conn) error {
-	conn.SetReadLimit(commandBytesMax)
+	conn.SetReadLimit(changesCommandBytesMax)
 	for {
 		kind, text, err := conn.Read(ctx)
 		if err != nil {

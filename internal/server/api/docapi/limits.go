@@ -13,17 +13,17 @@ const (
 	attachmentsCountMax = 4096
 	// replicasWaitDefault is how long a batch waits for replication if the client sets no timeout.
 	replicasWaitDefault = 15 * time.Second
-	// insertBytesMax and insertCountMax limit the size of one batch of a bulk insert, which keeps
-	// up to four batches in memory. Larger batches would produce larger journal records without
-	// being faster.
-	insertBytesMax = 2 << 20
-	insertCountMax = 4096
+	// insertBatchBytesMax and insertBatchCommandsMax limit the size of one batch of a bulk insert,
+	// which keeps up to four batches in memory. Larger batches would produce larger journal records
+	// without being faster.
+	insertBatchBytesMax    = 2 << 20
+	insertBatchCommandsMax = 4096
 	// insertWaitMax is roughly how long the received commands of a bulk insert wait to be stored
 	// while the client sends nothing more.
 	insertWaitMax = 100 * time.Millisecond
-	// commandBytesMax is the maximum size of a command on the changes WebSocket. It allows for two
-	// fully escaped names of 512 bytes.
-	commandBytesMax = 8 << 10
+	// changesCommandBytesMax is the maximum size of a command on the changes WebSocket. It allows
+	// for two fully escaped names of 512 bytes.
+	changesCommandBytesMax = 8 << 10
 	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
 	// Further changes go into the next message.
 	changesMessageBytes = 64 << 10

@@ -161,7 +161,7 @@ func newPatchCommand(v jsondoc.Value) (*database.Patch, error) {
 		return nil, &web.InvalidError{What: "property Id of a patch", Want: "the document ID"}
 	}
 	c := &database.Patch{In: patch.Request{ID: id}}
-	if c.In.Expected, err = expectedField(v); err != nil {
+	if c.In.Expected, err = preconditionField(v); err != nil {
 		return nil, err
 	}
 	c.In.Show.Modified, err = web.BoolField(v, "ReturnDocument")

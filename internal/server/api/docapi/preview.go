@@ -52,7 +52,7 @@ func (h *handler) getPreview(r *web.Request) error {
 			}
 		}
 		r.Str(`],"AvailableColumns":[`)
-		for i, name := range table.available {
+		for i, name := range table.availableColumns {
 			r.Comma(i)
 			r.Quote(name)
 		}
@@ -82,9 +82,9 @@ func countDocuments(tx storage.Tx, store *docstore.Store, collection string) (in
 
 // previewTable holds the state of a preview while its rows are written.
 type previewTable struct {
-	columns   []string // requested field paths; if empty, each document's own fields are shown
-	available []string // paths of the fields seen so far, in order of first appearance
-	truncated []string // paths of the truncated values in the current row; reused
+	columns          []string // requested field paths; if empty, each document's own fields are shown
+	availableColumns []string // paths of the fields seen so far, in order of first appearance
+	truncatedPaths   []string // paths of the truncated values in the current row; reused
 }
 
 // writeRow appends the row for doc. The row's property Cut lists the columns whose values were
@@ -99,7 +99,7 @@ func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 	r.TimeField(`,"LastModified":`, doc.LastModified)
 	r.IntField(`,"Size":`, int64(len(doc.Data.Text())))
 	r.Str(`,"Values":{`)
-	p.truncated = p.truncated[:0]
+	p.truncatedPaths = p.truncatedPaths[:0]
 	n := 0
 	root := doc.Data.Root()
 	for name, value := range root.Fields() {
@@ -107,8 +107,8 @@ func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 			continue
 		}
 		path := schema.QuoteName(name)
-		if len(p.available) < previewColumnsMax && !slices.Contains(p.available, path) {
-			p.available = append(p.available, path)
+		if len(p.availableColumns) < previewColumnsMax && !slices.Contains(p.availableColumns, path) {
+			p.availableColumns = append(p.availableColumns, path)
 		}
 		if len(p.columns) == 0 && n < previewColumnsMax {
 			p.writeCell(r, n, path, value)
@@ -122,7 +122,7 @@ func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 		}
 	}
 	r.Str(`},"Cut":[`)
-	for i, path := range p.truncated {
+	for i, path := range p.truncatedPaths {
 		r.Comma(i)
 		r.Quote(path)
 	}
@@ -145,5 +145,5 @@ func (p *previewTable) writeCell(r *web.Response, cellIndex int, path string, va
 	default:
 		r.Str(`null`)
 	}
-	p.truncated = append(p.truncated, path)
+	p.truncatedPaths = append(p.truncatedPaths, path)
 }

@@ -14,7 +14,7 @@ import (
 // readIdempotency reads the write ID that makes a request safe to retry, and returns nil if there
 // is none. A write ID is the name that the client gives itself, a slash, and the sequence number of
 // the write. A retry also lists the nodes that may have received an earlier attempt
-// (web.TriedHeader).
+// (web.TriedNodesHeader).
 //
 // After the write has run, respond is called to render the response that is stored in its receipt.
 func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Idempotency, error) {
@@ -34,7 +34,7 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
 	return &database.Idempotency{
 		ID:             receipt.ID{Writer: writer, Number: number},
-		AttemptedNodes: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
+		AttemptedNodes: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedNodesHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		BuildResponse: func() ([]byte, error) {
 			// Roll the write back if the client has disconnected. The client may have retried on
 			// another node, and this attempt must not get a later timestamp than that retry. The

@@ -98,22 +98,22 @@ func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, sk
 	if skipped > 0 {
 		covered.fromFraction = 0
 		if covered.from = w.firstWritten; w.count == 0 {
-			covered.from, err = timeOfEntry(view, rng, skipped-1)
+			covered.from, err = entryTimestamp(view, rng, skipped-1)
 			covered.from++
 		}
 	}
 	if skipped+w.count < total && err == nil {
 		covered.toFraction = 0
 		if covered.to = w.lastWritten; w.count == 0 {
-			covered.to, err = timeOfEntry(view, rng, skipped)
+			covered.to, err = entryTimestamp(view, rng, skipped)
 			covered.to--
 		}
 	}
 	return covered, err
 }
 
-// timeOfEntry returns the timestamp of the entry at offset within rng. That entry must exist.
-func timeOfEntry(view timeseries.View, rng requestedRange, offset int) (at timeseries.Instant, err error) {
+// entryTimestamp returns the timestamp of the entry at offset within rng. That entry must exist.
+func entryTimestamp(view timeseries.View, rng requestedRange, offset int) (at timeseries.Instant, err error) {
 	for e, err := range view.Page(rng.from, rng.to, offset, 1) {
 		return e.At, err
 	}

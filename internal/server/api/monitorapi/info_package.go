@@ -106,7 +106,7 @@ func (h *handler) serveDebugPackage(r *web.Request, subject string, fill func(*d
 	}
 	if listOnly {
 		fill(&p)
-		return r.JSON(struct{ Files []listedFile }{p.listed})
+		return r.JSON(struct{ Files []listedFile }{p.listedFiles})
 	}
 	setDownloadHeaders(r.Response, "application/zip",
 		"rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
@@ -121,10 +121,10 @@ func (h *handler) serveDebugPackage(r *web.Request, subject string, fill func(*d
 // debugPackage is a debug package that is being written. If a file cannot be produced, its error is
 // written in place of the contents. Only a client disconnect aborts the archive.
 type debugPackage struct {
-	handler *handler
-	request *web.Request
-	archive *zip.Writer // nil if files are only listed
-	listed  []listedFile
+	handler     *handler
+	request     *web.Request
+	archive     *zip.Writer // nil if files are only listed
+	listedFiles []listedFile
 	// the error that aborted the archive; no more files are added once it is set
 	err error
 }
@@ -148,7 +148,7 @@ func (p *debugPackage) addRoutes(dir, pathPrefix string, list []debugFile) {
 
 func (p *debugPackage) addFile(name, description string, write func(io.Writer) error) {
 	if p.archive == nil {
-		p.listed = append(p.listed, listedFile{name, description})
+		p.listedFiles = append(p.listedFiles, listedFile{name, description})
 		return
 	}
 	if p.err == nil {

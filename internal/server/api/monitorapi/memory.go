@@ -13,9 +13,9 @@ import (
 type memoryPart struct {
 	name  string
 	bytes int64
-	// inMemory is true if the part counts toward resident memory. The runtime's parts also include
-	// pages that are mapped but not resident; their total is memory.Report.UntouchedBytes.
-	inMemory bool
+	// isResident is true if the part counts toward resident memory. The runtime's parts also
+	// include pages that are mapped but not resident; their total is memory.Report.UntouchedBytes.
+	isResident bool
 }
 
 // memoryParts returns the breakdown of m. Each row has the part's name in responses, its size, and
@@ -52,7 +52,7 @@ func (h *handler) getMemoryStats(r *web.Request) error {
 		r.Quote(p.name)
 		r.IntField(`,"Bytes":`, p.bytes)
 		r.Str(`,"InMemory":`)
-		r.Bool(p.inMemory)
+		r.Bool(p.isResident)
 		r.Str(`}`)
 	}
 	r.Str(`],"DataFiles":[`)

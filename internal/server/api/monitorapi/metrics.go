@@ -207,7 +207,7 @@ func sampleMemory(s *monitor.Service) memoryMetrics {
 		Severity: status.Severity.String(), Parts: []memoryPartMetrics{},
 	}
 	for _, p := range memoryParts(report) {
-		if p.inMemory {
+		if p.isResident {
 			m.Parts = append(m.Parts, memoryPartMetrics{p.name, p.bytes})
 		}
 	}
@@ -222,7 +222,7 @@ func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 	c.prevRequests = cur
 	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
 	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
-	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.received-prev.received)/seconds, float64(cur.sent-prev.sent)/seconds
+	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.receivedBytes-prev.receivedBytes)/seconds, float64(cur.sentBytes-prev.sentBytes)/seconds
 	var timedCount uint64
 	for i := range cur.histogram {
 		cur.histogram[i] -= prev.histogram[i]
@@ -372,7 +372,7 @@ func (h *handler) addBackupMetrics(metrics *databaseMetrics) {
 	if d, ok := st.Database(metrics.Name); ok && len(d.Backups) > 0 {
 		status := h.backups.SavedStatus(st, d)
 		if metrics.LastProvenRestore = web.NilIfZero(status.LastProven); !status.Unknown {
-			if span, ok := status.Unprotected(); ok {
+			if span, ok := status.UnprotectedDuration(); ok {
 				metrics.UnprotectedSec = new(span.Seconds())
 			}
 		}

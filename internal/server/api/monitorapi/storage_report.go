@@ -122,8 +122,8 @@ func newStorageReport(in storage.Report, details bool) storageReport {
 	out := storageReport{
 		DataFile: dataFileReport{
 			AllocatedSpaceInBytes: in.DataBytes, FreeSpaceInBytes: in.FreeBytes, PreallocatedSpaceInBytes: in.PreallocatedBytes,
-			UsedSpaceInBytes:  in.DataBytes + in.BeyondBytes - in.FreeBytes - in.PreallocatedBytes,
-			BeyondFileInBytes: in.BeyondBytes, BitmapBytes: in.BitmapBytes, ReservedBytes: in.ReservedBytes,
+			UsedSpaceInBytes:  in.DataBytes + in.BeyondFileBytes - in.FreeBytes - in.PreallocatedBytes,
+			BeyondFileInBytes: in.BeyondFileBytes, BitmapBytes: in.BitmapBytes, ReservedBytes: in.ReservedBytes,
 		},
 		Journals: []fileReport{}, TempFiles: []fileReport{}, Structures: []structureReport{},
 		TotalBytes: in.TotalBytes(), HeaderBytes: in.HeaderBytes, UnflushedBytes: in.UnflushedBytes,

@@ -37,10 +37,10 @@ type Traffic struct {
 // requestTotals holds the cumulative statistics of finished requests. The fields duration and
 // histogram hold their latencies, and leave out WebSockets.
 type requestTotals struct {
-	count, failed  uint64 // failed counts 5xx and aborted responses
-	received, sent int64  // body bytes
-	duration       time.Duration
-	histogram      iometrics.Histogram
+	count, failed            uint64 // failed counts 5xx and aborted responses
+	receivedBytes, sentBytes int64  // body bytes
+	duration                 time.Duration
+	histogram                iometrics.Histogram
 }
 
 // requestRecord describes a finished request and its response. The JSON properties have the names
@@ -133,8 +133,8 @@ func (t *Traffic) addToTotals(r *web.Request, ended time.Time, elapsed time.Dura
 	if !completed || r.SentStatus() >= http.StatusInternalServerError {
 		t.totals.failed++
 	}
-	t.totals.received += max(0, r.ContentLength)
-	t.totals.sent += r.SentBytes
+	t.totals.receivedBytes += max(0, r.ContentLength)
+	t.totals.sentBytes += r.SentBytes
 	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
 		t.totals.duration += elapsed
 		t.totals.histogram.Add(elapsed)

@@ -19,9 +19,9 @@ type requestGroup struct {
 // requestSum aggregates the requests of one group that finished in the same second.
 type requestSum struct {
 	requestGroup
-	second                int64 // Unix time
-	count, received, sent int64
-	duration              time.Duration
+	second                          int64 // Unix time
+	count, receivedBytes, sentBytes int64
+	duration                        time.Duration
 }
 
 // requestHistory holds the sums of the most recent seconds in which requests finished. Requests are
@@ -63,8 +63,8 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Durat
 	}
 	sum := &h.current[i]
 	sum.count++
-	sum.received += max(0, r.ContentLength)
-	sum.sent += r.SentBytes
+	sum.receivedBytes += max(0, r.ContentLength)
+	sum.sentBytes += r.SentBytes
 	if !r.Hijacked {
 		sum.duration += elapsed
 	}
@@ -127,7 +127,7 @@ func (h *handler) getTrafficHistory(r *web.Request) error {
 		}
 		result := requestSumResponse{
 			Time: time.Unix(s.second, 0).UTC(), DatabaseName: s.database, ResponseStatusCode: s.status,
-			Count: s.count, RequestSizeInBytes: s.received, ResponseSizeInBytes: s.sent, ElapsedMilliseconds: web.Milliseconds(s.duration),
+			Count: s.count, RequestSizeInBytes: s.receivedBytes, ResponseSizeInBytes: s.sentBytes, ElapsedMilliseconds: web.Milliseconds(s.duration),
 		}
 		if s.route != nil {
 			result.HTTPMethod, result.Route = s.route.Method, s.route.Path

@@ -198,7 +198,7 @@ func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	}
 	client.WithToken(cookie.Value).WantUnauthenticated(errcode.BearerRefused)
 	studio.WithHeaders("Cookie", cookie.Name+"="+client.Token(key)).WantUnauthenticated(errcode.SessionEnded)
-	client.WantRefused("Authentication", errcode.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
+	client.WantRefused("Authentication", errcode.KeyMalformed, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
 	client.WantRefused("Authentication", errcode.KeyRefused, "POST", "/studio-session", `{"Key":"`+forgeKey(id)+`"}`)
 
 	otherSession, _ := client.SignIn(key)

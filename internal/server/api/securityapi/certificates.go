@@ -223,7 +223,7 @@ func databasePermissions(g access.Grant) map[string]access.Level {
 // server is embedded in another program.
 func (h *handler) getWhoAmI(r *web.Request) error {
 	caller, unsecuredURLs := &r.Caller, []string{}
-	if settings := h.server.Config(); caller.May(access.Operate, "") && settings.PlainHTTPIsOpen() && !settings.Embedded {
+	if settings := h.server.Config(); caller.May(access.Operate, "") && settings.PlainHTTPIsUnauthenticated() && !settings.Embedded {
 		for _, e := range settings.ServerURLs {
 			if !e.IsTLS() {
 				unsecuredURLs = append(unsecuredURLs, e.String())

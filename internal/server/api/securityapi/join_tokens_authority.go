@@ -101,7 +101,7 @@ func (h *handler) getAuthority(r *web.Request) error {
 			"Certificate": a.Certificate.Raw,
 		})
 	}
-	for _, n := range sec.Nodes() {
+	for _, n := range sec.NodeCertificates() {
 		node := map[string]any{"NodeTag": n.Tag, "Authority": n.Authority, "NotAfter": nil, "Current": n.Current}
 		if !n.NotAfter.IsZero() {
 			node["NotAfter"] = string(timestamp.Append(nil, n.NotAfter))
@@ -120,9 +120,9 @@ func (h *handler) rotateAuthority(r *web.Request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	rotate := sec.Rotate
+	rotate := sec.RotateAuthority
 	if immediately {
-		rotate = sec.RotateNow
+		rotate = sec.RotateAuthorityNow
 	}
 	if err := rotate(r.HTTP.Context()); err != nil {
 		return err

@@ -30,7 +30,7 @@ func (h *handler) replaceServerCertificate(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return sec.Replace(r.HTTP.Context(), r.RaftRequestID(), request.Certificate, request.Password)
+	return sec.ReplaceServerCertificate(r.HTTP.Context(), r.RaftRequestID(), request.Certificate, request.Password)
 }
 
 // refreshServerCertificate reloads this node's server certificate from the file or program that its
@@ -44,7 +44,7 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 		return fault.Errorf(fault.Invalid,
 			"there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec")
 	}
-	if err := sec.Refresh(r.HTTP.Context()); err != nil {
+	if err := sec.ReloadServerCertificate(r.HTTP.Context()); err != nil {
 		// Report the failure as an invalid request, whatever its cause. If the program in
 		// Security.Certificate.Load.Exec failed, the original error could result in a 503, which
 		// would send clients to another node.
@@ -69,7 +69,7 @@ func (h *handler) getServerCertificates(r *web.Request) error {
 		return string(timestamp.Append(nil, t.UTC()))
 	}
 	var results []map[string]any
-	for _, c := range sec.Served() {
+	for _, c := range sec.ServedCertificates() {
 		names := append([]string{}, c.Leaf.DNSNames...)
 		for _, ip := range c.Leaf.IPAddresses {
 			names = append(names, ip.String())

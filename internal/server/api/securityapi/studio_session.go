@@ -55,7 +55,7 @@ func (h *handler) deleteStudioSession(r *web.Request) error {
 // cookie until the browser closes, and -1 deletes it.
 func (h *handler) setSessionCookie(r *web.Request, value string, maxAge int) {
 	cookie := http.Cookie{
-		Name: h.server.Security().SessionCookie(), Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true,
+		Name: h.server.Security().SessionCookieName(), Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true,
 		SameSite: http.SameSiteStrictMode,
 	}
 	r.SetHeader("Set-Cookie", cookie.String())

@@ -184,7 +184,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChangeOptions(r).ByOperator, operation.ID(reservedOperationID))
+	id, err := h.backups.StartOneTimeBackup(r.HTTP.Context(), r.DBName, task.Definition, backupChangeOptions(r).ByOperator, operation.ID(reservedOperationID))
 	if err != nil {
 		return err
 	}

@@ -27,10 +27,10 @@ var (
 	taskInitialProperties = []string{"Disabled"}
 )
 
-// startDisabled disables a task that c creates. It is for tasks whose definition contains their
+// disableNewTask disables a task that c creates. It is for tasks whose definition contains their
 // destination: a copy of a production database must not start writing to the original's
 // destinations on its own. toReview names what the user should check before enabling the task.
-func startDisabled(c *deploy.Change, toReview string) {
+func disableNewTask(c *deploy.Change, toReview string) {
 	if c.Action == deploy.Create {
 		c.Desired["Disabled"], c.Note = true, "it starts disabled: check "+toReview+" for this environment, then resume it"
 	}
@@ -112,7 +112,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 			}
 			def, _ := d.parseSubscription(c.Name, c.Text()) // Normalize has already parsed this text
 			if def.Webhook != nil {
-				startDisabled(c, "the address and the secret of its webhook")
+				disableNewTask(c, "the address and the secret of its webhook")
 			}
 			return subscriptions.Check(d.r.DB, def)
 		},
@@ -169,7 +169,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			return json.Marshal(task)
 		},
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
-			startDisabled(c, "its destination and credentials")
+			disableNewTask(c, "its destination and credentials")
 			return applyChange(c, true)
 		},
 		Apply: func(c *deploy.Change) error { return applyChange(c, false) },

@@ -103,7 +103,7 @@ func reportedURL(text string) string {
 func (h *handler) streamAuthenticator(r *web.Request) func() (access.Caller, error) {
 	req := r.HTTP
 	if h.env.IsUnsecured(req) {
-		return func() (access.Caller, error) { return access.Unsecured(), nil }
+		return func() (access.Caller, error) { return access.UnsecuredCaller(), nil }
 	}
 	via, id := access.ViaCertificate, ""
 	if _, hasToken := web.BearerToken(req); hasToken || req.TLS == nil {

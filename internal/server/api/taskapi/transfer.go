@@ -103,7 +103,7 @@ func (w *exportWriter) Write(p []byte) (int, error) {
 		default:
 		}
 		r.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": r.DB.Name() + "." + extension}))
-		r.WriteHeader(-1)
+		r.SendHeaders(-1)
 		r.HeadersSent = true
 	}
 	return w.request.Writer.Write(p)
@@ -130,7 +130,7 @@ func (h *handler) postImport(r *web.Request) error {
 		return transfer.Import(ctx, r.DB, h.executor.ClusterAccess(r.DB), file, opts, report)
 	}
 	if !opts.DryRun {
-		work = web.Throttled(r.DB, work)
+		work = web.WithLoadThrottling(r.DB, work)
 	}
 	var result any
 	// A dry run does not run as an operation unless the client reserved an ID: dry runs are

@@ -79,7 +79,7 @@ func (s *workerStream) run(ctx context.Context) error {
 		close(writesDone)
 		watchGroup.Wait()
 	}()
-	watchGroup.Go(func() { s.watch(ctx, cancel, writesDone) })
+	watchGroup.Go(func() { s.watchConnection(ctx, cancel, writesDone) })
 	err := s.heartbeat()
 	heartbeatGroup.Go(func() { s.sendHeartbeats(ctx, cancel) })
 	for err == nil {
@@ -211,10 +211,10 @@ func (s *workerStream) sendHeartbeats(ctx context.Context, cancel context.Cancel
 	}
 }
 
-// watch ends the stream if the worker's host stops responding. After the stream has ended for
-// another reason, watchConnection interrupts any blocked write, unless writesDone is closed within
-// streamCloseTimeout. It never writes itself, because a write may block.
-func (s *workerStream) watch(ctx context.Context, cancel context.CancelCauseFunc, writesDone <-chan struct{}) {
+// watchConnection ends the stream if the worker's host stops responding. After the stream has ended
+// for another reason, watchConnection interrupts any blocked write, unless writesDone is closed
+// within streamCloseTimeout. It never writes itself, because a write may block.
+func (s *workerStream) watchConnection(ctx context.Context, cancel context.CancelCauseFunc, writesDone <-chan struct{}) {
 	ticker := time.NewTicker(heartbeatInterval / 2)
 	defer ticker.Stop()
 	for {

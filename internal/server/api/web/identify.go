@@ -23,7 +23,7 @@ func (env *Env) IsUnsecured(r *http.Request) bool {
 		return false
 	}
 	_, hasToken := BearerToken(r)
-	return !hasToken && env.Server.Config().PlainHTTPIsOpen()
+	return !hasToken && env.Server.Config().PlainHTTPIsUnauthenticated()
 }
 
 // Identify authenticates a request to a secured node by its bearer token, its Studio session or its
@@ -56,7 +56,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 		// Return without a delay: the certificate is valid, or the route needs no credentials.
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
-	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
+	case errcode.Of(err) == errcode.UnregisteredCertificate && r.Context().Value(http.LocalAddrContextKey) != nil:
 		// Throttle callers with an unregistered certificate. A request without a local address has
 		// no socket: it comes from this process, and is not delayed.
 		sec.DelayUnregistered(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
@@ -66,7 +66,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 
 // Reidentify checks again the credential with which a running request began, which may have been
 // revoked since. via and id are the Via and ID of the request's access.Caller. It never blocks.
-func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.Caller, error) {
+func (env *Env) Reidentify(r *http.Request, via access.AuthMethod, id string) (access.Caller, error) {
 	switch sec := env.Server.Security(); via {
 	case access.ViaKey:
 		return sec.RecheckKey(id)
@@ -110,7 +110,7 @@ func (env *Env) SessionCookie(r *http.Request) (value string, ok bool) {
 	if r.TLS == nil || len(r.Header["Cookie"]) == 0 || !IsSameOrigin(r) {
 		return "", false
 	}
-	cookie, err := r.Cookie(env.Server.Security().SessionCookie())
+	cookie, err := r.Cookie(env.Server.Security().SessionCookieName())
 	if err != nil {
 		return "", false
 	}

@@ -148,7 +148,7 @@ func appendPiece(dst []byte, weakText *weak.Pointer[LargeText], off, total int, 
 // only abort the connection. A length of -1 means unknown.
 func (r *Response) BeginStream(length int) {
 	if !r.HeadersSent {
-		r.WriteHeader(length)
+		r.SendHeaders(length)
 		r.HeadersSent = true
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // StartOperation starts an operation on the request's database, and responds with its ID.
 func (env *Env) StartOperation(r *Request, kind, description string, work operation.Work) error {
-	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), Throttled(r.DB, work))
+	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), WithLoadThrottling(r.DB, work))
 	if err != nil {
 		return err
 	}
@@ -63,10 +63,10 @@ func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
 	r.Str(`}`)
 }
 
-// Throttled returns a function that runs work, an operation that writes to db, inside
+// WithLoadThrottling returns a function that runs work, an operation that writes to db, inside
 // database.DB.RunBulkLoad. The writes of the operation then slow down while the majority of the
 // replicas lags, and the operation completes only when the write concern is satisfied.
-func Throttled[Progress, Result any](
+func WithLoadThrottling[Progress, Result any](
 	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
 ) func(context.Context, func(Progress)) (Result, error) {
 	return func(ctx context.Context, report func(Progress)) (result Result, err error) {

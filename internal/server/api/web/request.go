@@ -130,15 +130,15 @@ func Unquote(s string) string {
 func (r *Request) IsAnonymous() bool { return !r.Caller.May(access.AnyUser, "") }
 
 // Headers of retryable writes; see ADR 0060. WriteIDHeader carries the ID that makes a write safe
-// to retry, and TriedHeader the tags of the nodes that may have received that write already. The
-// response carries the write's position, a single change vector entry, in PositionHeader. To read
-// its own writes, a client sends such positions in AfterHeader, and the node waits until its
-// replica has received the writes up to these positions.
+// to retry, and TriedNodesHeader the tags of the nodes that may have received that write already.
+// The response carries the write's position, a single change vector entry, in PositionHeader. To
+// read its own writes, a client sends such positions in AfterPositionHeader, and the node waits
+// until its replica has received the writes up to these positions.
 const (
-	WriteIDHeader  = "Rookery-Write-Id"
-	TriedHeader    = "Rookery-Tried-Nodes"
-	PositionHeader = "Rookery-Position"
-	AfterHeader    = "Rookery-After"
+	WriteIDHeader       = "Rookery-Write-Id"
+	TriedNodesHeader    = "Rookery-Tried-Nodes"
+	PositionHeader      = "Rookery-Position"
+	AfterPositionHeader = "Rookery-After"
 )
 
 // SnapshotHeader is the request header that carries the token of a leased snapshot: a snapshot that

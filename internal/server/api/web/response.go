@@ -38,15 +38,15 @@ type Response struct {
 	Buf          []byte // the part of the body that has not been sent
 	ContentType  string // "" means JSON
 
-	Writer        http.ResponseWriter // points to TimeoutWriter; nil for inner requests, which never flush
+	Writer        http.ResponseWriter // points to TimeoutWriter; nil for the requests inside a multi_get, which never flush
 	TimeoutWriter IdleTimeoutWriter
 	HeadersSent   bool
 	SentBytes     int64 // bytes of the body that have been sent
 	// Hijacked is set if the handler has taken over the connection, as for a WebSocket, or has
 	// already sent the response with RespondEarly. Send then does nothing.
-	Hijacked  bool
-	StartedAt time.Time     // when the request arrived
-	waited    time.Duration // total time spent waiting for the client to read
+	Hijacked       bool
+	StartedAt      time.Time     // when the request arrived
+	clientWaitTime time.Duration // total time spent waiting for the client to read
 
 	Budget       *ResponseBudget       // nil for inner requests
 	trackedBytes int64                 // bytes counted in Budget
@@ -152,17 +152,17 @@ func (r *Response) writeChunks(data []byte) error {
 		n, err := r.Writer.Write(data[:min(len(data), FlushBytes)])
 		data = data[n:]
 		r.SentBytes += int64(n)
-		r.waited += time.Since(start)
+		r.clientWaitTime += time.Since(start)
 		if abortErr := r.SnapshotHold.Err(); abortErr != nil {
 			return abortErr
 		}
 		if err != nil {
 			return err
 		}
-		if r.waited > slowReaderWaitMax && r.underMemoryPressure() {
+		if r.clientWaitTime > slowReaderWaitMax && r.underMemoryPressure() {
 			return fault.Errorf(fault.Unavailable,
 				"the client took %v to read part of the response, and other requests needed its memory",
-				r.waited.Round(time.Second))
+				r.clientWaitTime.Round(time.Second))
 		}
 	}
 	return nil
@@ -190,7 +190,7 @@ func (r *Response) Send(omitBody bool) {
 		return
 	}
 	if !r.HeadersSent {
-		r.WriteHeader(len(r.Buf))
+		r.SendHeaders(len(r.Buf))
 	}
 	if omitBody || len(r.Buf) == 0 {
 		return
@@ -218,7 +218,7 @@ var (
 )
 
 // CopyHeaders copies ETag, ExtraHeaders and the server's version into the headers of Writer. Unlike
-// WriteHeader, it does not set Content-Type or Content-Length, and sends nothing.
+// SendHeaders, it does not set Content-Type or Content-Length, and sends nothing.
 func (r *Response) CopyHeaders() {
 	h := r.Writer.Header()
 	h["Raven-Server-Version"] = serverVersion
@@ -230,8 +230,8 @@ func (r *Response) CopyHeaders() {
 	}
 }
 
-// WriteHeader writes the status and the headers. A length of -1 means unknown.
-func (r *Response) WriteHeader(length int) {
+// SendHeaders writes the status and the headers. A length of -1 means unknown.
+func (r *Response) SendHeaders(length int) {
 	r.CopyHeaders()
 	h := r.Writer.Header()
 	if r.Status == 0 {

@@ -12,7 +12,7 @@ import (
 func (n *Node) CreateToken(body string) string {
 	n.tb.Helper()
 	var created struct{ Token string }
-	must(n.tb, json.Unmarshal([]byte(n.Want(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &created))
+	must(n.tb, json.Unmarshal([]byte(n.WantStatus(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &created))
 	return created.Token
 }
 
@@ -27,9 +27,9 @@ func (n *Node) StartJoining(dir, token string, change func(*node.Options), setti
 	return other
 }
 
-// Grow adds count nodes to the cluster of n, and returns n followed by the new nodes. It calls
+// AddNodes adds count nodes to the cluster of n, and returns n followed by the new nodes. It calls
 // AwaitVoters on every node, so all nodes are voters when it returns.
-func (n *Node) Grow(count int) []*Node {
+func (n *Node) AddNodes(count int) []*Node {
 	n.tb.Helper()
 	nodes, token := []*Node{n}, n.CreateToken("{}")
 	for range count {
@@ -46,7 +46,7 @@ func (n *Node) Grow(count int) []*Node {
 func (n *Node) AwaitVoters(count int) {
 	n.tb.Helper()
 	n.Await("all nodes vote", func() bool {
-		for _, member := range n.Server.Security().Nodes() {
+		for _, member := range n.Server.Security().NodeCertificates() {
 			if !member.Current {
 				return false
 			}
@@ -68,7 +68,7 @@ func (n *Node) Await(description string, cond func() bool) {
 		case <-changed:
 		case <-timeout:
 			n.tb.Fatalf("timed out waiting until %s:\n%+v\n%+v\n%s", description, n.Server.Cluster().State().Nodes,
-				n.Server.Security().Nodes(), n.Log.Await(n.tb, ""))
+				n.Server.Security().NodeCertificates(), n.Log.Await(n.tb, ""))
 		}
 	}
 }

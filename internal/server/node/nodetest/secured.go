@@ -69,7 +69,7 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 	}
 	n.Close = sync.OnceFunc(func() { must(tb, n.Kill()) })
 	tb.Cleanup(n.Close)
-	if pfx, err := os.ReadFile(n.Server.Security().File(security.AdminPFXFile)); err == nil {
+	if pfx, err := os.ReadFile(n.Server.Security().FilePath(security.AdminPFXFile)); err == nil {
 		n.Admin, err = cert.ParsePair(pfx, "", security.AdminPFXFile)
 		must(tb, err)
 	}
@@ -92,7 +92,7 @@ func ForeignCertificate(tb testing.TB, notBefore time.Time) *cert.Pair {
 // Register registers a client certificate with the grant g, and returns the certificate.
 func (n *Node) Register(client *cert.Pair, g access.Grant) *cert.Pair {
 	n.tb.Helper()
-	must(n.tb, n.Server.Security().Registry(access.Unsecured(), "").Put(n.tb.Context(), "user", client.Leaf, g))
+	must(n.tb, n.Server.Security().Registry(access.UnsecuredCaller(), "").Put(n.tb.Context(), "user", client.Leaf, g))
 	return client
 }
 
@@ -107,9 +107,9 @@ func (n *Node) TLS(client *cert.Pair) *tls.Config {
 	return c
 }
 
-// Want sends a request on a new connection, checks the status, and returns the body. The headers
-// are alternating names and values.
-func (n *Node) Want(client *cert.Pair, status int, method, path, body string, headers ...string) string {
+// WantStatus sends a request on a new connection, checks the status, and returns the body. The
+// headers are alternating names and values.
+func (n *Node) WantStatus(client *cert.Pair, status int, method, path, body string, headers ...string) string {
 	n.tb.Helper()
 	req, err := http.NewRequestWithContext(n.tb.Context(), method, n.URL+path, strings.NewReader(body))
 	must(n.tb, err)

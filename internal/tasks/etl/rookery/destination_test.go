@@ -197,7 +197,7 @@ func testCheckReportsProblems(db *testDatabase) {
 	wantReport(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
 	wantReport(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
 
-	created := db.node.Want(db.node.Admin, 201, "POST", "/admin/api-keys",
+	created := db.node.WantStatus(db.node.Admin, 201, "POST", "/admin/api-keys",
 		`{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+db.name+`":"Read"}}`)
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
 	wantReport(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
@@ -226,14 +226,14 @@ func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")
 	}
-	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	nodes := nodetest.Start(t, t.TempDir()).AddNodes(2)
 	db := newTestDatabase(t, nodes[0], 3)
 	o := db.newOwner(db.newOptions("", "Orders"), 1)
 	if resume := o.begin(); resume.Guarantee != load.Idempotent {
 		t.Errorf("Begin() = %+v, want ExactlyOnce for one node and Idempotent for several", resume)
 	}
 	must(t, o.send("one", orderChange("o/1", `{}`, "Orders")))
-	topology := db.node.Want(db.node.Admin, 200, "GET", "/topology?name="+db.name, "")
+	topology := db.node.WantStatus(db.node.Admin, 200, "GET", "/topology?name="+db.name, "")
 	for _, n := range nodes {
 		if strings.Contains(topology, `[{"Url":"`+n.URL+`"`) {
 			n.Close()

@@ -43,13 +43,13 @@ var databaseCount atomic.Int64
 func newTestDatabase(t testing.TB, n *nodetest.Node, replicas int) *testDatabase {
 	t.Helper()
 	td := &testDatabase{t: t, node: n, name: fmt.Sprint("db", databaseCount.Add(1))}
-	n.Want(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", td.name, replicas), `{"DatabaseName":"`+td.name+`"}`)
+	n.WantStatus(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", td.name, replicas), `{"DatabaseName":"`+td.name+`"}`)
 	return td
 }
 
 func (td *testDatabase) mustRequest(status int, method, path, body string) string {
 	td.t.Helper()
-	return td.node.Want(td.node.Admin, status, method, "/databases/"+td.name+path, body)
+	return td.node.WantStatus(td.node.Admin, status, method, "/databases/"+td.name+path, body)
 }
 
 func (td *testDatabase) runCommands(commandsJSON string) {

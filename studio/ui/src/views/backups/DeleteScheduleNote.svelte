@@ -5,7 +5,7 @@
   let { definition }: { definition: Definition } = $props();
 </script>
 
-<p>It makes no more backups. Those that exist stay in their targets, and you can still restore them from the list of databases.</p>
+<p>This schedule will no longer run. Existing backups stay in their targets, and you can still restore them from the list of databases.</p>
 {#if definition.BackupEncryptionSettings?.EncryptionMode === "UseProvidedKey"}
-  <p class="warning">The server forgets their encryption key. Make sure that you have it.</p>
+  <p class="warning">The encryption key for these backups will be deleted from the server. Make sure that you have it.</p>
 {/if}

@@ -68,9 +68,9 @@ const relativePath = (file: File) => (file.webkitRelativePath ? file.webkitRelat
 // names start with a dot.
 export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
   const files = selected.filter((f) => /\.json$/i.test(f.name) && !/(^|\/)\./.test(relativePath(f)));
-  if (files.length === 0) throw new Error("There are no JSON files in what you chose.");
+  if (files.length === 0) throw new Error("The selection contains no JSON files.");
   if (files.reduce((sum, f) => sum + f.size, 0) > TOTAL_BYTES_MAX)
-    throw new Error("These files have more than 16 MiB. Choose a folder of definitions.");
+    throw new Error("The selected files exceed 16 MiB in total. Choose a folder of definitions.");
   return Promise.all(
     files.map(async (file) => {
       const [path, text] = [relativePath(file), await file.text()];
