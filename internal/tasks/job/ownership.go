@@ -103,6 +103,20 @@ func (t *Task) mayRun(v ownershipView) bool {
 	return v.shouldRun && (v.task.Term == t.progressTerm || v.task.Holder == v.self)
 }
 
+// checkOwnership returns the current view, and reports whether this node may run passes according
+// to it. A single node claims its task while the passes run, so a view from just before that claim
+// has an outdated term. checkOwnership then takes a new view.
+func (t *Task) checkOwnership() (v ownershipView, ok bool) {
+	for v = t.currentView(); !t.mayRun(v); {
+		next := t.currentView()
+		if next.task.Term == v.task.Term {
+			return v, false
+		}
+		v = next
+	}
+	return v, true
+}
+
 // runWhileHeld calls run each time this node acquires the task, until ctx is canceled. The context
 // passed to run is canceled when the node loses the task. etag is the etag of the definition that
 // run executes, or 0 if it has none.
@@ -116,7 +130,7 @@ func (t *Task) runWhileHeld(ctx context.Context, etag uint64, run func(context.C
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			defer stop()
-			for v := t.currentView(); heldCtx.Err() == nil && t.mayRun(v); v = t.currentView() {
+			for v, ok := t.checkOwnership(); ok && heldCtx.Err() == nil; v, ok = t.checkOwnership() {
 				v.wait(heldCtx, nil)
 			}
 		})

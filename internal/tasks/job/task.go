@@ -142,7 +142,7 @@ func (t *Task) Confirm(ctx context.Context) error {
 		}
 		t.confirmation.record(start)
 	}
-	if !t.mayRun(t.currentView()) {
+	if _, ok := t.checkOwnership(); !ok {
 		return t.fence()
 	}
 	return ctx.Err()
