@@ -124,7 +124,7 @@ var parts = []part{
 	},
 	{
 		name:         "targets",
-		description:  "backups reach real S3, Azure and SFTP servers through cut connections, and are restored from each",
+		description:  "backups reach real S3, Azure and SFTP servers despite dropped connections, and are restored from each",
 		packages:     []string{binaryPackage, "./test/targets"},
 		paths:        []string{"tools/targets.sh"},
 		targets:      []string{"targets"},

@@ -187,9 +187,15 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 		c := newCluster(t)
 		fillDisk := func(host string) { c.nodes[host].disk.SetSizeBytesMax(c.nodes[host].disk.UsedBytes()) }
 		large := &note{Text: randomBytes(1 << 20)} // more than the free space inside the existing files
+		synctest.Wait()
 		fillDisk("a")
 		_, err := c.save("notes/1", large)
 		must(t, err)
+		// The health check reports the last write, and a small write of replication may still fit.
+		// So let replication settle, and then make a write that does not fit.
+		synctest.Wait()
+		body := fmt.Sprintf(`{"Text":"%x"}`, large.Text)
+		c.wantResponse("a", "PUT /databases/shop/docs?id=notes/0", body, http.StatusInternalServerError, "DiskFullException")
 		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusInternalServerError, "DiskFullException")
 		c.wantResponse("a", "GET /databases/shop"+firstAccountPath, "", http.StatusOK, "Balance")
 		<-time.After(time.Second)

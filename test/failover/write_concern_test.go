@@ -161,7 +161,7 @@ func routesWithoutSample() map[string]string {
 const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
-	/admin/restore/database /login /studio-session`
+	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session`
 
 // A new route that may write fails this test until it has a sample, or a reason to have none.
 func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {

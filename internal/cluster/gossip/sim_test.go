@@ -14,15 +14,15 @@ import (
 
 // sim simulates a cluster in virtual time. Its seed determines everything that happens.
 type sim struct {
-	t            *testing.T
-	rand         *rand.Rand
-	now          time.Time
-	events       eventQueue
-	lastEventSeq int
-	nodes        []*node
-	lossRate     float64
-	delayMax     time.Duration
-	sentBytesMax int // the most bytes that any node has sent in one round
+	t             *testing.T
+	rand          *rand.Rand
+	now           time.Time
+	events        eventQueue
+	lastEventSeq  int
+	nodes         []*node
+	lossRate      float64
+	delayMax      time.Duration
+	peakSentBytes int // the most bytes that any node has sent in one round
 }
 
 // node is a simulated node. The payload that it publishes consists of its label, which tests change
@@ -115,7 +115,7 @@ func (s *sim) runRound(n *node, incarnation int) {
 // way.
 func (s *sim) post(from *node, to uint64, data []byte) {
 	from.roundSentBytes += len(data)
-	s.sentBytesMax = max(s.sentBytesMax, from.roundSentBytes)
+	s.peakSentBytes = max(s.peakSentBytes, from.roundSentBytes)
 	for _, n := range s.nodes {
 		if n.id != to || s.rand.Float64() < s.lossRate {
 			continue
@@ -281,9 +281,9 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 		s.remove(12) // a node that is down
 		s.run(roundsMax * round)
 		s.roundsUntil(1, s.divergence)
-		t.Log("at most", s.sentBytesMax, "bytes sent in a round")
-		if s.sentBytesMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentBytesMax)
+		t.Log("at most", s.peakSentBytes, "bytes sent in a round")
+		if s.peakSentBytes > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.peakSentBytes)
 		}
 	})
 }
@@ -330,12 +330,12 @@ func TestTable_SpreadsLargePayloadsWithinBudget(t *testing.T) {
 				oldest = max(oldest, s.now.Sub(status.At))
 			}
 		}
-		t.Log("the oldest status is", oldest, "old; at most", s.sentBytesMax, "bytes sent in a round")
+		t.Log("the oldest status is", oldest, "old; at most", s.peakSentBytes, "bytes sent in a round")
 		if oldest > 40*round {
 			t.Errorf("the oldest status is %v old, want at most 40 rounds", oldest)
 		}
-		if s.sentBytesMax > gossip.RoundBytesMax {
-			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.sentBytesMax)
+		if s.peakSentBytes > gossip.RoundBytesMax {
+			t.Errorf("a node sent %d bytes in a round, want at most RoundBytesMax", s.peakSentBytes)
 		}
 	})
 }

@@ -63,7 +63,7 @@ func FuzzReadMessage(f *testing.F) {
 }
 
 // Reading and checking an arbitrary handshake request does not panic.
-func FuzzReadHello(f *testing.F) {
+func FuzzReadHandshake(f *testing.F) {
 	var b bytes.Buffer
 	_ = writeHandshake(&b, handshakeRequest{
 		VersionMin: 1, VersionMax: 1, Service: messagesService, From: Identity{ClusterID: "one", RaftID: 2}, Book: AddressBook{1: {"a:1"}},

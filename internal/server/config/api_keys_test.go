@@ -10,7 +10,7 @@ import (
 // Each case gives the expected result (the node's http address is open, it needs an API key, or the
 // settings are rejected), and then the settings.
 // loopbackHTTP and wildcardHTTP describe a secured node that also has an http address.
-func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
+func TestPlainHTTP_UnauthenticatedAccessRequiresOptIn(t *testing.T) {
 	const (
 		loopbackHTTP, wildcardHTTP = "--ServerUrl=https://0.0.0.0:1;http://127.0.0.1:2", "--ServerUrl=https://0.0.0.0:1;http://0.0.0.0:2"
 		allowKeys, unsecuredAccess = "--Security.ApiKeys.AllowHttp=true", "--Security.UnsecuredAccessAllowed="

@@ -105,7 +105,7 @@ func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 		t.Helper()
 		w := dialWorker(t, info, tlsConfig, opening)
 		got, err := io.ReadAll(w)
-		if err != nil || strings.Count(string(got), "\n") != 1 {
+		if err != nil || !json.Valid(got) {
 			t.Errorf("got %s, %v, want one message", got, err)
 		}
 		wantText(t, string(got), `{"Status":"AuthorizationFailed"`)

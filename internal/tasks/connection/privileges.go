@@ -18,8 +18,8 @@ type Privilege struct {
 	IsFolder bool   // whether the setting is the folder of a local target
 }
 
-// SystemRoots, given as the root certificate of an SQL connection string, selects the certificate
-// authorities of the operating system.
+// SystemRoots is the value of the root certificate in an SQL connection string that selects the
+// certificate authorities of the operating system.
 const SystemRoots = "system"
 
 // rootKeys are the fileKeys that accept SystemRoots.

@@ -44,7 +44,7 @@ type Settings struct {
 	TransformTimeMax time.Duration // for reading and transforming a batch; default 30 s
 	BackoffMax       time.Duration // default 900 s
 	FailedThreshold  float64       // share of failed documents above which a task pauses; default 0.9
-	// dead letters of one transform at which the task pauses; default is the constant
+	// The task pauses when one transform has this many dead letters. The default is the constant
 	// DeadLettersMax
 	DeadLettersMax int
 }

@@ -43,9 +43,15 @@ func sampleSegment(t testing.TB, packedBytes int) []byte {
 	tags := []byte("\x01a\x00\x02bc\x00\x03\x04\x02")
 	var segment []byte
 	for _, part := range []any{
-		[]uint32{19355, 9110}, []uint16{6, uint16(len(tags))}, []byte{1, 1, 1, 0},
-		[]float64{2, 3, 3, 2, 12}, []uint32{5, 0}, tags,
-		uint32(len(bits) - 8*packedBytes), []uint16{uint16(len(packed)), uint16(packedBytes)}, packed, stream[packedBytes:],
+		[]uint32{19355, 9110},
+		[]uint16{6, uint16(len(tags))},
+		[]byte{1, 1, 1, 0},
+		[]float64{2, 3, 3, 2, 12},
+		[]uint32{5, 0},
+		tags,
+		uint32(len(bits) - 8*packedBytes),
+		[]uint16{uint16(len(packed)), uint16(packedBytes)},
+		packed, stream[packedBytes:],
 	} {
 		var err error
 		if segment, err = binary.Append(segment, binary.LittleEndian, part); err != nil {

@@ -14,9 +14,10 @@ const (
 	// lists of IDs in a query, for which servers have a similar limit.
 	hitsMax = 10_000
 	// probedEntries is the number of entries per document that deleteByEntryID tries first. It is
-	// more than one because a rejected entry leaves a gap in the numbers.
+	// more than one because a rejected entry leaves a gap in the sequence numbers of a document's
+	// entry IDs.
 	probedEntries = 16
-	// reasonBytesMax limits the server's reason that an error quotes.
+	// reasonBytesMax limits how much of the server's error reason is quoted in an error.
 	reasonBytesMax = 500
 	// requestTimeout is longer than the minute that a server waits for a shard.
 	requestTimeout = 2 * time.Minute

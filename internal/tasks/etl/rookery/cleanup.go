@@ -92,7 +92,7 @@ func (d *destination) lookUp(ctx context.Context, ids []string, existing existin
 	found, err := jsondoc.Parse(text)
 	results, ok := found.Root().Field("Results")
 	if err != nil || !ok {
-		return errNoDatabaseServer
+		return errNotDatabaseServer
 	}
 	for _, id := range ids {
 		existing[fold(id)] = &existingDocument{}

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-var errNoDatabaseServer = errors.New("the response does not come from a database server")
+var errNotDatabaseServer = errors.New("the response does not come from a database server")
 
 // discover fetches the nodes of the database from the first address that responds. It tries the
 // URLs of the connection string, and then the nodes that it already knows.
@@ -50,7 +50,7 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 		return nil, err
 	}
 	if len(response.Nodes) == 0 {
-		return nil, errNoDatabaseServer
+		return nil, errNotDatabaseServer
 	}
 	for _, wantMembers := range []bool{true, false} {
 		for _, n := range response.Nodes {
@@ -103,7 +103,7 @@ func (d *destination) requestJSON(ctx context.Context, method, address string, b
 	defer cancel()
 	text, err := d.fetch(ctx, method, address, body)
 	if err == nil && result != nil && json.Unmarshal(text, result) != nil {
-		return errNoDatabaseServer
+		return errNotDatabaseServer
 	}
 	return err
 }

@@ -118,7 +118,7 @@ func readFirstChangeVector(response io.Reader) (string, error) {
 		ChangeVector string `json:"@change-vector"`
 	}
 	if err := decoder.Decode(&first); err != nil || first.ChangeVector == "" {
-		return "", errNoDatabaseServer
+		return "", errNotDatabaseServer
 	}
 	return first.ChangeVector, nil
 }

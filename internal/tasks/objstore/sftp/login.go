@@ -52,7 +52,7 @@ func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*connecti
 		case errors.Is(err, errUnknownHostKey), mismatch != nil && mismatch.What == "host key":
 			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
 		case mismatch != nil:
-			return nil, objstore.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
+			return nil, objstore.Invalidf("%s offers no supported algorithm for %s: update the SSH server", f.Location(), mismatch.What)
 		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error type for this
 			return nil, &objstore.RefusedError{
 				Location: f.Location(), Action: "sign in", Reason: "check UserName, and Password or PrivateKey",
@@ -69,7 +69,7 @@ func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*connecti
 func (f *Folder) hostKeyError(s *objstore.SFTPSettings, presentedKeys string) error {
 	switch {
 	case presentedKeys == "":
-		return objstore.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
+		return objstore.Invalidf("%s has no host key of a supported type: give it an Ed25519 key", f.Location())
 	case s.HostKeyFingerprint == "":
 		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that "+
 			"server, then set SftpSettings.HostKeyFingerprint to it",
@@ -84,11 +84,11 @@ func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error)
 		signer, err := ssh.ParsePrivateKey([]byte(s.PrivateKey))
 		if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted {
 			if signer, err = ssh.ParsePrivateKeyWithPassphrase([]byte(s.PrivateKey), []byte(s.PrivateKeyPassphrase)); err != nil {
-				return nil, objstore.Invalidf("SftpSettings.PrivateKey is encrypted, and PrivateKeyPassphrase does not open it")
+				return nil, objstore.Invalidf("SftpSettings.PrivateKey is encrypted, and PrivateKeyPassphrase does not decrypt it")
 			}
 		}
 		if err != nil {
-			return nil, objstore.Invalidf("SftpSettings.PrivateKey must be the text of a private key file, from -----BEGIN on and with its line breaks")
+			return nil, objstore.Invalidf("SftpSettings.PrivateKey must be the text of a private key file, including the -----BEGIN line and all line breaks")
 		}
 		methods = append(methods, ssh.PublicKeys(signer))
 	}

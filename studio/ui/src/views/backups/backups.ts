@@ -112,6 +112,7 @@ const WARNINGS: Record<string, { title: string; bad: boolean }> = {
   Gap: { title: "Some restore points are missing", bad: false },
   DrillFailed: { title: "The last restore drill failed", bad: true },
   VerifyFailed: { title: "Verification found a problem", bad: true },
+  NotLocked: { title: "Backup files are not locked", bad: false },
   NotRunning: { title: "A schedule is not running", bad: false },
 };
 

@@ -10,7 +10,7 @@ export interface IndexStats {
   // long time, and "Error" is an index that an error has stopped. Status says only whether indexing
   // is running, so an index in the state "Error" has the status "Paused".
   State: "Normal" | "Disabled" | "Idle" | "Error";
-  Status: "Running" | "Paused" | "Disabled";
+  Status: "Running" | "Paused" | "Disabled" | "Pending";
   LockMode: "Unlock" | "LockedIgnore" | "LockedError";
   Priority: "Low" | "Normal" | "High";
   IsStale: boolean;
