@@ -85,6 +85,15 @@ func TestRun_PatchesDocument(t *testing.T) {
 	wantPatched(`{"a":1}`, ``, `this.a = 9007199254740993n`, `{"a":9007199254740993}`)
 	wantPatched(`{"a":{"x":{"y":1.0,"z":2.0}},"b":{"k":1.0}}`, ``, `this.a.x.y = 3`, `{"a":{"x":{"y":3,"z":2.0}},"b":{"k":1.0}}`)
 
+	// Literals, results and other fields do not get the digits of a long number that is the same
+	// float64.
+	const almost100 = `{"a":99.99999999999999999999999999`
+	wantPatched(almost100+`,"n":99}`, ``, `if (this.a > 0) this.n++`, almost100+`,"n":100}`)
+	wantPatched(almost100+`,"n":100}`, ``, `if (this.a > 0) this.m = this.n`, almost100+`,"n":100,"m":100}`)
+	wantPatched(almost100+`}`, ``, `this.a = 100`, `{"a":100}`)
+	wantPatched(almost100+`}`, ``, `this.a = Math.round(this.a)`, `{"a":100}`)
+	wantPatched(`{"l":[0.50000000000000000001,1.0000000000000000000]}`, ``, `this.l.push(2)`, `{"l":[0.50000000000000000001,1.0000000000000000000,2]}`)
+
 	// Property order is preserved, even for numeric names.
 	wantPatched(`{"b":1,"2":"x","a":2,"1":"y"}`, ``, `this.c = 3; this[0] = 'n'`, `{"b":1,"2":"x","a":2,"1":"y","0":"n","c":3}`)
 	wantPatched(`{"b":1,"a":2}`, ``, `let s = ''; for (const k in this) s += k; this.keys = s + Object.keys(this).join()`, `{"b":1,"a":2,"keys":"bab,a"}`)

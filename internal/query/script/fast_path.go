@@ -260,6 +260,9 @@ func (s *fastStatement) newValue(buf []byte, old jsondoc.Value, exists bool, ope
 		if raw := operand.Raw(); len(raw) > fastDigitsMax {
 			return raw, true
 		}
+		if equalsNumber(old, f) && len(old.Raw()) > fastDigitsMax {
+			return nil, false // The two may differ in digits that a float64 lacks; see printer.number.
+		}
 		return formatNumber(buf, f, old, exists), true
 	}
 	a, ok := shortNumber(old)

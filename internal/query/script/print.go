@@ -51,7 +51,7 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 		}
 		p.out = append(p.out, text...)
 	case lib.EJS_TAG_INT:
-		p.number(float64(intOf(v)), origin, hasOrigin)
+		p.number(float64(intOf(v)), origin, hasOrigin, false)
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
 		// A float that was read from a document may carry its position in run.numbers; see
@@ -63,7 +63,7 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 				return true, nil
 			}
 		}
-		p.number(f, origin, hasOrigin)
+		p.number(f, origin, hasOrigin, !tracksNumberSources)
 	case lib.EJS_TAG_STRING, lib.EJS_TAG_STRING_ROPE:
 		return true, p.string(v)
 	case lib.EJS_TAG_BIG_INT, lib.EJS_TAG_SHORT_BIG_INT:
@@ -97,16 +97,23 @@ func equalsNumber(v jsondoc.Value, f float64) bool {
 
 // number appends f. It uses the text of origin if that has the same value, or else the text in
 // run.exactText, and formats f only if there is neither.
-func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin bool) {
+//
+// A short number such as 100 must not get the digits of 99.99999999999999999999, although both are
+// the same float64. The exception is a value that may be a copy of the long number.
+func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin, mayBeCopy bool) {
+	longText := p.rn.exactText[f]
 	if hasOrigin && equalsNumber(origin, f) {
-		p.out = origin.AppendJSON(p.out)
-		return
+		if _, isInteger := origin.Int64(); isInteger || len(origin.Raw()) <= exactDigitsMax {
+			p.out = origin.AppendJSON(p.out)
+			return
+		}
+		longText = string(origin.Raw())
 	}
-	if raw := p.rn.exactText[f]; raw != "" {
-		p.out = append(p.out, raw...)
-		return
-	}
+	start := len(p.out)
 	p.out = appendNumber(p.out, f)
+	if longText != "" && (mayBeCopy || len(p.out)-start > exactDigitsMax) {
+		p.out = append(p.out[:start], longText...)
+	}
 }
 
 // bigIntDigitsMax limits the digits of a BigInt that is printed as a number. Much longer numbers

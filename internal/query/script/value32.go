@@ -43,6 +43,9 @@ func jsFloat(f float64) lib.TJSValue {
 	return lib.TJSValue(boxFloat(math.Float64bits(f)))
 }
 
+// tracksNumberSources is true if sourceOf recognizes every copy of a long number.
+const tracksNumberSources = false
+
 // jsFloatWithSource is the same as jsFloat, because a 32-bit value has no room for the number's
 // index in run.numbers, which the version in value64.go stores. sourceOf therefore always returns 0.
 func jsFloatWithSource(f float64, _ uint32) lib.TJSValue { return jsFloat(f) }

@@ -35,6 +35,9 @@ func jsBool(b bool) lib.TJSValue {
 
 func jsFloat(f float64) lib.TJSValue { return makeValue(lib.EJS_TAG_FLOAT64, math.Float64bits(f)) }
 
+// tracksNumberSources is true if sourceOf recognizes every copy of a long number.
+const tracksNumberSources = true
+
 // jsFloatWithSource is like jsFloat, but stores n, the number's index in run.numbers counted from
 // 1, in the upper half of the tag. The engine examines only the lower half of a tag and copies
 // values whole, so n survives copies, while computed values get a new tag without it.
