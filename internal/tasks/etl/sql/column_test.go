@@ -34,6 +34,9 @@ func TestColumn_FormatsValuesForItsType(t *testing.T) {
 	check(seconds, `"2024-12-31T23:59:59.9999999Z"`, "2024-12-31T23:59:59")
 	check(millis, `"2024-12-31T23:00:00.1239-02:00"`, "2025-01-01T01:00:00.123")
 	check(millis, `"9999-12-31T23:00:00-02:00"`, "refused")
+	for _, text := range []string{"2024-02-29T23:30:00-0500", "2024-02-29T23:30-05:00", "2024-02-29 23:30:00 -05", "2024-03-01 04:30:00.9999999"} {
+		check(seconds, `"`+text+`"`, "2024-03-01T04:30:00")
+	}
 	check(millis, `"10:11:12"`, "refused")
 	check(integer, `"5.5"`, "refused")
 	check(sql.Column{Kind: sql.ZonedTimestamp}, `"9999-12-31T23:59:59.9999999+01:00"`, "9999-12-31T23:59:59+01:00")

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -27,12 +28,33 @@ func (c Column) appendDuration(dst []byte, text string) []byte {
 	return c.appendTruncated(dst, match[4])
 }
 
-// appendDate converts a date that timestamp.Parse accepts to a form that all servers parse. The
+// isoDate matches the forms of ISO 8601 and SQL. Its groups are the date, the hours and minutes,
+// the seconds, the zone up to its hours, and the minutes of the zone.
+var isoDate = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?([Zz]|[-+]\d\d|$):?(\d\d)?$`)
+
+// normalizeDate rewrites a date that isoDate matches in the form of RFC 3339.
+func normalizeDate(text string) string {
+	match := isoDate.FindStringSubmatch(text)
+	if match == nil {
+		return text
+	}
+	zone := strings.ToUpper(match[4])
+	if len(zone) > 1 || match[5] != "" {
+		zone += ":" + cmp.Or(match[5], "00")
+	}
+	return match[1] + "T" + match[2] + cmp.Or(match[3], ":00") + zone
+}
+
+// appendDate converts an ISO 8601 date to a form that all servers parse. The
 // servers would otherwise drop the zone offset of a time, or reject it. A Date column gets the date
 // as it is written, a ZonedTimestamp column the time with its offset, and a Timestamp column the
 // time in UTC. Other strings are passed through for the server to validate.
 func (c Column) appendDate(dst []byte, text string) ([]byte, error) {
 	at, err := timestamp.Parse(text)
+	if err != nil {
+		text = normalizeDate(text)
+		at, err = timestamp.Parse(text)
+	}
 	switch {
 	case err != nil && timeSpan.MatchString(text): // MySQL would read 10:11:12 as 2010-11-12.
 		return nil, fmt.Errorf("column %q takes dates, not the time %s", c.Name, text)
