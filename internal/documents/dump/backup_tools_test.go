@@ -58,3 +58,52 @@ func TestBackupTools_SimilarDocumentsAreKept(t *testing.T) {
 	}
 	wantDocs(t, couchBackupHeader, options{Origin: dump.PlainJSON}, dump.PlainJSON, couchBackupHeader)
 }
+
+func TestReport_ListsOnlyLostDataAsLeftOut(t *testing.T) {
+	check := func(file string, opts options, want ...string) {
+		t.Helper()
+		result := readAndCheckResume(t, file, opts)
+		got := result.report.LeftOut
+		if result.err != nil || len(got) != len(want) {
+			t.Errorf("%.60q: LeftOut = %q, error %v; want %q", file, got, result.err, want)
+		}
+		for _, text := range want {
+			if !strings.Contains(strings.Join(got, "\n"), text) {
+				t.Errorf("%.60q: LeftOut = %q, want %q in it", file, got, text)
+			}
+		}
+	}
+	check(pouchDump, autoDetect)
+	check(couchBackupHeader, autoDetect)
+	check(couchBackup, autoDetect, "losing revisions")
+	check(`{"$$indexRemoved":"n"}`, autoDetect)
+	check(`{"$$indexCreated":{"fieldName":"n"}}`, autoDetect, "NeDB indexes")
+	check(`{"indexes":[{"v":2,"key":{"_id":1},"name":"_id_"}]}`, autoDetect)
+	check(`{"indexes":[],"collectionName":"v","options":{"viewOn":"c"}}`, autoDetect, "views")
+	check(`{"Items":[{"a":{"S":"x"}}],"Count":1,"ScannedCount":1,"NextToken":"t"}`, autoDetect, "end of the table")
+
+	oplogEntry := func(op string) string {
+		return "\x24\x00\x00\x00\x02op\x00\x02\x00\x00\x00" + op + "\x00\x02ns\x00\x01\x00\x00\x00\x00\x11ts\x0012345678\x00"
+	}
+	check(oplogEntry("n"), autoDetect)
+	check(oplogEntry("n")+oplogEntry("i"), autoDetect, "oplog entries skipped: 1")
+
+	book := readFixture(t, "shop.xlsx")
+	check(book, autoDetect, "other sheets", "#N/A", "header", "totals")
+	check(book, options{Sheet: "Products", Null: "#N/A"}, "header", "totals")
+	check(book, options{Sheet: "Staff"})
+}
+
+// elasticdump 6 wrote these lines from OpenSearch 3.
+func TestElasticdump_MetadataIsNotADocument(t *testing.T) {
+	for _, line := range []string{
+		`{"birds":{"mappings":{"properties":{"n":{"type":"long"}}}},"empty":{"mappings":{}}}`,
+		`"{\"birds\":{\"aliases\":{\"b\":{}}}}"`,
+		`"{\"birds\":{\"order\":0,\"index_patterns\":[\"b*\"],\"settings\":{},\"mappings\":{},\"aliases\":{}}}"`,
+	} {
+		wantReported(t, wantDocs(t, line+"\n", autoDetect, dump.Elasticsearch), `skipped: 1 ("birds")`)
+	}
+	for _, doc := range []string{`{"keys":{"mappings":{"a":"b"}}}`, `{"app":{"settings":{}}}`, `{"a":{"mappings":{}},"b":1}`} {
+		wantDocs(t, doc, autoDetect, dump.PlainJSON, doc)
+	}
+}

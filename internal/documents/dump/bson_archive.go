@@ -135,7 +135,7 @@ func (d *archiveDecoder) next() (_ Kind, _ Position, err error) {
 			return Documents, d.text.position(0), nil
 		default:
 			if d.current.DB == "" {
-				d.log.Count(oplogFinding)
+				d.logOplogEntry()
 			}
 			_, err = d.consume(false)
 		}

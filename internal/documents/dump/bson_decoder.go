@@ -116,6 +116,20 @@ var oplogFinding = foreign.Finding{
 	Remedy: "to include the writes that were made during the dump, stop all writers and dump again",
 }
 
+// logOplogEntry logs that the next document, an oplog entry, is skipped. An idle server writes
+// no-op entries, which are not omissions.
+func (d *bsonDecoder) logOplogEntry() {
+	doc, err := d.peekDocument()
+	if err != nil {
+		return // The caller gets the same error from consume.
+	}
+	if entry, _ := bsonToJSON(doc); string(member(entry, "op")) == `"n"` {
+		d.log.Count(foreign.Finding{What: "no-op oplog entries skipped"})
+		return
+	}
+	d.log.Omit(oplogFinding, "")
+}
+
 // skipOplog consumes the whole file if it is the log of writes that mongodump --oplog adds.
 func (d *bsonDecoder) skipOplog() error {
 	doc, _ := d.peekDocument() // If the first document is invalid, consume reports that later.
@@ -123,10 +137,10 @@ func (d *bsonDecoder) skipOplog() error {
 	isOplog := member(first, "_id") == nil && member(first, "op") != nil && member(first, "ns") != nil &&
 		member(member(first, "ts"), "$timestamp") != nil
 	for isOplog && !d.atEOF() {
+		d.logOplogEntry()
 		if _, err := d.consume(false); err != nil {
 			return err
 		}
-		d.log.Count(oplogFinding)
 	}
 	return nil
 }

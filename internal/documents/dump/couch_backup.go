@@ -132,7 +132,7 @@ func (d *couchBackupDecoder) consume(bool) ([]byte, error) {
 // highest hash. A winner that comes after a loser replaces it in the database.
 func (d *couchBackupDecoder) recordRevision(id, rev string) {
 	if id == d.lastID && rev != d.winningRev {
-		d.log.CountWithExample(foreign.Finding{
+		d.log.Omit(foreign.Finding{
 			What:   "losing revisions of conflicted documents skipped",
 			Remedy: "to keep their content, resolve the conflicts in CouchDB first",
 		}, strings.Trim(id, `"`))

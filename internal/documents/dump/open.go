@@ -47,6 +47,9 @@ type ReadOptions struct {
 	Path string
 	// Sheet names the sheet of a workbook. If it is empty, the first visible one with data is read.
 	Sheet string
+	// BeforeWorkbook, if set, is called before Open loads a workbook into memory. It may block until
+	// that memory is available. If it returns an error, Open fails with it.
+	BeforeWorkbook func() error
 	// Keys lists the properties whose values form the ID, such as DynamoDB's partition key and sort
 	// key. If it is empty, the default for Origin applies.
 	Keys []string
@@ -153,7 +156,11 @@ func (r *Reader) initDecoder() error {
 	if r.isRaven3Dump() {
 		return r.initRaven3Decoder()
 	}
-	r.unwrap()
+	if r.format == AnyFormat && r.isQuotedElasticMetadata() {
+		r.format = Lines
+	} else {
+		r.unwrap()
+	}
 	if r.format == AnyFormat {
 		var err error
 		if r.format, err = sniff(r.text); err != nil {

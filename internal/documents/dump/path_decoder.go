@@ -187,7 +187,7 @@ func (d *pathDecoder) recordSkipped(name string) {
 // a DynamoDB scan stopped before the end of the table.
 func (d *pathDecoder) end() error {
 	if slices.Contains(d.skipped, "LastEvaluatedKey") || slices.Contains(d.skipped, "NextToken") {
-		d.log.Add(foreign.Finding{
+		d.log.AddOmission(foreign.Finding{
 			What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate",
 		})
 	}

@@ -48,6 +48,12 @@ func (r *Reader) backupToolDecoder(head []byte) decoder {
 		r.format, r.report.Origin = Array, CouchDB
 		return &couchBackupDecoder{text: r.text, itemBytesMax: r.opts.ItemBytesMax, log: &r.log}
 	}
+	if definitions, ok := r.elasticMetadata(first, rest); ok {
+		r.report.Origin = Elasticsearch
+		foreign.LogElasticMetadata(&r.log, definitions)
+		r.text.advance(len(first))
+		return &lines
+	}
 	sample := sampleObjects(head)
 	switch {
 	case allows(Elasticsearch) && r.format == Lines && foreign.IsBulk(sample):
@@ -62,6 +68,27 @@ func (r *Reader) backupToolDecoder(head []byte) decoder {
 		return &lines
 	}
 	return nil
+}
+
+// elasticMetadata returns the definitions in a metadata file of elasticdump, given the file's first
+// value and the text after it.
+func (r *Reader) elasticMetadata(first, rest []byte) (jsondoc.Value, bool) {
+	if r.opts.Origin != AnyOrigin && r.opts.Origin != Elasticsearch || len(bytes.TrimSpace(rest)) > 0 {
+		return jsondoc.Value{}, false
+	}
+	return foreign.ParseElasticMetadata(first)
+}
+
+// isQuotedElasticMetadata reports whether the file is metadata of elasticdump in a JSON string,
+// which sniff takes for CSV.
+func (r *Reader) isQuotedElasticMetadata() bool {
+	const prefix = `"{\"`
+	if !hasPrefix(r.text.lookAhead(len(prefix)), []byte(prefix)) {
+		return false
+	}
+	first, rest, _ := cutValue(peekHead(r.text))
+	_, ok := r.elasticMetadata(first, rest)
+	return ok
 }
 
 // chooseJSONDecoder returns the decoder for a JSON file of r.format, or for the list of documents

@@ -27,6 +27,8 @@ type sheetReader struct {
 	rows     *xlsx.Rows
 	log      *foreign.Log
 	pending  bytes.Buffer
+
+	nullMarker string // an error cell with this text is not an omission
 }
 
 // initWorkbook loads the workbook, and replaces r.text with the rendering of one sheet.
@@ -38,6 +40,11 @@ func (r *Reader) initWorkbook() error {
 	if otherFormatErr != nil && !hasPrefix(r.text.buffered(), zipMagic) {
 		return otherFormatErr
 	}
+	if r.opts.BeforeWorkbook != nil {
+		if err := r.opts.BeforeWorkbook(); err != nil {
+			return err
+		}
+	}
 	book, err := xlsx.Open(r.text)
 	switch {
 	case r.text.readError() != nil:
@@ -47,7 +54,7 @@ func (r *Reader) initWorkbook() error {
 	case err != nil:
 		return &FormatError{Msg: "the ZIP archive cannot be read as an Excel workbook: " + err.Error(), Hint: hintSaveAsCSV}
 	}
-	r.sheet = &sheetReader{log: &r.log}
+	r.sheet = &sheetReader{log: &r.log, nullMarker: r.opts.Null}
 	if err := r.sheet.selectSheet(book, r.opts.Sheet); err != nil {
 		return err
 	}
@@ -71,7 +78,7 @@ func (s *sheetReader) selectSheet(book *xlsx.Workbook, name string) error {
 	for i, sheet := range book.Sheets {
 		s.allNames = append(s.allNames, sheet.Name)
 		if name == "" && i != selected {
-			s.log.CountWithExample(otherSheetsFinding, sheet.Name)
+			s.log.Omit(otherSheetsFinding, sheet.Name)
 		}
 	}
 	if name != "" {
@@ -139,9 +146,11 @@ func (s *sheetReader) renderRow() {
 		}
 		switch c.Type {
 		case xlsx.Uncalculated:
-			s.log.CountWithExample(uncalculatedFinding, s.rows.Reference(i))
+			s.log.Omit(uncalculatedFinding, s.rows.Reference(i))
 		case xlsx.Error:
-			s.log.CountWithExample(errorCellsFinding, s.rows.Reference(i))
+			if c.Value != s.nullMarker {
+				s.log.Omit(errorCellsFinding, s.rows.Reference(i))
+			}
 			fallthrough
 		case xlsx.Text:
 			s.pending.WriteString(`"` + sheetEscaper.Replace(c.Value) + `"`)

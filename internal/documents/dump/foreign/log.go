@@ -44,7 +44,7 @@ func (l *Log) Omit(f Finding, name string) {
 	l.entry(f).isOmission = true
 }
 
-// Omissions returns the messages of the findings that were passed to Omit.
+// Omissions returns the messages of the findings that were passed to Omit or AddOmission.
 func (l *Log) Omissions() (messages []string) {
 	for _, e := range l.entries {
 		if e.isOmission {
@@ -56,6 +56,9 @@ func (l *Log) Omissions() (messages []string) {
 
 // Add adds a finding that has no count. Repeated calls add it only once.
 func (l *Log) Add(f Finding) { l.entry(f) }
+
+// AddOmission is like Add, for an omission.
+func (l *Log) AddOmission(f Finding) { l.entry(f).isOmission = true }
 
 func (l *Log) entry(f Finding) *logEntry {
 	for i := range l.entries {

@@ -6,6 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
+const skippedIndexRemedy = "queries create their own indexes, but unique and TTL indexes need a replacement"
+
 // IsMongoMetadata reports whether v is the content of a file that mongodump writes beside the BSON
 // files: a collection's NAME.metadata.json, or prelude.json.
 func IsMongoMetadata(v jsondoc.Value) bool {
@@ -40,20 +42,20 @@ func LogMongoMetadata(log *Log, collection string, metadata jsondoc.Value) bool 
 		LogMongoSystemCollection(log, collection)
 		return false
 	case hasField(options, "timeseries"):
-		log.CountWithExample(Finding{What: "time series collections skipped", Remedy: "export them with mongoexport"}, collection)
+		log.Omit(Finding{What: "time series collections skipped", Remedy: "export them with mongoexport"}, collection)
 		return false
 	case hasField(options, "viewOn"):
-		log.CountWithExample(Finding{What: "views skipped", Remedy: "write them as queries or indexes"}, collection)
+		log.Omit(Finding{What: "views skipped", Remedy: "write them as queries or indexes"}, collection)
 		return false
 	case hasField(options, "validator"):
-		log.CountWithExample(Finding{What: "validators skipped", Remedy: "define a schema for the collection"}, collection)
+		log.Omit(Finding{What: "validators skipped", Remedy: "define a schema for the collection"}, collection)
 	}
 	indexes, _ := metadata.Field("indexes")
 	for index := range indexes.Items() {
 		if name := stringField(index, "name"); name != "_id_" {
-			log.CountWithExample(Finding{
+			log.Omit(Finding{
 				What:   "MongoDB indexes skipped",
-				Remedy: "queries create their own indexes, but unique and TTL indexes need a replacement",
+				Remedy: skippedIndexRemedy,
 			}, collection+"."+name)
 		}
 	}
@@ -64,6 +66,6 @@ func LogMongoMetadata(log *Log, collection string, metadata jsondoc.Value) bool 
 // only the server's version.
 func LogMongoSystemCollection(log *Log, collection string) {
 	if collection != "system.version" {
-		log.CountWithExample(Finding{What: "system collections skipped", Remedy: "export any that you need with mongoexport"}, collection)
+		log.Omit(Finding{What: "system collections skipped", Remedy: "export any that you need with mongoexport"}, collection)
 	}
 }

@@ -7,8 +7,12 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // is a log, in which the deleted document came earlier.
 func SkipNeDBRecord(log *Log, v jsondoc.Value) (bool, error) {
 	switch {
-	case v.Len() == 1 && (hasKind(v, "$$indexCreated", jsondoc.Object) || hasKind(v, "$$indexRemoved", jsondoc.String)):
-		log.Count(Finding{What: "index records of NeDB skipped"})
+	case v.Len() == 1 && hasKind(v, "$$indexCreated", jsondoc.Object):
+		index, _ := v.Field("$$indexCreated")
+		log.Omit(Finding{What: "NeDB indexes skipped", Remedy: skippedIndexRemedy}, stringField(index, "fieldName"))
+		return true, nil
+	case v.Len() == 1 && hasKind(v, "$$indexRemoved", jsondoc.String):
+		log.Count(Finding{What: "records of removed NeDB indexes skipped"})
 		return true, nil
 	case v.Len() == 2 && hasField(v, "$$deleted") && hasField(v, "_id"):
 		return false, invalidf("NeDB has deleted the earlier document %s (load the file with NeDB once, which removes deleted documents)",
