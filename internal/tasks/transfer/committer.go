@@ -65,7 +65,7 @@ func (c *committer) close() error {
 
 func (c *committer) currentReport(message string) Report {
 	r := c.tally.report(message)
-	r.Mark, r.FileBytes, r.TextBytes, r.TotalBytes = c.mark.String(), c.progress.FileBytes, c.progress.TextBytes, c.progress.TotalBytes
+	r.Mark, r.FileBytes, r.TextBytes, r.TotalBytes = c.marker(), c.progress.FileBytes, c.progress.TextBytes, c.progress.TotalBytes
 	r.DryRun, r.FileReport, r.Outcomes = c.importer.options.DryRun, c.file.FileReport, c.outcomes.Outcomes
 	r.Notes = slices.Concat(c.file.notes, r.Notes)
 	if c.importer.restore == nil { // A restore excludes items that it gets from other files.

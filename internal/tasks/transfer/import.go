@@ -19,6 +19,8 @@ type ImportOptions struct {
 	// ResumeFrom is the marker at which an earlier import of the same file stopped. The zero value
 	// starts at the beginning.
 	ResumeFrom dump.Mark
+	// ResumeCompleteness is the suffix of that marker.
+	ResumeCompleteness Completeness
 	// ProblemsMax is the number of invalid items that are tolerated; the import stops at the next
 	// one. SkipCorruptedData removes the limit.
 	ProblemsMax int64
@@ -33,7 +35,15 @@ type ImportOptions struct {
 	DryRun bool
 	Limit  int64 // number of items that a dry run reads; 0 means all
 
-	Subscriptions Subscriptions // if nil, the file's subscriptions are skipped
+	Subscriptions Subscriptions  // if nil, the file's subscriptions are skipped
+	Workbooks     *WorkbookQueue // if nil, a workbook is loaded without waiting
+
+	// CheckSetting returns an error if a database setting is invalid or would have no effect. If it
+	// is nil, the file's settings are skipped.
+	CheckSetting func(key, value string) error
+	// ByOperator allows the file to configure conflict resolution, which the administrator of a
+	// database may not do.
+	ByOperator bool
 
 	// The fields below apply to plain files, which contain only documents.
 
@@ -79,6 +89,11 @@ func importFile(
 	}
 	o.Read.NoIDs = o.IDProperty != ""
 	o.Read.Discarded = ^imp.filter.Kinds
+	if o.Workbooks != nil {
+		acquire, release := o.Workbooks.newLock(ctx)
+		defer release()
+		o.Read.BeforeWorkbook = acquire
+	}
 	if imp.file, err = dump.Open(file, o.Read); err != nil {
 		return Report{}, orCanceled(ctx, err)
 	}

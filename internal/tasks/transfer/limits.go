@@ -50,3 +50,7 @@ const (
 	// an import.
 	recordBytesMax = 16 << 20
 )
+
+// settingsBytesMax limits the settings in a database record, because each unknown one is compared
+// with all known ones. It fits about a thousand settings.
+const settingsBytesMax = 64 << 10

@@ -63,6 +63,9 @@ func (l *messageLog) addAll(other *messageLog) {
 func (c *committer) leftOut() []string {
 	t := &c.tally
 	list := slices.Concat(c.file.leftOut, t.omissions)
+	if earlier := c.importer.options.earlierOmission(); earlier != "" {
+		list = append(list, earlier)
+	}
 	if more := t.omissionCount - len(t.omissions); more > 0 {
 		list = append(list, fmt.Sprintf("further omissions that are not listed: %d", more))
 	}

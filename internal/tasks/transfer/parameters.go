@@ -46,7 +46,7 @@ func (o *ImportOptions) SetParameters(values func(name string) []string) (err er
 		}
 	}
 	if marks := values("resume"); len(marks) > 0 && marks[0] != "" {
-		if o.ResumeFrom, err = dump.ParseMark(marks[0]); err != nil {
+		if o.ResumeFrom, o.ResumeCompleteness, err = ParseMarker(marks[0]); err != nil {
 			return err
 		}
 	}

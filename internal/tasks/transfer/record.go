@@ -41,6 +41,10 @@ func (imp *importer) importRecordPart(ctx context.Context, name string, value js
 		return imp.importOngoing(ctx, kind, value, log)
 	}
 	switch {
+	case name == "Settings" && slices.Contains(selected, name) && imp.options.CheckSetting != nil:
+		return imp.importSettings(ctx, value, log)
+	case name == conflictSolverPart && slices.Contains(selected, name):
+		return imp.importConflictSolver(ctx, value)
 	case !slices.Contains(recordParts, name) || !slices.Contains(selected, name):
 		imp.noteSkippedPart(name, value, log)
 		return nil
@@ -102,7 +106,7 @@ func (imp *importer) noteSkippedPart(name string, value jsondoc.Value, log *mess
 	case name == "UnusedDatabaseIds" || name == "IndexesHistory":
 		log.note(skippedPartFormat, name, "it describes the past of the source database")
 	case name == "Settings":
-		log.omit(skippedPartFormat, name, "an import changes no settings; set those that you need: "+listNames(value))
+		log.omit(skippedPartFormat, name, "a restore takes no settings from a dump; set those that you need: "+listNames(value))
 	case strings.HasSuffix(name, "ConnectionStrings"):
 		log.omit(skippedPartFormat, name, "an import copies no credentials; create those that you need: "+listNames(value))
 	default:

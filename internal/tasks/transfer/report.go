@@ -17,7 +17,7 @@ type Report struct {
 	Message string
 	Items   map[string]Counts // by item type, with the names that clients use, such as "Documents"
 	// Mark is the marker up to which an import has written everything; ImportOptions.ResumeFrom
-	// continues from it. It is empty for an export.
+	// continues from it (see ParseMarker). It is empty for an export.
 	Mark string `json:",omitempty"`
 	// Problems lists the errors of individual items, up to ReportEntriesMax.
 	Problems     []Problem

@@ -40,6 +40,7 @@ type restoreState struct {
 func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
 	importOpts := ImportOptions{Options: allItems(), Read: dump.ReadOptions{Format: dump.Dump}, Subscriptions: o.Subscriptions}
 	importOpts.SkipRevisionCreation = true
+	importOpts.ByOperator = true // Only operators can restore a database.
 	if o.Cluster == nil {
 		importOpts.OperateOnTypes &^= dump.KindsOf(dump.DatabaseRecord, dump.Identities, dump.CompareExchange, dump.Indexes, dump.Subscriptions)
 	}

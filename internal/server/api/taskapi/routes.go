@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
 // handler holds the dependencies of this package's routes.
@@ -23,6 +24,7 @@ type handler struct {
 	ongoing       *ongoing.Service
 	subscriptions *subscriptions.Service
 	executor      *executor.Executor
+	workbooks     *transfer.WorkbookQueue
 	now           func() time.Time
 }
 
@@ -36,6 +38,7 @@ func Routes(env *web.Env) []web.Route {
 		ongoing:       env.Ongoing,
 		subscriptions: env.Subscriptions,
 		executor:      env.Executor,
+		workbooks:     transfer.NewWorkbookQueue(),
 		now:           env.Now,
 	}
 	return slices.Concat(

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
@@ -219,8 +220,22 @@ func (h *handler) importOptions(r *web.Request, text []byte) (opts transfer.Impo
 	if opts.Options, err = transferOptions(r, text); err != nil {
 		return opts, err
 	}
+	opts.Workbooks = h.workbooks
+	opts.CheckSetting = h.checkImportedSetting
+	opts.ByOperator = r.Caller.May(access.Operate, "")
 	err = opts.SetParameters(r.Params.All)
 	return opts, err
+}
+
+// checkImportedSetting returns an error if a database setting is invalid or would have no effect.
+// Changing settings needs the same permission as an import.
+func (h *handler) checkImportedSetting(key, value string) error {
+	setting := map[string]string{key: value}
+	if warnings := config.IgnoredSettingWarnings(setting); len(warnings) > 0 {
+		return errors.New(warnings[0])
+	}
+	_, err := h.server.Config().ForDatabase(setting)
+	return err
 }
 
 // transferOptions parses the options of an export or import. URL parameters override the

@@ -118,3 +118,57 @@ func TestImport_ReportsOmissions(t *testing.T) {
 	n.Want(http.StatusOK, "POST", strictImportPath+"&collections=Birds", raven(`"Indexes":[]`)).
 		WantField(t, "Documents skipped because their collection is not selected: 1", "Notes", 0)
 }
+
+func TestImport_StrictResumeKeepsOmissions(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	// The import stops after head, and a second time without progress, before it gets the tail.
+	check := func(firstPath, head, tail, want string) {
+		t.Helper()
+		mark := n.Want(http.StatusBadRequest, "POST", firstPath, head+"{oops}").Get(t, "Import", "Mark")
+		mark = n.Want(http.StatusBadRequest, "POST", fmt.Sprint(strictImportPath, "&resume=", mark), head+"{oops}").Get(t, "Import", "Mark")
+		path := fmt.Sprint(strictImportPath, "&resume=", mark)
+		if want == "" {
+			n.Want(http.StatusOK, "POST", path, head+tail)
+			return
+		}
+		n.Want(http.StatusBadRequest, "POST", path, head+tail).WantError(t, "BadRequestException", want)
+	}
+	check(strictImportPath, "{}\n", "{}", "")
+	check(strictImportPath+"&maxErrors=1", "{}\n{oops}\n{}\n", "{}", "earlier summary")
+	check(strictImportPath, `{"$$indexCreated":{}}`+"\n{}\n", "{}", "earlier summary")
+	check(strictImportPath, `{"BuildVersion":54,"Indexes":[{"IndexDefinition":{"Name":"I"}}],"Docs":[`, "]}", "earlier summary")
+	check("/databases/db1/smuggler/import", "{}\n", "{}", "is incomplete")
+}
+
+func TestImport_AppliesSettingsAndConflictResolution(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings",
+		`{"Storage.SlowIoInMs":"777","patching.maxstepsforscript":"1111"}`)
+	const path = "/databases/db1/smuggler/import"
+	const file = `{"BuildVersion":54,"DatabaseRecord":{"Settings":[{"Patching.MaxStepsForScript":"2222"},` +
+		`{"Storage.SlowIoInMs":"soon"},{"DataDir":"elsewhere"}],` +
+		`"ConflictSolverConfig":{"ResolveToLatest":false,"ResolveByCollection":{"Birds":{"Script":"return docs[0]"}}}}}`
+	wantInRecord := func(want bool, texts ...string) {
+		t.Helper()
+		record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body
+		for _, text := range texts {
+			if got := strings.Contains(record, text); got != want {
+				t.Errorf("record %s contains %s = %t, want %t", record, text, got, want)
+			}
+		}
+	}
+	admin := apitest.WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"Admin"`))
+	leftOut := fmt.Sprint(n.DoTLS(n.Handler, admin, "POST", path, file).Get(t, "LeftOut"))
+	for _, want := range []string{"SlowIoInMs", "DataDir", "Operator"} {
+		if !strings.Contains(leftOut, want) {
+			t.Errorf("LeftOut = %s, want %s in it", leftOut, want)
+		}
+	}
+	n.Want(http.StatusOK, "POST", path, strings.Replace(file, "docs[0]", "docs[", 1))
+	wantInRecord(true, `"777"`, `"2222"`)
+	wantInRecord(false, `"1111"`, "elsewhere", "Birds")
+	n.Want(http.StatusOK, "POST", path, file)
+	wantInRecord(true, "return docs[0]", `"ResolveToLatest":false`)
+}
