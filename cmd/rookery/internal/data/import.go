@@ -151,10 +151,6 @@ type importFile struct {
 // Without --source, a stream gets a random source, because the next stream of that name may have
 // different content.
 func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
-	names, err := f.expandDirectories(names)
-	if err != nil {
-		return nil, err
-	}
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
 	}

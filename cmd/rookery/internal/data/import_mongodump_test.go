@@ -21,7 +21,11 @@ func TestImport_ExpandsMongodumpDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	flags := importFlags{stringParams: map[string]*string{"collection": new(string)}}
-	files, err := flags.resolveFiles([]string{filepath.Join(dir, "one")})
+	names, _, err := flags.expandDirectories([]string{filepath.Join(dir, "one")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := flags.resolveFiles(names)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +40,7 @@ func TestImport_ExpandsMongodumpDirectory(t *testing.T) {
 	if diff := cmp.Diff(got, []string{"a+b%2Bc.bson.gz:a b+c", "users.bson:users", "users.metadata.json:"}); diff != "" {
 		t.Errorf("files and collections (-got +want):\n%s", diff)
 	}
-	if _, err := flags.resolveFiles([]string{filepath.Join(dir, "two")}); err == nil || !strings.Contains(err.Error(), "several databases") {
+	if _, _, err := flags.expandDirectories([]string{filepath.Join(dir, "two")}); err == nil || !strings.Contains(err.Error(), "several databases") {
 		t.Errorf("two databases: got %v, want a refusal", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
 // printResumeHint prints how far an interrupted import of file got, and the command that resumes it
@@ -22,9 +22,12 @@ import (
 func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, lastReport *importReport, final bool) {
 	// The marker is the position in the file up to which everything is written. An empty or invalid
 	// marker parses as the zero Mark, and the import then starts over.
-	mark, _ := dump.ParseMark(cmp.Or(lastReport.Mark, file.resume))
-	if file.resume = ""; mark.Items > 0 {
-		file.resume = mark.String()
+	mark, completeness, _ := transfer.ParseMarker(cmp.Or(lastReport.Mark, file.resume))
+	if r.incomplete {
+		completeness = transfer.Incomplete
+	}
+	if file.resume = ""; mark.Items > 0 || completeness == transfer.Incomplete {
+		file.resume = mark.String() + string(completeness)
 	}
 	switch {
 	case !final && mark.Items == 0:

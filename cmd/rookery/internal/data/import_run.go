@@ -30,12 +30,18 @@ type importRun struct {
 	flags   *importFlags
 	// options is the JSON from transferFlags.options, which is sent with each file.
 	options []byte
+	// incomplete is set once a strict import has left out part of a file or directory.
+	incomplete bool
 }
 
 // importAll imports the named files in order, and stops at the first error. A dry run instead
 // continues with the next file after an error, unless the run was interrupted or the error is a
-// usage error.
+// usage error. With --strict, omissions fail the command after the last file.
 func (r *importRun) importAll(names []string) error {
+	names, skipped, err := r.flags.expandDirectories(names)
+	if err != nil {
+		return err
+	}
 	files, err := r.flags.resolveFiles(names)
 	if err != nil {
 		return err
@@ -47,13 +53,22 @@ func (r *importRun) importAll(names []string) error {
 	defer stop()
 	// Restore default signal handling, so that a second interrupt kills the process.
 	defer context.AfterFunc(ctx, stop)()
+	for _, path := range skipped {
+		r.reportSystemPath(path)
+	}
 	var errs error
 	for i, file := range files {
-		if err := r.importOne(ctx, file, files[i+1:]); err != nil {
+		err := r.importOne(ctx, file, files[i+1:])
+		if errors.Is(err, errIncomplete) {
+			r.incomplete = true
+		} else if err != nil {
 			if errs = errors.Join(errs, fmt.Errorf("%s: %w", file.name, err)); !r.flags.dryRun || ctx.Err() != nil || cli.IsUsageError(err) {
 				break
 			}
 		}
+	}
+	if errs == nil && r.incomplete {
+		return errIncomplete
 	}
 	return errs
 }
@@ -127,7 +142,8 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 	remoteErr, responded := errors.AsType[*cli.RemoteError](err)
 	switch {
 	case err == nil:
-		if len(report.Items) == 0 && file.resume == "" && report.Origin != dump.MongoDB.String() {
+		hasMetadataFiles := report.Origin == dump.MongoDB.String() || report.Origin == dump.Elasticsearch.String()
+		if len(report.Items) == 0 && file.resume == "" && !hasMetadataFiles {
 			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
 		}
 		printImportReport(w, file, report)
@@ -221,7 +237,7 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 	return simplifyConnectionError(err)
 }
 
-var errIncomplete = errors.New("parts of the file are left out, and --strict is set")
+var errIncomplete = errors.New("parts of the input are left out, and --strict is set")
 
 // checkStrict returns an error if the server has ignored --strict.
 func (r *importRun) checkStrict(report *importReport) error {

@@ -1,8 +1,10 @@
 package data
 
 import (
+	"os"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
@@ -22,4 +24,28 @@ func TestImport_StrictFailsOnOmissions(t *testing.T) {
 	check(1, "import", url, "--strict", "-")
 	check(1, "import", url, "--strict", "--dry-run", "-")
 	check(1, "import", url+"Missing", "--strict", "--dry-run", "-")
+}
+
+func TestImport_StrictCoversWholeDirectory(t *testing.T) {
+	t.Parallel()
+	url := clitest.StartSample(t)
+	const doc = "\x0e\x00\x00\x00\x10_id\x00\x01\x00\x00\x00\x00"
+	check := func(name, content string, wantCode int, want string, args ...string) {
+		t.Helper()
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{name: {Data: []byte(content)}, "shop/z.bson": {Data: []byte(doc)}}); err != nil {
+			t.Fatal(err)
+		}
+		code, out := program.RunCombined(t, "{oops}\n", append([]string{"import", url, "--strict", dir}, args...)...)
+		if code != wantCode || !strings.Contains(out, want) || !strings.Contains(out, "z.bson: IDs taken") {
+			t.Errorf("%s: exit code %d and output %s; want %d, %q and an import of z.bson", name, code, out, wantCode, want)
+		}
+	}
+	check("admin/system.version.bson", doc, 0, "admin: MongoDB's own")
+	check("config/empty.bson", "", 0, "config: MongoDB's own")
+	check("admin/system.users.bson", doc, 1, "admin: warning: left out")
+	check("shop/system.js.bson", doc, 1, "js.bson: warning: left out")
+	check("shop/a.metadata.json", `{"indexes":[{"v":2,"key":{"n":1},"name":"n_1"}]}`, 1, "left out: MongoDB indexes")
+	check("local/x.bson", doc, 1, "--resume=0:0:incomplete", "-")
+	check("prelude.json", "", 1, "earlier summary", "--resume=0:0:incomplete")
 }
