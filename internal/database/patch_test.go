@@ -201,3 +201,33 @@ func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 		}
 	}
 }
+
+// Imported documents can have the IDs that this database would generate next.
+func TestGeneratedIDs_NeverReplaceDocuments(t *testing.T) {
+	t.Parallel()
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
+	importedID := func(i int) string { return fmt.Sprintf("U/%019d-A", 22+i+i/10) }
+	for i := range 20 {
+		must(t, db.Do(t.Context(), newPut(importedID(i), `{"imported":true}`)))
+	}
+	must(t, db.Do(t.Context(), newPut("a", `{}`)))
+	must(t, db.Do(t.Context(), newPatch("a", `this.distinct = new Set([1, 2, 3].map(() => put('u/', {}))).size`)))
+	if got := documentJSON(t, db, "a"); got != `{"distinct":3}` {
+		t.Errorf("the script stored %s, want 3 distinct IDs", got)
+	}
+	var previous string
+	for range 40 {
+		put := newPut("u/", `{}`)
+		put.In.Expected = docstore.Missing()
+		must(t, db.Do(t.Context(), put))
+		if put.Out.ID <= previous {
+			t.Errorf("ID %s follows %s, want ascending IDs", put.Out.ID, previous)
+		}
+		previous = put.Out.ID
+	}
+	for i := range 20 {
+		if got := documentJSON(t, db, importedID(i)); got != `{"imported":true}` {
+			t.Errorf("%s = %s, want the imported document", importedID(i), got)
+		}
+	}
+}

@@ -68,22 +68,51 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 	return append(dst, tag...)
 }
 
-// UnusedID returns an unused ID with the given prefix: the one that Put would generate after
-// another skippedEtags etags were assigned, or else the next free one.
-func (s *Store) UnusedID(tx storage.Tx, prefix string, skippedEtags int) (string, error) {
+// UnusedID returns the ID that Put would generate for prefix after another skip etags were
+// assigned. A caller that needs several distinct IDs passes nextSkip to its next call.
+func (s *Store) UnusedID(tx storage.Tx, prefix string, skip int) (id string, nextSkip int, err error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {
-		return "", err
+		return "", skip, err
 	}
-	for etag := state.etag + 1 + int64(skippedEtags); ; etag++ {
-		id := string(appendEtagID(nil, prefix, etag, s.tag))
-		if err := checkID(id); err != nil {
-			return "", err
+	id, etag, err := s.findUnusedID(tx, prefix, state.etag+1+int64(skip))
+	if err != nil {
+		return "", skip, err
+	}
+	return id, int(etag - state.etag), nil
+}
+
+// idProbeStepMax limits how many etags findUnusedID skips for each ID that it finds in use, so that
+// a few crafted IDs cannot exhaust the etags.
+const idProbeStepMax = 1024
+
+// findUnusedID returns a generated ID that is not in use, and its etag, which is at least first.
+// Imported and replicated documents can have IDs that another database generated from its own,
+// higher etags. The step doubles, so that a long run of such IDs does not stall the writer.
+func (s *Store) findUnusedID(tx storage.Tx, prefix string, first int64) (string, int64, error) {
+	var buf []byte
+	for etag, step := first, int64(1); ; etag, step = etag+step, min(2*step, idProbeStepMax) {
+		buf = appendEtagID(buf[:0], prefix, etag, s.tag)
+		id := string(buf)
+		if err := checkID(id); err != nil { // The suffix may have made the ID too long.
+			return "", 0, err
 		}
-		if _, taken, err := s.documents.Get(tx, appendFolded(nil, id)); err != nil || !taken {
-			return id, err
+		if used, err := s.isKeyUsed(tx, appendFolded(buf[:0], id)); err != nil || !used {
+			return id, etag, err
 		}
 	}
+}
+
+// isKeyUsed reports whether a document, a tombstone or a conflict has the key.
+func (s *Store) isKeyUsed(tx storage.Tx, key []byte) (bool, error) {
+	if _, ok, err := s.documents.Get(tx, key); err != nil || ok {
+		return ok, err
+	}
+	if _, ok, err := s.tombstones.Get(tx, key); err != nil || ok {
+		return ok, err
+	}
+	versions, err := loadInt64(tx, conflictCountsTree, key)
+	return versions > 0, err
 }
 
 // appendGUID appends a random (version 4) UUID in its 8-4-4-4-12 form, see RFC 9562 section 5.4.

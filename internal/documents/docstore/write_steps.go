@@ -36,8 +36,11 @@ func (w *write) chooseID(in Put) {
 	case idAsGiven:
 		w.setID(in.ID)
 	case idFromEtag:
-		w.setID(string(appendEtagID(nil, in.ID, w.state.etag+1, w.store.tag)))
-		w.err = checkID(w.id) // the generated suffix may have made the ID too long
+		id, etag, err := w.store.findUnusedID(w.tx, in.ID, w.state.etag+1)
+		if w.err = err; err == nil {
+			w.setID(id)
+			w.state.etag = etag - 1 // Skipping the etags of used IDs keeps later IDs in order.
+		}
 	case idRandom:
 		w.setID(w.unusedGUID())
 	}

@@ -189,10 +189,9 @@ func (h *host) put(c call) (script.Value, error) {
 		return script.Value{}, &ArgumentError{c.name, "the document must be an object"}
 	}
 	if id == "" || id[len(id)-1] == '/' {
-		if id, err = h.store.UnusedID(h.tx, id, h.plan.generatedIDs); err != nil {
+		if id, h.plan.usedEtags, err = h.store.UnusedID(h.tx, id, h.plan.usedEtags); err != nil {
 			return script.Value{}, err
 		}
-		h.plan.generatedIDs++
 		// Record a read of the ID as nonexistent, so that the plan becomes invalid if another write
 		// creates a document with this ID first.
 		h.plan.reads = append(h.plan.reads, documentRead{id: id})

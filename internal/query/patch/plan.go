@@ -40,8 +40,8 @@ type Plan struct {
 	targetWrite *Write
 	writes      []Write // the other writes, in order
 	// sizeBytes is the approximate total size of the pending writes.
-	sizeBytes    int
-	generatedIDs int // number of IDs generated for new documents
+	sizeBytes int
+	usedEtags int // number of etags that the IDs of new documents have used or skipped
 
 	// original is the target as it was read, or the input of PlanScript. Plan.finish clears its
 	// Data and Extensions, which point into the storage pages of the transaction.
@@ -92,7 +92,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 // `this`, and its changes to input are discarded. The errors are the same as for Runner.Plan.
 func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, state *PlanState) (*Plan, error) {
 	started := time.Now()
-	p := &Plan{request: request, original: docstore.Document{Data: input}, generatedIDs: state.generatedIDs}
+	p := &Plan{request: request, original: docstore.Document{Data: input}, usedEtags: state.usedEtags}
 	_, err := r.runScript(ctx, tx, p, &request.Change, state)
 	state.TimeLeft -= time.Since(started)
 	if err != nil {
@@ -103,7 +103,7 @@ func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request
 	// only in the writer. There, each plan is applied before the next script runs, which advances
 	// the etag, so the count can start over.
 	if !state.Urgent {
-		state.generatedIDs = p.generatedIDs
+		state.usedEtags = p.usedEtags
 	}
 	return p, nil
 }

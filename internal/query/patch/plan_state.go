@@ -20,7 +20,7 @@ type PlanState struct {
 	// Background is true if no client is waiting for the scripts; see script.Input.
 	Background bool
 
-	generatedIDs int // number of IDs that PlanScript has generated
+	usedEtags int // number of etags that the IDs from PlanScript have used or skipped
 	// pending holds the documents written by the command before the current patch, by folded ID
 	// (see foldID). The value is nil for a delete.
 	pending map[string]jsondoc.Doc
