@@ -306,3 +306,44 @@ func TestElasticsearch_FaultOfIndexRefusesNoDocument(t *testing.T) {
 		})
 	}
 }
+
+// With each mapping, a search for the ID "u/é" also matches the entries of "u/e".
+func TestElasticsearch_KeepsEntriesOfOtherDocuments(t *testing.T) {
+	const (
+		settings = `"settings":{"analysis":{"normalizer":{"ascii":{"filter":["asciifolding"]}}}}`
+		keyword  = `{"type":"keyword","normalizer":"ascii"}`
+		folded   = `"properties":{"DocumentId":` + keyword + `}`
+	)
+	for name, c := range map[string]struct {
+		mapping string
+		kept    int
+	}{
+		"normalizer":       {folded, 2},
+		"more than a page": {folded, 10_000},
+		"subfield":         {`"properties":{"DocumentId":{"type":"text","fields":{"keyword":` + keyword + `}}}`, 2},
+		"no source":        {`"_source":{"enabled":false},` + folded, 2},
+		"ID not in source": {`"_source":{"excludes":["DocumentId"]},` + folded, 2},
+		"copy_to":          {`"properties":{"DocumentId":{"type":"keyword"},"Total":{"type":"keyword","copy_to":"DocumentId"}}`, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			index := newSearchIndex(t)
+			index.configure(`PUT /$ {` + settings + `,"mappings":{` + c.mapping + `}}`)
+			d := index.newDestination()
+			send := func(want int, changes ...load.Change) {
+				t.Helper()
+				must(t, renderAndLoad(t, d, load.Checkpoint{}, changes...))
+				index.configure("POST /$/_refresh")
+				var got struct{ Count int }
+				must(t, index.request("GET", "/"+index.name+"/_count", "", &got))
+				if got.Count != want {
+					t.Fatalf("the index has %d entries, want %d", got.Count, want)
+				}
+			}
+			longest := strings.Repeat("y", 512)
+			send(c.kept, index.change("u/e", slices.Repeat([]string{`"u/é"`}, c.kept)...))
+			send(c.kept+5, index.change("u/é", "1", "2", "3"), index.change(longest, "4", "5"))
+			send(c.kept+1, index.change("U/É", "1"), index.change(longest))
+			send(c.kept, index.change("u/é"))
+		})
+	}
+}

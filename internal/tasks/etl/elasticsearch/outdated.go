@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 )
 
 // replacedDocument is a document whose entries must be deleted, except for the current ones, which
@@ -29,12 +30,20 @@ func (o *indexOps) replacedDocuments(refused map[int]error) (docs []replacedDocu
 	return docs
 }
 
+// outdatedQuery finds the outdated entries of some documents. It can also match entries of other
+// documents: a normalizer can map "é" and "e" to one term, and copy_to can add terms to the field.
+type outdatedQuery struct {
+	query       object
+	documentIDs map[string]bool
+}
+
 // outdatedQueries returns queries for the entries that docs produced earlier but no longer produce.
 // That includes the copy of a current entry in an index that an alias has rolled over from. A
 // document is never split across queries.
-func outdatedQueries(docs []replacedDocument, fields idFields) (queries []object) {
+func outdatedQueries(docs []replacedDocument, fields idFields) (queries []outdatedQuery) {
 	for len(docs) > 0 {
 		var ids []string
+		documentIDs := map[string]bool{}
 		keptByIndex := map[string][]string{}
 		keptCount := 0
 		for _, doc := range docs {
@@ -43,24 +52,34 @@ func outdatedQueries(docs []replacedDocument, fields idFields) (queries []object
 				break
 			}
 			ids = append(ids, doc.id)
+			documentIDs[doc.id] = true
 			for _, e := range doc.current {
 				keptByIndex[e.appliedTo] = append(keptByIndex[e.appliedTo], e.id)
 			}
 		}
 		docs = docs[len(ids):]
 
-		var kept []object
-		for _, name := range slices.Sorted(maps.Keys(keptByIndex)) {
-			query := idsQuery(keptByIndex[name])
-			if name != "" {
-				query = inIndexes(query, name)
-			}
-			kept = append(kept, query)
-		}
 		ofDocuments := fields.query(func(field string) object { return object{"terms": object{field: ids}} })
-		queries = append(queries, object{"bool": object{"filter": ofDocuments, "must_not": anyOf(kept)}})
+		queries = append(queries, outdatedQuery{excluding(ofDocuments, entryQueries(keptByIndex)), documentIDs})
 	}
 	return queries
+}
+
+// entryQueries returns a query for the given entries of each concrete index. The empty name means
+// any index.
+func entryQueries(idsByIndex map[string][]string) (queries []object) {
+	for _, name := range slices.Sorted(maps.Keys(idsByIndex)) {
+		query := idsQuery(idsByIndex[name])
+		if name != "" {
+			query = inIndexes(query, name)
+		}
+		queries = append(queries, query)
+	}
+	return queries
+}
+
+func excluding(query object, excluded []object) object {
+	return object{"bool": object{"filter": query, "must_not": anyOf(excluded)}}
 }
 
 // query returns a query that applies a condition to the ID field of each concrete index. The field
@@ -107,6 +126,19 @@ type hit struct {
 	Index   string `json:"_index"`
 	ID      string `json:"_id"`
 	Routing string `json:"_routing"`
+	// Source holds at most the ID property.
+	Source object `json:"_source"`
+}
+
+func (h hit) isSameEntry(other hit) bool { return h.Index == other.Index && h.ID == other.ID }
+
+// documentID returns the lower-case ID of the entry's document. If the index does not store the ID
+// property, it derives the result from the entry's ID.
+func (h hit) documentID(idProperty string) string {
+	if id, ok := h.Source[idProperty].(string); ok {
+		return strings.ToLower(id)
+	}
+	return entryIDSuffix.ReplaceAllString(h.ID, "")
 }
 
 // deleteOutdated deletes the entries that the documents of ops no longer produce. The current
@@ -122,10 +154,17 @@ func (d *destination) deleteOutdated(ctx context.Context, ops *indexOps, refused
 		return fmt.Errorf("index %s: %w", ops.name, err)
 	}
 	del := deleter{destination: d, index: ops.index, fields: fields}
+	anySkipped := false
 	for _, query := range outdatedQueries(docs, fields) {
-		if err := del.deleteMatching(ctx, query); err != nil {
+		skipped, err := del.deleteMatching(ctx, query)
+		if err != nil {
 			return err
 		}
+		anySkipped = anySkipped || skipped
+	}
+	if anySkipped {
+		// An entry with a hashed ID and no stored ID property is skipped even if it is outdated.
+		return del.deleteByEntryID(ctx, docs, 0, probedEntries)
 	}
 	// The queries miss entries whose document ID is not indexed. For example, the server's default
 	// mapping ignores keywords of more than 256 characters. Most indexes have no such entry.
@@ -137,23 +176,35 @@ func (d *destination) deleteOutdated(ctx context.Context, ops *indexOps, refused
 	return del.deleteByEntryID(ctx, docs, 0, probedEntries)
 }
 
-// deleteMatching deletes the entries that match a query.
-func (d deleter) deleteMatching(ctx context.Context, query object) error {
+// deleteMatching deletes the entries that match q and belong to its documents. It reports whether
+// it skipped any other matches.
+func (d deleter) deleteMatching(ctx context.Context, q outdatedQuery) (bool, error) {
 	var previous []hit
+	var skipped []object
 	for {
 		// Refresh the index first, or the search could miss the entries of the previous batch.
 		if err := d.refresh(ctx); err != nil {
-			return err
+			return false, err
 		}
-		hits, err := d.search(ctx, query, hitsMax)
+		hits, err := d.searchWithIDProperty(ctx, excluding(q.query, skipped))
 		if err != nil {
-			return err
+			return false, err
 		}
-		if err := d.deleteHits(ctx, hits); err != nil || len(hits) < hitsMax {
-			return err
+		var outdated []hit
+		othersByIndex := map[string][]string{}
+		for _, h := range hits {
+			if q.documentIDs[h.documentID(d.index.idProperty)] {
+				outdated = append(outdated, h)
+			} else {
+				othersByIndex[h.Index] = append(othersByIndex[h.Index], h.ID)
+			}
 		}
-		if slices.Equal(hits, previous) {
-			return fmt.Errorf("index %s still returns entries that were deleted", d.index.name)
+		skipped = append(skipped, entryQueries(othersByIndex)...)
+		if err := d.deleteHits(ctx, outdated); err != nil || len(hits) < hitsMax {
+			return len(skipped) > 0, err
+		}
+		if slices.EqualFunc(hits, previous, hit.isSameEntry) {
+			return false, fmt.Errorf("index %s still returns entries that were deleted", d.index.name)
 		}
 		previous = hits
 	}
@@ -247,10 +298,23 @@ func (d deleter) refresh(ctx context.Context) error {
 	return nil
 }
 
+// searchWithIDProperty returns one page of hits, with their ID property if the index stores it.
+func (d deleter) searchWithIDProperty(ctx context.Context, query object) ([]hit, error) {
+	hits, err := d.sendSearch(ctx, object{"query": query, "size": hitsMax, "_source": []string{d.index.idProperty}})
+	if httpStatus(err) == http.StatusBadRequest { // the mapping disables _source
+		return d.search(ctx, query, hitsMax)
+	}
+	return hits, err
+}
+
 func (d deleter) search(ctx context.Context, query object, limit int) ([]hit, error) {
-	const path = "/_search?allow_partial_search_results=false&filter_path=hits.hits._index,hits.hits._id,hits.hits._routing"
-	body := marshal(object{"query": query, "size": limit, "_source": false, "track_total_hits": false})
+	return d.sendSearch(ctx, object{"query": query, "size": limit, "_source": false})
+}
+
+func (d deleter) sendSearch(ctx context.Context, body object) ([]hit, error) {
+	const path = "/_search?allow_partial_search_results=false&track_total_hits=false" +
+		"&filter_path=hits.hits._index,hits.hits._id,hits.hits._routing,hits.hits._source"
 	var response struct{ Hits struct{ Hits []hit } }
-	err := d.client.do(ctx, http.MethodPost, d.index.path(path), body, &response)
+	err := d.client.do(ctx, http.MethodPost, d.index.path(path), marshal(body), &response)
 	return response.Hits.Hits, err
 }

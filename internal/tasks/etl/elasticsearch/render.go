@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -102,6 +103,9 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 	return nil
 }
 
+// entryIDSuffix matches the suffix that entryID appends to a document's ID.
+var entryIDSuffix = regexp.MustCompile(`(\|[0-9a-f]{16})?\|[0-9]+\|$`)
+
 // entryID returns the ID of a document's nth entry in an index, counting from 0. The first entry
 // has the document's ID. The others are numbered from 2 and end in "|", which no document ID does:
 // orders/1|2|. If changeVector is not empty, every ID includes its hash, so that the entries of
@@ -130,8 +134,8 @@ func (r rendered) Steps() []load.Step {
 			steps = append(steps, load.Step{Action: "index", Target: name, Headers: map[string]string{"_id": e.id}, Text: string(e.source)})
 		}
 		fields := idFields{indexesByField: map[string][]string{ops.idProperty: nil}}
-		for _, query := range outdatedQueries(ops.replacedDocuments(nil), fields) {
-			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": query}))})
+		for _, q := range outdatedQueries(ops.replacedDocuments(nil), fields) {
+			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": q.query}))})
 		}
 	}
 	return steps
