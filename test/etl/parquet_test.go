@@ -31,7 +31,7 @@ func queryCurrentSales(t *testing.T, dir string) (string, error) {
 // The arguments of orderChange are the document's ID, its modification time in microseconds, the
 // value of its partition, and the freight of each row. A change without rows is a delete. Document
 // a moves to a partition whose value contains a slash, c is deleted, and d is deleted and created
-// again.
+// again as D. The property filename must not conflict with the column that DuckDB adds.
 //
 // The script is a placeholder that is never run: the destination only checks whether the transform
 // has one.
@@ -48,7 +48,7 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	orderChange := func(id string, modifiedMicros int64, year string, freights ...string) load.Change {
 		c := load.Change{ID: id, LastModified: time.UnixMicro(modifiedMicros), Replaces: true, Deleted: len(freights) == 0}
 		for _, freight := range freights {
-			row := newRow(t, "Sales", fmt.Sprintf(`{"Company":"é","Freight":%s,"Lines":[1],"At":"2026-05-01T10:00:00Z"}`, freight))
+			row := newRow(t, "Sales", fmt.Sprintf(`{"Company":"é","Freight":%s,"filename":"f","Lines":[1],"At":"2026-05-01T10:00:00Z"}`, freight))
 			row.Partitions = []load.Partition{{Name: "year", Value: year}}
 			c.Rows = append(c.Rows, row)
 		}
@@ -56,9 +56,9 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	}
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("a", 1, "1997", "1"), orderChange("b", 2, "1997", "2", "3"), orderChange("c", 3, "1998", "4"), orderChange("d", 4, "1998", "5")))
 	// The change of b is loaded a second time, as after a failover.
-	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("b", 2, "1997", "2", "3"), orderChange("a", 5, "19/98", "1.5"), orderChange("c", 6, ""), orderChange("d", 7, "")))
-	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("d", 8, "1998", "6")))
-	if got, err := queryCurrentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("b", 2, "1997", "2", "3"), orderChange("a", 5, "19/98", "1.5"), orderChange("C", 6, ""), orderChange("d", 7, "")))
+	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("D", 8, "1998", "6")))
+	if got, err := queryCurrentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 D,"é",6.0` || err != nil {
 		t.Errorf("DuckDB returned %s, %v; want only the latest rows of a, b and d", got, err)
 	}
 }

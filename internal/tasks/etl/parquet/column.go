@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"strconv"
+	"strings"
 	"time"
 
 	pq "github.com/parquet-go/parquet-go"
@@ -79,24 +81,36 @@ func parseTimestamp(v jsondoc.Value) (time.Time, bool) {
 	return t, err == nil
 }
 
-// isExactDouble reports whether v is a number that a double holds without losing digits. An integer
-// qualifies if it is below 2^53. A number with a fraction or an exponent qualifies if it has at
-// most 17 significant digits, which is the most that printing a double yields.
+// isExactDouble reports whether v is a number that a double holds without losing digits. An int64
+// must keep its value. Any other number must be a way to print the double, as both 0.1 and
+// 0.10000000000000001 are.
 func isExactDouble(v jsondoc.Value) bool {
 	f, ok := v.Float64()
 	if !ok || math.IsInf(f, 0) {
 		return false
 	}
-	raw := v.Raw()
-	exponent := bytes.IndexAny(raw, "eE")
-	if exponent < 0 && bytes.IndexByte(raw, '.') < 0 {
-		return math.Abs(f) < 1<<53
+	if n, ok := v.Int64(); ok {
+		return f < 1<<63 && int64(f) == n
 	}
-	if exponent >= 0 {
-		raw = raw[:exponent]
+	digits := significantDigits(string(v.Raw()))
+	return digits == significantDigits(strconv.FormatFloat(f, 'e', -1, 64)) ||
+		digits == significantDigits(strconv.FormatFloat(f, 'e', len(digits)-1, 64))
+}
+
+// significantDigits returns the digits of a number's mantissa, without leading and trailing zeros.
+func significantDigits(number string) string {
+	if i := strings.IndexAny(number, "eE"); i >= 0 {
+		number = number[:i]
 	}
-	digits := bytes.Trim(raw, "-0.")
-	return len(digits)-bytes.Count(digits, []byte(".")) <= 17
+	return strings.Replace(strings.Trim(number, "-0."), ".", "", 1)
+}
+
+func isIntegerLiteral(v jsondoc.Value) bool { return !bytes.ContainsAny(v.Raw(), ".eE") }
+
+// isLargeInteger reports whether v is in the range in which a double holds only some integers.
+func isLargeInteger(v jsondoc.Value) bool {
+	f, _ := v.Float64()
+	return math.Abs(f) >= 1<<53 && isIntegerLiteral(v)
 }
 
 // column is a column that holds a field of the script's rows. If isDeclared is set, the task's
@@ -104,28 +118,25 @@ func isExactDouble(v jsondoc.Value) bool {
 // batch without loss.
 type column struct {
 	name             string
+	spellings        []string // the names of the fields that fill the column, which differ only in case
 	kind             kind
 	isDeclared       bool
 	hasInexactNumber bool // a double would round one of the column's numbers
 }
 
-// observe widens the column's type to hold a value of kind k; isExact is the value's isExactDouble.
+// observe widens the column's type to hold the value v, whose kind is k.
 // Integers mixed with doubles give a double, anything mixed with an attachment gives binary, and
 // any other mixture gives a string. A double that would round one of the numbers also becomes a
 // string.
 //
-// A declared type is never widened: observe returns an error if the value does not fit it. Besides
-// values of its own kind, a double column takes integers, and a string or JSON column takes
-// anything but an attachment.
-func (c *column) observe(k kind, isExact bool) error {
-	isNumber := func(k kind) bool { return k == kindInt64 || k == kindDouble }
+// A declared type is never widened: observe returns an error if the value does not fit it.
+func (c *column) observe(k kind, v jsondoc.Value) error {
 	if c.isDeclared {
-		if k == c.kind || c.kind == kindDouble && k == kindInt64 || (c.kind == kindString || c.kind == kindJSON) && k != kindBinary {
-			return nil
-		}
-		return fmt.Errorf("column %s is declared as %s, and the value is of the type %s", c.name, kindNames[c.kind], kindNames[k])
+		return c.checkDeclared(k, v)
 	}
-	c.hasInexactNumber = c.hasInexactNumber || isNumber(k) && !isExact
+	if isNumber(k) && (isLargeInteger(v) || !isExactDouble(v)) {
+		c.hasInexactNumber = true
+	}
 	switch {
 	case c.kind == kindNull || c.kind == k:
 		c.kind = k
@@ -140,6 +151,46 @@ func (c *column) observe(k kind, isExact bool) error {
 		c.kind = kindString
 	}
 	return nil
+}
+
+func isNumber(k kind) bool { return k == kindInt64 || k == kindDouble }
+
+// checkDeclared returns an error if v, whose kind is k, does not fit the declared type. A double
+// column takes the numbers that it does not round, and a string or JSON column takes anything but
+// an attachment.
+func (c *column) checkDeclared(k kind, v jsondoc.Value) error {
+	var reason string
+	switch {
+	case c.kind == kindDouble && isNumber(k):
+		if isExactDouble(v) {
+			return nil
+		}
+		reason = "would lose digits: round it in the script, or declare the column as int64 or string"
+	case k == c.kind, (c.kind == kindString || c.kind == kindJSON) && k != kindBinary:
+		return nil
+	case c.kind == kindTimestamp && k == kindString:
+		reason = "is not a time with a zone, such as 2026-05-01T10:00:00Z: if it is a time in UTC, append Z in the script"
+	case c.kind == kindInt64 && k == kindDouble:
+		reason = "is not a 64-bit integer"
+	case c.kind == kindBinary:
+		reason = "is not an attachment"
+	default:
+		reason = "is of the type " + kindNames[k]
+	}
+	return fmt.Errorf("column %s is declared as %s, and the value %s", c.name, kindNames[c.kind], reason)
+}
+
+// fieldName returns the name of the field of r that holds the column's value, if r has one.
+func (c *column) fieldName(r row) string {
+	if len(c.spellings) == 1 {
+		return c.spellings[0]
+	}
+	for _, name := range c.spellings {
+		if r.hasValue(name) {
+			return name
+		}
+	}
+	return c.name
 }
 
 // convert converts v, which must not be null, to the column's type.

@@ -70,13 +70,14 @@ func (f *file) write(out io.Writer) error {
 		put(timeColumn, pq.Int64Value(r.change.LastModified.UnixMicro()), 0)
 		for i := range f.columns {
 			c := &f.columns[i]
-			if blob, ok := r.Blobs[c.name]; ok {
+			field := c.fieldName(r)
+			if blob, ok := r.Blobs[field]; ok {
 				content, err := readAttachment(blob)
 				if err != nil {
 					return err
 				}
 				put(c.name, pq.ByteArrayValue(content), 1)
-			} else if v, _ := r.Body.Root().Field(c.name); v.IsNull() {
+			} else if v, _ := r.Body.Root().Field(field); v.IsNull() {
 				put(c.name, pq.NullValue(), 0)
 			} else {
 				put(c.name, c.convert(v), 1)
@@ -129,9 +130,10 @@ func (f *file) previewRow(r row) []json.RawMessage {
 		quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified),
 	}
 	for _, c := range f.columns {
-		v, _ := r.Body.Root().Field(c.name)
+		field := c.fieldName(r)
+		v, _ := r.Body.Root().Field(field)
 		value := json.RawMessage(v.AppendJSON(nil))
-		switch blob, isBlob := r.Blobs[c.name]; {
+		switch blob, isBlob := r.Blobs[field]; {
 		case isBlob:
 			value = quoted(fmt.Sprintf("(attachment %s, %d bytes)", blob.Name, blob.Size))
 		case v.IsNull():

@@ -99,6 +99,8 @@ func TestColumns_WidenWithoutLoss(t *testing.T) {
 		`2.5 9007199254740993`:           "STRING 2.5 9007199254740993",
 		`0.12345678901234567890 1`:       "STRING 0.12345678901234567890 1",
 		`92233720368547758080`:           "STRING 92233720368547758080",
+		`9007199254740993.0 2.5`:         "STRING 9007199254740993.0 2.5",
+		`1e-400 2.5`:                     "STRING 1e-400 2.5",
 		`true false`:                     "BOOLEAN true false",
 		`true 1 "a\"b" [1]`:              `STRING true 1 a"b [1]`,
 		`{"a":1} [2]`:                    `JSON {"a":1} [2]`,
@@ -229,6 +231,54 @@ func TestLoad_FollowsUmask(t *testing.T) {
 	for path, model := range map[string]string{dir + "/Sales": "/folder", must(filepath.Glob(dir + "/Sales/*"))[0]: "/file"} {
 		if got, want := must(os.Stat(path)).Mode(), must(os.Stat(dir+model)).Mode(); got != want {
 			t.Errorf("%s has the mode %v, want %v", path, got, want)
+		}
+	}
+}
+
+// The table maps a row to a part of its error, or to "<nil>" if the row is accepted.
+func TestRender_RefusesValuesThatWouldBeLost(t *testing.T) {
+	columns := map[string]string{"D": "double", "I": "int64", "T": "timestamp"}
+	d, _ := openDestination(t, etldef.Table{TableName: "Sales", Columns: columns})
+	for body, want := range map[string]string{
+		`{"D":9007199254740992}`:              "<nil>",
+		`{"D":100000000000000000000}`:         "<nil>",
+		`{"D":0.10000000000000001}`:           "<nil>",
+		`{"D":-0.0}`:                          "<nil>",
+		`{"D":5e-324}`:                        "<nil>",
+		`{"D":19.990}`:                        "<nil>",
+		`{"D":9007199254740993}`:              "would lose digits",
+		`{"d":9007199254740993.0}`:            "would lose digits",
+		`{"D":9223372036854775807}`:           "would lose digits",
+		`{"D":0.12345678901234567890}`:        "would lose digits",
+		`{"D":1e-400}`:                        "would lose digits",
+		`{"I":9223372036854775808}`:           "not a 64-bit integer",
+		`{"I":1.00000000000000000001}`:        "not a 64-bit integer",
+		`{"T":"2026-05-01T10:00:00.0000000"}`: "not a time with a zone",
+		`{"_ID":1}`:                           "differ only in case",
+		`{"_lastmodified":1}`:                 "differ only in case",
+		`{"Name":1,"name":2}`:                 "differ only in case",
+	} {
+		if _, err := d.Render(salesBatch(body)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %s", body, err, want)
+		}
+	}
+}
+
+func TestColumns_IgnoreCase(t *testing.T) {
+	d, dir := openDestination(t, etldef.Table{TableName: "Sales", Columns: map[string]string{"Total": "double"}})
+	renderAndLoad(t, d, salesBatch(`{"Name":"a","total":1}`, `{"Name":null,"name":"b"}`, `{}`))
+	for name, want := range map[string]string{"Name": "STRING a b <null>", "Total": "DOUBLE 1 <null> <null>", "name": "", "total": ""} {
+		if got := readColumn(dir, name)["Sales"]; got != want {
+			t.Errorf("column %s = %q, want %q", name, got, want)
+		}
+	}
+	for _, table := range []etldef.Table{
+		{DocumentIDColumn: "_LASTMODIFIED"},
+		{Columns: map[string]string{"_ID": "string"}},
+		{Columns: map[string]string{"A": "string", "a": "string"}},
+	} {
+		if _, err := parquet.New(newOptions(dir, table)); err == nil {
+			t.Errorf("New accepts %+v, want an error", table)
 		}
 	}
 }

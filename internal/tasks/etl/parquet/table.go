@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
@@ -32,11 +33,18 @@ type tableOptions struct {
 }
 
 func newTableOptions(t etldef.Table) (tableOptions, error) {
-	options := tableOptions{idColumn: t.DocumentIDColumn, declaredKinds: map[string]kind{}}
-	if options.idColumn == secondsColumn || options.idColumn == timeColumn {
+	options := tableOptions{idColumn: cmp.Or(t.DocumentIDColumn, defaultIDColumn), declaredKinds: map[string]kind{}}
+	if strings.EqualFold(options.idColumn, secondsColumn) || strings.EqualFold(options.idColumn, timeColumn) {
 		return options, objstore.Invalidf("table %s: DocumentIdColumn cannot be %s, which holds the modification time", t.TableName, options.idColumn)
 	}
-	for name, typeName := range t.Columns {
+	spellings := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(t.Columns)) {
+		key := strings.ToLower(name)
+		if other := cmp.Or(options.reservedSpelling(name), spellings[key], name); other != name {
+			return options, objstore.Invalidf("table %s: %v", t.TableName, newCaseError(name, other))
+		}
+		spellings[key] = name
+		typeName := t.Columns[name]
 		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
 		if k <= int(kindNull) {
 			return options, objstore.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name,
@@ -47,11 +55,25 @@ func newTableOptions(t etldef.Table) (tableOptions, error) {
 	return options, nil
 }
 
+// reservedSpelling returns the ID or time column that has the given name in any case, or "".
+func (o tableOptions) reservedSpelling(name string) string {
+	for _, reserved := range []string{o.idColumn, secondsColumn, timeColumn} {
+		if strings.EqualFold(name, reserved) {
+			return reserved
+		}
+	}
+	return ""
+}
+
+func newCaseError(name, other string) error {
+	return fmt.Errorf("the columns %.100q and %.100q differ only in case, which query engines ignore: rename the first", name, other)
+}
+
 // table holds the rows of a batch that share one schema.
 type table struct {
 	tableOptions
-	columns    map[string]*column
-	partitions map[string][]row // by folder
+	columns    map[string]*column // by lower-case name, because query engines ignore case
+	partitions map[string][]row   // by folder
 }
 
 // row is an output row of the script, with the change that produced it. A row that records a
@@ -59,6 +81,13 @@ type table struct {
 type row struct {
 	change *load.Change
 	*load.Row
+}
+
+// hasValue reports whether the named field holds an attachment or a value other than null.
+func (r row) hasValue(name string) bool {
+	_, isBlob := r.Blobs[name]
+	v, _ := r.Body.Root().Field(name)
+	return isBlob || !v.IsNull()
 }
 
 // Render groups the rows of b by table and partition, and builds one file in memory for each
@@ -132,7 +161,7 @@ func (d *destination) newTable(name string, hasScriptColumns bool) *table {
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
 	for name, k := range t.declaredKinds {
 		if hasScriptColumns && !t.isReserved(name) {
-			t.columns[name] = &column{name: name, kind: k, isDeclared: true}
+			t.columns[strings.ToLower(name)] = &column{name: name, kind: k, isDeclared: true}
 		}
 	}
 	return t
@@ -166,7 +195,7 @@ func (t *table) add(folder string, r row) error {
 	}
 	if r.Body != nil {
 		for name, value := range r.Body.Root().Fields() {
-			if err := t.observeField(name, r, inferKind(value), isExactDouble(value)); err != nil {
+			if err := t.observeField(name, r, value); err != nil {
 				return err
 			}
 		}
@@ -175,9 +204,10 @@ func (t *table) add(folder string, r row) error {
 	return nil
 }
 
-// observeField creates or widens the column for one field of r, whose JSON value has the kind k. A
-// null creates no column, unless the field holds an attachment.
-func (t *table) observeField(name string, r row, k kind, isExact bool) error {
+// observeField creates or widens the column for one field of r. A null creates no column, unless
+// the field holds an attachment.
+func (t *table) observeField(name string, r row, value jsondoc.Value) error {
+	k := inferKind(value)
 	if blob, ok := r.Blobs[name]; ok {
 		if k = kindBinary; blob.Size > blobBytesMax {
 			return fmt.Errorf("attachment %q has %d bytes, and a column holds %d at most", blob.Name, blob.Size, blobBytesMax)
@@ -188,19 +218,33 @@ func (t *table) observeField(name string, r row, k kind, isExact bool) error {
 		return nil
 	case name == "":
 		return errors.New("a property has an empty name, which a column cannot have")
-	case t.columns[name] == nil:
-		name = strings.Clone(name)
-		t.columns[name] = &column{name: name}
+	case t.reservedSpelling(name) != "":
+		return newCaseError(name, t.reservedSpelling(name))
 	}
-	return t.columns[name].observe(k, isExact)
+	key := strings.ToLower(name)
+	c := t.columns[key]
+	if c == nil {
+		c = &column{name: strings.Clone(name)}
+		t.columns[strings.Clone(key)] = c
+	}
+	for _, other := range c.spellings {
+		if other != name && r.hasValue(other) {
+			return newCaseError(name, other)
+		}
+	}
+	if !slices.Contains(c.spellings, name) {
+		c.spellings = append(c.spellings, strings.Clone(name))
+	}
+	return c.observe(k, value)
 }
 
 // finalColumns returns the columns from the script, sorted by name.
 func (t *table) finalColumns() []column {
 	columns := make([]column, 0, len(t.columns))
-	for _, name := range slices.Sorted(maps.Keys(t.columns)) {
-		columns = append(columns, *t.columns[name])
+	for _, c := range t.columns {
+		columns = append(columns, *c)
 	}
+	slices.SortFunc(columns, func(a, b column) int { return strings.Compare(a.name, b.name) })
 	return columns
 }
 
