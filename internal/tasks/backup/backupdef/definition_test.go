@@ -114,11 +114,13 @@ func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
 	}
 }
 
-func TestLongestInterval_OverestimatesByAtMostADay(t *testing.T) {
-	for text, days := range map[string]time.Duration{"* * * * *": 1, "0 2 * * MON,TUE": 6, "@monthly": 31} {
+func TestLongestInterval_IsExactAboveAnHour(t *testing.T) {
+	for text, hours := range map[string]time.Duration{
+		"": 0, "* * * * *": 1, "0 */6 * * *": 6, "0 9-17 * * *": 16, "0 2 * * *": 24, "0 2 * * MON,TUE": 6 * 24, "@monthly": 31 * 24,
+	} {
 		times, err := backupdef.ParseTimes("", &text, time.UTC)
-		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got < days*24*time.Hour || got > (days+1)*24*time.Hour {
-			t.Errorf("LongestInterval of %s = %v, want %d days or one more (error: %v)", text, got, days, err)
+		if got := times.LongestInterval(time.Unix(1_900_000_000, 0)); err != nil || got != hours*time.Hour {
+			t.Errorf("LongestInterval of %q = %v, want %d hours (error: %v)", text, got, hours, err)
 		}
 	}
 }

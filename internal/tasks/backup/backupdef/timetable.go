@@ -50,17 +50,21 @@ func (t *Times) Next(after time.Time) time.Time {
 	return t.schedule.Next(after, t.zone)
 }
 
-const day = 24 * time.Hour
-
 // LongestInterval returns the longest time between two runs in the 14 months after the given time,
-// overestimated by up to a day. It returns 0 if there are no runs.
+// but at least an hour. It returns 0 if there are no runs.
 func (t *Times) LongestInterval(from time.Time) (longest time.Duration) {
-	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {
+	for at, end := from, from.AddDate(1, 2, 0); at.Before(end); {
 		next := t.Next(at)
-		longest = max(longest, next.Sub(at)+day)
-		// skip the runs within the next day, so that frequent schedules cost no more than daily
-		// ones
-		at = next.Add(day)
+		if next.IsZero() {
+			break
+		}
+		longest = max(longest, next.Sub(at), time.Hour)
+		// Skip the runs of a frequent schedule: a period no longer than the longest interval cannot
+		// contain a longer one.
+		if later := t.Next(at.Add(longest / 2)); later.After(next) && later.Sub(at) <= longest {
+			next = later
+		}
+		at = next
 	}
 	return longest
 }
