@@ -139,6 +139,8 @@ func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *a
 		}
 		if diverges && err == nil {
 			diverged.Store(true)
+		} else if err == nil {
+			r.repairTimelineFile(ctx, up.destination, up.targetListing)
 		}
 		return err
 	}).wait(r.waitForSlowTargets)

@@ -277,7 +277,7 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 		return false, err
 	}
 	// Ignore a timeline file that the target has corrupted: the log can be restored without that
-	// file, and a damaged file cannot be replaced.
+	// file, and the next backup tries to replace it.
 	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}

@@ -1,6 +1,9 @@
 package backup
 
 import (
+	"context"
+	"slices"
+
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
@@ -66,6 +69,32 @@ func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Ti
 	}
 	r.saveState()
 	return tl
+}
+
+// repairTimelineFile writes the timeline file again if the listing shows that it is missing or
+// damaged. It only logs a failure, because the log can be restored without the file, and the target
+// may not allow a damaged file to be deleted.
+func (r *Runner) repairTimelineFile(ctx context.Context, d *destination, listing *targetListing) {
+	timeline := listing.timeline
+	if log := listing.catalog.Log(timeline.Name()); log == nil || log.Timeline != nil {
+		return
+	}
+	name := timeline.FileName()
+	keepUntil := r.keepUntil(r.opts.Now())
+	// Put reads an existing file again, so one bad download does not cause its deletion.
+	err := timeline.Put(ctx, listing.target, r.config.Key, keepUntil)
+	if isErrorType[*archive.DamagedError](err) {
+		if err = listing.target.Remove(ctx, name); err == nil {
+			err = timeline.Put(ctx, listing.target, r.config.Key, keepUntil)
+		}
+	}
+	if err != nil {
+		r.opts.Logger.Warn("cannot repair the timeline file of a backup target", "target", d.Location(), "err", err)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	d.state.Damaged = slices.DeleteFunc(d.state.Damaged, func(damaged string) bool { return damaged == name })
 }
 
 // restoreOrigin returns the point from which the database was restored, or nil.

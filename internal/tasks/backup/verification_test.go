@@ -268,3 +268,36 @@ func TestVerify_ReportsLostBackupsAfterRestart(t *testing.T) {
 		})
 	}
 }
+
+func TestBackup_RepairsTimelineFile(t *testing.T) {
+	skipIfShort(t)
+	for _, key := range []*archive.Key{nil, testKey()} {
+		withFixture(t, 7, 1, func(f *fixture) {
+			f.config.Key, f.tuning.partPages = key, 1000
+			f.startShipping()
+			f.change(1)
+			f.wait(shipDeadline)
+			target := f.targets[0]
+			name := newestFile(target, "timeline.json")
+			wantDamaged := func(want ...string) {
+				f.t.Helper()
+				_, err := f.runner.Verify(f.t.Context(), 0)
+				if got := f.status(0).Damaged; !slices.Equal(got, want) || (err == nil) != (want == nil) {
+					f.t.Fatalf("Verify = %v, Damaged = %q, want %q", err, got, want)
+				}
+			}
+			target.SetFile(name, nil)
+			wantDamaged(name)
+			f.backUp(true)
+			wantDamaged()
+
+			flipBit(target, name)
+			target.SetFaults(targettest.InjectEvery(targettest.Remove, targettest.Refuse))
+			f.backUp(false)
+			wantDamaged(name)
+			target.SetFaults(nil)
+			f.backUp(false)
+			wantDamaged()
+		})
+	}
+}
