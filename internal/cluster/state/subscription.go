@@ -20,6 +20,9 @@ type Subscription struct {
 	Etag  uint64 // the log index of the last change of the definition
 	Name  string
 	Query string // as it was given
+	// Alias, if not 0, replaces ID in the API. A client may choose and reuse it, whereas ID keys
+	// stored data such as dead letters and is never reused. It is unchanged by updates.
+	Alias uint64 `json:",omitempty"`
 	SubscriptionOptions
 }
 
@@ -59,12 +62,15 @@ type Webhook struct {
 // Task returns the name of the subscription's task.
 func (s Subscription) Task() TaskName { return TaskName{Kind: SubscriptionKind, Name: s.Name} }
 
-// SameDefinition reports whether two subscriptions are equal, apart from their ID and Etag.
+// PublicID returns the ID by which clients refer to the subscription.
+func (s Subscription) PublicID() uint64 { return cmp.Or(s.Alias, s.ID) }
+
+// SameDefinition reports whether two subscriptions are equal, apart from their IDs and Etag.
 func (s Subscription) SameDefinition(other Subscription) bool {
 	if s.Webhook != nil && other.Webhook != nil && *s.Webhook == *other.Webhook {
 		other.Webhook = s.Webhook
 	}
-	other.ID, other.Etag = s.ID, s.Etag
+	other.ID, other.Alias, other.Etag = s.ID, s.Alias, s.Etag
 	return s == other
 }
 
@@ -90,6 +96,16 @@ func (d *Database) Subscription(name string) (Subscription, bool) {
 func (d *Database) SubscriptionByID(id uint64) (Subscription, bool) {
 	for i := range d.Subscriptions {
 		if d.Subscriptions[i].ID == id {
+			return d.Subscriptions[i], true
+		}
+	}
+	return Subscription{}, false
+}
+
+// SubscriptionByPublicID is like SubscriptionByID, but takes the ID that clients use.
+func (d *Database) SubscriptionByPublicID(id uint64) (Subscription, bool) {
+	for i := range d.Subscriptions {
+		if d.Subscriptions[i].PublicID() == id {
 			return d.Subscriptions[i], true
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // subscription's ID is the index of the log entry. Its task starts a new term, which fences the
 // holder of any earlier subscription with the same name (see Task). The outcome contains the
 // subscription's name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError,
-// *InvalidCommandError.
+// *InvalidCommandError, and *SubscriptionConflictError if the Alias is taken.
 type CreateSubscription struct {
 	Name, DatabaseID string
 	Subscription     Subscription // without ID and Etag; if its Name is empty, it is named after its ID
@@ -52,7 +52,12 @@ func (UpdateSubscription) Type() string { return "UpdateSubscription" }
 func (DeleteSubscription) Type() string { return "DeleteSubscription" }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
-func (CreateSubscription) ClusterVersion() int { return SubscriptionsVersion }
+func (cmd CreateSubscription) ClusterVersion() int {
+	if cmd.Subscription.Alias != 0 {
+		return DurabilityVersion
+	}
+	return SubscriptionsVersion
+}
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (UpdateSubscription) ClusterVersion() int { return SubscriptionsVersion }
@@ -67,8 +72,14 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 	}
 	def := cmd.Subscription
 	def.ID, def.Etag = e.Index, e.Index
+	if other, taken := d.SubscriptionByPublicID(def.PublicID()); taken {
+		if def.Alias != 0 {
+			return nil, nil, &SubscriptionConflictError{Name: other.Name}
+		}
+		def.Alias = d.unusedSubscriptionID(def.ID)
+	}
 	if def.Name == "" {
-		def.Name = d.unusedSubscriptionName(def.ID)
+		def.Name = d.unusedSubscriptionName(def.PublicID())
 	}
 	if err := d.addSubscription(e, def); err != nil {
 		return nil, nil, err
@@ -78,6 +89,15 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 		return nil, nil, err
 	}
 	return s.withDatabase(d), doneOutcomes(def.Name), nil
+}
+
+// unusedSubscriptionID returns the lowest unused public ID that is not below id.
+func (d *Database) unusedSubscriptionID(id uint64) uint64 {
+	for ; ; id++ {
+		if _, taken := d.SubscriptionByPublicID(id); !taken {
+			return id
+		}
+	}
 }
 
 // unusedSubscriptionName returns id as a name. If that name is taken, it appends a number.
@@ -104,6 +124,7 @@ func (s *State) updateSubscription(e Entry, cmd UpdateSubscription) (*State, []O
 	case old.Etag != def.Etag:
 		return nil, nil, &SubscriptionConflictError{Name: old.Name}
 	}
+	def.Alias = old.Alias
 	t := d.Task(old.Task())
 	if !old.SameDefinition(def) || len(cmd.Restart) > 0 {
 		def.Etag = e.Index

@@ -191,3 +191,21 @@ func TestState_OnlyProgressSince(t *testing.T) {
 		t.Error("OnlyProgressSince = true after a save that released the task, want false")
 	}
 }
+
+func TestSubscription_PublicIDsAreUnique(t *testing.T) {
+	fx := newSubscriptionFixture(t)
+	fx.mustApply(state.RaiseVersion{To: state.DurabilityVersion})
+	cmd := createSubscriptionCmd("a", "")
+	alias := fx.state.Index + 2 // the log index at which "b" is created
+	cmd.Subscription.Alias = alias
+	if got := state.RequiredVersion(cmd); got != state.DurabilityVersion {
+		t.Errorf("RequiredVersion = %d, want %d", got, state.DurabilityVersion)
+	}
+	fx.mustApply(cmd)
+	fx.mustApply(createSubscriptionCmd("b", ""))
+	if b, _ := fx.subscription("b"); b.ID != alias || b.PublicID() != alias+1 {
+		t.Errorf("b = %+v, want ID %d and the next number as its alias", b, alias)
+	}
+	cmd.Subscription.Name = "c"
+	wantErrorType[*state.SubscriptionConflictError](t, fx.apply(cmd))
+}

@@ -32,6 +32,9 @@ type Change struct {
 	// Mentor is the tag of the node that should preferably own the subscription, or "" for any
 	// node. Pinned requires a mentor.
 	Mentor *string
+	// NewID is the public ID of the subscription if the change creates it. If NewID is 0, or the
+	// cluster does not support state.DurabilityVersion, the cluster chooses the ID.
+	NewID uint64
 }
 
 // Result is the outcome of a Change.
@@ -93,7 +96,7 @@ func (s *Service) Delete(
 		if err != nil {
 			return Result{}, err
 		}
-		return e.propose(ctx, def.ID, state.DeleteSubscription{Name: e.record.Name, DatabaseID: e.record.ID, ID: def.ID})
+		return e.propose(ctx, def.PublicID(), state.DeleteSubscription{Name: e.record.Name, DatabaseID: e.record.ID, ID: def.ID})
 	})
 }
 
@@ -139,6 +142,9 @@ func (e *editAttempt) create(ctx context.Context, change Change) (Result, error)
 		}
 		return Result{}, &state.SubscriptionExistsError{Name: old.Name}
 	}
+	if e.service.node.HasVersion(state.DurabilityVersion) {
+		def.Alias = change.NewID
+	}
 	cmd := state.CreateSubscription{
 		Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: change.Disabled != nil && *change.Disabled,
 	}
@@ -154,7 +160,17 @@ func (e *editAttempt) create(ctx context.Context, change Change) (Result, error)
 	if cmd.Progress, err = e.encodeProgress(job.Progress{}, *change.From); err != nil {
 		return Result{}, err
 	}
-	return e.propose(ctx, 0, cmd)
+	result, err := e.propose(ctx, def.Alias, cmd)
+	if err != nil {
+		return Result{}, err
+	}
+	// The cluster assigns an alias if the log index is the public ID of another subscription.
+	if view, err := e.replica.localView(e.service); err == nil {
+		if created, ok := view.record.SubscriptionByID(result.Index); ok {
+			result.ID = created.PublicID()
+		}
+	}
+	return result, nil
 }
 
 func (e *editAttempt) update(ctx context.Context, old state.Subscription, change Change) (Result, error) {
@@ -187,7 +203,7 @@ func (e *editAttempt) update(ctx context.Context, old state.Subscription, change
 	case old.SameDefinition(def) && cmd.Paused == nil && cmd.Assign == nil && cmd.Restart == nil:
 		return e.unchangedResult(old), nil
 	}
-	return e.propose(ctx, old.ID, cmd)
+	return e.propose(ctx, old.PublicID(), cmd)
 }
 
 // check rejects a definition that cannot run. Like all checks in this file, it precedes the
@@ -246,7 +262,7 @@ func (e *editAttempt) assignment(prev state.Assignment, change Change) (state.As
 }
 
 func (e *editAttempt) unchangedResult(def state.Subscription) Result {
-	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.clusterState.Index}
+	return Result{Ref: taskconfig.Ref{ID: def.PublicID(), Name: def.Name}, Index: e.clusterState.Index}
 }
 
 // propose commits cmd, which changes the subscription with this ID. id is 0 for a new subscription,

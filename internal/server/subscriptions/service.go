@@ -21,6 +21,9 @@ import (
 type Node interface {
 	// Propose commits a command, and returns when this node has begun to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
+	// HasVersion reports whether the cluster version is at least version, or the cluster is a
+	// single node that may raise its version that far.
+	HasVersion(version int) bool
 	// NewRand returns a generator that the caller owns.
 	NewRand() *rand.Rand
 	// Secret returns a named secret of the server.

@@ -46,7 +46,7 @@ func (ref Ref) FindOngoing(d *state.Database) (state.OngoingTask, error) {
 func (ref Ref) FindSubscription(d *state.Database) (state.Subscription, error) {
 	def, ok := d.Subscription(ref.Name)
 	if ref.ID != 0 {
-		def, ok = d.SubscriptionByID(ref.ID)
+		def, ok = d.SubscriptionByPublicID(ref.ID)
 	}
 	if !ok {
 		return def, &state.SubscriptionMissingError{Name: ref.Name, ID: ref.ID}

@@ -166,7 +166,7 @@ func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subsc
 	for i, s := range list {
 		owner, _ := clusterState.Node(s.Status.Owner.Tag)
 		task := subscriptionTask{
-			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled",
+			TaskID: s.PublicID(), TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled",
 			TaskConnectionStatus: "NotActive", subscriptionState: newSubscriptionState(r, s),
 			ResponsibleNode: responsibleNode{
 				NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag),
@@ -266,7 +266,9 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64, warnings ...string) error {
 	clusterState, owner := h.server.Cluster().State(), ""
 	if d, ok := clusterState.Database(r.DBName); ok {
-		if def, ok := d.SubscriptionByID(id); ok {
+		// A subscription's alias may equal the ID of a task of another type.
+		isSubscription := strings.EqualFold(r.Params.Get("type"), state.SubscriptionKind)
+		if def, ok := d.SubscriptionByPublicID(id); ok && (def.Alias == 0 || isSubscription) {
 			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, ok := d.BackupByID(id); ok {
 			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag

@@ -49,7 +49,7 @@ type webhookState struct {
 func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	task, progress := s.Status.Task, s.Status.Progress
 	result := subscriptionState{
-		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query,
+		SubscriptionID: s.PublicID(), SubscriptionName: s.Name, Query: s.Query,
 		ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.DisplayPosition()),
 		MentorNode:                            web.NilIfEmpty(task.Mentor), NodeTag: web.NilIfEmpty(s.Status.Owner.Tag),
 		PinToMentorNode: task.Pinned, Disabled: task.Paused,

@@ -28,6 +28,9 @@ func (h *handler) putSubscription(r *web.Request) error {
 	}
 	var changed subscriptions.Result
 	if change.ID = ref.ID; change.ID != 0 {
+		if r.FromOfficialClient() {
+			change.NewID = change.ID
+		}
 		changed, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change, true)
 	} else {
 		changed, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change)
@@ -54,6 +57,9 @@ func (h *handler) updateSubscription(r *web.Request) error {
 	}
 	if change.Ref == (taskconfig.Ref{}) {
 		return &web.InvalidError{What: "property Name", Want: "the name of a subscription, or its ID in the property Id"}
+	}
+	if r.FromOfficialClient() {
+		change.NewID = change.ID
 	}
 	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, change, createNew)
 	if err != nil {

@@ -195,3 +195,23 @@ func TestSubscriptions_AreExportedAndImported(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"Subscriptions":[{"SubscriptionName":"x","Query":"from"}]}`).
 		WantField(t, 1.0, "Items", "Subscriptions", "SkippedCount")
 }
+
+func TestSubscriptions_OfficialClientsChooseIDs(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	upsert := func(id float64, name string) apitest.Response {
+		t.Helper()
+		body := fmt.Sprintf(`{"Id":%v,"Name":%q,"Query":"from Users","CreateNew":true}`, id, name)
+		resp := n.Want(http.StatusOK, "POST", apitest.SubscriptionsPath+"/update", body, "Raven-Client-Version", "5.4.0")
+		resp.WantField(t, id, "SubscriptionId")
+		getSubscriptionState(n, name).WantField(t, id, "SubscriptionId")
+		return resp
+	}
+	upsert(1000, "a")
+	upsert(1000, "renamed")
+	n.Want(http.StatusOK, "GET", "/databases/db1/task?type=Subscription&key=1000", "").WantField(t, 1000.0, "TaskId")
+	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/state?type=Subscription&key=1000&disable=true", "").
+		WantField(t, "A", "ResponsibleNode")
+	n.Want(http.StatusNoContent, "DELETE", apitest.SubscriptionsPath+"?id=1000", "")
+	upsert(1000, "reused")
+}

@@ -248,7 +248,7 @@ func (a *applier) restoreSubscriptions(ctx context.Context) error {
 			return err
 		}
 		oldID := def.ID
-		def.ID, def.Etag = 0, 0
+		def.ID, def.Alias, def.Etag = 0, 0, 0
 		cmd := state.CreateSubscription{Name: a.databaseName, DatabaseID: a.databaseID, Subscription: def}
 		if cmd.Progress, err = a.encryptProgress(def.Task(), a.get(progressKind, e.Key)); err != nil {
 			return err

@@ -27,7 +27,7 @@ func (s subscriptionExporter) All(context.Context) iter.Seq2[[]byte, error] {
 		}
 		for _, def := range record.Subscriptions {
 			item := map[string]any{
-				"SubscriptionId": def.ID, "SubscriptionName": def.Name, "Query": def.Query, "Disabled": record.Task(def.Task()).Paused,
+				"SubscriptionId": def.PublicID(), "SubscriptionName": def.Name, "Query": def.Query, "Disabled": record.Task(def.Task()).Paused,
 				"Deletes": def.Deletes, "Delayed": def.Delayed, "OrderBy": def.OrderBy, "Retries": def.Retries,
 				"VisibilityTimeout": formatTimeSpan(def.VisibilityTimeout), "RetryAfter": formatTimeSpan(def.RetryAfter),
 				"RetryAfterMax": formatTimeSpan(def.RetryAfterMax),
