@@ -5,7 +5,7 @@ import "time"
 const (
 	// WaitDefault is how long a query waits for an index if the request gives no timeout.
 	WaitDefault = 15 * time.Second
-	// WaitMax is the longest wait that a request may specify.
+	// WaitMax is the longest wait for an index. A request that specifies more waits this long.
 	WaitMax = 24 * time.Hour
 	// indexProposalTimeout is how long a query waits for the cluster to commit the auto-index that
 	// it needs. It is longer than an election takes.

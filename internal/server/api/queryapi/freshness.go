@@ -1,6 +1,7 @@
 package queryapi
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -24,26 +25,37 @@ func readFreshness(body jsondoc.Value) (f executor.Freshness, err error) {
 // timeoutFromJSON converts the JSON value of a timeout: milliseconds or a time span. It returns
 // executor.WaitDefault if the value is absent or null.
 func timeoutFromJSON(name string, v jsondoc.Value, present bool) (time.Duration, error) {
-	switch n, isInt := v.Int64(); {
-	case !present || v.IsNull():
+	if !present || v.IsNull() {
 		return executor.WaitDefault, nil
-	case isInt && n >= 0 && n <= int64(executor.WaitMax/time.Millisecond):
-		return time.Duration(n) * time.Millisecond, nil
-	case v.Kind() == jsondoc.String:
-		if span, ok := timespan.Parse(v.Str()); ok && span <= executor.WaitMax {
-			return span, nil
-		}
 	}
-	return 0, web.FieldError(name, v, "milliseconds or a time span such as 00:00:15, up to one day")
+	text := string(v.Raw())
+	if v.Kind() == jsondoc.String {
+		text = v.Str()
+	}
+	timeout, err := parseTimeout(name, text)
+	if err != nil {
+		return 0, web.FieldError(name, v, timeoutForms)
+	}
+	return timeout, nil
 }
 
-// parseTimeout parses a timeout in a URL parameter: milliseconds, or a time span such as 00:00:15.
+const (
+	timeoutForms = "milliseconds or a time span such as 00:00:15"
+	// infiniteTimeSpan is .NET's Timeout.InfiniteTimeSpan, minus one millisecond.
+	infiniteTimeSpan = "-00:00:00.0010000"
+)
+
+// parseTimeout parses a timeout: milliseconds, or a time span such as 00:00:15. Clients send huge
+// values to mean "forever", so a timeout above executor.WaitMax is shortened rather than rejected.
 func parseTimeout(name, text string) (time.Duration, error) {
-	if n, err := time.ParseDuration(text + "ms"); err == nil && n >= 0 && n <= executor.WaitMax {
-		return n, nil
+	if text == infiniteTimeSpan {
+		return executor.WaitMax, nil
 	}
-	if span, ok := timespan.Parse(text); ok && span <= executor.WaitMax {
-		return span, nil
+	if millis, err := strconv.ParseFloat(text, 64); err == nil && millis >= 0 {
+		return time.Duration(min(millis*float64(time.Millisecond), float64(executor.WaitMax))), nil
 	}
-	return 0, &web.InvalidError{What: "parameter " + name, Value: text, Want: "milliseconds or a time span such as 00:00:15, up to one day"}
+	if span, ok := timespan.Parse(text); ok {
+		return min(span, executor.WaitMax), nil
+	}
+	return 0, &web.InvalidError{What: "parameter " + name, Value: text, Want: timeoutForms}
 }

@@ -416,3 +416,21 @@ func TestQueries_ByCollectionAndID(t *testing.T) {
 	cached := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=2", `{"Query":"from Users"}`)
 	n.Want(http.StatusNotModified, "POST", "/databases/db1/queries?queryHash=2", `{"Query":"from Users"}`, "If-None-Match", cached.Header.Get("ETag"))
 }
+
+func TestQueries_AcceptTimeoutsThatMeanForever(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Shops"}}`)
+	const query = `{"Query":"from Shops where Size > 1","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":%s}`
+	for _, timeout := range []string{
+		`2147483647`, `9223372036854775807`, `1.7976931348623157e308`, `"10675199.02:48:05.4775807"`, `"-00:00:00.0010000"`,
+	} {
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, fmt.Sprintf(query, timeout)).WantField(t, false, "IsStale")
+		path := apitest.QueriesPath + "?staleTimeout=" + strings.Trim(timeout, `"`)
+		n.AwaitStartedOperation(n.Want(http.StatusAccepted, "DELETE", path, `{"Query":"from Shops where Size > 1"}`)).
+			WantField(t, "Completed", "Status")
+	}
+	for _, timeout := range []string{`-5`, `"NaN"`, `"soon"`, `true`, `{}`} {
+		n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, fmt.Sprintf(query, timeout))
+	}
+}
