@@ -100,7 +100,7 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 	if !ok {
 		return fault.Errorf(fault.NotFound, "database %q does not exist", name)
 	}
-	writeDatabaseRecord(r.Response, h.withCompleteTimeSeries(r, db))
+	writeDatabaseRecord(r.Response, withSingleIndexingModes(r, h.withCompleteTimeSeries(r, db)))
 	return nil
 }
 
@@ -136,7 +136,7 @@ func (h *handler) getDatabaseRecordByPath(r *web.Request) error {
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	writeDatabaseRecord(r.Response, h.withCompleteTimeSeries(r, db))
+	writeDatabaseRecord(r.Response, withSingleIndexingModes(r, h.withCompleteTimeSeries(r, db)))
 	return nil
 }
 
@@ -161,6 +161,9 @@ func (h *handler) putDatabase(r *web.Request) error {
 	}
 	var result cluster.Result
 	if etag, ok := recordEtag(r.Header); ok {
+		if stored, exists := h.server.Cluster().State().Database(name); exists && r.FromOfficialClient() {
+			record = restoreIndexingModes(record, stored)
+		}
 		result, err = h.server.UpdateDatabase(r.HTTP.Context(), r.RaftRequestID(), state.UpdateDatabase{
 			Name: name, Record: record, Expected: etag,
 		})

@@ -51,7 +51,8 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 }
 
 // writeWorkerPort writes the connection details of p. It leaves Urls empty, because clients try
-// those addresses first and swallow their errors.
+// those addresses first and swallow their errors. There is no Port, because clients take it from
+// Url, and the official Go client does not accept a non-zero one.
 func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`{"Url":`)
 	if p.Address == "" {
