@@ -58,7 +58,7 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 		return h.delete(c)
 	case "cmpxchg":
 		return h.compareExchange(c)
-	case "counter", "incrementCounter", "deleteCounter":
+	case "counter", "counterRaw", "incrementCounter", "deleteCounter":
 		return h.counter(c)
 	}
 	switch object, _, _ := strings.Cut(name, "."); object {

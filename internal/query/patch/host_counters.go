@@ -1,6 +1,8 @@
 package patch
 
 import (
+	"encoding/json"
+	"maps"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -9,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// counter implements the script functions counter, incrementCounter and deleteCounter. Their first
-// two arguments are the document's ID and the counter's name. The optional third argument of
-// incrementCounter is the amount, 1 by default.
+// counter implements the script functions counter, counterRaw, incrementCounter and deleteCounter.
+// Their first two arguments are the document's ID and the counter's name. The optional third
+// argument of incrementCounter is the amount, 1 by default.
 func (h *host) counter(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the document")
 	if err != nil {
@@ -25,6 +27,8 @@ func (h *host) counter(c call) (script.Value, error) {
 	switch c.name {
 	case "counter":
 		return h.readCounter(id, name)
+	case "counterRaw":
+		return h.readCounterParts(id, name)
 	case "incrementCounter":
 		op.Kind, op.Value = counter.Increment, 1
 		if len(c.args) > 2 && c.args[2].Doc != nil {
@@ -65,4 +69,37 @@ func (h *host) readCounter(id, name string) (script.Value, error) {
 		return nullValue()
 	}
 	return jsonValue(strconv.FormatInt(total, 10), nil)
+}
+
+// readCounterParts is like readCounter, but returns an object with the contribution of each
+// replica. Pending increments count for this replica.
+func (h *host) readCounterParts(id, name string) (script.Value, error) {
+	var pending []counter.Op
+	for _, w := range h.plan.writes {
+		if w.Counter != nil && equalID(w.ID, id) && equalID(w.Counter.Name, name) {
+			pending = append(pending, *w.Counter)
+		}
+	}
+	return h.readExtension(func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
+		c, ok, err := store.Counter(tx, id, name)
+		if err != nil {
+			return nil, err
+		}
+		parts := map[string]int64{}
+		if ok {
+			maps.Insert(parts, c.Parts.ByReplica)
+		}
+		tag, writerID := store.LastWriter()
+		for _, op := range pending {
+			if op.Kind == counter.Delete {
+				clear(parts)
+			} else {
+				parts[tag+"-"+writerID] += op.Value
+			}
+		}
+		if len(parts) == 0 {
+			return []byte("null"), nil
+		}
+		return json.Marshal(parts)
+	})
 }

@@ -40,7 +40,7 @@ func sharedTypes() []openapi.Type {
 		},
 		{Name: "Patched", Definition: `{Status: 'Patched' | 'Created' | 'NotModified' | 'DocumentDoesNotExist' | 'Skipped', ModifiedDocument: Document | null,
 			ChangeVector: string | null, LastModified: time | null, Collection: string | null, OriginalDocument: Document | null,
-			Debug: {Info: string[], Actions: any} | null}`},
+			Debug: {Info: string[], Output: string[], Actions: any} | null}`},
 		{
 			Name:       "Batch",
 			Definition: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`,

@@ -72,7 +72,7 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	wantScriptError(`let a;\nthis.v = a; a.b = 1`, "script, line 2, column 14: TypeError: cannot set property 'b' of undefined\n  this.v = a; a.b = 1\n")
 	wantScriptError(`throw 5`, "script: 5")
 	wantScriptError(`for (;;) {}`, "over the limit on steps of 10000 steps")
-	wantScriptError(`counterRaw(this, 'likes')`, "counterRaw() is not available")
+	wantScriptError(`include('a')`, "include() is not available")
 	wantScriptError(`incrementCounter(this, 'likes', 1.5)`, "integers")
 	wantScriptError(`put('b', 5)`, "put(): the document must be an object")
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, 'A:1-x')"}}`).WantError(t, "ConcurrencyException", "b")
@@ -242,4 +242,35 @@ func TestPatch_EmptyChangeVectorRejectsTheScriptsOwnDocument(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, ''); put('b', {}, '')"}}`)
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+}
+
+func TestPatch_ScriptsHaveTheFunctionsThatClientsUse(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"N":1.5,"Lines":[{"Product":"a"}]}`)
+	for _, condition := range []string{
+		`id(load('a')) == 'a' && loadPath(this, 'Lines[].Product')[0].N == 1.5`,
+		`getMetadata(this)['@id'] == 'a' && lastModified(this) > 0`,
+		`(x => (del(x), x.length > 2))(put('b/', {}))`,
+		`incrementCounter('a', 'c', 2), counter(this, 'c') == 2 && Object.values(counterRaw(this, 'c'))[0] == 2`,
+		`incrementCounter('a', 'c'), Object.values(counterRaw('a', 'c')).join() == '3'`,
+		`deleteCounter(this, 'c'), counter('a', 'c') == null && counterRaw('a', 'c') == null`,
+		`timeseries(this, 's').append(new Date(1000), [1], 't'), true`,
+		`timeseries(this, 's').get().length == 1`,
+		`timeseries(this, 's').delete(new Date(0), new Date(2000)), true`,
+		`timeseries(this, 's').get().length == 0`,
+		`timeseries(this, 'INC:s').increment(new Date(1000), [1]), true`,
+		`timeseries(this, 'INC:s').get().length == 1`,
+		`cmpxchg('absent') == null`,
+		`startsWith('ab', 'a') && endsWith('ab', 'b') && regex('ab', '^a') && '{0}!'.format('a').padStart(3) == ' a!'`,
+		`Object.map({a: 1}, (v, k) => k + v)[0] == 'a1' && Raven_Min(1, 2) == 1 && Raven_Max(1, 2) == 2`,
+		`scalarToRawString(this, x => x.N) == '1.5' && convertJsTimeToTimeSpanString(1000).startsWith('00:00:01')`,
+		`spatial.distance(0, 0, 0, 1) > 100 && new Set([1, 1]).size == 1`,
+	} {
+		body := `{"Patch":{"Script":"console.log((` + condition + `))"},"PatchIfMissing":null}`
+		resp := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a&debug=true", body, officialClient...)
+		if got := resp.Get(t, "Debug", "Output", 0); got != "true" {
+			t.Errorf("%s = %v, want true", condition, got)
+		}
+	}
 }

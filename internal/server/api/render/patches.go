@@ -38,12 +38,15 @@ func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
 		r.Str(`null`)
 		return
 	}
-	r.Str(`{"Info":[`)
-	for i, line := range out.Output {
-		if i > 0 {
-			r.Str(`,`)
+	// Callers look for the script's output under either name.
+	for _, prefix := range []string{`{"Info":[`, `],"Output":[`} {
+		r.Str(prefix)
+		for i, line := range out.Output {
+			if i > 0 {
+				r.Str(`,`)
+			}
+			r.Quote(line)
 		}
-		r.Quote(line)
 	}
 	r.Str(`],"Actions":[`)
 	for i, a := range out.Actions {
