@@ -42,6 +42,9 @@ func encodeCounters(c *ChangeCounters) (recording.Kind, [][]byte) {
 		if op.Kind == counter.Merge {
 			return recording.Other, nil
 		}
+		if op.Kind == counter.GetAll {
+			continue // It changes nothing, and earlier releases cannot replay it.
+		}
 		field := binary.BigEndian.AppendUint64([]byte{byte(op.Kind)}, uint64(op.Value))
 		fields = append(fields, append(field, op.Name...))
 	}

@@ -22,6 +22,21 @@ forEachClient((client, newStore) => {
     return session.advanced.getMetadataFor(await session.load(id));
   };
 
+  test("the operation GetAll sees the operations before it", async (t) => {
+    const store = await newStore(t);
+    await save(store, { "users/1": new User({ name: "Ada" }) });
+    await updateCounters(store, "users/1", (counters) => counters.increment("a", 1));
+    const send = async (...list) => {
+      const operations = list.map((args) => client.CounterOperation.create(...args));
+      const document = Object.assign(new client.DocumentCountersOperation(), { documentId: "users/1", operations });
+      const batch = Object.assign(new client.CounterBatch(), { documents: [document] });
+      const { counters } = await store.operations.send(new client.CounterBatchOperation(batch));
+      return counters.map((c) => `${c.counterName}=${c.totalValue}`);
+    };
+    assert.deepEqual(await send(["b", "Increment", 2], [null, "GetAll"], ["a", "Increment", 4]), ["b=2", "a=1", "b=2", "a=5"]);
+    assert.deepEqual(await send([null, "GetAll"]), ["a=5", "b=2"]);
+  });
+
   test("increments, reads and deletes in a session", async (t) => {
     const store = await newStore(t);
     const session = store.openSession();

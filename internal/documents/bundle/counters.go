@@ -18,6 +18,23 @@ type CountersResult struct {
 	ChangeVector string            // the document's change vector, which changes only if the counter names change
 	Previous     string            // the document's previous change vector; empty if it did not change
 	Outcomes     []counter.Outcome // one for each operation
+	// Lists holds the counters that each counter.GetAll has read, keyed by the position of the
+	// operation. The outcome of such an operation is zero.
+	Lists map[int][]counter.Counter
+}
+
+// addList stores counters as the result of operation i.
+func (r *CountersResult) addList(i int, counters iter.Seq2[counter.Counter, error]) error {
+	if r.Lists == nil {
+		r.Lists = map[int][]counter.Counter{}
+	}
+	for c, err := range counters {
+		if err != nil {
+			return err
+		}
+		r.Lists[i] = append(r.Lists[i], c)
+	}
+	return nil
 }
 
 // ChangeCounters applies ops, in order, to the counters of one document. If the list of counter
@@ -42,6 +59,12 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 	result := CountersResult{ID: doc.ID, ChangeVector: doc.ChangeVector, Outcomes: make([]counter.Outcome, len(ops))}
 	key, namesChanged := foldID(id), false
 	for i, op := range ops {
+		if op.Kind == counter.GetAll {
+			if err := result.addList(i, s.counters.All(tx, key)); err != nil {
+				return CountersResult{}, err
+			}
+			continue
+		}
 		out, err := s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.AllocateEtag(tx) })
 		if err != nil {
 			return CountersResult{}, err

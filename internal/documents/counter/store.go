@@ -47,6 +47,7 @@ const (
 	Put              // set the total to Value
 	Delete           // succeeds even if the counter does not exist
 	Merge            // merge Parts from another replica
+	GetAll           // read all counters of the document; package bundle runs it, not Store.Do
 )
 
 // Op is one operation on one counter.

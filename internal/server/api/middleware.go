@@ -100,6 +100,7 @@ func supportsSnapshot(rt *web.Route) bool {
 		"GET /databases/{db}/streams/docs", "GET /databases/{db}/streams/queries", "POST /databases/{db}/streams/queries",
 		"GET /databases/{db}/counters", "GET /databases/{db}/revisions", "GET /databases/{db}/revisions/bin", "GET /databases/{db}/revisions/count",
 		"GET /databases/{db}/timeseries", "GET /databases/{db}/timeseries/ranges", "GET /databases/{db}/timeseries/stats",
+		"GET /databases/{db}/streams/timeseries",
 		"GET /databases/{db}/collections/stats", "GET /databases/{db}/collections/stats/detailed",
 		"GET /databases/{db}/studio/collections/preview", "GET /databases/{db}/studio/collections/fields",
 		"PUT /databases/{db}/snapshots", "DELETE /databases/{db}/snapshots",

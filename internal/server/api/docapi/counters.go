@@ -34,11 +34,12 @@ func (h *handler) getCounters(r *web.Request) error {
 
 // counterOpKinds maps the lower-case operation types that clients send to counter operations.
 var counterOpKinds = map[string]counter.OpKind{
-	"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete,
+	"get": counter.Get, "getall": counter.GetAll,
+	"increment": counter.Increment, "put": counter.Put, "delete": counter.Delete,
 }
 
 // postCounters runs counter operations on any number of documents in one transaction. A request
-// with only Get operations bypasses the write queue; clients send one when the counter names do not
+// that only reads counters bypasses the write queue; clients send one when the counter names do not
 // fit in a URL.
 func (h *handler) postCounters(r *web.Request) error {
 	body, err := r.ReadObject()
@@ -82,7 +83,11 @@ func (h *handler) postCounters(r *web.Request) error {
 		for _, cmd := range batch.Commands {
 			c, _ := cmd.(*database.ChangeCounters)
 			for _, op := range c.Ops {
-				if err := list.appendStored(tx, r.DB.Store(), c.ID, []string{op.Name}); err != nil {
+				var names []string
+				if op.Kind == counter.Get {
+					names = []string{op.Name}
+				}
+				if err := list.appendStored(tx, r.DB.Store(), c.ID, names); err != nil {
 					return err
 				}
 			}
@@ -94,7 +99,7 @@ func (h *handler) postCounters(r *web.Request) error {
 
 func modifiesCounters(c *database.ChangeCounters) bool {
 	for _, op := range c.Ops {
-		if op.Kind != counter.Get {
+		if op.Kind != counter.Get && op.Kind != counter.GetAll {
 			return true
 		}
 	}
@@ -142,7 +147,10 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 	}
 	var ok bool
 	if op.Kind, ok = counterOpKinds[strings.ToLower(typ)]; !ok {
-		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete or Get"}
+		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete, Get or GetAll"}
+	}
+	if op.Kind == counter.GetAll {
+		return op, nil
 	}
 	if op.Name, err = web.StringField(v, "CounterName"); err != nil {
 		return op, err
@@ -195,6 +203,10 @@ func (l *counterList) appendOutcomes(c *database.ChangeCounters) {
 		out := &c.Out.Outcomes[i]
 		switch {
 		case op.Kind == counter.Delete:
+		case op.Kind == counter.GetAll:
+			for j := range c.Out.Lists[i] {
+				l.appendCounter(c.Out.ID, &c.Out.Lists[i][j])
+			}
 		case !out.Exists:
 			l.beginElement()
 			l.Str(`null`)
@@ -228,7 +240,7 @@ func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // writeCountersResult writes the result of a Counters command. It lists the final value of each
-// counter named by the command, if the counter still exists.
+// counter that the command names or lists, if the counter still exists.
 func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)
@@ -236,9 +248,17 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	lastOpIndex := make(map[string]int, len(c.Ops))
 	for i := range c.Ops {
 		lastOpIndex[strings.ToLower(c.Ops[i].Name)] = i
+		for _, listed := range c.Out.Lists[i] {
+			lastOpIndex[strings.ToLower(listed.Name)] = i
+		}
 	}
 	list := counterList{Response: r}
 	for i := range c.Ops {
+		for _, listed := range c.Out.Lists[i] {
+			if lastOpIndex[strings.ToLower(listed.Name)] == i {
+				list.appendCounter(c.Out.ID, &listed)
+			}
+		}
 		if c.Out.Outcomes[i].Exists && lastOpIndex[strings.ToLower(c.Ops[i].Name)] == i {
 			list.appendOutcome(c, i)
 		}

@@ -113,3 +113,16 @@ func TestGetDocuments_IncludesCounters(t *testing.T) {
 		t.Errorf("included counters = %s, want an empty list for b", all.Body)
 	}
 }
+
+func TestCounters_GetAllInBatchReturnsFinalValues(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/counters", `{"Documents":[{"DocumentId":"a","Operations":[
+		{"Type":"Increment","CounterName":"x"},{"Type":"Increment","CounterName":"y"},{"Type":"GetAll"}]}]}`).
+		WantField(t, "y", "Counters", 3, "CounterName")
+	resp := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"Counters","Id":"a","Counters":
+		{"DocumentId":"a","Operations":[{"Type":"GetAll"},{"Type":"Increment","CounterName":"x"}]}}]}`)
+	resp.WantField(t, "y", "Results", 0, "CountersDetail", "Counters", 0, "CounterName")
+	resp.WantField(t, 2.0, "Results", 0, "CountersDetail", "Counters", 1, "TotalValue")
+}

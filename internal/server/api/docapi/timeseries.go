@@ -21,12 +21,9 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 		return err
 	}
 	q.alwaysTotal = q.paged
-	rng, err := parseRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
+	rng, err := readRange(r)
 	if err != nil {
 		return err
-	}
-	if rng.name == "" {
-		return &web.InvalidError{What: "parameter name", Want: "the name of a time series"}
 	}
 	return r.View(func(tx *storage.ReadTx) error {
 		_, _, ok, err := r.DB.Store().Series(tx, q.id, rng.name)
@@ -38,6 +35,35 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 			return nil
 		}
 		return writeSeriesRange(r, tx, &q, rng)
+	})
+}
+
+// streamTimeSeries returns the entries of one time series in a time range, in the same envelope as
+// the other streams. A missing series has no entries.
+func (h *handler) streamTimeSeries(r *web.Request) error {
+	id, err := requiredDocID(r)
+	if err != nil {
+		return err
+	}
+	rng, err := readRange(r)
+	if err != nil {
+		return err
+	}
+	if offset, ok := web.ParseOptionalSpan(r.Params.Get("offset")); !ok || offset != 0 {
+		return &web.UnsupportedError{What: "an offset in a time series stream", Hint: "use a time series query"}
+	}
+	w := seriesWriter{Request: r, query: &seriesQuery{id: id, remaining: math.MaxInt}, isRollup: timeseries.IsRollup(rng.name)}
+	return r.View(func(tx *storage.ReadTx) error {
+		view, _, ok, err := r.DB.Store().Series(tx, id, rng.name)
+		if err != nil {
+			return err
+		}
+		r.Str(`{"Results":[`)
+		if ok {
+			err = w.writeEntries(view, rng)
+		}
+		r.Str(`]}`)
+		return err
 	})
 }
 
@@ -180,6 +206,15 @@ type requestedRange struct {
 	// fromFraction and toFraction are the fractions of a millisecond by which the requested bounds
 	// exceed from and to. They select no entries, but the response repeats them.
 	fromFraction, toFraction time.Duration
+}
+
+// readRange reads the parameters "name", which is required, "from" and "to".
+func readRange(r *web.Request) (requestedRange, error) {
+	rng, err := parseRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
+	if err == nil && rng.name == "" {
+		err = &web.InvalidError{What: "parameter name", Want: "the name of a time series"}
+	}
+	return rng, err
 }
 
 func parseRange(name, from, to string) (rng requestedRange, err error) {

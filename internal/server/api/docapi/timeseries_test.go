@@ -152,3 +152,21 @@ func TestTimeSeries_RejectsInvalidInput(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1", "")
 	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1&name=HR&from=x", "")
 }
+
+func TestTimeSeries_Stream(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const stream = "/databases/db1/streams/timeseries?docId=a"
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/timeseries?docId=a", `{"Name":"HR","Appends":[
+		{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]},{"Timestamp":"2024-01-03T00:00:00Z","Values":[3]}]}`)
+	n.Want(http.StatusOK, "GET", stream+"&name=HR", "").WantField(t, 3.0, "Results", 1, "Values", 0)
+	n.Want(http.StatusOK, "GET", stream+"&name=HR&from=2024-01-02T00:00:00Z", "").WantField(t, 3.0, "Results", 0, "Values", 0)
+	for _, params := range []string{"&name=absent", "&name=HR&to=2023-01-01T00:00:00Z"} {
+		if got := n.Want(http.StatusOK, "GET", stream+params, "").Body; got != `{"Results":[]}` {
+			t.Errorf("%s: got %s, want no results", params, got)
+		}
+	}
+	n.Want(http.StatusBadRequest, "GET", stream, "")
+	n.Want(http.StatusNotImplemented, "GET", stream+"&name=HR&offset=02:00:00", "")
+}
