@@ -38,6 +38,13 @@ forEachClient((client, newStore) => {
     await assert.rejects(server.send(new client.SetDatabasesLockOperation("Nowhere", "Unlock")), { name: "DatabaseDoesNotExistException" });
     const restore = new client.RestoreBackupOperation({ type: "Local", databaseName: "Restored", backupLocation: "no-such-folder" });
     await assert.rejects(server.send(restore), /has no backups/);
+    const fromFile = new client.RestoreBackupOperation({ type: "Local", databaseName: "Restored", backupLocation: "absent.ravendb-full-backup" });
+    await assert.rejects(server.send(fromFile), /absent\.ravendb-full-backup/);
+  });
+
+  test("raises an error for the kill of an unknown operation", async (t) => {
+    const executor = (await newStore(t)).getRequestExecutor();
+    await assert.rejects(executor.execute(new client.KillOperationCommand(987)), /987/);
   });
 
   test("refuses a second database of the same name", async (t) => {

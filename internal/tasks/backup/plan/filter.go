@@ -104,6 +104,8 @@ func notFoundError(all, chosen *archive.Catalog, request Request) error {
 		}
 	case len(all.Logs) > 0:
 		return &UnrestorableError{Reason: "this location has a log, but no snapshot to apply it to"}
+	case request.LastFileName != "":
+		return &UnrestorableError{Reason: "this location has no backup with " + request.describeFilter()}
 	}
 	return &UnrestorableError{Reason: "this location has no backups: give the folder of a backup, or the folder that contains it"}
 }
