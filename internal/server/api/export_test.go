@@ -28,6 +28,21 @@ func NewWithNoopHandlers(o Options) *Handler {
 	return h
 }
 
+// NewWithInjectedError is like New, but every route fails with err for official clients.
+func NewWithInjectedError(o Options, err error) *Handler {
+	h := New(o)
+	for i := range h.routeTable {
+		handler := h.routeTable[i].Handler
+		h.routeTable[i].Handler = func(r *web.Request) error {
+			if r.FromOfficialClient() {
+				return err
+			}
+			return handler(r)
+		}
+	}
+	return h
+}
+
 // NewWithFailingRoutes is like New, but adds GET /defect and GET /databases/{db}/defect. Their
 // handler sets the header X-Half, writes part of a body, and then calls fail.
 func NewWithFailingRoutes(o Options, fail func()) *Handler {
