@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -25,10 +26,10 @@ func exceedsLongitude(path []Point, limit float64) bool {
 // 180. A part that crosses the antimeridian is split into parts on both sides; unwrapLongitudes
 // defines which paths cross it. A part that exceeds LongitudeMax is left unchanged.
 func (s *Shape) SplitAtAntimeridian() *Shape {
-	if !slices.ContainsFunc(s.parts, func(p part) bool { _, crosses := p.unwrap(); return crosses || p.touchesAntimeridian() }) {
+	if len(s.parts) == 1 && !s.parts[0].reachesAntimeridian() {
 		return s // the common case
 	}
-	out := &Shape{crossesAntimeridian: true}
+	out := &Shape{onEarth: true}
 	for _, p := range s.parts {
 		path, crosses := p.unwrap()
 		switch {
@@ -53,7 +54,12 @@ func (p *part) unwrap() (path []Point, crosses bool) {
 		return Box{box.MaxX, box.MinY, box.MinX + 360, box.MaxY}.part().points, true
 	}
 	if p.isPolygon {
-		return unwrapRing(p.points)
+		path, crosses = unwrapRing(p.points)
+		// A polygon that spans the map can have a hole across the antimeridian.
+		return path, crosses || p.touchesAntimeridian() && slices.ContainsFunc(p.holes, func(hole []Point) bool {
+			_, holeCrosses := unwrapRing(hole)
+			return holeCrosses
+		})
 	}
 	return unwrapLongitudes(p.points, true)
 }
@@ -118,6 +124,27 @@ func (p *part) touchesAntimeridian() bool {
 	return !p.isCircle && slices.ContainsFunc(p.points, isOnAntimeridian)
 }
 
+// reachesAntimeridian reports whether p touches or crosses the antimeridian.
+func (p *part) reachesAntimeridian() bool {
+	_, crosses := p.unwrap()
+	return crosses || p.touchesAntimeridian()
+}
+
+// unclipped returns the polygon of which p is a piece, or else p.
+func (p *part) unclipped() *part { return cmp.Or(p.source, p) }
+
+// shift returns a copy of p with the given number of degrees added to each longitude.
+func (p *part) shift(degrees float64) *part {
+	out := &part{points: shiftLongitudes(p.points, degrees), isPolygon: p.isPolygon}
+	for _, hole := range p.holes {
+		out.holes = append(out.holes, shiftLongitudes(hole, degrees))
+	}
+	if p.source != nil {
+		out.source = p.source.shift(degrees)
+	}
+	return out
+}
+
 // relatesOnEitherSide reports whether relation holds for p and q, given that on the Earth, the
 // longitudes 180 and -180 are the same.
 func (s Space) relatesOnEitherSide(p, q *part, relation func(Space, *part, *part) bool) bool {
@@ -128,7 +155,7 @@ func (s Space) relatesOnEitherSide(p, q *part, relation func(Space, *part, *part
 		return false
 	}
 	return slices.ContainsFunc([]float64{-360, 360}, func(degrees float64) bool {
-		return relation(s, &part{points: shiftLongitudes(p.points, degrees), isPolygon: p.isPolygon}, q)
+		return relation(s, p.shift(degrees), q)
 	})
 }
 
@@ -178,36 +205,50 @@ func shiftLongitudes(path []Point, degrees float64) []Point {
 
 // splitPolygon splits a polygon that crosses the antimeridian. ring has unwrapped longitudes.
 func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
-	var clippedHoles [][]Point
-	for _, hole := range holes {
-		hole, _ = unwrapRing(hole)
-		clippedHoles = append(clippedHoles, splitRing(hole)...)
-	}
-	for _, inside := range splitRing(ring) {
-		parts = append(parts, part{points: inside, isPolygon: true, holes: clippedHoles})
+	for _, outer := range ringCopies(ring, -180, 180) {
+		piece := part{points: clipRing(outer), isPolygon: true}
+		if piece.points == nil {
+			continue
+		}
+		if spansGlobe(outer) { // The polygon overlaps itself, so its ends are no boundary either.
+			outer = piece.points
+			if box := boundingBox(outer); box.MinX == box.MaxX {
+				continue
+			}
+		}
+		box := boundingBox(outer)
+		for _, hole := range holes {
+			hole, _ = unwrapRing(hole)
+			piece.holes = append(piece.holes, ringCopies(hole, box.MinX, box.MaxX)...)
+		}
+		piece.source = &part{points: outer, isPolygon: true, holes: piece.holes}
+		parts = append(parts, piece)
 	}
 	return parts
 }
 
-// splitRing shifts an unwrapped ring by each multiple of 360 degrees, and returns the pieces in the
-// valid range. A ring around a pole is instead repeated until it spans the map, and is closed along
-// that pole.
-func splitRing(ring []Point) (pieces [][]Point) {
+// spansGlobe reports whether an unwrapped path covers all longitudes.
+func spansGlobe(path []Point) bool {
+	box := boundingBox(path)
+	return box.MaxX-box.MinX >= 360
+}
+
+// ringCopies shifts an unwrapped ring by each multiple of 360 degrees, and returns the copies that
+// reach the longitudes from west to east. A ring around a pole is instead repeated until it spans
+// the map, and is closed along that pole.
+func ringCopies(ring []Point, west, east float64) (copies [][]Point) {
 	if winding := windingDegrees(ring); winding != 0 {
 		path := slices.Concat(shiftLongitudes(ring, -winding), ring[1:], shiftLongitudes(ring[1:], winding))
 		pole := math.Copysign(90, ring[0].Y)
-		return [][]Point{clipRing(append(path, Point{path[len(path)-1].X, pole}, Point{path[0].X, pole}, path[0]))}
+		return [][]Point{append(path, Point{path[len(path)-1].X, pole}, Point{path[0].X, pole}, path[0])}
 	}
 	box := boundingBox(ring)
 	for degrees := float64(-LongitudeMax); degrees <= LongitudeMax; degrees += 360 {
-		if box.MinX+degrees > 180 || box.MaxX+degrees < -180 {
-			continue
-		}
-		if inside := clipRing(shiftLongitudes(ring, degrees)); inside != nil {
-			pieces = append(pieces, inside)
+		if box.MinX+degrees <= east && box.MaxX+degrees >= west {
+			copies = append(copies, shiftLongitudes(ring, degrees))
 		}
 	}
-	return pieces
+	return copies
 }
 
 // clipRing returns the part of a ring between -180 and 180 degrees, or nil if there is none
@@ -256,11 +297,24 @@ func splitLine(path []Point) (parts []part) {
 	return parts
 }
 
-// BoundingShape returns the bounding boxes of shape as a shape.
+// BoundingShape returns the bounding boxes of the parts of shape, which must not have been split at
+// the antimeridian. On the Earth, the boxes are split there.
 func (s Space) BoundingShape(shape *Shape) *Shape {
-	out := &Shape{crossesAntimeridian: shape.crossesAntimeridian}
-	for _, b := range s.Boxes(shape) {
-		out.parts = append(out.parts, b.part())
+	out := &Shape{onEarth: !s.Plane}
+	for _, p := range shape.parts {
+		single := &Shape{parts: []part{p}}
+		if !s.Plane {
+			single = single.SplitAtAntimeridian()
+		}
+		boxes := s.Boxes(single)
+		if len(boxes) > 1 && !p.isCircle { // The pieces share the box of the whole part.
+			path, _ := p.unwrap()
+			out.parts = append(out.parts, splitPolygon(boundingBox(path).part().points, nil)...)
+			continue
+		}
+		for _, b := range boxes {
+			out.parts = append(out.parts, b.part())
+		}
 	}
 	return out
 }

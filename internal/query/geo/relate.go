@@ -9,7 +9,7 @@ import (
 // of a must be within a single part of b.
 func (s Space) Within(a, b *Shape) bool {
 	return !slices.ContainsFunc(a.parts, func(p part) bool {
-		if p.isCircle && b.crossesAntimeridian && s.circleWithinAcrossAntimeridian(&p, b) {
+		if p.isCircle && b.onEarth && s.circleWithinAcrossAntimeridian(&p, b) {
 			return false
 		}
 		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.relatesOnEitherSide(&p, &q, Space.partWithin) })
@@ -38,6 +38,10 @@ func (s Space) ContainsPoint(shape *Shape, pt Point) bool {
 }
 
 func (s Space) partWithin(p, q *part) bool {
+	q = q.unclipped()
+	if p.source != nil && s.partWithin(p.source, q) {
+		return true
+	}
 	switch {
 	case p.isCircle && q.isCircle:
 		return s.Distance(p.points[0], q.points[0])+p.radius <= q.radius
@@ -55,6 +59,9 @@ func (s Space) partWithin(p, q *part) bool {
 	// boundary of q, or it runs outside q from one point on the boundary to another. Testing the
 	// midpoint of the edge is meant to detect the second case.
 	for a, b := range p.segments() {
+		if p.source != nil && a.X == b.X && isOnAntimeridian(a) && spansGlobe(p.points) {
+			continue // The edge of the map is no boundary of p, and may run through its holes.
+		}
 		if !q.contains(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
 			return false
 		}
@@ -65,10 +72,47 @@ func (s Space) partWithin(p, q *part) bool {
 		}
 	}
 	// If p covers a hole of q, p is not within q.
-	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.isPolygon && p.contains(hole[0]) && !isOnPath(hole[0], p.points) })
+	return !p.isPolygon || !slices.ContainsFunc(q.holes, p.unclipped().coversHole)
+}
+
+// coversHole reports whether the interior of the polygon p has a vertex or the center of a hole of
+// another polygon.
+func (p *part) coversHole(hole []Point) bool {
+	isInterior := func(pt Point) bool {
+		onHole := slices.ContainsFunc(p.holes, func(own []Point) bool { return isOnPath(pt, own) })
+		return !onHole && p.contains(pt) && !isOnPath(pt, p.points)
+	}
+	box := boundingBox(hole)
+	center := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
+	return slices.ContainsFunc(hole, isInterior) || isInRing(center, hole) && isInterior(center)
+}
+
+// isInHole reports whether p is inside a hole of q, and does not touch its boundary. q must be a
+// piece of a polygon that was split at the antimeridian.
+func (s Space) isInHole(p, q *part) bool {
+	return slices.ContainsFunc(q.holes, func(hole []Point) bool {
+		start := p.points[0]
+		if p.isCircle { // A circle is not split, so its center may be on the other side of the map.
+			box := boundingBox(hole)
+			start.X += 360 * math.Round(((box.MinX+box.MaxX)/2-start.X)/360)
+		}
+		if !isInRing(start, hole) {
+			return false
+		}
+		// The edges with which ringCopies closes a ring along a pole are no boundary.
+		if n := len(hole); math.Abs(hole[n-2].Y) == 90 && math.Abs(hole[n-2].X-hole[n-3].X) > 360 {
+			hole = hole[:n-3]
+		}
+		return !s.partsIntersect(p, &part{points: hole})
+	})
 }
 
 func (s Space) partsIntersect(p, q *part) bool {
+	// If a polygon spans the globe, the edges of the map can run through its holes.
+	if q.source != nil && s.isInHole(p.unclipped(), q) || p.source != nil && s.isInHole(q.unclipped(), p) {
+		return false
+	}
+	p, q = p.unclipped(), q.unclipped()
 	if q.isCircle && !p.isCircle {
 		p, q = q, p
 	}
@@ -96,10 +140,8 @@ func (p *part) contains(pt Point) bool {
 	if len(p.points) == 1 {
 		return nearlyEqual(pt, p.points[0])
 	}
-	if isOnPath(pt, p.points) {
-		return true
-	}
-	if !p.isPolygon || !isInRing(pt, p.points) {
+	p = p.unclipped()
+	if !isOnPath(pt, p.points) && (!p.isPolygon || !isInRing(pt, p.points)) {
 		return false
 	}
 	return !slices.ContainsFunc(p.holes, func(hole []Point) bool { return isInRing(pt, hole) && !isOnPath(pt, hole) })

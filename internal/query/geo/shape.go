@@ -14,8 +14,8 @@ type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 
 // Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
-	parts               []part
-	crossesAntimeridian bool // SplitAtAntimeridian has found a part that reaches the antimeridian
+	parts   []part
+	onEarth bool // longitudes wrap around; may be unset for one part away from the antimeridian
 }
 
 // part is one element of a Shape: a circle, or a path through points.
@@ -26,6 +26,10 @@ type part struct {
 	// wrapsEast marks an envelope whose west side has a greater longitude than its east side. On the
 	// Earth, it covers the longitudes outside of points.
 	wrapsEast bool
+	// source is set for a piece of a polygon that was split at the antimeridian. It is the whole
+	// polygon, with longitudes that continue those of the piece beyond ±180. Relations use it, because
+	// the cut is not a boundary, and may run through a hole or between the arms of a concave polygon.
+	source *part
 
 	isCircle bool // the part is a circle, and points holds only its center
 	radius   float64
@@ -55,18 +59,18 @@ func (s *Shape) WithRadiiInKM(kmPerUnit float64) *Shape {
 	for i := range parts {
 		parts[i].radius *= kmPerUnit
 	}
-	return &Shape{parts, s.crossesAntimeridian}
+	return &Shape{parts, s.onEarth}
 }
 
 // Center returns the center of the bounding box of the points of s; a circle counts as its center.
-// If s crosses the antimeridian, the box leaves out the widest range of longitudes without a part.
+// After SplitAtAntimeridian, the box leaves out the widest range of longitudes without a part.
 func (s *Shape) Center() Point {
 	box := boundingBox(s.parts[0].points)
 	for i := range s.parts {
 		box = box.extend(s.parts[i].points)
 	}
 	center := Point{(box.MinX + box.MaxX) / 2, (box.MinY + box.MaxY) / 2}
-	if !s.crossesAntimeridian {
+	if !s.onEarth {
 		return center
 	}
 	boxes := make([]Box, len(s.parts))

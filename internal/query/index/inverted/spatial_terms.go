@@ -112,16 +112,16 @@ func appendCellTerm(dst []byte, c geo.Cell) []byte {
 // replaces the shape with them.
 func (f *Field) normalizeShape(s *geo.Shape, unit Unit) *geo.Shape {
 	o := f.Options.Spatial
-	if !o.Cartesian {
-		s = s.SplitAtAntimeridian()
-		if unit == Miles || unit == UnitDefault && o.Miles {
-			s = s.WithRadiiInKM(geo.KMPerMile)
-		}
+	if !o.Cartesian && (unit == Miles || unit == UnitDefault && o.Miles) {
+		s = s.WithRadiiInKM(geo.KMPerMile)
 	}
 	if _, isPoint := s.Point(); o.BoxesOnly && !isPoint {
 		return f.space().BoundingShape(s)
 	}
-	return s
+	if o.Cartesian {
+		return s
+	}
+	return s.SplitAtAntimeridian()
 }
 
 // decodeShape decodes the shape in a markPoint or markShape term. It returns nil for other terms.
