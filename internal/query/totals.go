@@ -67,6 +67,13 @@ func (r *Result) computeTotals() (err error) {
 	accumulators := make([]reduce.Accumulator, len(r.plan.totals))
 	for i, t := range r.plan.totals {
 		accumulators[i].Op = t.kind.Operator()
+		if f, ok := t.argument.(*field); ok && f.loadNumber == 0 && r.db.Index != nil {
+			info, err := r.db.Index.Reader.Field(f.text())
+			if err != nil {
+				return r.wrapIndexError(err)
+			}
+			accumulators[i].StringKey = info.NewStringKey()
+		}
 	}
 	count := r.Total
 	// In a static index, Total counts entries, of which a document can have several.

@@ -1,6 +1,8 @@
 package inverted
 
 import (
+	"bytes"
+
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -32,4 +34,17 @@ func newRangeMatcher(f *Field, q *Range) termMatcher {
 		}
 	}
 	return &pattern{field: f, matchText: func(s []byte) bool { return r.containsTerm(collator.Key(s)) }}
+}
+
+// NewStringKey returns a function that allocates the key by which f orders a string. It returns nil
+// if f is nil or has the default order, which ignores case. The function is not safe for concurrent
+// use.
+func (f *Field) NewStringKey() func(s []byte) []byte {
+	if collator := f.newCollator(ByValue); collator != nil {
+		return func(s []byte) []byte { return bytes.Clone(collator.Key(bytes.Map(f.foldRune, s))) }
+	}
+	if f != nil && f.exact {
+		return func(s []byte) []byte { return appendDateOrStringTerm(nil, s, true) }
+	}
+	return nil
 }

@@ -9,13 +9,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/text"
+	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // Operator is an aggregate function over the values of a field.
 type Operator uint8
 
-// OpSum and OpAvg use only numbers. OpMin and OpMax also use strings, which sort after all numbers.
-// Other values are ignored.
+// OpSum and OpAvg use only numbers. OpMin and OpMax also use strings, which sort after all numbers,
+// except that a time span sorts as its number of ticks. Other values are ignored.
 const (
 	OpSum Operator = iota
 	OpAvg
@@ -26,12 +27,15 @@ const (
 // Accumulator computes one aggregate. Its result does not depend on the order of the values.
 type Accumulator struct {
 	Op Operator
+	// StringKey returns a newly allocated key by which a string is ordered. If it is nil, strings are
+	// compared case-insensitively.
+	StringKey func(s []byte) []byte
 
 	count    int64   // the values that were used
 	number   decimal // their sum, or the extreme value unless isString is set
-	isString bool
-	text     []byte // the extreme string
-	sortKey  []byte // the form in which text is compared
+	isString bool    // the extreme value is a string other than a time span
+	text     []byte  // the extreme string or time span; empty for a number
+	sortKey  []byte  // the form in which text is compared if isString is set
 }
 
 // Add adds v, or all its items if it is an array. It does not retain v.
@@ -43,7 +47,7 @@ func (a *Accumulator) Add(v jsondoc.Value) {
 			a.Add(item)
 		}
 	case kind == jsondoc.Number && isExtreme:
-		a.offerNumber(parseDecimal(v.Raw()))
+		a.offerNumber(parseDecimal(v.Raw()), nil)
 	case kind == jsondoc.Number:
 		a.addPartialSum(v, 1)
 	case kind == jsondoc.String && isExtreme:
@@ -57,26 +61,36 @@ func (a *Accumulator) addPartialSum(sum jsondoc.Value, count int64) {
 	a.count += count
 }
 
-func (a *Accumulator) offerNumber(n decimal) {
+// offerNumber compares a number, or the ticks of the time span spanText. The text breaks ties.
+func (a *Accumulator) offerNumber(n decimal, spanText []byte) {
 	order := -1
 	if !a.isString {
-		order = n.compare(a.number)
+		order = cmp.Or(n.compare(a.number), bytes.Compare(spanText, a.text))
 	}
 	if a.isNewExtreme(order) {
 		a.number, a.isString = n, false
+		a.text = append(a.text[:0], spanText...)
 	}
 	a.count++
 }
 
-// offerString compares strings as an order by clause does: case-insensitively, and times in UTC.
+// offerString compares strings as an order by clause does: time spans by length, and times in UTC.
 // Their bytes break ties.
 func (a *Accumulator) offerString(s []byte) {
 	var buf [timestamp.TextBytes]byte
+	if length, ok := ticks.Parse(s); ok {
+		a.offerNumber(parseDecimal(strconv.AppendInt(buf[:0], length, 10)), s)
+		return
+	}
 	sortKey, isTime := timestamp.AppendCanonical(buf[:0], s)
 	if !isTime {
 		sortKey = s
 	}
-	sortKey = bytes.Map(text.FoldRune, sortKey)
+	if a.StringKey != nil {
+		sortKey = a.StringKey(s)
+	} else {
+		sortKey = bytes.Map(text.FoldRune, sortKey)
+	}
 	order := 1
 	if a.isString {
 		order = cmp.Or(bytes.Compare(sortKey, a.sortKey), bytes.Compare(s, a.text))
@@ -100,7 +114,7 @@ func (a *Accumulator) AppendJSON(dst []byte) []byte {
 	switch {
 	case a.count == 0 && a.Op != OpSum:
 		return append(dst, "null"...)
-	case a.isString:
+	case a.isString || len(a.text) > 0:
 		return jsondoc.AppendString(dst, string(a.text))
 	case a.Op == OpAvg:
 		var buf [numberBytes]byte
