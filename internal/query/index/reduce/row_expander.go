@@ -23,6 +23,7 @@ type rowExpander struct {
 	meta        jsondoc.Value   // the metadata of the document
 	rowCount    int
 	encodedKey  []byte
+	parser      jsondoc.Parser
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
@@ -42,6 +43,13 @@ type valueSource struct {
 // metadata, so paths through this field read the meta argument of run instead.
 const metadataName = "@metadata"
 
+// entrySegment names the segment that precedes $Keys and $Values. It is bound to each entry of a
+// dictionary in turn, as an object with one field, so that a key and its value stay in one row. The
+// name is not valid UTF-8, so no field has it.
+const entrySegment = "\xffentry"
+
+func isDictionaryMember(name string) bool { return name == "$Keys" || name == "$Values" }
+
 // newRowExpander returns a rowExpander that calls emit for each row, with the row's group key.
 func newRowExpander(keys []Key, fieldPaths []string, emit func(encodedKey []byte) error) *rowExpander {
 	e := &rowExpander{keys: keys, emit: emit}
@@ -49,6 +57,9 @@ func newRowExpander(keys []Key, fieldPaths []string, emit func(encodedKey []byte
 		source := e.pathRoot(k.Path)
 		for name := ""; source.path != "" && !k.WholeArray; {
 			name, source.path = jsondoc.CutPath(source.path)
+			if isDictionaryMember(name) {
+				source.valueIndex = e.addSegment(source.valueIndex, entrySegment)
+			}
 			source.valueIndex = e.addSegment(source.valueIndex, name)
 		}
 		e.keySources = append(e.keySources, source)
@@ -84,6 +95,10 @@ func (e *rowExpander) pathRoot(path string) valueSource {
 func (e *rowExpander) followKeySegments(source valueSource) valueSource {
 	for source.path != "" {
 		name, rest := jsondoc.CutPath(source.path)
+		entry := slices.Index(e.segments, pathSegment{source.valueIndex, entrySegment})
+		if entry >= 0 && isDictionaryMember(name) {
+			source.valueIndex = entry + 1
+		}
 		i := slices.Index(e.segments, pathSegment{source.valueIndex, name})
 		if i < 0 {
 			break
@@ -107,23 +122,64 @@ func (e *rowExpander) field(i int) (root jsondoc.Value, path string) {
 }
 
 // expand emits the rows for every combination of values of the segments from i on, with the earlier
-// segments bound. A missing value or an empty array counts as one null. The top-level segment
-// metadataName takes its value from e.meta, unless that is null.
+// segments bound. A missing value or an empty array counts as one null.
 func (e *rowExpander) expand(i int) error {
 	if i == len(e.segments) {
 		return e.emitRow()
 	}
-	s := &e.segments[i]
-	field := e.meta
-	if s.parent != 0 || s.name != metadataName || field.IsNull() {
-		field, _ = e.boundValues[s.parent].Member(s.name)
-	}
-	found, err := e.bindEach(i, field)
+	found, err := e.bindSegment(i)
 	if err != nil || found {
 		return err
 	}
 	e.boundValues[i+1] = jsondoc.Value{}
 	return e.expand(i + 1)
+}
+
+// bindSegment calls bindEach for the values that segment i selects from its parent. The top-level
+// segment metadataName takes its value from e.meta, unless that is null.
+func (e *rowExpander) bindSegment(i int) (found bool, err error) {
+	s := &e.segments[i]
+	parent := e.boundValues[s.parent]
+	switch {
+	case s.parent == 0 && s.name == metadataName && !e.meta.IsNull():
+		return e.bindEach(i, e.meta)
+	case s.name == entrySegment:
+		return e.bindEntries(i, parent)
+	}
+	if member, ok := parent.Member(s.name); ok {
+		return e.bindEach(i, member)
+	}
+	for v := range parent.KeysOrValues(s.name) {
+		valueFound, err := e.bindEach(i, v)
+		if err != nil {
+			return true, err
+		}
+		found = found || valueFound
+	}
+	return found, nil
+}
+
+// bindEntries is like bindEach for the entries of a dictionary. An object that has a field named
+// $Keys or $Values is bound whole, because a path then means that field.
+func (e *rowExpander) bindEntries(i int, dictionary jsondoc.Value) (found bool, err error) {
+	_, hasKeys := dictionary.Field("$Keys")
+	_, hasValues := dictionary.Field("$Values")
+	if dictionary.Kind() != jsondoc.Object || hasKeys || hasValues {
+		return e.bindEach(i, dictionary)
+	}
+	var text, entry []byte
+	for n := range dictionary.Len() {
+		key, value := dictionary.Entry(n)
+		text = appendFieldName(append(text[:0], '{'), key.Str())
+		text = append(value.AppendJSON(text), '}')
+		if entry, err = e.parser.Append(entry[:0], text); err != nil {
+			return true, err
+		}
+		if found, err = e.bindEach(i, jsondoc.Doc(entry).Root()); err != nil {
+			return true, err
+		}
+	}
+	return found, nil
 }
 
 // bindEach binds segment i to v, or to each of its items in turn, and expands the remaining
