@@ -110,6 +110,9 @@ func NGram(minChars, maxChars int) *Analyzer {
 // composed analyzer is the JSON of its recipe.
 func (a *Analyzer) Name() string { return a.name }
 
+// IsKeyword reports whether a treats a whole text as one token.
+func (a *Analyzer) IsKeyword() bool { return a.singleTerm }
+
 // Terms yields the terms of text in order. A built-in analyzer allocates at most one buffer. A
 // composed analyzer also allocates for each token that its filters change.
 func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {

@@ -43,7 +43,12 @@ func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 	case jsondoc.Null:
 		af.terms, af.positions = append(af.terms, markNull), append(af.positions, 1)
 	case jsondoc.String:
-		af.addText(a, v.Bytes(buf[:0]))
+		s := v.Bytes(buf[:0])
+		if len(s) == 0 && a.IsKeyword() { // The empty string has no token, but is a value like any other.
+			af.terms, af.positions = appendStringTerm(af.terms, nil, true), append(af.positions, 1)
+			return
+		}
+		af.addText(a, s)
 	case jsondoc.Number:
 		af.terms, af.positions = appendTerm(af.terms, v, true), append(af.positions, 1)
 		af.addText(a, numberFromJSON(v).appendText(buf[:0]))
