@@ -31,6 +31,7 @@ type moreLikeThisQuery struct {
 	docFreqPercentMax    int
 	lengthMin, lengthMax int // in characters
 	termsMax             int
+	tokensMax            int     // tokens to read from each field of the base document
 	boost                float64 // boost of the highest-weighted term; 0 disables boosting
 	stopWordsID          string  // ID of a document with stop words; empty for none
 	pos                  rql.Pos
@@ -48,6 +49,7 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		docFreqPercentMax: o.integer("MaximumDocumentFrequencyPercentage", 100),
 		lengthMin:         o.integer("MinimumWordLength", 0), lengthMax: cmp.Or(o.integer("MaximumWordLength", 0), math.MaxInt),
 		termsMax: o.integer("MaximumQueryTerms", 25), stopWordsID: o.text("StopWordsDocumentId", ""), pos: c.Pos,
+		tokensMax: cmp.Or(o.integer("MaximumNumberOfTokensParsed", 0), math.MaxInt),
 	}
 	// Lucene's defaults come first. They reject every term of a small collection or a short text.
 	sharedDocFreq := 1
@@ -66,6 +68,8 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	for _, field := range o.stringList("Fields") {
 		if t.requirements != nil {
 			field = t.require(index.RequiredField{Kind: index.Search, Path: field})
+		} else {
+			t.queriedFields = append(t.queriedFields, queriedField{Pos: c.Pos, name: field, optional: true})
 		}
 		m.fields = append(m.fields, field)
 	}
@@ -239,14 +243,14 @@ func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 // the latter case, an auto-index field such as search(Title) is read from the path Title.
 func baseTerms(reader *inverted.Reader, m *moreLikeThisQuery, id, field string) ([]inverted.TermStats, error) {
 	if m.base != nil {
-		return reader.DocumentTerms(id, field)
+		return reader.DocumentTerms(id, field, m.tokensMax)
 	}
 	name := strings.TrimSuffix(strings.TrimPrefix(field, "search("), ")")
 	text := pathText(m.document, name)
 	if text == "" { // an index often exposes a nested field as a top-level field
 		text = nestedPathText(m.document, name)
 	}
-	return reader.AnalyzeText(field, text)
+	return reader.AnalyzeText(field, text, m.tokensMax)
 }
 
 // nestedPathText returns the text at path in the objects nested in v, at any depth.

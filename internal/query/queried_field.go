@@ -17,13 +17,12 @@ type queriedField struct {
 	rql.Pos
 
 	name     string
-	optional bool // used by a facet query, in which no row has a missing field
+	optional bool // used by a facet query, by suggest, or in the options of moreLikeThis
 }
 
 // checkFields rejects fields that the index cannot have, or only stores. An unknown field is
 // usually a typo, which an empty result would hide. A field counts as known if it ever appeared in
-// an index entry, even if the definition lacks it. In a facet query, an unknown field produces only
-// a hint.
+// an index entry, even if the definition lacks it. An unknown optional field produces only a hint.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil

@@ -28,6 +28,8 @@ func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 		s.field = t.relativePath(path)
 		if t.requirements != nil {
 			t.require(index.RequiredField{Path: s.field, Suggestions: true})
+		} else {
+			t.queriedFields = append(t.queriedFields, queriedField{Pos: path.Pos, name: s.field, optional: true})
 		}
 	}
 	if s.name == "" {
@@ -54,7 +56,7 @@ func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 	return s
 }
 
-func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]byte, error) {
+func (s *suggestion) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error) {
 	reader := r.db.Index.Reader
 	if f, err := reader.Field(s.field); err != nil {
 		return dst, err
@@ -66,7 +68,7 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 	}
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), s.name)
 	dst = append(dst, `,"Suggestions":[`...)
-	terms, err := s.findTerms(r)
+	terms, err := s.findTerms(r, matches)
 	for i, term := range terms {
 		dst = jsondoc.AppendString(appendComma(dst, i), term.Text)
 	}
@@ -75,10 +77,19 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, _ *inverted.Result) ([]by
 
 // findTerms returns one page of distinct suggestions for all words together. They are in the order
 // of the words, unless they are sorted by frequency.
-func (s *suggestion) findTerms(r *Result) (all []inverted.Term, _ error) {
+func (s *suggestion) findTerms(r *Result, matches *inverted.Result) (all []inverted.Term, _ error) {
+	opts := s.fuzzy
+	opts.Matches = matches
+	opts.LoadDocument = func(id string) (jsondoc.Value, error) {
+		doc, ok, err := r.store.Get(r.tx, id)
+		if !ok {
+			return jsondoc.Value{}, err
+		}
+		return doc.Data.Root(), err
+	}
 	seen := map[string]bool{}
 	for _, word := range s.words {
-		terms, err := r.db.Index.Reader.Suggest(r.ctx, s.field, word, s.fuzzy)
+		terms, err := r.db.Index.Reader.Suggest(r.ctx, s.field, word, opts)
 		if err != nil {
 			return nil, err
 		}

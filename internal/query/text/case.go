@@ -3,6 +3,7 @@ package text
 import (
 	"bytes"
 	"regexp/syntax"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -80,4 +81,25 @@ func RestoreFinalSigma(s string) string {
 		}
 	}
 	return string(runes)
+}
+
+// RestoreDotlessI returns a term of a in Turkish lower case if texts spell it with a dotless ı, and
+// never exactly as the term. Otherwise it returns the term unchanged.
+func (a *Analyzer) RestoreDotlessI(term string, texts [][]byte) string {
+	if !slices.ContainsFunc(texts, func(s []byte) bool { return bytes.ContainsRune(s, 'ı') }) {
+		return term
+	}
+	spelling := term
+	for _, s := range texts {
+		for t := range a.Terms(s) {
+			word := s[t.Start:t.End]
+			if string(word) == term {
+				return term
+			}
+			if bytes.ContainsRune(word, 'ı') && string(bytes.Map(foldWordRune, word)) == term {
+				spelling = string(bytes.ToLowerSpecial(unicode.TurkishCase, word))
+			}
+		}
+	}
+	return spelling
 }

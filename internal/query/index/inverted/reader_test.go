@@ -142,11 +142,11 @@ func TestReader_TermStats(t *testing.T) {
 				}
 			}
 		}
-		wantStats(r.DocumentTerms("A", "text"))(inverted.TermStats{"foxes", 1, 1}, inverted.TermStats{"hens", 1, 1}, inverted.TermStats{"red", 2, 2})
-		wantStats(r.AnalyzeText("text", "the fox's fox, a cow"))(inverted.TermStats{"cow", 1, 0}, inverted.TermStats{"fox", 2, 2})
-		wantStats(r.DocumentTerms("a", "missing"))()
-		wantStats(r.DocumentTerms("z", "text"))()
-		wantStats(r.AnalyzeText("a", "fox"))()
+		wantStats(r.DocumentTerms("A", "text", 100))(inverted.TermStats{"foxes", 1, 1}, inverted.TermStats{"hens", 1, 1}, inverted.TermStats{"red", 2, 2})
+		wantStats(r.AnalyzeText("text", "the fox's fox, a cow", 100))(inverted.TermStats{"cow", 1, 0}, inverted.TermStats{"fox", 2, 2})
+		wantStats(r.DocumentTerms("a", "missing", 100))()
+		wantStats(r.DocumentTerms("z", "text", 100))()
+		wantStats(r.AnalyzeText("a", "fox", 100))()
 	})
 }
 

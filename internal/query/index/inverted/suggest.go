@@ -6,8 +6,10 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -27,6 +29,12 @@ type FuzzyOptions struct {
 	SimilarityMin float64 // 1 accepts only the same word, and 0 accepts anything
 	ResultsMax    int     // maximum number of terms to return; 0 means 15
 	ByFrequency   bool    // order by frequency first, rather than by similarity
+
+	// Matches limits the terms and their frequencies to the rows of a search; nil means all rows.
+	Matches *Result
+	// LoadDocument returns a document, or null if it is missing. If it is set, the terms of a
+	// full-text field regain the dotless ı from the first document that has them.
+	LoadDocument func(id string) (jsondoc.Value, error)
 }
 
 // Suggest returns the terms of a field that are spelled similarly to word, best first, excluding
@@ -45,6 +53,14 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 	if opts.ResultsMax <= 0 {
 		opts.ResultsMax = 15
 	}
+	var matches *rowSet
+	if opts.Matches != nil && opts.Matches.Total < r.RowCount() {
+		rows, err := opts.Matches.matchSet()
+		if err != nil {
+			return nil, err
+		}
+		matches = &rows
+	}
 	best := topSuggestions{order: suggestionOrder(opts.ByFrequency), limit: opts.ResultsMax}
 	runes := utf8.RuneCount(target)
 	for texts.next() {
@@ -53,10 +69,53 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 			continue
 		}
 		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {
-			best.add(suggestion{Term{f.DisplayText(string(texts.text)), texts.count(s.rowLimit)}, similarity})
+			rows := texts.rows(s.rowLimit, matches)
+			for row := range rows.all() {
+				best.add(suggestion{Term{string(texts.text), rows.count}, similarity, row})
+				break
+			}
 		}
 	}
-	return best.terms(), texts.err()
+	best.truncate()
+	terms := make([]Term, len(best.candidates))
+	for i, candidate := range best.candidates {
+		spelling, err := r.restoreSpelling(f, candidate, &opts)
+		if err != nil {
+			return nil, err
+		}
+		terms[i] = Term{f.DisplayText(spelling), candidate.Rows}
+	}
+	return terms, texts.err()
+}
+
+// restoreSpelling returns the text of s with each ı that the analyzer has folded to i. It searches
+// the whole document, because the index does not record which properties a field was made from.
+func (r *Reader) restoreSpelling(f *Field, s suggestion, opts *FuzzyOptions) (string, error) {
+	if opts.LoadDocument == nil || f.foldRune('ı') != 'i' || !strings.Contains(s.Text, "i") {
+		return s.Text, nil
+	}
+	record, err := r.record(s.firstRow)
+	if err != nil {
+		return "", err
+	}
+	doc, err := opts.LoadDocument(string(trimItemSuffix(record.id)))
+	if err != nil {
+		return "", err
+	}
+	return f.analyzer.RestoreDotlessI(s.Text, appendStrings(nil, doc)), nil
+}
+
+// appendStrings appends the string values in v, at any depth.
+func appendStrings(dst [][]byte, v jsondoc.Value) [][]byte {
+	if v.Kind() == jsondoc.String {
+		return append(dst, v.Bytes(nil))
+	}
+	if v.Kind() == jsondoc.Array || v.Kind() == jsondoc.Object {
+		for i := range v.Len() {
+			dst = appendStrings(dst, v.At(i))
+		}
+	}
+	return dst
 }
 
 // lengthsDifferTooMuch reports whether two strings with the lengths a and b, in characters, cannot
@@ -80,6 +139,7 @@ func (o *FuzzyOptions) similarity(a, b []byte) float64 {
 type suggestion struct {
 	Term
 	similarity float64
+	firstRow   uint32
 }
 
 // topSuggestions keeps the best suggestions seen so far.
@@ -110,13 +170,4 @@ func (s *topSuggestions) add(candidate suggestion) {
 func (s *topSuggestions) truncate() {
 	slices.SortFunc(s.candidates, s.order)
 	s.candidates = s.candidates[:min(len(s.candidates), s.limit)]
-}
-
-func (s *topSuggestions) terms() []Term {
-	s.truncate()
-	terms := make([]Term, len(s.candidates))
-	for i, candidate := range s.candidates {
-		terms[i] = candidate.Term
-	}
-	return terms
 }

@@ -16,8 +16,8 @@ type TermStats struct {
 }
 
 // DocumentTerms returns the terms that a document has in a field, sorted by text. For a field that
-// is not full-text, these are whole values.
-func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
+// is not full-text, these are whole values. It reads only the first tokensMax occurrences.
+func (r *Reader) DocumentTerms(id, field string, tokensMax int) ([]TermStats, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || id == "" || len(id) > IDBytesMax {
 		return nil, err
@@ -36,13 +36,14 @@ func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
 		if err != nil {
 			return nil, err
 		}
-		for rest := data.terms; len(rest) > 0; {
+		for rest := data.terms; len(rest) > 0 && tokensMax > 0; {
 			var term []byte
 			if term, rest, err = cutTerm(rest); err != nil {
 				return nil, err
 			}
 			if term[0] == markText || !f.isFullText() && term[0] == markNumber {
 				freqs[string(term)]++
+				tokensMax--
 			}
 		}
 	}
@@ -50,14 +51,18 @@ func (r *Reader) DocumentTerms(id, field string) ([]TermStats, error) {
 }
 
 // AnalyzeText returns the terms that a full-text field would produce from s. It returns nil for
-// other fields.
-func (r *Reader) AnalyzeText(field, s string) ([]TermStats, error) {
+// other fields. It reads only the first tokensMax occurrences.
+func (r *Reader) AnalyzeText(field, s string, tokensMax int) ([]TermStats, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {
 		return nil, err
 	}
 	freqs := map[string]int{}
 	for t := range f.analyzer.Terms([]byte(s)) {
+		if tokensMax == 0 {
+			break
+		}
+		tokensMax--
 		freqs[string(appendStringTerm(nil, t.Text, true))]++
 	}
 	return r.termStats(f, freqs)

@@ -74,6 +74,18 @@ func (t *textIterator) count(rowLimit uint32) int {
 	return n
 }
 
+// rows returns the rows with the current text that are in filter. A nil filter accepts all rows.
+func (t *textIterator) rows(rowLimit uint32, filter *rowSet) rowSet {
+	builder := newRowSetBuilder(rowLimit)
+	if filter == nil {
+		return builder.addBlocks(t.blocks).build()
+	}
+	for _, b := range t.blocks {
+		builder.addIntersection(b, filter)
+	}
+	return builder.build()
+}
+
 func (t *textIterator) err() error {
 	var joined error
 	for _, r := range t.runs {

@@ -154,3 +154,89 @@ func TestCollation_YieldsToCustomAnalyzer(t *testing.T) {
 	n.Want(http.StatusNoContent, "DELETE", path+"?name=MyCollationAnalyzer", "")
 	n.wantNotes("from index I where search(T, 'barn')", "1")
 }
+
+// wantColumns checks the named columns of all results of a query, separated by spaces.
+func (n notes) wantColumns(text, want string, columns ...string) {
+	n.t.Helper()
+	rows, _ := n.query(text).Get(n.t, "Results").([]any)
+	var values []string
+	for _, row := range rows {
+		fields, _ := row.(map[string]any)
+		for _, column := range columns {
+			values = append(values, fmt.Sprint(fields[column]))
+		}
+	}
+	if got := strings.Join(values, " "); got != want {
+		n.t.Errorf("%s: got %q, want %q", text, got, want)
+	}
+}
+
+func TestMinMax_FollowOrderBy(t *testing.T) {
+	t.Parallel()
+	for options, want := range map[string]string{
+		`{}`: "adam Åsa", `{"Indexing":"Exact"}`: "Zorn Åsa", `{"Analyzer":"SvCollationAnalyzer"}`: "adam Ärla",
+	} {
+		n := startWithNotes(t, `"T":"Ärla"`, `"T":"Zorn"`, `"T":"Åsa"`, `"T":"adam"`)
+		n.indexAllFields(options)
+		n.wantColumns("from index I select min(T) as a, max(T) as b", want, "a", "b")
+	}
+	n := startWithNotes(t, `"T":["09:00:00","10.00:00:00"]`, `"T":"2.00:00:00"`, `"T":5`, `"T":"-01:00:00"`, `"T":"-02:00:00"`)
+	for _, from := range []string{"from Notes", "from Notes group by H"} {
+		n.wantColumns(from+" select min(T) as a, max(T) as b", "-02:00:00 10.00:00:00", "a", "b")
+	}
+}
+
+func TestKeywordAnalyzers_IndexEmptyStrings(t *testing.T) {
+	t.Parallel()
+	for _, analyzer := range []string{"SvCollationAnalyzer", "KeywordAnalyzer"} {
+		n := startWithNotes(t, `"T":""`, `"T":"a"`, `"T":null`, `"T":[]`)
+		n.indexAllFields(`{"Analyzer":"` + analyzer + `"}`)
+		for clauses, want := range map[string]string{
+			"where T = ''": "1", "where T < 'ä'": "1 2", "where T > ''": "2", "where T <= ''": "1", "order by T limit 2, 2": "1 2",
+		} {
+			n.wantNotes("from index I "+clauses, want)
+		}
+	}
+}
+
+func TestGroupBy_ExpandsDictionaries(t *testing.T) {
+	t.Parallel()
+	n := startWithNotes(t, `"K":{"a":1,"b":[2,3]},"D":{"x":{"C":"c","N":1},"y":{"C":"d","N":2}}`, `"K":{"a":4}`, `"K":{}`)
+	for clauses, want := range map[string]string{
+		"'K.$Keys' order by k select key() as k, count() as v":                                "<nil> 1 a 2 b 1",
+		"'K.$Keys' order by k select key() as k, sum('K.$Values') as v":                       "<nil> 0 a 5 b 5",
+		"'K.$Keys' order by k select key() as k, max('K.$Values') as v":                       "<nil> <nil> a 4 b 3",
+		"'D.$Values.C' order by k select key() as k, sum('D.$Values.N') as v":                 "<nil> 0 c 1 d 2",
+		"'K.$Keys', 'K.$Values' order by 'K.$Values' select 'K.$Keys' as k, 'K.$Values' as v": "<nil> <nil> a 1 b 2 b 3 a 4",
+	} {
+		n.wantColumns("from Notes group by "+clauses, want, "k", "v")
+	}
+}
+
+func TestSuggest_UsesMatchesAndTheirSpelling(t *testing.T) {
+	t.Parallel()
+	n := startWithNotes(t, `"T":"cart Işıklar","H":"x"`, `"T":"card","H":"y"`, `"T":"card MILK ılık","H":"y"`)
+	n.indexAllFields(`{"Indexing":"Search","Suggestions":true}`)
+	for clauses, want := range map[string]string{
+		"select suggest(T, 'carp')":               "[card cart]",
+		"where H = 'x' select suggest(T, 'carp')": "[cart]",
+		"where H = 'z' select suggest(T, 'carp')": "[]",
+		"select suggest(T, 'ışıklr')":             "[ışıklar]",
+		"select suggest(T, 'mild')":               "[milk]",
+	} {
+		n.wantColumns("from index I "+clauses, want, "Suggestions")
+	}
+	n.wantColumns("from Notes where id() = 'n/1' select suggest(T, 'carp')", "[]", "Suggestions")
+	n.query("from index I select suggest(Other, 'x')").WantField(t, "Other", "Hints", 0, "Name")
+}
+
+func TestMoreLikeThis_LimitsTokensAndHintsAtUnknownFields(t *testing.T) {
+	t.Parallel()
+	n := startWithNotes(t, `"T":"pear apple"`, `"T":"pear"`, `"T":"apple"`)
+	n.indexAllFields(`{"Indexing":"Search"}`)
+	const options = `'{"MaximumNumberOfTokensParsed":1}'`
+	n.wantNotes(`from index I where moreLikeThis(id() = 'n/1', `+options+`)`, "2")
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index I where moreLikeThis($d, $o) select count()",
+"QueryParameters":{"d":{"T":"apple pear"},"o":{"MaximumNumberOfTokensParsed":1}}}`).WantField(t, 2.0, "Results", 0, "Count")
+	n.query(`from index I where moreLikeThis(id() = 'n/1', '{"Fields":["Other"]}')`).WantField(t, "Other", "Hints", 0, "Name")
+}
