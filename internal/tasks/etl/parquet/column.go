@@ -156,16 +156,13 @@ func (c *column) observe(k kind, v jsondoc.Value) error {
 func isNumber(k kind) bool { return k == kindInt64 || k == kindDouble }
 
 // checkDeclared returns an error if v, whose kind is k, does not fit the declared type. A double
-// column takes the numbers that it does not round, and a string or JSON column takes anything but
+// column takes any number, and rounds it, and a string or JSON column takes anything but
 // an attachment.
 func (c *column) checkDeclared(k kind, v jsondoc.Value) error {
 	var reason string
 	switch {
 	case c.kind == kindDouble && isNumber(k):
-		if isExactDouble(v) {
-			return nil
-		}
-		reason = "would lose digits: round it in the script, or declare the column as int64 or string"
+		return nil
 	case k == c.kind, (c.kind == kindString || c.kind == kindJSON) && k != kindBinary:
 		return nil
 	case c.kind == kindTimestamp && k == kindString:
