@@ -153,8 +153,15 @@ func (s *Set) reset(name string, sideBySide bool) error {
 	if old == nil || s.closed {
 		return &MissingError{Name: name}
 	}
-	if replacement := list.byName[foldName(ReplacementPrefix+name)]; sideBySide && replacement != nil {
-		old = replacement
+	if replacement := list.byName[foldName(ReplacementPrefix+name)]; replacement != nil {
+		// A reset ends the pause that the index shares with its replacement.
+		for _, version := range []*Index{old, replacement} {
+			version.updateStatus(func(status *indexStatus) { status.paused = status.paused && s.Paused() })
+			version.wake()
+		}
+		if sideBySide {
+			old = replacement
+		}
 	}
 	x := s.createIndex(s.analyzers.resolve(*old.spec.Load()))
 	x.isReplacement.Store(sideBySide || old.isReplacement.Load())

@@ -27,7 +27,7 @@ func checkName(name string) string {
 		return fmt.Sprintf("its name is longer than %d characters", nameRunesMax)
 	case strings.HasPrefix(foldName(name), foldName(AutoPrefix)):
 		return "names that begin with " + AutoPrefix + " are reserved for auto-indexes"
-	case strings.HasPrefix(foldName(name), foldName(ReplacementPrefix)):
+	case IsReplacementName(name):
 		return "names that begin with " + ReplacementPrefix + " are reserved for replacement indexes"
 	}
 	for _, r := range name {

@@ -50,7 +50,8 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), statusChanged: make(chan struct{}),
 		stop: func() {}, program: &program{}, history: newHistory(),
 	}
-	x.openedAt, x.paused = s.opts.Now().UnixNano(), s.paused.Load()
+	x.openedAt = s.opts.Now().UnixNano()
+	x.paused = s.paused.Load() || s.inheritsPauseLocked(sp)
 	err := s.openEnvironment(x, sp, s.storageOptions(dir))
 	if errors.Is(err, errDatabaseMismatch) {
 		s.opts.Logger.Info("index belongs to other data, rebuilding it", "index", sp.name())
@@ -65,6 +66,9 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 		x.err = &FaultyError{Name: x.Name(), Cause: err}
 		close(x.stopped)
 		return x
+	}
+	if sp == (spec{}) { // The stored settings date from the creation of the index.
+		x.spec.Store(new(x.spec.Load().withSettings(s.desiredSpecs[foldName(x.Name())])))
 	}
 	x.pending.Store(s.mustWaitLocked(x))
 	ctx, cancel := context.WithCancel(s.ctx)

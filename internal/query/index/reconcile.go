@@ -130,6 +130,8 @@ func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 			// while the index is disabled, because the replacement would be disabled too and would
 			// never be built.
 			satisfied = satisfied || x.matchesSpec(sp) || sp.disabled()
+		} else {
+			x.updateSpec(x.spec.Load().withSettings(sp))
 		}
 	}
 	if satisfied {

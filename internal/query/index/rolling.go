@@ -30,6 +30,17 @@ func (s *Set) mustWaitLocked(x *Index) bool {
 	return s.pendingNames[foldName(x.Name())] && len(x.progress.cursors) == 0 && s.isDesiredLocked(x)
 }
 
+// inheritsPauseLocked reports whether sp is a rolling change of a paused index. Its replacement
+// starts paused, and so holds the deployment.
+func (s *Set) inheritsPauseLocked(sp spec) bool {
+	live := s.list.Load().byName[foldName(sp.name())]
+	if live == nil || sp.static == nil || sp.static.DeploymentMode != DeployRolling {
+		return false
+	}
+	status, _ := live.currentStatus()
+	return status.paused && live.spec.Load().contentKey() != sp.contentKey()
+}
+
 // isDesiredLocked reports whether x has the definition that the database record has for its name.
 func (s *Set) isDesiredLocked(x *Index) bool {
 	sp, ok := s.desiredSpecs[foldName(x.Name())]

@@ -11,11 +11,23 @@ import (
 )
 
 // Pause stops indexing until Resume is called or the database is reloaded. The index continues to
-// serve queries. Pause waits for a running batch.
+// serve queries. Pause also pauses the replacement of the index, and waits for running batches.
 func (x *Index) Pause() {
-	x.updateStatus(func(s *indexStatus) { s.paused = true })
-	x.waitForBatch()
+	for _, version := range x.setPaused(true) {
+		version.waitForBatch()
+	}
 	x.publishEvent(changes.IndexPaused)
+}
+
+// setPaused pauses or resumes x and its replacement, and returns them.
+func (x *Index) setPaused(paused bool) []*Index {
+	x.set.mu.Lock()
+	defer x.set.mu.Unlock()
+	versions := x.set.withReplacementLocked(x)
+	for _, version := range versions {
+		version.updateStatus(func(s *indexStatus) { s.paused = paused })
+	}
+	return versions
 }
 
 func (x *Index) waitForBatch() {
@@ -25,8 +37,9 @@ func (x *Index) waitForBatch() {
 
 // Resume restarts indexing after Pause.
 func (x *Index) Resume() {
-	x.updateStatus(func(s *indexStatus) { s.paused = false })
-	x.wake()
+	for _, version := range x.setPaused(false) {
+		version.wake()
+	}
 	x.publishEvent(changes.IndexResumed)
 }
 

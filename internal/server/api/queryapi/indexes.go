@@ -88,18 +88,34 @@ func (h *handler) getIndexes(r *web.Request) error {
 
 // deleteIndex deletes an index. It succeeds even if the index does not exist. A provisional index
 // exists only on this node, so deleting it needs no cluster command.
-//
-// An index X and its side-by-side replacement "ReplacementOf/X" have one entry in the database
-// record, under the name X. A request to delete the replacement therefore deletes the definition of
-// X.
 func (h *handler) deleteIndex(r *web.Request) error {
 	name, err := requiredIndexName(r)
 	if err != nil {
 		return err
 	}
+	if index.IsReplacementName(name) {
+		return h.deleteReplacement(r, name)
+	}
 	wasProvisional, err := r.DB.Indexes().DeleteProvisional(name)
 	if err == nil && !wasProvisional {
-		_, err = dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Remove: []string{strings.TrimPrefix(name, index.ReplacementPrefix)}})
+		_, err = dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Remove: []string{name}})
+	}
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// deleteReplacement cancels a side-by-side build, and keeps the index that serves queries.
+func (h *handler) deleteReplacement(r *web.Request, name string) error {
+	if err := h.env.LockConfiguration(r); err != nil {
+		return err
+	}
+	defer h.env.UnlockConfiguration()
+	previous, err := r.DB.Indexes().CancelReplacement(name)
+	if err == nil && previous != nil {
+		_, err = dbdef.SaveIndexes(h.env, r, []*index.Definition{previous})
 	}
 	if err != nil {
 		return err
