@@ -74,6 +74,36 @@ func TestRollingIndex_IsBuiltNodeByNode(t *testing.T) {
 			c.want("A:Pending B:Running C:Done Pending/built=false")
 			c.indexes(1).Resume()
 		},
+		"record put back": func(c rollingCluster) {
+			c.indexes(1).Pause()
+			c.indexes(2).Resume()
+			c.put("A", rolling+`,"Fields":{"A":{"Storage":"Yes"},"G":{"Spatial":{}},`+
+				`"Q":{"Spatial":{"Strategy":"QuadPrefixTree"}},"B":{"Spatial":{"Strategy":"BoundingBox"}}}`)
+			before, _ := c.nodes[0].Cluster().State().Database("Shop")
+			record := before.AppendRecord(nil, index.ClientDefinitionsJSON(before.Field("Indexes")))
+			c.propose(state.UpdateDatabase{Name: "Shop", Record: record})
+			after, _ := c.nodes[0].Cluster().State().Database("Shop")
+			if got, want := string(after.Field("RollingIndexes")), string(before.Field("RollingIndexes")); got != want {
+				c.t.Errorf("deployments = %s, want %s", got, want)
+			}
+			c.indexes(1).Resume()
+		},
+		"paused by name, then disabled": func(c rollingCluster) {
+			c.indexes(2).Resume()
+			advanceSeconds(20)
+			live := c.indexes(2).All()[0]
+			live.Pause()
+			c.put("B", rolling)
+			c.put("B", rolling+`,"State":"Disabled"`)
+			c.nodes[0].restart()
+			advanceSeconds(2)
+			if got := c.indexes(0).All()[0].Status(); got != "Disabled" {
+				c.t.Errorf("status of the previous version = %s, want Disabled", got)
+			}
+			c.put("B", rolling)
+			c.want("A:Pending B:Pending C:Running Running/built=true Pending/built=false")
+			live.Resume()
+		},
 		"dead node": func(c rollingCluster) {
 			c.nodes[2].stop()
 			advanceSeconds(90)

@@ -99,15 +99,19 @@ func parseIndexSummaries(text []byte) map[string]indexSummary {
 	definitions, _ := parseOptionalObject(text)
 	byKey := map[string]indexSummary{}
 	for _, p := range definitions {
-		var fields map[string]json.RawMessage
-		if json.Unmarshal(p.value, &fields) != nil {
+		var definition struct {
+			indexContent
+			DeploymentMode string
+		}
+		if json.Unmarshal(p.value, &definition) != nil {
 			continue
 		}
-		rolling := string(fields["DeploymentMode"]) == `"Rolling"`
-		for _, name := range []string{"DeploymentMode", "LockMode", "Priority", "State"} {
-			delete(fields, name)
+		definition.normalize()
+		byKey[Key(p.name)] = indexSummary{
+			name:    p.name,
+			rolling: definition.DeploymentMode == "Rolling",
+			content: string(MustMarshal(definition.indexContent)),
 		}
-		byKey[Key(p.name)] = indexSummary{name: p.name, rolling: rolling, content: string(MustMarshal(fields))}
 	}
 	return byKey
 }
