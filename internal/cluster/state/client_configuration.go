@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // separatorDefault is the default separator of the parts of a document ID.
@@ -29,9 +30,8 @@ func (s *State) ClientConfiguration(d *Database) *ClientConfiguration {
 	if s.Client == nil {
 		return d.Client
 	}
-	// Both configurations were parsed when they were stored, so no step below can fail.
-	own, _ := parseObject(d.Client.JSON)
-	merged, _ := parseObject(s.Client.JSON)
+	own := d.Client.normalizedProperties()
+	merged := s.Client.normalizedProperties()
 	switch {
 	case slices.ContainsFunc(merged, disablesConfiguration):
 		merged = own
@@ -54,14 +54,57 @@ func (s *State) ClientConfigurationEtag(d *Database) (etag uint64) {
 	return etag
 }
 
+// clientProperties lists the properties of a client configuration as clients spell them.
+var clientProperties = []string{
+	"Etag", "Disabled", "IdentityPartsSeparator", "MaxNumberOfRequestsPerSession",
+	"ReadBalanceBehavior", "LoadBalanceBehavior", "LoadBalancerContextSeed",
+}
+
+// NormalizedJSON returns c.JSON with each known property once and as clients spell it. A separator
+// or request limit with which no session could work is null, which means that it is not set.
+func (c *ClientConfiguration) NormalizedJSON() json.RawMessage {
+	normalized, _ := newClientConfiguration(encodeObject(c.normalizedProperties()), c.Etag)
+	return normalized.JSON
+}
+
+func (c *ClientConfiguration) normalizedProperties() []property {
+	properties, _ := parseObject(c.JSON) // cannot fail for a JSON object
+	for i := range properties {
+		p := &properties[i]
+		if j := slices.IndexFunc(clientProperties, func(name string) bool { return strings.EqualFold(name, p.name) }); j >= 0 {
+			p.name = clientProperties[j]
+		}
+		if breaksSessions(*p) {
+			p.value = null
+		}
+	}
+	return overrideProperties(nil, properties)
+}
+
+func breaksSessions(p property) bool {
+	switch p.name {
+	case "IdentityPartsSeparator":
+		return string(p.value) == `""` || string(p.value) == `"|"`
+	case "MaxNumberOfRequestsPerSession":
+		limit, err := strconv.ParseFloat(string(p.value), 64)
+		return err == nil && limit < 1
+	}
+	return false
+}
+
 func disablesConfiguration(p property) bool { return p.name == "Disabled" && string(p.value) == "true" }
 
 // overrideProperties applies overrides to base, which it modifies. Clients send null or an empty
 // string for a property that is not set, so such a value replaces nothing.
 func overrideProperties(base, overrides []property) []property {
+	positions := make(map[string]int, len(base))
+	for i, p := range base {
+		positions[p.name] = i
+	}
 	for _, p := range overrides {
-		i := slices.IndexFunc(base, func(b property) bool { return b.name == p.name })
-		if i < 0 {
+		i, ok := positions[p.name]
+		if !ok {
+			positions[p.name] = len(base)
 			base = append(base, p)
 		} else if value := string(p.value); value != "null" && value != `""` {
 			base[i] = p

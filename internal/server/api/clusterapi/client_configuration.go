@@ -28,7 +28,11 @@ func (h *handler) getClientConfiguration(r *web.Request) error {
 	}
 	r.IntField(`{"Etag":`, int64(c.Etag))
 	r.Str(`,"Configuration":`)
-	r.Raw(c.JSON)
+	if r.FromOfficialClient() {
+		r.Raw(c.NormalizedJSON())
+	} else {
+		r.Raw(c.JSON)
+	}
 	r.Str(`}`)
 	return nil
 }
@@ -39,7 +43,7 @@ func (h *handler) getServerWideClientConfiguration(r *web.Request) error {
 	if c == nil {
 		return fault.Errorf(fault.NotFound, "there is no client configuration for all databases")
 	}
-	r.Raw(c.JSON)
+	r.Raw(c.NormalizedJSON())
 	return nil
 }
 
@@ -65,14 +69,15 @@ func (h *handler) putClientConfiguration(r *web.Request) error {
 	return nil
 }
 
-// checkClientConfiguration rejects values that statically typed clients could not decode, and a
-// separator that the server would not use.
+// checkClientConfiguration rejects values that statically typed clients could not decode, a
+// limit that allows no request, and a separator that the server would not use.
 func checkClientConfiguration(text []byte) error {
 	var c struct {
-		Disabled                                               bool
-		IdentityPartsSeparator                                 string
-		MaxNumberOfRequestsPerSession, LoadBalancerContextSeed int32
-		ReadBalanceBehavior, LoadBalanceBehavior               string
+		Disabled                                 bool
+		IdentityPartsSeparator                   *string
+		MaxNumberOfRequestsPerSession            *int32
+		LoadBalancerContextSeed                  int32
+		ReadBalanceBehavior, LoadBalanceBehavior string
 	}
 	if err := json.Unmarshal(text, &c); err != nil {
 		return fault.Errorf(fault.Invalid, "the body is not a client configuration: %v", err)
@@ -82,14 +87,14 @@ func checkClientConfiguration(text []byte) error {
 	}
 	separator := (&state.ClientConfiguration{JSON: text}).Separator()
 	switch {
-	case c.MaxNumberOfRequestsPerSession < 0:
-		return fault.Errorf(fault.Invalid, "property MaxNumberOfRequestsPerSession must not be negative")
+	case !c.Disabled && c.MaxNumberOfRequestsPerSession != nil && *c.MaxNumberOfRequestsPerSession < 1:
+		return fault.Errorf(fault.Invalid, "property MaxNumberOfRequestsPerSession must be at least 1, or null")
 	case !slices.Contains([]string{"", "None", "RoundRobin", "FastestNode"}, c.ReadBalanceBehavior):
 		return invalid("ReadBalanceBehavior", c.ReadBalanceBehavior, "None, RoundRobin or FastestNode")
 	case !slices.Contains([]string{"", "None", "UseSessionContext"}, c.LoadBalanceBehavior):
 		return invalid("LoadBalanceBehavior", c.LoadBalanceBehavior, "None or UseSessionContext")
-	case !c.Disabled && c.IdentityPartsSeparator != "" && c.IdentityPartsSeparator != string(separator):
-		return invalid("IdentityPartsSeparator", c.IdentityPartsSeparator, "one visible ASCII character other than |")
+	case !c.Disabled && c.IdentityPartsSeparator != nil && *c.IdentityPartsSeparator != string(separator):
+		return invalid("IdentityPartsSeparator", *c.IdentityPartsSeparator, "one visible ASCII character other than |")
 	}
 	return nil
 }

@@ -48,12 +48,30 @@ func TestServerWideClientConfiguration_AppliesUnlessOverridden(t *testing.T) {
 	wantChange(5.0, ":")
 	put(serverWide, `{"IdentityPartsSeparator":":","Disabled":true}`)
 	wantChange(5.0, nil)
+	put(serverWide, `{"maxNumberOfRequestsPerSession":77,"IdentityPartsSeparator":":"}`)
+	put(db+serverWide, `{"MaxNumberOfRequestsPerSession":0,"identityPartsSeparator":"-"}`)
+	wantChange(77.0, "-")
+	put(db+serverWide, `{"IdentityPartsSeparator":"-","disabled":true}`)
+	wantChange(77.0, ":")
 
 	for _, body := range []string{
 		`{"MaxNumberOfRequestsPerSession":3000000000}`, `{"MaxNumberOfRequestsPerSession":-1}`,
 		`{"ReadBalanceBehavior":"x"}`, `{"LoadBalanceBehavior":"x"}`, `{"IdentityPartsSeparator":"|"}`,
+		`{"IdentityPartsSeparator":""}`, `{"MaxNumberOfRequestsPerSession":0}`,
 	} {
 		n.Want(http.StatusBadRequest, "PUT", serverWide, body)
+	}
+}
+
+func TestClientConfiguration_HidesUnusableValuesFromOfficialClients(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const path = "/databases/db1/configuration/client"
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client",
+		`{"MaxNumberOfRequestsPerSession":0,"IdentityPartsSeparator":""}`)
+	for name, stored := range map[string]any{"MaxNumberOfRequestsPerSession": 0.0, "IdentityPartsSeparator": ""} {
+		n.Want(http.StatusOK, "GET", path, "").WantField(t, stored, "Configuration", name)
+		n.Want(http.StatusOK, "GET", path, "", "Raven-Client-Version", "5.4.0").WantField(t, nil, "Configuration", name)
 	}
 }
 
