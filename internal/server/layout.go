@@ -15,7 +15,8 @@ const (
 	masterKeyName  = "master.key"
 	probeName      = "probe" // written to check that the disk responds
 	eventsName     = "events"
-	spaceCheckName = "room.new" // temporary file that checks whether a database fits
+	operationsName = "operation-ids" // upper bound of the issued operation IDs
+	spaceCheckName = "room.new"      // temporary file that checks whether a database fits
 )
 
 // layout computes the paths of files in the data directory.
@@ -28,6 +29,7 @@ func (l layout) former() string     { return path.Join(l.root, formerName) }
 func (l layout) masterKey() string  { return path.Join(l.root, masterKeyName) }
 func (l layout) probe() string      { return path.Join(l.root, probeName) }
 func (l layout) events() string     { return path.Join(l.root, eventsName) }
+func (l layout) operations() string { return path.Join(l.root, operationsName) }
 func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 
 // database returns the directory of the named database.

@@ -171,7 +171,7 @@ func Open(o Options) (*Server, error) {
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
-	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger})
+	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger, FS: s.fs, Path: s.layout.operations()})
 	if s.cryptoRand = o.CryptoRand; s.cryptoRand == nil {
 		s.cryptoRand = rand.Reader
 	}

@@ -9,7 +9,7 @@
 // An ID can be issued before its operation starts (Reserve, StartWithID), because clients first
 // request an ID and then send it with the work. IDs start at the registry's creation time in
 // milliseconds, modulo about twelve days, so an ID from before a restart is very unlikely to match
-// a later operation.
+// a later operation. A file covers IDs that are issued faster than the clock runs (idSequence).
 //
 // Registry.Subscribe (watch.go) subscribes to notifications about the operations of a database.
 //

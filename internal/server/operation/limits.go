@@ -24,4 +24,6 @@ const (
 	// firstIDMax limits the first ID of a registry, so that it issues a billion ascending IDs before
 	// they wrap around.
 	firstIDMax = 1 << 30
+	// idsPerSave is the number of IDs that one write of their upper bound covers.
+	idsPerSave = 10_000
 )

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
@@ -23,17 +24,19 @@ type Work func(ctx context.Context, report func(progress any)) (result any, err 
 type Options struct {
 	Now    func() time.Time
 	Logger *slog.Logger
+	FS     vfs.FS
+	Path   string // the file for the upper bound of the issued IDs
 }
 
 // Registry tracks the operations of one node. It is safe for concurrent use.
 type Registry struct {
 	now     func() time.Time
 	log     *slog.Logger
+	ids     *idSequence
 	running sync.WaitGroup
 
-	mu          sync.Mutex // guards the fields below; never held while a Work runs
-	lastID      ID
-	reserved    []reservation           // ordered by ID
+	mu          sync.Mutex              // guards the fields below; never held while a Work runs
+	reserved    []reservation           // oldest first
 	active      map[ID]*activeOperation // running operations
 	finished    []Status                // ordered by end time
 	subscribers map[string]*changes.Hub // by database, for the databases that have subscribers
@@ -55,7 +58,8 @@ type activeOperation struct {
 // New returns an empty registry.
 func New(o Options) *Registry {
 	return &Registry{
-		now: o.Now, log: o.Logger, lastID: ID(max(0, o.Now().UnixMilli()) % firstIDMax), active: map[ID]*activeOperation{},
+		now: o.Now, log: o.Logger, active: map[ID]*activeOperation{},
+		ids:         &idSequence{opts: o, position: o.Now().UnixMilli()},
 		subscribers: map[string]*changes.Hub{},
 	}
 }
@@ -63,14 +67,14 @@ func New(o Options) *Registry {
 // Reserve issues an ID for an operation of database that will be started later with StartWithID or
 // Run.
 func (r *Registry) Reserve(database string) ID {
+	id := r.ids.next()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lastID = r.lastID%idMax + 1
 	if len(r.reserved) >= reservedMax {
 		r.reserved = slices.Delete(r.reserved, 0, 1)
 	}
-	r.reserved = append(r.reserved, reservation{id: r.lastID, database: database})
-	return r.lastID
+	r.reserved = append(r.reserved, reservation{id: id, database: database})
+	return id
 }
 
 // Start runs an operation in a new goroutine. The operation outlives the request that started it;
@@ -89,14 +93,14 @@ func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 // start is the part of Start that holds r.mu. Start notifies the subscribers after the lock is
 // released.
 func (r *Registry) start(spec Spec, work Work) (ID, error) {
+	id := r.ids.next()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.checkCanStartLocked(); err != nil {
 		return 0, err
 	}
-	r.lastID = r.lastID%idMax + 1
-	r.startLocked(r.lastID, spec, work)
-	return r.lastID, nil
+	r.startLocked(id, spec, work)
+	return id, nil
 }
 
 // StartWithID is like Start, but uses an ID that Reserve issued for the same database. It returns

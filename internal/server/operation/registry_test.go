@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
@@ -21,7 +22,7 @@ var compactSpec = operation.Spec{Kind: "Compact", Description: "Shop"}
 
 func newRegistry(t *testing.T) *operation.Registry {
 	t.Helper()
-	r := operation.New(operation.Options{Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+	r := operation.New(operation.Options{Now: time.Now, Logger: slog.New(slog.DiscardHandler), FS: memfs.New(), Path: "ids"})
 	t.Cleanup(r.Close)
 	return r
 }
@@ -270,6 +271,23 @@ func TestRun_RecordsOutcomeBeforeReturning(t *testing.T) {
 		cancel()
 		if _, err := r.Run(canceledCtx, r.Reserve("Shop"), insertSpec, waitForCancel); !errors.Is(err, context.Canceled) {
 			t.Errorf("error = %v, want the error that the work returned", err)
+		}
+	})
+}
+
+func TestIDs_AreUniqueWhenIssuedFasterThanTheClock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := operation.Options{Now: time.Now, Logger: slog.New(slog.DiscardHandler), FS: memfs.New(), Path: "ids"}
+		var last operation.ID
+		for _, count := range []int{1, 10_005, 0, 1, 1} {
+			r := operation.New(o) // The previous registry is not closed, as in a crash.
+			for range count {
+				id := r.Reserve("Shop")
+				if id <= last {
+					t.Fatalf("got ID %d after %d", id, last)
+				}
+				last = id
+			}
 		}
 	})
 }
