@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
@@ -114,6 +115,36 @@ func (f *requestFilter) normalize() error {
 			return &web.InvalidError{What: "an entry of ChangeTypes", Value: web.Truncate(name), Want: "one of " + strings.Join(known, ", ")}
 		}
 		f.ChangeTypes[i] = known[j]
+	}
+	return f.checkEntries()
+}
+
+// httpMethods lists the standard methods, and RESET, which resets an index.
+var httpMethods = []string{"CONNECT", "DELETE", "GET", "HEAD", "OPTIONS", "PATCH", "POST", "PUT", "RESET", "TRACE"}
+
+// checkEntries rejects entries that are not what their list holds, because a mistake in a filter
+// would silently leave requests out of the log. A database need not exist yet.
+func (f *requestFilter) checkEntries() error {
+	invalid := func(list, value, want string) error {
+		return &web.InvalidError{What: "an entry of " + list, Value: web.Truncate(value), Want: want}
+	}
+	for _, code := range f.StatusCodes {
+		if code < 100 || code > 599 {
+			return invalid("StatusCodes", strconv.Itoa(code), "an integer from 100 to 599")
+		}
+	}
+	for _, method := range f.HTTPMethods {
+		if indexFold(httpMethods, method) < 0 {
+			return invalid("HttpMethods", method, "one of "+strings.Join(httpMethods, ", "))
+		}
+	}
+	for _, name := range f.Databases {
+		if state.ValidateName(name) != nil {
+			return invalid("Databases", name, "a database name")
+		}
+	}
+	if slices.Contains(f.CertificateThumbprints, "") {
+		return invalid("CertificateThumbprints", "", "a thumbprint or the ID of an API key")
 	}
 	return nil
 }

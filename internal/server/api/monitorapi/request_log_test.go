@@ -55,7 +55,11 @@ func TestRequestLog_AppliesEachFilter(t *testing.T) {
 			t.Errorf("%s: logged = %t, want %t", tc.filter, got, tc.want)
 		}
 	}
-	for _, body := range []string{`{"TrafficWatchMode":"On"}`, `{"ChangeTypes":["x"]}`, `{"MinimumDurationInMs":-1}`} {
+	for _, body := range []string{
+		`{"TrafficWatchMode":"On"}`, `{"ChangeTypes":["x"]}`, `{"MinimumDurationInMs":-1}`,
+		`{"StatusCodes":[9999]}`, `{"StatusCodes":[null]}`, `{"HttpMethods":["GTE"]}`, `{"HttpMethods":[null]}`,
+		`{"Databases":[null]}`, `{"Databases":["a/b"]}`, `{"CertificateThumbprints":[null]}`,
+	} {
 		n.Want(http.StatusBadRequest, "POST", requestLogPath, body)
 	}
 	n.Want(http.StatusNotImplemented, "POST", requestLogPath, `{"Persist":true}`)
