@@ -270,8 +270,7 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/configuration/client", Permission: access.ReadDatabase,
 			Handler:   h.getClientConfiguration,
 			Summary:   "Returns the client configuration of the database.",
-			Headers:   []string{"If-None-Match"},
-			Responses: []string{"200 {Etag: int, Configuration: object | null}", "304"},
+			Responses: []string{"200 {Etag: int, Configuration: object | null}"},
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/configuration/client", Permission: access.AdminDatabase,

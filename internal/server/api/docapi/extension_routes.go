@@ -69,8 +69,8 @@ func (h *handler) timeSeriesRoutes() []web.Route {
 				{"includeTags", "bool", "include the documents whose IDs are used as tags"},
 				{"full", "bool", "include each node's share of the entries of incremental series"},
 			},
-			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
-			Responses: []string{"200 Range", "304", "404"},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: []string{"200 Range", "404"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/streams/timeseries", Permission: access.ReadDatabase,
@@ -108,8 +108,8 @@ func (h *handler) timeSeriesRoutes() []web.Route {
 				{"includeTags", "bool", "include the documents whose IDs are used as tags"},
 				{"full", "bool", "include each node's share of the entries of incremental series"},
 			},
-			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
-			Responses: []string{"200 {Id: string, Values: {[name]: Range[]}}", "304", "404"},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: []string{"200 {Id: string, Values: {[name]: Range[]}}", "404"},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/timeseries/stats", Permission: access.ReadDatabase,
