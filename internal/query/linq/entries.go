@@ -64,7 +64,7 @@ func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []
 	switch {
 	case v.kind == missing:
 		return entryFields
-	case v.json.Kind() != jsondoc.Null || v.kind == null:
+	case len(v.json.Raw()) > 0: // A computed null has no JSON yet, unlike a null from a document.
 		f.Value = v.json
 		return append(entryFields, f)
 	}

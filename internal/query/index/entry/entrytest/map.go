@@ -53,10 +53,6 @@ func Print(e entry.Entry) string {
 			sign = "@"
 		}
 		b.WriteString(sign)
-		if f.Value.IsNull() {
-			b.WriteString("null")
-			continue
-		}
 		b.Write(f.Value.Raw())
 	}
 	return b.String()
