@@ -7,6 +7,9 @@ func (c call) eachValue(fn func(v value)) {
 	if this.isNull() {
 		return
 	}
+	if this.kind == text {
+		this = toCharArray(c)
+	}
 	if this.kind != list && this.kind != object {
 		c.fail(c.off, "%s has no items", this.kind)
 		return
@@ -33,7 +36,7 @@ func (c call) sumAndCount() (sum value, n int64) {
 		if span, ok := spanToTicks(v); ok {
 			v = intValue(span.num)
 		}
-		if !v.isNumber() {
+		if v = v.promoted(); !v.isNumber() {
 			c.fail(c.off, "cannot add %s", v.kind)
 			return
 		}

@@ -134,6 +134,8 @@ func (c *compiler) staticCall(n *callNode, class, name string) expr {
 	switch {
 	case qualified == "Tuple.Create", qualified == "ValueTuple.Create":
 		return c.expr(tupleNode(n.pos, n.args))
+	case class == "Convert" && zeroValue(strings.TrimPrefix(name, "To")).isNumber():
+		n = withCultureNames(n)
 	case class == "Regex":
 		c.checkPattern(n)
 	}

@@ -86,7 +86,7 @@ func dictionaryValues(v value) []value {
 func dictionaryKeys(v value) []value {
 	all := make([]value, v.len())
 	for i := range all {
-		all[i] = textValue(v.name(i))
+		all[i] = v.key(i)
 	}
 	return all
 }
@@ -146,15 +146,33 @@ func (c *compiler) collection(n *collectionNode) expr {
 
 // newDictionary returns the object with the given key-value pairs. The last value of a key wins.
 func newDictionary(pairs []value) value {
-	o, positions := &parts{items: []value{}}, map[string]int{}
+	o, positions := &parts{items: []value{}, keys: []value{}}, map[string]int{}
 	for _, pair := range pairs {
-		name, v := formatOrEmpty(member(pair, memberName{name: "Key"}), ""), member(pair, memberName{name: "Value"})
+		key := member(pair, memberName{name: "Key"})
+		name, v := formatOrEmpty(key, ""), member(pair, memberName{name: "Value"})
 		if i, ok := positions[name]; ok {
 			o.items[i] = v
 			continue
 		}
 		positions[name] = len(o.items)
+		o.keys = append(o.keys, key)
 		o.names, o.items = append(o.names, name), append(o.items, v)
 	}
 	return value{kind: object, parts: o}
+}
+
+func toLookup(c call) value {
+	return value{kind: list, parts: &parts{items: groupByKey(c.keyedItems()), isLookup: true}}
+}
+
+func (v value) isLookup() bool { return v.parts != nil && v.parts.isLookup }
+
+// findGroup returns the group of a lookup that has the given key, or else an empty list.
+func (r *run) findGroup(off int, lookup, key value) value {
+	for _, group := range lookup.parts.items {
+		if !r.step(off) || equal(*group.parts.key, key) {
+			return group
+		}
+	}
+	return listValue([]value{})
 }

@@ -89,6 +89,8 @@ func (c *compiler) expr(n node) expr {
 	case *typeTestNode:
 		v := c.expr(n.value).eval
 		return expr{eval: func(r *run) value { return boolValue(hasType(v(r), n.typ)) }}
+	case *asNode:
+		return c.as(n)
 	case *blockNode:
 		return c.expr(methodNode(n.pos, n.queryNode, "First"))
 	case *newNode:
@@ -154,6 +156,8 @@ func (c *compiler) index(n *indexNode) expr {
 	return expr{eval: func(r *run) value {
 		v, i := target(r), index(r)
 		switch {
+		case v.isLookup():
+			return r.findGroup(n.offset(), v, i)
 		case i.kind == text && v.kind == text, v.isNull(), i.isNull():
 			return value{}
 		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.inReduce:
@@ -211,7 +215,7 @@ func (c *compiler) interpolation(n *interpolatedNode) expr {
 		for i, p := range n.parts {
 			b.WriteString(p.text)
 			if evals[i] != nil {
-				b.WriteString(formatOrEmpty(evals[i](r), p.format))
+				b.WriteString(r.formatPlaceholder(n.offset(), evals[i](r), p.width, p.format))
 			}
 		}
 		return r.newString(n.offset(), b.String())

@@ -26,7 +26,9 @@ func lookupConversion(typ string) (conversion, bool) {
 		return toText, true
 	case "bool", "Boolean":
 		return toBool, true
-	case "DateTime", "DateTimeOffset":
+	case "DateTimeOffset":
+		return toDateTimeOffset, true
+	case "DateTime":
 		return toDateTime, true
 	case "DateOnly":
 		return toDateOnly, true
@@ -90,7 +92,7 @@ func toNumber(v value) (value, bool) {
 	case timeSpan:
 		return intValue(v.num), true
 	case text:
-		if v.scale == enumText {
+		if v.hasCode() {
 			return intValue(v.num), true
 		}
 		s := strings.TrimSpace(v.text)
@@ -128,7 +130,7 @@ func toDouble(v value) (value, bool) {
 }
 
 func toText(v value) (value, bool) {
-	if v.kind == text {
+	if v.kind == text && v.scale != charText {
 		return v, true
 	}
 	return textValue(formatOrEmpty(v, "")), true
@@ -136,9 +138,9 @@ func toText(v value) (value, bool) {
 
 func toChar(v value) (value, bool) {
 	if v.isNumber() {
-		return textValue(string(rune(v.int()))), true
+		return charValue(string(rune(v.int()))), true
 	}
-	return toText(v)
+	return charValue(formatOrEmpty(v, "")), true
 }
 
 func toBool(v value) (value, bool) {
@@ -197,10 +199,13 @@ func (c *compiler) tryConvert(n *callNode, e expr) expr {
 	}}
 }
 
-// staticParseCall compiles int.Parse and similar calls.
-func (c *compiler) staticParseCall(n *callNode, class string) expr {
-	if len(n.args) == 0 {
-		return c.fail(n.offset(), class+".Parse needs a string", "")
-	}
-	return c.convert(n.offset(), class, c.expr(n.args[0]))
+// as compiles "value as typ", which is null for a value of another type.
+func (c *compiler) as(n *asNode) expr {
+	operand := c.expr(n.value).eval
+	return c.convert(n.offset(), n.typ, expr{eval: func(r *run) value {
+		if v := operand(r); v.isNull() || hasType(v, n.typ) {
+			return v
+		}
+		return nullValue
+	}})
 }

@@ -1,6 +1,10 @@
 package linq
 
-import "time"
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
 
 // As in .NET, dates are counted in ticks of 100 nanoseconds since the start of the year 1. Kind
 // date represents DateTime and DateTimeOffset, and kind dateOnly represents DateOnly. Strings in
@@ -60,7 +64,17 @@ func toDate(v value) (value, bool) {
 func toDateTime(v value) (value, bool) {
 	d, ok := toDate(v)
 	if ok {
-		d.kind = date
+		d.kind, d.json = date, jsondoc.Value{}
+	}
+	return d, ok
+}
+
+// toDateTimeOffset is like toDateTime, but a date with an offset keeps its JSON, so that results
+// have the offset too. That requires a notation that indexes recognize, and order by instant.
+func toDateTimeOffset(v value) (value, bool) {
+	d, ok := toDateTime(v)
+	if ok && d.scale == zoneOffset && (v.kind == date || v.text[10] == 'T' && v.text[16] == ':') {
+		d.json = v.json
 	}
 	return d, ok
 }

@@ -1,5 +1,7 @@
 package linq
 
+import "github.com/rookerydb/rookery/internal/query/linq/dotnet"
+
 // dateMember returns the member of a date with the given lowercase C# name. It uses the date's
 // wall-clock time, even if that is not UTC.
 func dateMember(v value, name string) (value, bool) {
@@ -64,8 +66,11 @@ func derivedDateMember(v value, name string) (value, bool) {
 // is then the constant's name, and value.num its number.
 const enumText int8 = 1
 
-// withWeekdays adds the constants of DayOfWeek to table.
-func withWeekdays(table map[string]value) map[string]value {
+// withEnums adds the constants of NumberStyles and DayOfWeek to table.
+func withEnums(table map[string]value) map[string]value {
+	for name, style := range dotnet.NumberStyles() {
+		table["NumberStyles."+name] = intValue(int64(style))
+	}
 	for i := range int64(7) {
 		// Sunday is 0, and the year 1 began on a Monday, so day 6 was the first Sunday.
 		d, _ := dateMember(value{kind: dateOnly, num: (i + 6) * ticksPerDay}, "dayofweek")

@@ -16,7 +16,7 @@
 // builtin (call.go) explains how to read these tables. In the comments of their implementations,
 // "the receiver" and "the argument" refer to the C# call, such as x and y in x.Take(y), not to the
 // Go function. number.go, date.go and span.go describe numbers, dates and time spans. The last two
-// are counted in ticks of 100 nanoseconds.
+// are counted in ticks of 100 nanoseconds. Package dotnet has format strings and cultures.
 //
 // There is no .NET runtime. Anything that would need one fails to compile, as does any unknown
 // name, so a definition that is accepted can run.

@@ -161,7 +161,7 @@ func (v value) isDynamicField() bool {
 // is being built. v is one such field, or a list of them. Values with the same name are merged into
 // one field. The declared fields are the ones listed in the map's final "select new { … }".
 func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField, v value) []entry.Field {
-	if v.isNull() {
+	if v.isNull() && !v.isDynamicField() {
 		return entryFields
 	}
 	fields := []value{v}
@@ -170,7 +170,7 @@ func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField
 	}
 	byName := map[string][]value{}
 	for _, f := range fields {
-		if f.isNull() {
+		if f.isNull() && !f.isDynamicField() {
 			continue
 		}
 		if f.parts == nil || f.parts.field == nil || f.parts.field.name == "" {
@@ -180,7 +180,7 @@ func (r *run) addDynamicFields(entryFields []entry.Field, declared []outputField
 		byName[f.parts.field.name] = append(byName[f.parts.field.name], f)
 	}
 	for _, f := range fields {
-		if f.isNull() {
+		if f.isNull() && !f.isDynamicField() {
 			continue
 		}
 		name := f.parts.field.name

@@ -95,6 +95,7 @@ func createField(c call) value {
 		c.readOptions(options, optionsArg)
 	} else {
 		options.Stored = optionsArg.isTrue() || optionsArg.text == "Yes"
+		options.Positions = strings.HasPrefix(c.arg(4).text, "WithPositions")
 		c.setIndexing(options, c.arg(3))
 	}
 	name := strings.Clone(c.textArg(0))

@@ -1,10 +1,10 @@
 package linq
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
@@ -32,9 +32,12 @@ func format(v value, layout string) (string, bool) {
 			return formatDate(d, layout), true
 		}
 		if n, ok := ticks.Parse(v.text); ok {
-			return formatSpan(n, layout)
+			return dotnet.FormatSpan(n, layout)
 		}
-		return v.text, true
+		if v.scale == enumText && strings.EqualFold(layout, "d") {
+			return format(intValue(v.num), "")
+		}
+		return dotnet.FormatGUID(v.text, layout), true
 	case boolean:
 		if v.num == 1 {
 			return "True", true
@@ -44,7 +47,7 @@ func format(v value, layout string) (string, bool) {
 		if layout == "" {
 			return string(appendNumber(nil, v)), true
 		}
-		return formatNumber(v, layout)
+		return dotnet.FormatNumber(formattedNumber{v}, layout)
 	case date, dateOnly:
 		if layout == "" {
 			return string(appendDate(nil, v)), true
@@ -56,110 +59,34 @@ func format(v value, layout string) (string, bool) {
 		}
 		return formatDate(v, layout), true
 	case timeSpan:
-		return formatSpan(v.num, layout)
+		return dotnet.FormatSpan(v.num, layout)
 	default:
 		return string(appendJSON(nil, v)), true
 	}
 }
 
-// datePatterns holds .NET's standard date formats for the invariant culture.
-var datePatterns = map[string]string{
-	"d": "MM/dd/yyyy", "D": "dddd, dd MMMM yyyy", "t": "HH:mm", "T": "HH:mm:ss", "s": "yyyy-MM-ddTHH:mm:ss",
-	"g": "MM/dd/yyyy HH:mm", "G": "MM/dd/yyyy HH:mm:ss",
-	"o": "yyyy-MM-ddTHH:mm:ss.fffffffK", "O": "yyyy-MM-ddTHH:mm:ss.fffffffK", "u": "yyyy-MM-dd HH:mm:ssZ",
-	"Y": "yyyy MMMM", "y": "yyyy MMMM", "M": "MMMM dd", "m": "MMMM dd",
-}
-
-// formatDate formats a date with a .NET pattern such as yyyy-MM-dd, in which each sequence of equal
-// letters represents a component.
+// formatDate formats a date or a time of day.
 func formatDate(v value, layout string) string {
-	if p, ok := datePatterns[layout]; ok {
-		layout = p
-	}
 	t := v.time()
-	var b strings.Builder
-	for i := 0; i < len(layout); {
-		c := layout[i]
-		n := 1
-		for i+n < len(layout) && layout[i+n] == c {
-			n++
-		}
-		if c == '\'' || c == '"' {
-			if end := strings.IndexByte(layout[i+1:], c); end >= 0 {
-				b.WriteString(layout[i+1 : i+1+end])
-				i += end + 2
-				continue
-			}
-		}
-		if c == 'K' || c == 'z' {
-			b.WriteString(formatZone(v, c, n))
-		} else {
-			b.WriteString(formatComponent(t, c, n, layout[i:i+n]))
-		}
-		i += n
+	if v.scale == zoneOffset {
+		t = v.withTicks(v.utcTicks()).time().In(time.FixedZone("", int(v.offsetTicks()/ticksPerSecond)))
 	}
-	return b.String()
+	return dotnet.FormatDate(t, v.scale != zoneUnknown, layout)
 }
 
-// formatZone formats the date's offset from UTC for the pattern letter c, which is K or z, repeated
-// n times. For K, a UTC date gives Z and a date of unknown zone gives "".
-func formatZone(v value, c byte, n int) string {
-	if c == 'K' && v.scale != zoneOffset {
-		return map[int8]string{zoneUTC: "Z"}[v.scale]
+// formatPlaceholder formats v for a placeholder such as {0,-4:F1}. The result is padded with spaces
+// to the width: on the left if the width is positive, and on the right if it is negative.
+func (r *run) formatPlaceholder(off int, v value, width int, layout string) string {
+	s, ok := format(v, layout)
+	if !ok {
+		r.fail(off, "the format %q is not known", layout)
 	}
-	minutes, sign := int(int32(v.high)), "+"
-	if minutes < 0 {
-		minutes, sign = -minutes, "-"
+	padding := max(0, max(width, -width)-dotnet.Length(s))
+	if !r.reserveStringBytes(off, len(s)+padding) {
+		return ""
 	}
-	if c == 'z' && n < 3 {
-		return sign + zeroPad(minutes/60, n)
+	if width < 0 {
+		return s + strings.Repeat(" ", padding)
 	}
-	return sign + zeroPad(minutes/60, 2) + ":" + zeroPad(minutes%60, 2)
-}
-
-// formatComponent formats the component for the pattern letter c, repeated n times. If c is not a
-// pattern letter, it returns the given literal text, which is those n characters.
-func formatComponent(t time.Time, c byte, n int, literal string) string {
-	switch c {
-	case 'y':
-		if n <= 2 {
-			return zeroPad(t.Year()%100, n)
-		}
-		return zeroPad(t.Year(), n)
-	case 'M':
-		return formatNameOrNumber(t.Month().String(), int(t.Month()), n)
-	case 'd':
-		return formatNameOrNumber(t.Weekday().String(), t.Day(), n)
-	case 'H':
-		return zeroPad(t.Hour(), min(n, 2))
-	case 'h':
-		return zeroPad((t.Hour()+11)%12+1, min(n, 2))
-	case 'm':
-		return zeroPad(t.Minute(), min(n, 2))
-	case 's':
-		return zeroPad(t.Second(), min(n, 2))
-	case 'f':
-		return zeroPad(t.Nanosecond()/100, 7)[:min(n, 7)]
-	case 't':
-		return t.Format("PM")[:min(n, 2)]
-	}
-	return literal
-}
-
-// formatNameOrNumber formats a month or day whose pattern letter is repeated n times: as a number
-// for one or two, as an abbreviation for three, and as the full name for more.
-func formatNameOrNumber(name string, number, n int) string {
-	switch {
-	case n <= 2:
-		return zeroPad(number, n)
-	case n == 3:
-		return name[:3]
-	}
-	return name
-}
-
-// zeroPad formats n with leading zeros to at least the given number of digits.
-func zeroPad(n, digits int) string {
-	s := strconv.Itoa(n)
-	return strings.Repeat("0", max(0, digits-len(s))) + s
+	return strings.Repeat(" ", padding) + s
 }

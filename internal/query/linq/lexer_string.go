@@ -1,9 +1,9 @@
 package linq
 
 import (
-	"strconv"
 	"strings"
-	"unicode/utf16"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // scanString reads a string literal and returns its content.
@@ -26,7 +26,7 @@ func (l *lexer) scanString(quote byte) string {
 		return ""
 	}
 	raw := l.text[l.off:end]
-	s, badOffset := unescape(raw)
+	s, badOffset := dotnet.Unescape(raw)
 	if badOffset >= 0 {
 		l.fail(l.off+badOffset, "unknown escape sequence", `the escapes are \n \r \t \0 \\ \" \' \uXXXX`)
 		return ""
@@ -95,50 +95,4 @@ func (l *lexer) findClosingVerbatimQuote() int {
 		i++
 	}
 	return -1
-}
-
-// unescape decodes the escapes of a string literal. badOffset is the offset of an unknown escape,
-// or -1.
-func unescape(raw string) (s string, badOffset int) {
-	if strings.IndexByte(raw, '\\') < 0 {
-		return raw, -1
-	}
-	var b strings.Builder
-	for i := 0; i < len(raw); i++ {
-		if raw[i] != '\\' {
-			b.WriteByte(raw[i])
-			continue
-		}
-		i++
-		if i == len(raw) {
-			return "", i - 1
-		}
-		if k := strings.IndexByte(`nrt0\"'abfv/`, raw[i]); k >= 0 {
-			b.WriteByte("\n\r\t\x00\\\"'\a\b\f\v/"[k])
-			continue
-		}
-		if raw[i] != 'u' || i+5 > len(raw) {
-			return "", i - 1
-		}
-		r, err := strconv.ParseUint(raw[i+1:i+5], 16, 32)
-		if err != nil {
-			return "", i - 1
-		}
-		i += 4
-		if low, ok := lowSurrogate(raw[i+1:]); ok && utf16.IsSurrogate(rune(r)) {
-			r = uint64(utf16.DecodeRune(rune(r), low))
-			i += 6
-		}
-		b.WriteRune(rune(r))
-	}
-	return b.String(), -1
-}
-
-// lowSurrogate returns the low half of a surrogate pair, if s starts with its escape.
-func lowSurrogate(s string) (rune, bool) {
-	if len(s) < 6 || s[0] != '\\' || s[1] != 'u' {
-		return 0, false
-	}
-	r, err := strconv.ParseUint(s[2:6], 16, 32)
-	return rune(r), err == nil && 0xDC00 <= r && r < 0xE000
 }

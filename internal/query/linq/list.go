@@ -50,7 +50,7 @@ var listMethods = map[string]builtin{
 	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil},
 
 	"GroupBy":      {"fFF", groupBy},
-	"ToLookup":     {"fF", func(c call) value { return listValue(groupByKey(c.keyedItems())) }},
+	"ToLookup":     {"fF", toLookup},
 	"ToDictionary": {"fF", toDictionary},
 
 	"Aggregate": {"VfF", aggregate},
@@ -97,7 +97,7 @@ func (c call) items() []value { return c.collectItems(c.this()) }
 func toList(c call) value {
 	// A string is returned unchanged in place of its list of characters, so that a following method
 	// such as Reverse still sees a string.
-	if v := c.this(); v.kind == list || v.kind == text {
+	if v := c.this(); v.kind == list && !v.isLookup() || v.kind == text {
 		return v
 	}
 	return listValue(c.items())
@@ -131,8 +131,8 @@ func reverse(c call) value {
 
 func selectMany(c call) value {
 	all := []value{}
-	for _, item := range c.items() {
-		for _, inner := range c.collectItems(c.lambdas[0].call1(c.run, item)) {
+	for i, item := range c.items() {
+		for _, inner := range c.collectItems(c.lambdas[0].call2(c.run, item, intValue(int64(i)))) {
 			if len(c.lambdas) > 1 {
 				inner = c.lambdas[1].call2(c.run, item, inner)
 			}
@@ -153,6 +153,8 @@ func appendEqualityKey(dst []byte, v value) []byte {
 		return append(dst, "null"...)
 	case smallDecimal, wideDecimal, double:
 		return appendNumber(dst, v.withType(decimalType)) // 1e+20 and 100000000000000000000 are equal
+	case date: // Equal instants are equal, whatever their offsets.
+		return appendJSON(dst, v.withTicks(v.num))
 	case list, object:
 		dst = append(dst, v.kind.String()...)
 		for i := range v.len() {
@@ -178,8 +180,10 @@ func (c call) clampedCount(items []value) int {
 
 // leadingCount returns the number of leading items that satisfy the lambda.
 func (c call) leadingCount(items []value) int {
-	if i := slices.IndexFunc(items, func(v value) bool { return !c.lambdas[0].call1(c.run, v).isTrue() }); i >= 0 {
-		return i
+	for i, v := range items {
+		if !c.lambdas[0].call2(c.run, v, intValue(int64(i))).isTrue() {
+			return i
+		}
 	}
 	return len(items)
 }
@@ -201,7 +205,7 @@ func chunk(c call) value {
 
 // number returns the i-th argument. If that is not a number, it fails the run and returns 0.
 func (c call) number(i int) value {
-	v := c.arg(i)
+	v := c.arg(i).promoted()
 	if !v.isNumber() {
 		c.fail(c.off, "expected a number, found %s", v.kind)
 		return intValue(0)
@@ -276,13 +280,14 @@ func groupByKey(pairs []keyedItem) []value {
 }
 
 func toDictionary(c call) value {
-	o, seen := &parts{items: []value{}}, map[string]bool{}
+	o, seen := &parts{items: []value{}, keys: []value{}}, map[string]bool{}
 	for _, p := range c.keyedItems() {
 		name := formatOrEmpty(p.key, "")
 		if seen[name] {
 			return c.fail(c.off, "duplicate key %.40q", name)
 		}
 		seen[name] = true
+		o.keys = append(o.keys, p.key)
 		o.names, o.items = append(o.names, name), append(o.items, p.item)
 	}
 	return value{kind: object, parts: o}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // memberName is the name of a member as written, and in lowercase, because the members of dates are
@@ -33,7 +35,7 @@ func member(v value, m memberName) value {
 		return listMember(v, m.name)
 	case text:
 		if m.name == "Length" {
-			return intValue(int64(utf16Len(v.text)))
+			return intValue(int64(dotnet.Length(v.text)))
 		}
 		if d, isDate := parseDate(v.text); isDate {
 			found, ok = dateMember(d, m.lower)
@@ -69,6 +71,8 @@ func objectMember(v value, name string) value {
 	switch {
 	case isDocument && (name == "Id" || name == "__document_id"):
 		return textValue(v.parts.id)
+	case name == "Count" && v.parts != nil && v.parts.keys != nil:
+		return intValue(int64(v.len()))
 	case !isDocument && name == "Keys":
 		return listValue(dictionaryKeys(v))
 	case !isDocument && name == "Values":
@@ -207,7 +211,7 @@ func listNames(bindings []binding) string {
 
 // constants holds the supported constants of .NET types. An enum constant is represented by a
 // string that the functions recognize, or by null if it selects the default behavior.
-var constants = withWeekdays(map[string]value{
+var constants = withEnums(map[string]value{
 	"string.Empty": textValue(""), "Guid.Empty": textValue(emptyGUID), "Environment.NewLine": textValue("\n"),
 	"DateTimeOffset.MinValue": withOffset(0, 0), "DateTimeOffset.MaxValue": withOffset(dateTicksMax, 0),
 	"DateTimeOffset.UnixEpoch": withOffset(unixEpochSeconds*ticksPerSecond, 0),
@@ -238,13 +242,14 @@ var constants = withWeekdays(map[string]value{
 
 	"StringSplitOptions.None": nullValue, "StringSplitOptions.RemoveEmptyEntries": textValue("RemoveEmptyEntries"),
 	"StringSplitOptions.TrimEntries": textValue("TrimEntries"),
-	"StringComparison.Ordinal":       nullValue, "StringComparison.InvariantCulture": nullValue,
+	"StringComparison.Ordinal":       {kind: null, num: ordinalComparison}, "StringComparison.InvariantCulture": nullValue,
 	"StringComparison.CurrentCulture":             nullValue,
-	"StringComparison.OrdinalIgnoreCase":          textValue("IgnoreCase"),
+	"StringComparison.OrdinalIgnoreCase":          {kind: text, text: "IgnoreCase", num: ordinalComparison},
 	"StringComparison.InvariantCultureIgnoreCase": textValue("IgnoreCase"),
 	"StringComparison.CurrentCultureIgnoreCase":   textValue("IgnoreCase"),
 
 	"Encoding.UTF8": textValue("UTF8"), "CultureInfo.InvariantCulture": nullValue,
+	"NumberFormatInfo.InvariantInfo": nullValue, "DateTimeFormatInfo.InvariantInfo": nullValue,
 
 	"CultureInfo.CurrentCulture": nullValue, "DateTimeStyles.None": nullValue, "DateTimeStyles.RoundtripKind": nullValue,
 	"RegexOptions.None": intValue(0), "RegexOptions.IgnoreCase": intValue(1), "RegexOptions.Multiline": intValue(2),
@@ -259,42 +264,16 @@ var constants = withWeekdays(map[string]value{
 	"FieldTermVector.WithPositionsAndOffsets": textValue("WithPositionsAndOffsets"),
 })
 
-// utf16Len returns the length of s in UTF-16 code units, as .NET counts it.
-func utf16Len(s string) int {
-	n := 0
-	for _, r := range s {
-		n++
-		if r > 0xFFFF {
-			n++
-		}
-	}
-	return n
-}
-
-// utf16Offset returns the byte offset of the n-th UTF-16 code unit of s, or len(s) if s is shorter.
-func utf16Offset(s string, n int) int {
-	for i, r := range s {
-		if n <= 0 {
-			return i
-		}
-		n--
-		if r > 0xFFFF {
-			n--
-		}
-	}
-	return len(s)
-}
-
 // charAt returns the character at index i of s, counted in UTF-16 code units, or a missing value if
 // i is out of range.
 func charAt(s string, i int64) value {
 	if i < 0 || i >= int64(len(s)) {
 		return value{}
 	}
-	s = s[utf16Offset(s, int(i)):]
+	s = s[dotnet.ByteOffset(s, int(i)):]
 	if s == "" {
 		return value{}
 	}
 	_, size := utf8.DecodeRuneInString(s)
-	return textValue(s[:size])
+	return charValue(s[:size])
 }

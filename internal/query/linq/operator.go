@@ -25,7 +25,7 @@ func (c *compiler) unary(n *unaryNode) expr {
 		return expr{eval: v.eval}
 	}
 	return expr{eval: func(r *run) value {
-		x := v.eval(r)
+		x := v.eval(r).promoted()
 		switch s, isSpan := toTimeSpan(x); {
 		case x.isNull():
 			return x
@@ -39,6 +39,9 @@ func (c *compiler) unary(n *unaryNode) expr {
 }
 
 func (c *compiler) binary(n *binaryNode) expr {
+	if n.op == "+" {
+		n = &binaryNode{n.pos, n.op, separatorAsString(n.left), separatorAsString(n.right)}
+	}
 	a, b, off := c.expr(n.left).eval, c.expr(n.right).eval, n.offset()
 	switch n.op {
 	case "&&":
@@ -79,6 +82,7 @@ func (c *compiler) arithmetic(op string, a, b eval, off int) eval {
 // bitwiseOp returns a & b, a | b or a ^ b, for booleans, integers, and the flag enums that some
 // functions take.
 func (r *run) bitwiseOp(off int, op string, a, b value) value {
+	a, b = a.promoted(), b.promoted()
 	switch {
 	case a.kind == boolean && b.kind == boolean:
 		return boolValue(bitwise(op, a.num, b.num) == 1)
@@ -112,6 +116,8 @@ func (r *run) calculate(off int, a, b value, fn func(a, b value) value) value {
 		return bareNull(a)
 	case b.isNull():
 		return bareNull(b)
+	case a.hasCode() || b.hasCode():
+		return r.calculate(off, a.promoted(), b.promoted(), fn)
 	case !a.isNumber() || !b.isNumber():
 		return r.fail(off, "cannot do arithmetic on %s and %s", a.kind, b.kind)
 	}
@@ -135,7 +141,7 @@ func (r *run) checkFinite(off int, v value) value {
 // checkedDivide is like calculate, but fails if b is zero. A null or missing divisor also fails,
 // because it indicates a mistake in the definition that the user should see.
 func (r *run) checkedDivide(off int, a, b value, fn func(a, b value) value) value {
-	if b.isNull() || b.isNumber() && b.float() == 0 {
+	if b.isNull() || b.isNumber() && b.float() == 0 || b.hasCode() && b.num == 0 {
 		return r.fail(off, "division by zero")
 	}
 	return r.calculate(off, a, b, fn)
@@ -149,7 +155,7 @@ func (r *run) plus(off int, a, b value) value {
 	if v, ok := r.addTimes(off, a, b); ok {
 		return v
 	}
-	if a.kind == text || b.kind == text {
+	if (a.kind == text || b.kind == text) && (!a.promoted().isNumber() || !b.promoted().isNumber()) {
 		x, y := formatOrEmpty(a, ""), formatOrEmpty(b, "")
 		if !r.reserveStringBytes(off, len(x)+len(y)) {
 			return value{}

@@ -35,8 +35,8 @@ func startsOperand(t token) bool {
 	return t.is("(") || t.is("~") || t.kind != tokenPunctuator && t.kind != tokenEnd
 }
 
-// typeTests parses an optional "as type" or "is pattern" after the value n. The former becomes a
-// call of TryConvert, or has no effect for a type without a conversion. The latter becomes a type
+// typeTests parses an optional "as type" or "is pattern" after the value n. The former becomes an
+// asNode, or has no effect for a type without a conversion. The latter becomes a type
 // test or a switch expression.
 func (p *parser) typeTests(n node) node {
 	off := pos(p.tok.off)
@@ -50,7 +50,7 @@ func (p *parser) typeTests(n node) node {
 		if _, ok := lookupConversion(typ); !ok {
 			return n
 		}
-		return &callNode{off, &nameNode{off, "TryConvert"}, typ, []node{n}}
+		return &asNode{off, typ, n}
 	case p.acceptWord("is"):
 		negated := p.acceptWord("not")
 		lookahead := *p

@@ -1,6 +1,10 @@
 package linq
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
+)
 
 // primary parses a literal, a name, an expression with the operator "new", or a parenthesized
 // expression.
@@ -12,6 +16,9 @@ func (p *parser) primary() node {
 		return &literalNode{pos(t.off), parseNumber(t.text).withType(t.typ)}
 	case t.kind == tokenString:
 		p.advance()
+		if p.text[t.off] == '\'' {
+			return &literalNode{pos(t.off), charValue(t.text)}
+		}
 		return &literalNode{pos(t.off), textValue(t.text)}
 	case t.kind == tokenInterpolated:
 		return p.interpolated()
@@ -192,7 +199,12 @@ func (p *parser) interpolated() node {
 	end := t.end - 1
 	off := end - len(t.text)
 	for p.err == nil {
-		text, size := cutAtPlaceholder(p.text[off:end], t.verbatim)
+		text, size := cutAtPlaceholder(p.text[off:end])
+		if t.verbatim {
+			text = strings.ReplaceAll(text, `""`, `"`)
+		} else {
+			text, _ = dotnet.Unescape(text)
+		}
 		part := partNode{text: text}
 		off += size
 		if off < end {
@@ -207,22 +219,17 @@ func (p *parser) interpolated() node {
 	return n
 }
 
-// cutAtPlaceholder returns the decoded text of raw before its first placeholder, and the offset of
+// cutAtPlaceholder returns the text of raw before its first placeholder, and the offset of
 // that placeholder's brace, or len(raw) if there is none. A placeholder is an expression in braces,
 // such as {x} or {x:F2}; doubled braces are literal text.
-func cutAtPlaceholder(raw string, verbatim bool) (text string, offset int) {
+func cutAtPlaceholder(raw string) (text string, offset int) {
 	for offset < len(raw) && (raw[offset] != '{' || strings.HasPrefix(raw[offset:], "{{")) {
 		if raw[offset] == '{' {
 			offset++
 		}
 		offset++
 	}
-	text = strings.NewReplacer("{{", "{", "}}", "}").Replace(raw[:offset])
-	if verbatim {
-		return strings.ReplaceAll(text, `""`, `"`), offset
-	}
-	text, _ = unescape(text)
-	return text, offset
+	return strings.NewReplacer("{{", "{", "}}", "}").Replace(raw[:offset]), offset
 }
 
 // placeholder parses a placeholder into part, and returns the offset after its closing brace. off
@@ -231,9 +238,12 @@ func (p *parser) placeholder(off, end int, part *partNode) int {
 	sub := parser{lexer: lexer{text: p.text[:end], off: off}, depth: p.depth}
 	sub.advance()
 	part.value = sub.expr()
-	if sub.tok.is(":") {
+	if sub.tok.is(":") || sub.tok.is(",") {
 		n := max(0, strings.IndexByte(sub.text[sub.off:], '}'))
-		part.format = sub.text[sub.off : sub.off+n]
+		var ok bool
+		if _, part.width, part.format, ok = dotnet.CutPlaceholder(sub.text[sub.tok.off : sub.off+n]); !ok {
+			sub.fail(sub.off, "the width must be an integer from -32768 to 32767", "")
+		}
 		sub.off += n
 		sub.advance()
 	}

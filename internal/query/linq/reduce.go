@@ -172,14 +172,10 @@ func (red *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.
 	r.vars[0] = value{kind: object, json: row}
 	red.beforeGrouping.run(r, func(*run) {})
 	for i := range red.keys {
-		k := &red.keys[i]
-		if k.path != nil {
-			if v, ok := k.path.find(r); ok {
-				dst = append(dst, v)
-				continue
-			}
+		v := red.keys[i].eval(r)
+		if d, ok := toDate(v); ok && d.scale == zoneOffset {
+			v = d.withTicks(d.num) // The key is the instant in UTC.
 		}
-		v := k.eval(r)
 		if v.isNull() || v.json.Kind() != jsondoc.Null {
 			dst = append(dst, v.json)
 			continue

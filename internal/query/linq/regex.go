@@ -3,6 +3,8 @@ package linq
 import (
 	"regexp"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // regexFunctions are the static functions of the class Regex. They use the syntax of package
@@ -16,35 +18,6 @@ var regexFunctions = map[string]builtin{
 	"Split":   {"vvV", regexSplit},
 }
 
-// unicodeClasses gives the character classes that cover all scripts in .NET, but only ASCII in Go.
-var unicodeClasses = map[byte]string{'w': `\p{L}\p{Mn}\p{Nd}\p{Pc}`, 'd': `\p{Nd}`, 's': `\s\v\x{85}\p{Z}`}
-
-// compileRegex compiles a .NET pattern.
-func compileRegex(pattern string) (*regexp.Regexp, error) {
-	var b strings.Builder
-	inClass := false
-	for i := 0; i < len(pattern); i++ {
-		if c := pattern[i]; c != '\\' || i+1 == len(pattern) {
-			inClass = c == '[' || inClass && c != ']'
-			b.WriteByte(c)
-			continue
-		}
-		i++
-		class, negated := unicodeClasses[pattern[i]|0x20], pattern[i] < 'a'
-		switch {
-		case class == "" || inClass && negated:
-			b.WriteString(pattern[i-1 : i+1])
-		case inClass:
-			b.WriteString(class)
-		case negated:
-			b.WriteString("[^" + class + "]")
-		default:
-			b.WriteString("[" + class + "]")
-		}
-	}
-	return regexp.Compile(b.String())
-}
-
 // checkPattern fails unless the second argument of n is a valid, literal pattern. Computed patterns
 // are rejected, so that a run needs to compile only a fixed number of them.
 func (c *compiler) checkPattern(n *callNode) {
@@ -53,7 +26,7 @@ func (c *compiler) checkPattern(n *callNode) {
 	}
 	if l, ok := n.args[1].(*literalNode); !ok {
 		c.fail(n.args[1].offset(), "the pattern must be a string literal", "")
-	} else if _, err := compileRegex(l.value.text); err != nil {
+	} else if _, err := dotnet.CompileRegex(l.value.text); err != nil {
 		c.fail(l.offset(), err.Error(), "lookaround and backreferences are not supported")
 	}
 }
@@ -74,7 +47,7 @@ func (c call) regex(optionsArg int) *regexp.Regexp {
 		c.patterns = map[string]*regexp.Regexp{}
 	}
 	if c.patterns[pattern] == nil {
-		re, err := compileRegex(pattern)
+		re, err := dotnet.CompileRegex(pattern)
 		if err != nil {
 			c.fail(c.off, "%v", err)
 		}

@@ -3,6 +3,8 @@ package linq
 import (
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // sortKey is one key of a sort, computed by fn for each item. A sign of -1 reverses the order.
@@ -97,8 +99,14 @@ func (c call) sortItems(sign int) value {
 }
 
 // compareForSort extends compare to a total order: null comes first, and values of different kinds
-// are ordered by kind.
+// are ordered by kind. Plain strings are in the order of the invariant culture.
 func compareForSort(a, b value) int {
+	if a.kind == text && b.kind == text && !a.hasCode() && !b.hasCode() {
+		if n, ok := compareTimes(a, b); ok {
+			return n
+		}
+		return dotnet.Compare(a.text, b.text)
+	}
 	if n, ok := compare(a, b); ok {
 		return n
 	}

@@ -2,11 +2,12 @@ package linq
 
 import (
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // staticFunctions holds the supported static functions of .NET classes, by class and function name.
-// The type builtin explains the signatures. The optional arguments of the Parse, ParseExact and
-// Convert functions, such as a culture, are accepted and ignored.
+// The type builtin explains the signatures.
 var staticFunctions = withClasses(map[string]builtin{
 	"Enumerable.Range":  {"vv", numberRange},
 	"Enumerable.Repeat": {"vv", repeatValue},
@@ -18,7 +19,7 @@ var staticFunctions = withClasses(map[string]builtin{
 	"NoTracking.LoadDocument": {"vV", func(c call) value { return c.load(c.mapCtx.Peek) }},
 
 	"DateTime.Parse":            {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
-	"DateTimeOffset.Parse":      {"vVV", func(c call) value { return c.convert(toDateTime, "date") }},
+	"DateTimeOffset.Parse":      {"vVV", func(c call) value { return c.convert(toDateTimeOffset, "date") }},
 	"DateTime.ParseExact":       {"vvVV", parseExact},
 	"DateTimeOffset.ParseExact": {"vvVV", parseExact},
 	"DateOnly.ParseExact":       {"vvVV", func(c call) value { c.args[0] = parseExact(c); return c.convert(toDateOnly, "date") }},
@@ -45,7 +46,7 @@ var staticFunctions = withClasses(map[string]builtin{
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
-	"Convert.ToString":   {"vV", func(c call) value { return c.convert(toText, "string") }},
+	"Convert.ToString":   {"vV", convertToString},
 	"Convert.ToChar":     {"v", func(c call) value { return c.convert(toChar, "character") }},
 	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "boolean") }},
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
@@ -80,7 +81,7 @@ func numberConversions() map[string]builtin {
 		"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toRoundedInteger, "Decimal": toDecimal, "Double Single": toDouble,
 	} {
 		for name := range strings.FieldsSeq(names) {
-			all["To"+name] = builtin{"vV", func(c call) value { return c.convert(convert, "number") }}
+			all["To"+name] = builtin{"vV", func(c call) value { return c.convertToNumber(name, convert) }}
 		}
 	}
 	return all
@@ -95,14 +96,27 @@ var stringFunctions = map[string]builtin{
 	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textArg(0)) == "") }},
 	"Equals":             {"vvV", textMethods["Equals"].impl},
 	"Compare":            {"vvV", compareStrings},
-	"CompareOrdinal":     {"vv", textMethods["CompareTo"].impl},
+	"CompareOrdinal":     {"vv", func(c call) value { return compareOrdinal(c.this(), c.arg(1)) }},
 }
 
-// compareStrings implements string.Compare. The third argument selects case-insensitive comparison.
+// compareStrings implements string.Compare. The third argument is ignoreCase or a StringComparison.
 func compareStrings(c call) value {
 	a, b := c.this(), c.arg(1)
 	if option := c.arg(2); option.isTrue() || option.text == "IgnoreCase" {
-		a, b = textValue(strings.ToLower(c.textArg(0))), textValue(strings.ToLower(c.textArg(1)))
+		a, b = textValue(strings.ToUpper(c.textArg(0))), textValue(strings.ToUpper(c.textArg(1)))
+	}
+	if c.arg(2).num == ordinalComparison {
+		return compareOrdinal(a, b)
+	}
+	return intValue(int64(compareForSort(a, b)))
+}
+
+// ordinalComparison, in value.num of a StringComparison, selects the order of character codes.
+const ordinalComparison = 4
+
+func compareOrdinal(a, b value) value {
+	if a.kind == text && b.kind == text {
+		return intValue(int64(strings.Compare(a.text, b.text)))
 	}
 	return intValue(int64(compareForSort(a, b)))
 }
@@ -153,6 +167,9 @@ func join(c call) value {
 	if len(items) == 1 && (items[0].kind == list || items[0].isNull()) {
 		items = c.collectItems(items[0])
 	}
+	if len(items) == 3 && items[0].kind == list && items[1].isNumber() && items[2].isNumber() {
+		items = c.collectItems(getRange(call{run: c.run, off: c.off, args: items}))
+	}
 	var b strings.Builder
 	for i, v := range items {
 		s := formatOrEmpty(v, "")
@@ -169,28 +186,27 @@ func join(c call) value {
 
 // formatString implements string.Format, with placeholders such as {0} and {1:format}.
 func formatString(c call) value {
-	rest := c.textArg(0)
+	if c.this().isNull() && len(c.args) > 1 { // The first argument is the invariant culture.
+		c.args = c.args[1:]
+	}
+	rest, args := c.textArg(0), c.args[1:]
+	if len(args) == 1 && args[0].kind == list && args[0].isComputed() {
+		args = args[0].parts.items
+	}
 	var b strings.Builder
 	for {
-		before, offset := cutAtPlaceholder(rest, false)
+		before, offset := cutAtPlaceholder(rest)
 		b.WriteString(before)
 		if offset == len(rest) {
 			return c.newString(c.off, b.String())
 		}
 		placeholder, after, ok := strings.Cut(rest[offset+1:], "}")
-		number, layout, _ := strings.Cut(placeholder, ":")
+		number, width, layout, valid := dotnet.CutPlaceholder(placeholder)
 		i := parseDigits(number)
-		if !ok || number == "" || i < 0 || i >= len(c.args)-1 {
+		if !ok || !valid || number == "" || i < 0 || i >= len(args) {
 			return c.fail(c.off, "the format has no value for {%.20s}", placeholder)
 		}
-		s, known := format(c.args[1+i], layout)
-		if !known {
-			return c.fail(c.off, "the format %q is not known", layout)
-		}
-		if !c.reserveStringBytes(c.off, len(s)) {
-			return value{}
-		}
-		b.WriteString(s)
+		b.WriteString(c.formatPlaceholder(c.off, args[i], width, layout))
 		rest = after
 	}
 }

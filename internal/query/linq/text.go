@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // textMethods are the methods of strings, and the methods that strings share with other values,
@@ -46,16 +48,14 @@ var textMethods = map[string]builtin{
 		if c.this().kind == text {
 			return c.testStrings(strings.Contains)
 		}
+		if c.this().isLookup() {
+			return boolValue(c.findGroup(c.off, c.this(), c.arg(1)).len() > 0)
+		}
 		return boolValue(slices.ContainsFunc(c.items(), func(v value) bool { return equal(v, c.arg(1)) }))
 	}},
-	"CompareTo": {"v", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
-	"IndexOf": {"vVV", func(c call) value {
-		if c.this().kind == list {
-			return c.indexWhere(func(v value) bool { return equal(v, c.arg(1)) })
-		}
-		return c.findIndex(strings.Index)
-	}},
-	"LastIndexOf": {"vV", lastIndex},
+	"CompareTo":   {"v", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
+	"IndexOf":     {"vVVV", func(c call) value { return c.findIndex(forward) }},
+	"LastIndexOf": {"vVVV", func(c call) value { return c.findIndex(backward) }},
 
 	"ParseInt":     {"V", func(c call) value { return c.parseOrDefault(true) }},
 	"ParseLong":    {"V", func(c call) value { return c.parseOrDefault(true) }},
@@ -105,7 +105,7 @@ func substring(c call) value {
 		return value{}
 	}
 	s := c.textArg(0)
-	size := int64(utf16Len(s))
+	size := int64(dotnet.Length(s))
 	start := c.number(1).int()
 	end := size
 	if len(c.args) > 2 {
@@ -114,7 +114,7 @@ func substring(c call) value {
 	if start < 0 || start > size || end < start || end > size {
 		return c.fail(c.off, "the string %.40q has no characters at positions %d to %d", s, start, end)
 	}
-	return c.stringResult(s[utf16Offset(s, int(start)):utf16Offset(s, int(end))])
+	return c.stringResult(s[dotnet.ByteOffset(s, int(start)):dotnet.ByteOffset(s, int(end))])
 }
 
 // flattenStrings returns the strings in args, including the strings in nested lists.
@@ -199,7 +199,7 @@ func cutFirst(s string, separators []string) (before, after string, found bool) 
 // padding returns the padding that extends the receiver to the length in the first argument. It
 // consists of spaces, or of the character in the second argument.
 func (c call) padding() string {
-	n := c.number(1).int() - int64(utf16Len(c.textArg(0)))
+	n := c.number(1).int() - int64(dotnet.Length(c.textArg(0)))
 	pad := c.textArg(2)
 	if pad == "" {
 		pad = " "
@@ -221,32 +221,6 @@ func (c call) testStrings(fn func(a, b string) bool) value {
 		a, b = strings.ToLower(a), strings.ToLower(b)
 	}
 	return boolValue(fn(a, b))
-}
-
-// findIndex returns the position of the argument in the receiver, in UTF-16 code units, or -1. find
-// is strings.Index or strings.LastIndex. Further arguments give the start index and select a
-// case-insensitive search.
-func (c call) findIndex(find func(s, part string) int) value {
-	if c.this().isNull() {
-		return value{}
-	}
-	s, part, skipped := c.textArg(0), c.textArg(1), 0
-	for i := 2; i < len(c.args); i++ {
-		switch v := c.arg(i); {
-		case v.text == "IgnoreCase":
-			s, part = strings.ToLower(s), strings.ToLower(part)
-		case v.isNumber():
-			if skipped = int(v.int()); skipped < 0 || skipped > utf16Len(s) {
-				return c.fail(c.off, "the string %.40q has no character at position %d", s, skipped)
-			}
-		}
-	}
-	rest := s[utf16Offset(s, skipped):]
-	i := find(rest, part)
-	if i < 0 {
-		return intValue(-1)
-	}
-	return intValue(int64(skipped + utf16Len(rest[:i])))
 }
 
 // parseOrDefault parses the receiver as a number. If that fails, it returns the argument, or zero.

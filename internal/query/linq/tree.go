@@ -67,6 +67,8 @@ type (
 		typ   string
 		value node
 	}
+	// asNode is "value as typ".
+	asNode typeTestNode
 	// blockNode is the body of a lambda with variables: let clauses, followed by a select.
 	blockNode struct{ *queryNode }
 	// newNode is a constructor call: "new typ(args)".
@@ -119,6 +121,7 @@ type (
 	partNode struct {
 		text   string // the literal text before value
 		value  node   // nil in the last part
+		width  int    // the width after a comma, or 0
 		format string // the format after a colon; may be empty
 	}
 	// queryNode is a query expression: "from … select …". Its clauses are in source order, and the

@@ -41,7 +41,7 @@ type value struct {
 	typ  numberType // for numbers: the type in C#, which is independent of the representation
 	// scale has a different use for each kind. For a number, it is the number of fractional digits.
 	// For a date, it is the kind of time zone: zoneUnknown, zoneUTC or zoneOffset. For a string, it
-	// is enumText if the string is the name of an enum constant, whose number is then in num.
+	// is enumText for an enum constant and charText for a char, whose number is then in num.
 	scale    int8
 	negative bool // for wideDecimal
 	// high is the top 32 bits of the coefficient of a wideDecimal. For a date with zoneOffset, it
@@ -59,10 +59,12 @@ type value struct {
 type parts struct {
 	items []value
 	names []string        // for an object: one name per item
+	keys  []value         // for a computed dictionary: the keys, of which names holds the text
 	rows  []jsondoc.Value // for a group in a reduce, instead of items: the encoded results to reduce
 	key   *value          // for a group: the key that its items were grouped by
 
 	id              string // the ID if the value is a document, otherwise ""
+	isLookup        bool   // the value is a list of groups that is indexed by their keys
 	isMetadata      bool   // the value is the metadata of a document
 	attachmentDocID string // the value is an attachment of the document with this ID
 
@@ -82,8 +84,8 @@ func textValue(s string) value      { return value{kind: text, text: s} }
 func listValue(items []value) value { return value{kind: list, parts: &parts{items: items}} }
 
 // pairValue returns the object {Key: key, Value: v}, the equivalent of a KeyValuePair in C#.
-func pairValue(key string, v value) value {
-	return value{kind: object, parts: &parts{names: pairNames, items: []value{textValue(key), v}}}
+func pairValue(key, v value) value {
+	return value{kind: object, parts: &parts{names: pairNames, items: []value{key, v}}}
 }
 
 // pairNames are the members of the key-value pairs that iterating over an object yields.
@@ -146,7 +148,15 @@ func (v value) item(i int) value {
 	if v.kind != object {
 		return v.part(i)
 	}
-	return pairValue(v.name(i), v.part(i))
+	return pairValue(v.key(i), v.part(i))
+}
+
+// key returns the key of the i-th entry of a dictionary.
+func (v value) key(i int) value {
+	if v.parts != nil && v.parts.keys != nil {
+		return v.parts.keys[i]
+	}
+	return textValue(v.name(i))
 }
 
 // name returns the name of the i-th field of an object.
@@ -199,11 +209,8 @@ func compare(a, b value) (order int, ok bool) {
 		return compareTimes(a, b)
 	case a.kind == boolean && b.kind == boolean:
 		return compareInts(a.num, b.num), true
-	case a.scale == enumText && a.kind == text && b.isNumber(), b.scale == enumText && b.kind == text && a.isNumber():
-		// as in C#, enum constants compare as numbers
-		a, _ = toNumber(a)
-		b, _ = toNumber(b)
-		return compareNumbers(a, b), true
+	case a.hasCode() && b.isNumber(), b.hasCode() && a.isNumber():
+		return compareNumbers(a.promoted(), b.promoted()), true
 	case a.isNumber() && b.kind == text, a.kind == text && b.isNumber():
 		return compareTimes(a, b)
 	}

@@ -1,37 +1,43 @@
-package linq
+package dotnet
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
 
-// parseExact implements DateTime.ParseExact, which parses its first argument with the layout in its
-// second. It is the inverse of formatDate. A year, month or day that the layout lacks is 1.
-func parseExact(c call) value {
-	if c.this().isNull() {
-		return value{}
-	}
-	p := dateParser{rest: c.textArg(0), fields: map[byte]int{'y': 1, 'M': 1, 'd': 1}}
-	layout := c.textArg(1)
+// DateFields holds the components of a parsed date. Their ranges have not been checked.
+type DateFields struct {
+	Components [6]int // year, month, day, hour, minute and second
+	Ticks      int    // the fraction of the second
+	Zone       string // empty, Z, or an offset such as +01:00
+}
+
+// ParseDate is the inverse of FormatDate. A year, month or day that the layout lacks is 1.
+func ParseDate(s, layout string) (DateFields, bool) {
+	p := dateParser{rest: s, fields: map[byte]int{'y': 1, 'M': 1, 'd': 1}}
 	if pattern, ok := datePatterns[layout]; ok {
 		layout = pattern
 	}
-	v, ok := p.parse(layout)
-	if !ok {
-		return c.fail(c.off, "%.40q is not a date of the form %s", c.textArg(0), layout)
+	ok := p.parse(layout)
+	f := p.fields
+	if h, ok := f['h']; ok {
+		f['H'] = h%12 + f['p']
 	}
-	return v
+	return DateFields{[6]int{f['y'], f['M'], f['d'], f['H'], f['m'], f['s']}, f['f'], p.zone}, ok
 }
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 // dateParser parses a string according to a date pattern.
 type dateParser struct {
 	rest string
 	// parsed components by pattern letter; 'f' holds the fraction in ticks, and 'p' is 12 for PM
 	fields map[byte]int
-	zone   value // a date of which only the zone is used
+	zone   string
 }
 
-func (p *dateParser) parse(layout string) (value, bool) {
+func (p *dateParser) parse(layout string) bool {
 	for i := 0; i < len(layout); {
 		c, n := layout[i], 1
 		for i+n < len(layout) && layout[i+n] == c {
@@ -47,7 +53,7 @@ func (p *dateParser) parse(layout string) (value, bool) {
 		case c == '\'' || c == '"':
 			end := strings.IndexByte(layout[i+1:], c)
 			if end < 0 {
-				return value{}, false
+				return false
 			}
 			n = end + 2
 			ok = p.accept(layout[i+1 : i+1+end])
@@ -55,11 +61,11 @@ func (p *dateParser) parse(layout string) (value, bool) {
 			ok = p.accept(layout[i : i+n])
 		}
 		if !ok {
-			return value{}, false
+			return false
 		}
 		i += n
 	}
-	return p.result()
+	return p.rest == ""
 }
 
 func (p *dateParser) accept(s string) (ok bool) {
@@ -103,7 +109,7 @@ func (p *dateParser) parseComponent(c byte, n int) bool {
 	for size < max(n, 2) && size < len(p.rest) && isDigit(p.rest[size]) {
 		size++
 	}
-	p.fields[c] = parseDigits(p.rest[:size])
+	p.fields[c], _ = strconv.Atoi(p.rest[:size])
 	if c == 'y' && n <= 2 {
 		p.fields[c] += 2000
 		if p.fields[c] >= 2050 {
@@ -138,30 +144,12 @@ func (p *dateParser) parseName(c byte, n int) bool {
 // parseZone parses a zone such as Z or +01:00. If optional is set, the zone may be missing.
 func (p *dateParser) parseZone(optional bool) bool {
 	if p.accept("Z") {
-		p.zone.scale = zoneUTC
+		p.zone = "Z"
 		return true
 	}
-	if len(p.rest) < len("+01:00") {
+	if len(p.rest) < len("+01:00") || p.rest[0] != '+' && p.rest[0] != '-' || p.rest[3] != ':' {
 		return optional
 	}
-	minutes, ok := parseOffset(p.rest[:6])
-	if ok {
-		p.zone.scale, p.zone.high, p.rest = zoneOffset, uint32(minutes), p.rest[6:]
-	}
-	return ok || optional
-}
-
-// result returns the parsed date, and reports whether it is valid and all input was consumed.
-func (p *dateParser) result() (value, bool) {
-	f := p.fields
-	hour := f['H']
-	if h, ok := f['h']; ok {
-		hour = h%12 + f['p']
-	}
-	v, ok := newDateTime([]value{
-		intValue(int64(f['y'])), intValue(int64(f['M'])), intValue(int64(f['d'])), intValue(int64(hour)),
-		intValue(int64(f['m'])), intValue(int64(f['s'])),
-	})
-	v.num, v.scale, v.high = v.num+int64(f['f']), p.zone.scale, p.zone.high
-	return v, ok && p.rest == "" && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
+	p.zone, p.rest = p.rest[:6], p.rest[6:]
+	return true
 }
