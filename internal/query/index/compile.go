@@ -57,6 +57,8 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 		for _, m := range compiled {
 			if cSharpMap, ok := m.(*linq.Map); ok && d.Reduce == "" {
 				p.decimalFields = append(p.decimalFields, cSharpMap.DecimalFields()...)
+			} else if ok {
+				cSharpMap.MarkSpans()
 			}
 			if fillNulls {
 				m = newNullFillingMap(m)

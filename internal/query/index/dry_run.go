@@ -184,7 +184,7 @@ func (r *dryRunner) collect(id string, entries []entry.Entry) {
 	}
 	mapped := &r.MapResults[len(r.MapResults)-1]
 	for i := range entries {
-		text := appendEntryJSON(nil, &entries[i])
+		text := entry.TrimSpanMarks(appendEntryJSON(nil, &entries[i]))
 		mapped.Entries = append(mapped.Entries, text)
 		r.bytes += len(text)
 	}

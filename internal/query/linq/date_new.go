@@ -98,7 +98,7 @@ func specifyKind(c call) value {
 func toIntegers(args []value) ([]int64, bool) {
 	all := make([]int64, len(args))
 	for i, a := range args {
-		if !a.isNumber() {
+		if a = a.promoted(); !a.isNumber() {
 			return nil, false
 		}
 		all[i] = a.int()

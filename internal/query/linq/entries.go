@@ -20,8 +20,9 @@ type fieldOptions struct {
 // Values from the document are referenced in place. Computed values are written into one JSON
 // array, which is parsed once at the end, because a jsondoc.Value can only exist within a document.
 type entryBuilder struct {
-	entries []entry.Entry
-	fields  []entry.Field // backing array for the fields of all entries
+	entries  []entry.Entry
+	fields   []entry.Field // backing array for the fields of all entries
+	spanMark string        // follows the ticks of computed time spans
 
 	computedJSON []byte // the JSON array of computed values, without its closing bracket until finish
 	pending      []pendingField
@@ -73,7 +74,7 @@ func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []
 	if len(b.computedJSON) == 0 {
 		separator = '['
 	}
-	b.computedJSON = appendJSON(append(b.computedJSON, separator), v)
+	b.computedJSON = appendMarkedJSON(append(b.computedJSON, separator), v, b.spanMark)
 	return append(entryFields, f)
 }
 
@@ -96,7 +97,10 @@ func (b *entryBuilder) finish() error {
 
 // appendJSON appends v as JSON. A missing value is written as null, and a computed time span as its
 // number of ticks.
-func appendJSON(dst []byte, v value) []byte {
+func appendJSON(dst []byte, v value) []byte { return appendMarkedJSON(dst, v, "") }
+
+// appendMarkedJSON is like appendJSON, but appends spanMark to each computed time span.
+func appendMarkedJSON(dst []byte, v value, spanMark string) []byte {
 	if v.json.Kind() != jsondoc.Null {
 		return v.json.AppendJSON(dst)
 	}
@@ -115,11 +119,11 @@ func appendJSON(dst []byte, v value) []byte {
 	case timeOnly:
 		return append(appendTimeOnly(append(dst, '"'), v), '"')
 	case timeSpan:
-		return appendNumber(dst, intValue(v.num))
+		return append(appendNumber(dst, intValue(v.num)), spanMark...)
 	case list:
-		return appendParts(dst, v, '[', ']')
+		return appendParts(dst, v, "[]", spanMark)
 	case object:
-		return appendParts(dst, v, '{', '}')
+		return appendParts(dst, v, "{}", spanMark)
 	default:
 		return append(dst, "null"...)
 	}
@@ -128,8 +132,8 @@ func appendJSON(dst []byte, v value) []byte {
 // appendParts appends a list or object that the map has built. One value can occur in many places,
 // so a short definition could produce a huge result. Beyond ResultBytesMax nothing more is
 // appended, and the run ends with an error.
-func appendParts(dst []byte, v value, open, closing byte) []byte {
-	dst = append(dst, open)
+func appendParts(dst []byte, v value, brackets, spanMark string) []byte {
+	dst = append(dst, brackets[0])
 	first := true
 	for i := range v.len() {
 		item := v.part(i)
@@ -143,9 +147,9 @@ func appendParts(dst []byte, v value, open, closing byte) []byte {
 		if v.kind == object {
 			dst = append(jsondoc.AppendString(dst, v.parts.names[i]), ':')
 		}
-		dst = appendJSON(dst, item)
+		dst = appendMarkedJSON(dst, item, spanMark)
 	}
-	return append(dst, closing)
+	return append(dst, brackets[1])
 }
 
 // isDynamicField reports whether v is a field from CreateField, or a list whose first item is such

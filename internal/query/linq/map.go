@@ -157,6 +157,9 @@ func isDecimalCast(n node) bool {
 	return ok && keywordForType(cast.typ) == "decimal"
 }
 
+// MarkSpans makes m write computed time spans with entry.SpanMark, for a reduce to read.
+func (m *Map) MarkSpans() { m.run.builder.spanMark = entry.SpanMark }
+
 // DecimalFields returns the names of the fields that the map casts to decimal.
 func (m *Map) DecimalFields() []string { return m.decimalFields }
 

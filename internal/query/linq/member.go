@@ -47,8 +47,8 @@ func member(v value, m memberName) value {
 	case timeOnly, timeSpan:
 		found, ok = spanOrTimeOfDayMember(v, m.lower)
 	case smallDecimal:
-		// An integer has the members of a time span, because a map stores a computed time span as
-		// ticks, and a reduce sees only that number.
+		// An integer has the members of a time span, because the sum of time spans is a number of
+		// ticks.
 		found, ok = spanMember(value{kind: timeSpan, num: v.num}, m.lower)
 		ok = ok && v.scale == 0
 	default: // other kinds have no members

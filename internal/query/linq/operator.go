@@ -25,16 +25,16 @@ func (c *compiler) unary(n *unaryNode) expr {
 		return expr{eval: v.eval}
 	}
 	return expr{eval: func(r *run) value {
-		x := v.eval(r).promoted()
+		x := v.eval(r)
 		switch s, isSpan := toTimeSpan(x); {
 		case x.isNull():
 			return x
 		case isSpan:
 			return value{kind: timeSpan, num: -s.num}
-		case !x.isNumber():
+		case !x.promoted().isNumber():
 			return r.fail(off, "cannot negate %s", x.kind)
 		}
-		return negate(x)
+		return negate(x.promoted())
 	}}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // Reduce is a compiled reduce, which combines the rows with one key into a single row. A row is a
@@ -259,7 +260,7 @@ func (red *Reduce) writeResult(r *run) {
 			red.resultJSON = append(red.resultJSON, ',')
 		}
 		red.resultJSON = append(jsondoc.AppendString(red.resultJSON, f.name), ':')
-		red.resultJSON = appendJSON(red.resultJSON, v)
+		red.resultJSON = appendMarkedJSON(red.resultJSON, v, entry.SpanMark)
 	}
 	red.resultJSON = append(red.resultJSON, '}')
 	r.checkResultSize(len(red.resultJSON))

@@ -14,6 +14,10 @@ import (
 // value that comes from a string in a document is indexed as that string. A computed time span is
 // indexed as ticks, and a computed time of day as a string such as 10:30:00.0000000.
 
+// markedSpan, in value.scale of a time span, means that it was read from a row of a reduce. Such a
+// time span also counts as its ticks where only a number is valid, as in TimeSpan.FromTicks(row.T).
+const markedSpan int8 = 1
+
 // toTimeSpan converts a time span, a time of day or a string in that format to a time span.
 func toTimeSpan(v value) (value, bool) {
 	switch v.kind {
@@ -43,8 +47,8 @@ func toTimeOnly(v value) (value, bool) {
 	return s, ok && s.num >= 0 && s.num < ticksPerDay
 }
 
-// castToTimeSpan is like toTimeSpan, but also accepts ticks, which is how a reduce sees a computed
-// time span, and the short forms that TimeSpan.Parse reads, such as "1:30" and "2" for two days.
+// castToTimeSpan is like toTimeSpan, but also accepts ticks, such as the sum of several time
+// spans, and the short forms that TimeSpan.Parse reads, such as "1:30" and "2" for two days.
 func castToTimeSpan(v value) (value, bool) {
 	if v.kind == smallDecimal && v.scale == 0 {
 		return value{kind: timeSpan, num: v.num}, true

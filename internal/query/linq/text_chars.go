@@ -19,10 +19,10 @@ func charValue(s string) value {
 	return textValue(s)
 }
 
-// hasCode reports whether v is a char or an enum constant, which are numbers in arithmetic.
-func (v value) hasCode() bool { return v.kind == text && v.scale != 0 }
+// hasCode reports whether v is a char, an enum constant or a markedSpan, which can act as numbers.
+func (v value) hasCode() bool { return (v.kind == text || v.kind == timeSpan) && v.scale != 0 }
 
-// promoted returns the number of a char or an enum constant, and any other value unchanged.
+// promoted returns the number of v if hasCode reports true, and otherwise v.
 func (v value) promoted() value {
 	if v.hasCode() {
 		return intValue(v.num)

@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // kind is the dynamic type of a value. The comments below say which fields of type value hold the
@@ -100,7 +101,11 @@ func fromJSON(v jsondoc.Value) value {
 		r.json = v
 		return r
 	case jsondoc.Number:
-		r := parseNumber(unsafeString(v.Raw()))
+		digits, marked := strings.CutSuffix(unsafeString(v.Raw()), entry.SpanMark)
+		r := parseNumber(digits)
+		if marked && r.kind == smallDecimal && r.scale == 0 {
+			return value{kind: timeSpan, num: r.num, scale: markedSpan}
+		}
 		r.json = v
 		return r
 	case jsondoc.String:

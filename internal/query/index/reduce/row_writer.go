@@ -115,3 +115,16 @@ func (w *RowWriter) combineRows(ctx context.Context, firstRow int) error {
 	w.rows = w.rows[:firstRow+len(kept)]
 	return nil
 }
+
+// withoutSpanMarks returns a row or result as clients see it; see entry.SpanMark. row may be nil.
+func withoutSpanMarks(row jsondoc.Doc) jsondoc.Doc {
+	if len(row) == 0 {
+		return row
+	}
+	if text := entry.TrimSpanMarks(row.Text()); len(text) < len(row.Text()) {
+		if trimmed, err := jsondoc.Parse(text); err == nil {
+			return trimmed
+		}
+	}
+	return row
+}

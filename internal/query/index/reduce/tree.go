@@ -116,6 +116,7 @@ func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id Gro
 	t.state = appendItems(append(t.state[:0], level), level, items)
 	r.state = t.state
 	r.result, err = t.reduceItems(level, items)
+	r.result = withoutSpanMarks(r.result)
 	return true, t.reduceErr, err
 }
 

@@ -225,7 +225,8 @@ func (in *Inspector) describeNode(group GroupID, level uint8, items []item) (Nod
 	for i, it := range items {
 		n.Items[i] = NodeItem{Number: it.number, Rows: 1}
 		if len(it.data) > 0 {
-			n.Items[i].Value, _, _ = splitMultiRow(it.data)
+			value, _, _ := splitMultiRow(it.data)
+			n.Items[i].Value = withoutSpanMarks(value)
 		}
 		if level > 0 {
 			rows, err := in.countRows(group, level-1, it.node)
