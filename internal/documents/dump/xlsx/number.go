@@ -3,6 +3,7 @@ package xlsx
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -14,7 +15,28 @@ import (
 // and times as numbers of days, so only the format identifies them.
 type numberFormat struct {
 	date, clock, elapsed bool
-	paddedDigits         uint8 // the width of a format such as 00000, which is used for postal codes
+	mask                 string // a format for codes, such as 00000 or 00000-0000, without escapes
+}
+
+var (
+	// maskExtras matches a locale, and the sections after the first.
+	maskExtras = regexp.MustCompile(`^\[\$-\w+\]|;.*`)
+	// maskUnescaper removes the quoting of literals.
+	maskUnescaper = strings.NewReplacer(`\`, "", `"`, "")
+	codeMask      = regexp.MustCompile(`^\(?0[-0 ()]*0$`)
+)
+
+// applyMask replaces the zeros of mask with the digits of n, which must not be negative. As in
+// Excel, surplus digits go to the first zero.
+func applyMask(mask string, n int64) string {
+	literals := strings.Split(mask, "0")
+	digits := fmt.Sprintf("%0*d", len(literals)-1, n)
+	surplus := len(digits) - (len(literals) - 1)
+	text := []byte(literals[0] + digits[:surplus])
+	for i, literal := range literals[1:] {
+		text = append(append(text, digits[surplus+i]), literal...)
+	}
+	return string(text)
 }
 
 // builtinFormats returns the predefined date and time formats by ID (ECMA-376, section 18.8.30).
@@ -38,8 +60,8 @@ func parseFormat(code string) (f numberFormat) {
 	if len(code) > formatBytesMax {
 		return f
 	}
-	if len(code) > 1 && strings.Trim(code, "0") == "" {
-		return numberFormat{paddedDigits: uint8(len(code) & math.MaxUint8)}
+	if mask := maskUnescaper.Replace(maskExtras.ReplaceAllString(code, "")); codeMask.MatchString(mask) {
+		return numberFormat{mask: mask}
 	}
 	parser := nfp.NumberFormatParser()
 	sections := parser.Parse(code)
@@ -75,8 +97,8 @@ func (w *Workbook) numericCell(value string, style int) Cell {
 		return Cell{Date, text}
 	}
 	if integer, err := strconv.ParseInt(strings.TrimSuffix(value, ".0"), 10, 64); err == nil {
-		if format.paddedDigits > 0 && integer >= 0 {
-			return Cell{Text, fmt.Sprintf("%0*d", int(format.paddedDigits), integer)}
+		if format.mask != "" && integer >= 0 {
+			return Cell{Text, applyMask(format.mask, integer)}
 		}
 		return Cell{Number, strconv.FormatInt(integer, 10)}
 	}
