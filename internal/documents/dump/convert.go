@@ -27,6 +27,15 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	if err != nil {
 		return err
 	}
+	if r.hasCouchRevisions() {
+		r.trackCouchRevision(item, body)
+	}
+	switch {
+	case item.Skipped:
+		return nil
+	case item.Deleted:
+		return r.convertCouchDeletion(item, body)
+	}
 	root := jsondoc.Doc(r.doc).Root()
 	if item.Skipped, err = r.isNotDocument(root); item.Skipped || err != nil {
 		return err
@@ -48,12 +57,9 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	return err
 }
 
-// isNotDocument reports whether v is a record of another database that must not be stored: the
-// loser of a CouchDB conflict, or an index record of NeDB.
+// isNotDocument reports whether v is a record of another database that must not be stored, such
+// as an index record of NeDB.
 func (r *Reader) isNotDocument(v jsondoc.Value) (bool, error) {
-	if backup, ok := r.decoder.(*couchBackupDecoder); ok {
-		return backup.superseded, nil
-	}
 	if r.format == Array && r.mark.Items == 0 && r.opts.Origin != PlainJSON && isCouchBackupHeader(v.Raw()) {
 		return false, &FormatError{Msg: "the file is a CouchDB backup whose lines were put into an array", Hint: "import the original file"}
 	}

@@ -2,9 +2,7 @@ package dump
 
 import (
 	"bytes"
-	"cmp"
 	"regexp"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
@@ -41,14 +39,8 @@ func precedesCouchBatch(object, rest []byte) bool {
 type couchBackupDecoder struct {
 	text         *window
 	itemBytesMax int
-	log          *foreign.Log
 	state        arrayState
 	inObject     bool // the current batch ends with a brace
-
-	// A backup has all leaf revisions of a conflicted document, one after the other. These fields
-	// hold the JSON text of the last ID and of its winning revision so far.
-	lastID, winningRev string
-	superseded         bool // the current document loses against winningRev
 }
 
 func (d *couchBackupDecoder) next() (_ Kind, _ Position, err error) {
@@ -118,28 +110,7 @@ func (d *couchBackupDecoder) peekLine() []byte {
 	}
 }
 
-// consume also reads a document that is only skipped, so that a resumed import knows winningRev.
-func (d *couchBackupDecoder) consume(bool) ([]byte, error) {
-	body, err := consumeValue(d.text, d.itemBytesMax, true)
-	d.superseded = false
-	if err == nil && string(member(body, "_deleted")) != "true" {
-		d.recordRevision(string(member(body, "_id")), string(member(body, "_rev")))
-	}
+func (d *couchBackupDecoder) consume(keep bool) ([]byte, error) {
+	body, err := consumeValue(d.text, d.itemBytesMax, keep)
 	return body, wrapTruncation(couchBackupLocation, err)
-}
-
-// recordRevision applies CouchDB's rule for conflicts: the highest generation wins, and then the
-// highest hash. A winner that comes after a loser replaces it in the database.
-func (d *couchBackupDecoder) recordRevision(id, rev string) {
-	if id == d.lastID && rev != d.winningRev {
-		d.log.Omit(foreign.Finding{
-			What:   "losing revisions of conflicted documents skipped",
-			Remedy: "to keep their content, resolve the conflicts in CouchDB first",
-		}, strings.Trim(id, `"`))
-		generationDigits := cmp.Compare(strings.IndexByte(rev, '-'), strings.IndexByte(d.winningRev, '-'))
-		d.superseded = cmp.Or(generationDigits, cmp.Compare(rev, d.winningRev)) < 0
-	}
-	if !d.superseded {
-		d.lastID, d.winningRev = id, rev
-	}
 }

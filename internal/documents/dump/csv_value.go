@@ -227,8 +227,8 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	if !d.layout.exact && !d.layout.quotesStrings {
 		if kind, inner := d.classify(c, text, quoted); kind == cell.Word|cell.Quoted {
-			text = inner
-			d.json = jsondoc.AppendString(d.json, string(text))
+			c.stats.countCell(kind, text, d.row.line)
+			d.json = jsondoc.AppendString(d.json, string(inner))
 			return
 		}
 	}

@@ -50,6 +50,9 @@ const (
 	bsonDepthMax = 200
 	// archiveCollectionsMax limits the collections of a mongodump archive, whose names are kept.
 	archiveCollectionsMax = 50_000
+	// couchWinnersMax limits the CouchDB documents whose revision a reader remembers. They take
+	// about 80 MiB.
+	couchWinnersMax = 1 << 20
 	// couchLineBytesMax limits how far a reader looks ahead for the marker that ends an interrupted
 	// line of couchbackup. A longer line is streamed, and is an error if it was interrupted.
 	couchLineBytesMax = 16 << 20

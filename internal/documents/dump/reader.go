@@ -27,6 +27,10 @@ type Item struct {
 	// Report.Skipped does not count the item.
 	Skipped     bool
 	Attachments []Attachment // attachments that were inline in the document
+	// Supersedes is true for a revision that wins against an earlier one in the file.
+	Supersedes bool
+	// Deleted is true if the item deletes an earlier document of the file. Doc has only its ID.
+	Deleted bool
 }
 
 // Reader reads the items of one file in order. Use Open to create one.
@@ -44,6 +48,7 @@ type Reader struct {
 	converter      *foreign.Converter // nil if documents are not converted
 	hints          formatHints
 	log            foreign.Log
+	couchWinners   map[uint64]couchRevision // by the hash of the ID
 
 	parser jsondoc.Parser
 	doc    []byte
@@ -265,7 +270,10 @@ func (r *Reader) SkipTo(m Mark) error {
 		if err != nil {
 			break
 		}
-		_, err = r.decoder.consume(false)
+		body, err := r.decoder.consume(r.hasCouchRevisions())
+		if err == nil && r.hasCouchRevisions() {
+			r.trackCouchRevision(&item, body)
+		}
 		if _, bad := errors.AsType[*badItemError](err); err != nil && !bad {
 			return r.fail(err)
 		}
@@ -278,6 +286,29 @@ func (r *Reader) SkipTo(m Mark) error {
 		r.err = &MarkError{Mark: m}
 	}
 	return r.err
+}
+
+// CheckIntegrity returns an error if items that Next has returned may be corrupt. Checksums follow
+// the data, so it reads the rest of a compressed file. Next must not be called afterward.
+func (r *Reader) CheckIntegrity() error {
+	if r.sheet != nil {
+		if err := r.sheet.rows.CheckIntegrity(); err != nil {
+			return &FormatError{Msg: err.Error()}
+		}
+	}
+	_, isSyntax := errors.AsType[*SyntaxError](r.err)
+	_, isArchive := r.decoder.(*archiveDecoder)
+	if isSyntax && isArchive { // The checksum of a collection is wrong, or cannot be reached.
+		return r.err
+	}
+	err := r.text.endErr
+	if err == nil && r.input.compression != Plain {
+		_, err = io.Copy(io.Discard, r.input)
+	}
+	if _, corrupt := errors.AsType[*CompressionError](err); corrupt {
+		return err
+	}
+	return nil
 }
 
 // Mark returns the position after the item that Next returned last. Another Reader can resume there

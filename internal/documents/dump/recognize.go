@@ -46,7 +46,7 @@ func (r *Reader) backupToolDecoder(head []byte) decoder {
 	if allows(CouchDB) && (isCouchBackupHeader(first) || precedesCouchBatch(first, rest)) {
 		r.text.advance(len(first))
 		r.format, r.report.Origin = Array, CouchDB
-		return &couchBackupDecoder{text: r.text, itemBytesMax: r.opts.ItemBytesMax, log: &r.log}
+		return &couchBackupDecoder{text: r.text, itemBytesMax: r.opts.ItemBytesMax}
 	}
 	if definitions, ok := r.elasticMetadata(first, rest); ok {
 		r.report.Origin = Elasticsearch
@@ -59,7 +59,7 @@ func (r *Reader) backupToolDecoder(head []byte) decoder {
 	case allows(Elasticsearch) && r.format == Lines && foreign.IsBulk(sample):
 		r.report.Origin = Elasticsearch
 		return &bulkDecoder{lines}
-	case allows(MongoDB) && len(sample) == 1 && len(bytes.TrimSpace(rest)) == 0 && foreign.IsMongoMetadata(sample[0]):
+	case allows(MongoDB) && len(sample) == 1 && len(bytes.TrimSpace(rest)) == 0 && r.isMongoMetadata(sample[0]):
 		r.report.Origin = MongoDB
 		collection, _ := sample[0].Field("collectionName")
 		r.log.Add(foreign.Finding{What: "the file is metadata of mongodump; the documents are in the .bson files"})
@@ -68,6 +68,12 @@ func (r *Reader) backupToolDecoder(head []byte) decoder {
 		return &lines
 	}
 	return nil
+}
+
+// isMongoMetadata reports whether v, the only value of the file, is metadata of mongodump. If the
+// origin is given, less evidence is needed, because MongoDB's documents have an _id.
+func (r *Reader) isMongoMetadata(v jsondoc.Value) bool {
+	return foreign.IsMongoMetadata(v) || r.opts.Origin == MongoDB && foreign.HasOnlyMongoMetadataFields(v)
 }
 
 // elasticMetadata returns the definitions in a metadata file of elasticdump, given the file's first

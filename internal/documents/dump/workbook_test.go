@@ -3,6 +3,7 @@ package dump_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/documents/dump"
@@ -36,7 +37,7 @@ func TestWorkbook_KeepsCellTypes(t *testing.T) {
 func TestWorkbook_WarnsOfMistypedCells(t *testing.T) {
 	result := wantDocs(t, readFixture(t, "mistyped.xlsx"), autoDetect, dump.AnyOrigin,
 		`{"Price":"1.5","Stock":1,"Date":45322}`, `{"Price":"2","Stock":"n/a"}`)
-	wantReported(t, result, `"1.5" are stored as text`, `"n/a" in line 3 is text`, "day numbers")
+	wantReported(t, result, `"1.5" are stored as text`, `"n/a" in line 3 is text`, "such cells (1)", "day numbers")
 }
 
 func TestWorkbook_OptionsAndErrors(t *testing.T) {
@@ -47,4 +48,20 @@ func TestWorkbook_OptionsAndErrors(t *testing.T) {
 	wantRejected(t, file, options{Format: dump.CSV}, "looks like xlsx")
 	wantRejected(t, file[:len(file)/2], autoDetect, "incomplete or damaged")
 	wantRejected(t, "a\n1\n", options{Sheet: "x"}, "only to Excel workbooks")
+}
+
+func TestWorkbook_CheckIntegrity(t *testing.T) {
+	intact := readFixture(t, "mistyped.xlsx")
+	damaged := []byte(intact)
+	damaged[strings.LastIndex(intact, "xl/worksheets/sheet1.xml")-30] ^= 1 // the checksum in the ZIP directory
+	for _, file := range []string{intact, string(damaged)} {
+		r, err := dump.Open(strings.NewReader(file), autoDetect)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := r.CheckIntegrity(); (err == nil) != (file == intact) {
+			t.Errorf("CheckIntegrity() = %v; the file is intact: %t", err, file == intact)
+		}
+		_ = r.Close()
+	}
 }

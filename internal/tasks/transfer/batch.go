@@ -39,6 +39,7 @@ type entry struct {
 	// The following flags apply to documents of plain files, that is, files other than dumps.
 	hasGeneratedID bool // id is only the prefix of an ID that the server will generate
 	isDuplicate    bool // an earlier document of the file had the same ID
+	overwrites     bool // that document was different, and is lost
 	noCollection   bool // the document has no collection
 
 	command         database.Command

@@ -252,6 +252,12 @@ func (c *committer) markWritten(entries ...*entry) {
 		case *database.Restore:
 			c.outcomes.count(e, cmd)
 			c.noteMissingAttachments(e, cmd.Missing)
+		case *foreignDelete:
+			c.tally.counts[e.kind].WrittenCount--
+			c.tally.counts[e.kind].SkippedCount++
+			if cmd.skipped {
+				c.tally.omit("the deletion of %q was skipped: the stored document has another collection, or an ID in another case", e.id)
+			}
 		case *database.RestoreRevision:
 			c.noteMissingAttachments(e, cmd.Missing)
 		case *database.RestoreCounters:

@@ -2,8 +2,12 @@ package transfer
 
 import (
 	"context"
+	"encoding/base64"
+	"hash"
 	"slices"
 	"sync"
+
+	"golang.org/x/crypto/blake2b"
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -14,9 +18,10 @@ import (
 // contentTracker tracks the attachment contents that an import has read so far. They are written to
 // the database first, and later documents refer to them by hash.
 type contentTracker struct {
-	chunks dump.ChunkDecoder
-	upload *database.Upload // the content being read, or nil
-	hash   string           // hash of the content being read, as given in the file
+	chunks    dump.ChunkDecoder
+	upload    *database.Upload // the content being read, or nil
+	hash      string           // hash of the content being read, as given in the file
+	ravenHash hash.Hash        // RavenDB's hash of that content, BLAKE2b-256; nil for Rookery's dumps
 	// pending holds the contents that have been read completely, and that flushContents has not
 	// written yet.
 	pending []*bundle.Content
@@ -67,6 +72,10 @@ func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 			return &dump.TooLargeError{What: "different attachments in one file", Max: contentsMax}
 		}
 		c.upload, c.hash = imp.uploads.Begin(), chunk.Hash
+		c.ravenHash = nil
+		if item.ForeignHash {
+			c.ravenHash, _ = blake2b.New256(nil) // It fails only for a key that is too long.
+		}
 		imp.batch.counts[dump.Attachments].ReadCount++
 	}
 	if c.upload == nil { // the content's first chunk was invalid, so its other chunks are dropped
@@ -75,8 +84,11 @@ func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 	if writeErr := c.upload.Write(ctx, chunk.Data); writeErr != nil {
 		return writeErr
 	}
+	if c.ravenHash != nil {
+		c.ravenHash.Write(chunk.Data)
+	}
 	if chunk.IsLast() {
-		if lastErr := imp.finishContent(ctx, item.ForeignHash); lastErr != nil {
+		if lastErr := imp.finishContent(ctx); lastErr != nil {
 			return lastErr
 		}
 	}
@@ -86,9 +98,9 @@ func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 }
 
 // finishContent completes the current content, and queues it to be written with others. It checks
-// the content against the hash in the file. If foreignHash is set, that hash was computed by
-// another database system and cannot be checked, so it is recorded in localHashes instead.
-func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error {
+// the content against the hash in the file. If ravenHash is set, that hash was computed by
+// RavenDB, and is recorded in localHashes. A mismatch is then an omission, and the content is kept.
+func (imp *importer) finishContent(ctx context.Context) error {
 	c := &imp.contents
 	content, err := c.upload.Finish(ctx)
 	c.upload = nil
@@ -98,11 +110,15 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 	if err != nil {
 		return err
 	}
-	if fileHash, ok := blob.ParseHash(c.hash); ok && foreignHash {
+	if fileHash, ok := blob.ParseHash(c.hash); ok && c.ravenHash != nil {
 		if c.localHashes == nil {
 			c.localHashes = map[blob.Hash]blob.Hash{}
 		}
 		c.localHashes[fileHash] = content.Hash
+		if fileHash != content.Hash && base64.StdEncoding.EncodeToString(c.ravenHash.Sum(nil)) != c.hash {
+			imp.batch.omit("the original content of the attachment with hash %s: the file's copy does not match that hash, "+
+				"and was imported with hash %s", c.hash, content.Hash)
+		}
 	} else if content.Hash.String() != c.hash {
 		return &dump.ChunkError{Hash: c.hash, Msg: "the content has a different hash, " + content.Hash.String()}
 	}

@@ -2,14 +2,19 @@ package transfer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // This file supports imports from other database systems, beyond the conversions that package dump
@@ -63,6 +68,31 @@ func (k *originalKeys) addNotes(s *fileState) {
 				"and import the file again with %[1]q as the ID field",
 				k.unusedKeyField))
 	}
+}
+
+// foreignDelete deletes a document that the import has written earlier. Like
+// database.Restore.RejectIDCollisions, it protects an unrelated document with the same ID.
+type foreignDelete struct {
+	id, collection string
+	skipped        bool // the result: the stored document is unrelated
+}
+
+func (c *foreignDelete) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	existing, ok, err := store.Get(tx, c.id)
+	c.skipped = ok && (existing.ID != c.id || !strings.EqualFold(existing.Collection, c.collection))
+	if err != nil || !ok || c.skipped {
+		return err
+	}
+	return (&database.Delete{ID: c.id}).Run(tx, store)
+}
+
+func (c *foreignDelete) SizeBytes() int { return len(c.id) }
+
+// prepareForeignDelete prepares an item that has dump.Item.Deleted set.
+func (imp *importer) prepareForeignDelete(doc jsondoc.Value, e *entry) {
+	e.id = imp.options.IDPrefix + stringField(doc, "@metadata.@id")
+	e.command = &foreignDelete{id: e.id, collection: cmp.Or(imp.options.Collection, docstore.EmptyCollection)}
+	delete(imp.ids.seen, idKey(e.id))
 }
 
 // attachInline writes the attachments that are embedded in a document, ahead of the document

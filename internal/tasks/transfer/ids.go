@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"math"
 	"strconv"
 	"strings"
 
@@ -29,9 +28,8 @@ type idAssigner struct {
 	seed       uint64
 	prefix     string
 	buf        []byte
-	// seen holds the file's first idsSeenMax IDs. It maps the hash of the lower-case ID to the hash
-	// of the exact ID.
-	seen map[uint64]uint32
+	// seen holds the file's first idsSeenMax IDs. The key is the hash of the lower-case ID.
+	seen map[uint64]seenID
 }
 
 // assignID gives a document of a plain file its collection and its ID. The ID is the first of these
@@ -74,10 +72,11 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		e.id, e.hasGeneratedID = opts.generatedPrefix(opts.Collection), true
 		return doc, nil
 	}
-	var otherCase bool
+	otherCase := imp.ids.record(e, doc)
+	e.overwrites = e.overwrites && !item.Supersedes
 	// Keys from another database system may differ only in case, which IDs cannot. Only a dry run
 	// rejects such keys here. A real import detects them when it writes to the database.
-	if e.isDuplicate, otherCase = imp.ids.record(e.id); otherCase && item.ForeignID && opts.DryRun {
+	if otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
 			ID: e.id, Reason: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
 		}
@@ -142,18 +141,4 @@ func appendBase32(dst []byte, bits uint64, chars int) []byte {
 // uncompressedName returns a file name without its compression extension.
 func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
-}
-
-// record remembers id, and reports whether this ID occurred earlier in the file, and whether it was
-// in a different case then.
-func (a *idAssigner) record(id string) (seen, otherCase bool) {
-	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
-	first, seen := a.seen[hash]
-	if !seen && len(a.seen) < idsSeenMax {
-		if a.seen == nil {
-			a.seen = map[uint64]uint32{}
-		}
-		a.seen[hash] = exact
-	}
-	return seen, seen && first != exact
 }

@@ -56,7 +56,8 @@ type ImportOptions struct {
 	IDPrefix string
 	Source   string // file name from which repeatable IDs are derived; if empty, the server generates new IDs
 
-	batchSize int // items per transaction, for tests with small files; 0 means batchItemsMax
+	seenIDs   map[uint64]seenID // the IDs of earlier files, for DuplicateFinder; may be nil
+	batchSize int               // items per transaction, for tests with small files; 0 means batchItemsMax
 }
 
 // Import writes the items of a file into a database, overwriting existing data. It calls report
@@ -76,6 +77,7 @@ func importFile(
 		o.batchSize = batchItemsMax
 	}
 	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: restore}
+	imp.ids.seen = o.seenIDs
 	imp.deferredRecord = map[string][]byte{}
 	if o.DryRun {
 		imp.options.ResumeFrom, imp.cluster, imp.findings.dryRun = dump.Mark{}, nil, true
@@ -116,10 +118,23 @@ func importFile(
 		return Report{}, err
 	}
 	if err != nil {
-		stoppedReport := imp.committer.currentReport("The import was interrupted.")
-		return stoppedReport, &StoppedError{Report: stoppedReport, Err: orCanceled(ctx, err)}
+		return imp.stoppedReport(ctx, err)
 	}
 	return imp.finalReport()
+}
+
+// stoppedReport returns the result of an import that err has stopped. Corruption often shows first
+// as an invalid item, so the file's checksum is verified before a marker is offered.
+func (imp *importer) stoppedReport(ctx context.Context, err error) (Report, error) {
+	r := imp.committer.currentReport("The import was interrupted.")
+	if ctx.Err() == nil && isItemFault(err) && !r.DryRun && imp.restore == nil && imp.committer.mark.Items > 0 {
+		if cause := imp.file.CheckIntegrity(); cause != nil {
+			r.Message = DamagedMessage
+			r.Mark = dump.Mark{}.String()
+			err = fmt.Errorf("%w; %s", cause, damagedAdvice)
+		}
+	}
+	return r, &StoppedError{Report: r, Err: orCanceled(ctx, err)}
 }
 
 // finalReport returns the result of an import that has reached the end of its file.

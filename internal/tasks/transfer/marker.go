@@ -50,7 +50,7 @@ func (c *committer) completeness() Completeness {
 		return Incomplete
 	case !o.Strict || c.mark.Items == 0:
 		return Unchecked
-	case skippedProblems > 0 || c.tally.omissionCount > 0 || len(c.file.leftOut) > 0:
+	case skippedProblems > 0 || c.tally.omissionCount > 0 || len(c.file.leftOut) > 0 || c.outcomes.overwritten > 0:
 		return Incomplete
 	}
 	return Complete

@@ -62,7 +62,7 @@ func (l *messageLog) addAll(other *messageLog) {
 // leftOut returns the value of Report.LeftOut.
 func (c *committer) leftOut() []string {
 	t := &c.tally
-	list := slices.Concat(c.file.leftOut, t.omissions)
+	list := slices.Concat(c.file.leftOut, t.omissions, c.outcomes.omissions())
 	if earlier := c.importer.options.earlierOmission(); earlier != "" {
 		list = append(list, earlier)
 	}

@@ -25,6 +25,20 @@ type outcomeCounter struct {
 	// for the warnings.
 	firstDuplicate         string
 	firstInOtherCollection string
+	// overwritten counts the duplicates that differ from the document that they replaced.
+	overwritten      int64
+	firstOverwritten string
+}
+
+const overwrittenPrefix = "documents replaced by a later, different one with the same ID"
+
+// omissions returns the entries for Report.LeftOut.
+func (o *outcomeCounter) omissions() []string {
+	if o.overwritten == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: %d, the first by %s; to keep both, use another ID field or prefix",
+		overwrittenPrefix, o.overwritten, o.firstOverwritten)}
 }
 
 // count counts the outcome of one written document. cmd.Found says what the database had under the
@@ -33,6 +47,11 @@ type outcomeCounter struct {
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	if e.noCollection {
 		o.noCollection++
+	}
+	if e.overwrites {
+		if o.overwritten++; o.overwritten == 1 {
+			o.firstOverwritten = fmt.Sprintf("%q in line %d", e.id, e.position.Line)
+		}
 	}
 	switch {
 	case e.isDuplicate:

@@ -46,6 +46,10 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	root := item.Doc.Root()
 	switch item.Kind {
 	case dump.Documents:
+		if item.Deleted {
+			imp.prepareForeignDelete(root, e)
+			return nil
+		}
 		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
 		e.command = imp.newRevisionCommand(item.Doc, e)

@@ -76,6 +76,13 @@ type StoppedError struct {
 	Err    error
 }
 
+// DamagedMessage is the Message of an import that has written items from a corrupt file. It cannot
+// be resumed, so its marker is the start of the file.
+const DamagedMessage = "The file is damaged."
+
+const damagedAdvice = "the items already imported may be corrupt: delete them or use an empty database, " +
+	"and start over with an intact copy of the file"
+
 // ResumeAdvice is the text that follows the cause in the message of a StoppedError, and is itself
 // followed by the marker. The command line cuts the message there, and gives its own advice.
 const ResumeAdvice = " (everything before this point was imported: to continue, send the same file with resume="

@@ -199,6 +199,9 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 			params.Set("format", dump.BSON.String()) // An empty collection has no content to detect.
 		}
 	}
+	if isMongoMetadataFile(file.name) {
+		params.Set("from", "mongodb")
+	}
 	for name, value := range f.stringParams {
 		setIfNotEmpty(name, *value)
 	}

@@ -28,6 +28,16 @@ func bsonCollection(name string) string {
 	return escaped
 }
 
+// isMongoMetadataFile reports whether the named file describes a BSON file beside it.
+func isMongoMetadataFile(name string) bool {
+	stem, compression, ok := strings.Cut(name, ".metadata.json")
+	if !ok {
+		return false
+	}
+	_, err := os.Stat(stem + ".bson" + compression)
+	return err == nil
+}
+
 // expandDirectories replaces each directory in names with the files that mongodump wrote into it.
 // It also returns the paths of the system databases and collections that it skips.
 func (f *importFlags) expandDirectories(names []string) (expanded, skipped []string, _ error) {

@@ -32,6 +32,8 @@ type importRun struct {
 	options []byte
 	// incomplete is set once a strict import has left out part of a file or directory.
 	incomplete bool
+	// imported lists the files that reportOverwrites can read again.
+	imported []importedFile
 }
 
 // importAll imports the named files in order, and stops at the first error. A dry run instead
@@ -66,6 +68,9 @@ func (r *importRun) importAll(names []string) error {
 				break
 			}
 		}
+	}
+	if errs == nil {
+		errs = replaceIfInterrupted(ctx, r.reportOverwrites(ctx))
 	}
 	if errs == nil && r.incomplete {
 		return errIncomplete
@@ -147,10 +152,15 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
 		}
 		printImportReport(w, file, report)
+		r.recordImport(file, params, report)
 		return r.checkStrict(report)
 	case responded && remoteErr.Import != nil && remoteErr.Import.Message == transfer.IncompleteMessage:
 		printImportReport(w, file, remoteErr.Import)
+		r.recordImport(file, params, remoteErr.Import)
 		return errIncomplete
+	case responded && remoteErr.Import != nil && remoteErr.Import.Message == transfer.DamagedMessage:
+		printImportReport(w, file, remoteErr.Import)
+		return errors.New(cli.OneLine(remoteErr.Message))
 	case responded && remoteErr.Import != nil:
 		printImportReport(w, file, remoteErr.Import)
 		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() &&
@@ -223,6 +233,7 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 	}
 	if report != nil && report.Format != "" {
 		printDryRun(r.cmd.OutOrStdout(), file, report)
+		r.recordImport(file, params, report)
 	}
 	if err == nil && report.ProblemCount > int64(r.flags.errorsMax) {
 		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d",

@@ -14,14 +14,7 @@ func IsMongoMetadata(v jsondoc.Value) bool {
 	if v.Len() == 2 && hasKind(v, "ServerVersion", jsondoc.String) && hasKind(v, "ToolVersion", jsondoc.String) {
 		return true
 	}
-	for name := range v.Fields() {
-		switch name {
-		case "options", "indexes", "uuid", "collectionName", "type":
-		default:
-			return false
-		}
-	}
-	if !hasKind(v, "indexes", jsondoc.Array) {
+	if !HasOnlyMongoMetadataFields(v) || !hasKind(v, "indexes", jsondoc.Array) {
 		return false
 	}
 	indexes, _ := v.Field("indexes")
@@ -30,7 +23,20 @@ func IsMongoMetadata(v jsondoc.Value) bool {
 			return false
 		}
 	}
-	return indexes.Len() > 0 || hasField(v, "collectionName") && hasField(v, "options")
+	return indexes.Len() > 0 || hasField(v, "collectionName") || hasKind(v, "options", jsondoc.Object)
+}
+
+// HasOnlyMongoMetadataFields reports whether v has indexes or options, and no field that a
+// collection's metadata cannot have.
+func HasOnlyMongoMetadataFields(v jsondoc.Value) bool {
+	for name := range v.Fields() {
+		switch name {
+		case "options", "indexes", "uuid", "collectionName", "type":
+		default:
+			return false
+		}
+	}
+	return hasField(v, "indexes") || hasField(v, "options")
 }
 
 // LogMongoMetadata logs the parts of a collection's metadata that an import leaves out. It reports

@@ -54,6 +54,18 @@ func (r *Rows) Next() error {
 	return cmp.Or(r.part.err, io.EOF)
 }
 
+// CheckIntegrity skips the remaining rows, and returns an error if the sheet fails its checksum or
+// cannot be decompressed.
+func (r *Rows) CheckIntegrity() error {
+	if r.part.input.R == nil {
+		return r.part.err
+	}
+	if _, err := io.Copy(io.Discard, r.part.input.R); err != nil {
+		return fmt.Errorf("the workbook is damaged: %w", err)
+	}
+	return nil
+}
+
 func (r *Rows) readRow() error {
 	p := r.part
 	number, err := strconv.Atoi(cmp.Or(p.attr("r"), strconv.Itoa(r.Number+1)))

@@ -24,7 +24,7 @@ func wantInExport(n *apitest.Node, texts ...string) {
 func TestImport_ReadsRavenDBDialect(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	hash := strings.Repeat("A", 43) + "="
+	const hash = "aBXLSusVgKke9nPmP/A7226FXDqJbbPydl4DKBphE0o=" // BLAKE2b-256 of "hi"
 	n.Want(http.StatusOK, "POST", strictImportPath+"&collections=Birds", `{"BuildVersion":40045,`+
 		`"DatabaseRecord":{"Encrypted":false,"LockMode":"Unlock","Expiration":{"DeleteFrequencyInSec":"300"},`+
 		`"Revisions":{"Default":{"MinimumRevisionsToKeep":"5"}}},`+

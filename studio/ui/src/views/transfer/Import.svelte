@@ -251,6 +251,7 @@
       {#if interruption}
         {@const { typedUpload, marker, report: stopReport, error } = interruption}
         {@const importedCount = parseInt(marker) || 0}
+        {@const isDamaged = stopReport?.Message === "The file is damaged."}
         <section class="card" aria-label="Interruption">
           <h2>{stopReport ? "Import stopped" : "Import interrupted"}</h2>
           <!--
@@ -262,7 +263,7 @@
               ? "The connection to the server was lost, or the file has changed since you chose it."
               : errorMessage(error).split(" (everything before this point")[0]}
           </p>
-          <p>
+          <p hidden={isDamaged}>
             {#if importedCount}
               The file is imported up to item {formatCount(importedCount)}{stopReport ? "" : ", and possibly further"}.
             {:else}
@@ -278,7 +279,7 @@
             {/if}
           </p>
           {#if stopReport}<TransferReportView report={stopReport} />{/if}
-          {#if isUnchanged}
+          {#if isUnchanged && !isDamaged}
             {@const shouldSkipInvalid = !!stopReport?.ProblemCount && !skipInvalid}
             <p>
               <button
