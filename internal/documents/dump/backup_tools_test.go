@@ -107,3 +107,15 @@ func TestElasticdump_MetadataIsNotADocument(t *testing.T) {
 		wantDocs(t, doc, autoDetect, dump.PlainJSON, doc)
 	}
 }
+
+func TestBulk_ActionsNeedNoIndex(t *testing.T) {
+	const doc = `{"n":1}`
+	wantDocs(t, `{"index":{"_id":"1"}}`+"\n"+doc, autoDetect, dump.Elasticsearch, "~1 "+doc)
+	for _, action := range []string{
+		`{"index":{}}`, `{"index":{"_type":"t"}}`, `{"create":{"routing":"r","pipeline":"p"}}`,
+	} {
+		wantDocs(t, action+"\n"+doc, autoDetect, dump.Elasticsearch, doc)
+	}
+	const similar = `{"index":{"routing":"r","name":"n"}}`
+	wantDocs(t, similar+"\n"+doc, autoDetect, dump.PlainJSON, similar, doc)
+}

@@ -49,11 +49,27 @@ func ParseBulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	name, target := v.Entry(0)
 	switch verb = name.Str(); verb {
 	case "index", "create", "update", "delete":
-		if target.Kind() == jsondoc.Object && (target.Len() == 0 || hasKind(target, "_index", jsondoc.String) || hasField(target, "_id")) {
+		if target.Kind() == jsondoc.Object && isBulkTarget(target) {
 			return verb, target
 		}
 	}
 	return "", target
+}
+
+// isBulkTarget reports whether the object v can be the target of a bulk action. Both _index and _id
+// are optional; an object with neither may hold only the other parameters of an action.
+func isBulkTarget(v jsondoc.Value) bool {
+	if hasKind(v, "_index", jsondoc.String) || hasField(v, "_id") {
+		return true
+	}
+	for i := range v.Len() {
+		switch name, _ := v.Entry(i); name.Str() {
+		case "_type", "_routing", "routing", "pipeline", "require_alias", "dynamic_templates":
+		default:
+			return false
+		}
+	}
+	return true
 }
 
 // IsBulk reports whether the first values of a file are the body of a _bulk request, in which each
