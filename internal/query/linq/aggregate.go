@@ -49,7 +49,7 @@ func (c call) sumAndCount() (sum value, n int64) {
 func average(c call) value {
 	sum, n := c.sumAndCount()
 	if n == 0 {
-		return value{}
+		return c.emptyAggregate()
 	}
 	if sum.typ == integerType {
 		sum = sum.withType(doubleType)
@@ -65,7 +65,19 @@ func (c call) minOrMax(sign int) value {
 			best = v
 		}
 	})
+	if best.isNull() {
+		return c.emptyAggregate()
+	}
 	return best
+}
+
+// emptyAggregate returns the result of Min, Max or Average without values: null if all items are
+// null, and a missing value if there are no items.
+func (c call) emptyAggregate() value {
+	if len(c.items()) == 0 {
+		return value{}
+	}
+	return nullValue
 }
 
 // minOrMaxBy returns the first item for which the lambda returns the greatest value, or the least
