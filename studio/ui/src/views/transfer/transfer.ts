@@ -13,6 +13,7 @@ export const itemTypeOptions = Object.keys(ITEM_TYPES).map((name) => ({ name, ti
 export interface TransferReport {
   // Items holds the counts by item type.
   Items: Record<string, { ReadCount: number; WrittenCount: number; SkippedCount: number; ErroredCount: number }>;
+  Message?: string; // the state of the transfer, as a sentence
   Mark?: string; // the marker from which an import of the same file can resume
   // Problems lists invalid items. Item is the index of the item in the file, from 0, and Kind is
   // its item type. The list may be shorter than ProblemCount.

@@ -1,1 +1,0 @@
-import{ft as e}from"./index-abDPjd-B.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
