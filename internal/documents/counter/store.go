@@ -211,7 +211,7 @@ func (w *groupWrite) load(s *Store, tx storage.Tx, document []byte, name string)
 // isChangedBy reports whether op would change the loaded counter.
 func (w *groupWrite) isChangedBy(op Op) bool {
 	switch op.Kind {
-	case Get:
+	case Get, GetAll:
 		return false
 	case Delete:
 		return w.parts.Live()
@@ -250,7 +250,7 @@ func (w *groupWrite) apply(replicaID string, op Op) {
 		w.parts = w.parts.Add(replicaID, op.Value, w.version.etag)
 	case Delete:
 		w.parts.Remove()
-	case Get:
+	case Get, GetAll:
 	case Merge:
 		w.name, w.parts = mergeCounters(w.name, w.parts, op.Name, op.Parts)
 	}
