@@ -35,8 +35,8 @@ test("the manual", async (t) => {
       "Operate",
       "Reference",
     ]);
-    await page.getByLabel("Search the manual").fill("RANSOMWARE credentials"); // in no heading
-    await list.getByRole("link", { name: "Targets", exact: true }).first().waitFor();
+    await page.getByLabel("Search the manual").fill("VERSIONING credentials"); // in no heading
+    await list.getByRole("link", { name: "Protection against ransomware", exact: true }).first().waitFor();
     await assertAccessibleInBothThemes(page);
     await page.getByLabel("Search the manual").fill("retention");
     await list.getByRole("link", { name: "Retention", exact: true }).first().click();
