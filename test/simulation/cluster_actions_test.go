@@ -141,10 +141,21 @@ var proposals = []func(c *client, name string) state.Command{
 	},
 }
 
+// chooseSideDatabase returns the name of a random side database. It usually creates the database if
+// that is missing, because otherwise few commands for it would succeed.
+func chooseSideDatabase(c *client) string {
+	name := fmt.Sprint("side", c.rand.IntN(2))
+	if _, ok := c.proc.Cluster().State().Database(name); !ok && c.rand.IntN(4) > 0 {
+		// If this fails, the caller's command tests the rejection.
+		_, _ = c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: c.sim.newDatabase(name, 2)})
+	}
+	return name
+}
+
 // administer proposes a random command from proposals, followed by commands for backups and ongoing
 // tasks.
 func administer(c *client) error {
-	cmd := proposals[c.rand.IntN(len(proposals))](c, fmt.Sprint("side", c.rand.IntN(2)))
+	cmd := proposals[c.rand.IntN(len(proposals))](c, chooseSideDatabase(c))
 	if cmd == nil {
 		return errSkipped
 	}

@@ -38,7 +38,7 @@ func (sim *simulation) mayUseSpareNode(name string) bool { return name != dbName
 // database's dynamic distribution on or off. Dynamic distribution lets the observer replace lost
 // replicas.
 func controlObserver(c *client) error {
-	name := fmt.Sprint("side", c.rand.IntN(2))
+	name := chooseSideDatabase(c)
 	if c.sim.mayUseSpareNode(dbName) && c.rand.IntN(2) == 0 {
 		name = dbName
 	}
