@@ -19,8 +19,8 @@ func maintain(c *client) (err error) {
 	case choice == 0 && spareTag != "" && !spareStays:
 		c.traceDetail = " reserve " + spareTag
 		_, err = c.proc.Propose(c.ctx, "", state.ReserveTag{Tag: spareTag})
-	case choice == 1:
-		moveReplicas := spareStays && c.rand.IntN(2) == 0
+	case choice == 1, choice == 0 && spareStays:
+		moveReplicas := spareStays && c.rand.IntN(4) > 0
 		c.traceDetail = fmt.Sprint(" drain ", tag, " ", moveReplicas)
 		err = c.proc.Membership().Drain(c.ctx, "", tag, moveReplicas)
 	default:
