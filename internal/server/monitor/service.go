@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
@@ -63,6 +64,7 @@ type Service struct {
 	log          *slog.Logger
 
 	memory         memory.StatusHolder
+	history        atomic.Pointer[metrics.History]
 	processSamples *ringbuffer.Log[ProcessSample]
 	partitioned    atomic.Pointer[[]string] // see partitionedNodes
 	reportNow      chan struct{}            // capacity 1; see ReportNow
