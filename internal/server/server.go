@@ -31,6 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
@@ -119,6 +120,7 @@ type Server struct {
 
 	// The services are set before servicesReady is closed.
 	servicesReady chan struct{}
+	sampler       *sampler.Sampler
 	taskConfig    *taskconfig.Service
 	clusterTx     *clustertx.Service
 	subscriptions *subscriptions.Service
@@ -244,6 +246,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.membership.RunObserver,
 		s.membership.RunNodeComparison,
 		s.backups.RunWatcher,
+		s.sampler.Run,
 		s.monitor.RunHealthReports,
 		s.monitor.RunDiskProbe,
 		s.monitor.RunWatcher,

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
@@ -46,6 +47,10 @@ func (s *Server) Monitor() *monitor.Service { return s.monitor }
 // already be open.
 func (s *Server) newServices(o Options) {
 	node := serviceNode{s}
+	s.sampler = sampler.New(sampler.Options{
+		Replicas: newReplicaSource(s, func(r *localReplica) *replica.Replica { return &r.Replica }).All(),
+		Now:      s.now,
+	})
 	// Local backup targets are on the real disk even if the databases are in memory, and a slow
 	// target must not count as a disk stall of the node. Targets therefore use o.FS instead of
 	// s.fs.
@@ -105,6 +110,7 @@ func (s *Server) newServices(o Options) {
 		Problems:     s.backups,
 		Events:       s.events,
 		Disk:         s.disk,
+		Sampler:      s.sampler,
 		Machine:      o.Machine,
 		Profile:      s.memoryProfile,
 		PageMemory:   s.pageMemory,

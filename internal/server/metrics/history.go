@@ -65,10 +65,15 @@ func (h *History) Add(s *Snapshot) *History {
 	const jitter = HistoryInterval / 10
 	if n := len(h.times); n > 0 {
 		if age := s.At.Round(0).Sub(h.times[n-1]); age >= 0 && age < HistoryInterval-jitter {
-			return &History{latest: *s, times: h.times, tracks: h.tracks}
+			return h.WithLatest(s)
 		}
 	}
 	return h.Record(s)
+}
+
+// WithLatest is like Add, but never records a sample.
+func (h *History) WithLatest(s *Snapshot) *History {
+	return &History{latest: *s, times: h.times, tracks: h.tracks}
 }
 
 // Record is like Add, but always records a sample. It drops samples older than HistoryAgeMax. It

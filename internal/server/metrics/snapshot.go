@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
@@ -44,6 +45,35 @@ func (s *Snapshot) AddValue(name Name, labels Labels, value float64) {
 // AddHistogram adds a histogram. The snapshot keeps d.
 func (s *Snapshot) AddHistogram(name Name, labels Labels, d *measure.Distribution) {
 	s.Add(name, Series{Labels: labels, Value: float64(d.Count()), Distribution: d})
+}
+
+// AddAll adds a copy of all series of other.
+func (s *Snapshot) AddAll(other *Snapshot) {
+	if s.Series == nil {
+		s.Series = map[Name][]Series{}
+	}
+	for name, list := range other.Series {
+		s.Series[name] = append(s.Series[name], list...)
+	}
+}
+
+// SetNote replaces the note of a series, if the series exists. It copies the series of the metric
+// first, because snapshots may share them.
+func (s *Snapshot) SetNote(name Name, labels Labels, note string) {
+	i := slices.IndexFunc(s.Series[name], func(series Series) bool { return series.Labels == labels })
+	if i >= 0 {
+		s.Series[name] = slices.Clone(s.Series[name])
+		s.Series[name][i].Note = note
+	}
+}
+
+// Reset removes all series and sets At. It keeps the memory for reuse.
+func (s *Snapshot) Reset(at time.Time) {
+	s.At = at
+	for name, list := range s.Series {
+		clear(list)
+		s.Series[name] = list[:0]
+	}
 }
 
 // Find returns one series, and reports whether it exists. It scans the series of the metric, so use

@@ -36,7 +36,12 @@ func Lookup(name Name) (Definition, bool) {
 	return definitions[i], true
 }
 
-var definitions = []Definition{
+// definitions joins the tables. A feature with many metrics has its table in a file table_*.go.
+var definitions = slices.Concat(
+	mainDefinitions,
+)
+
+var mainDefinitions = []Definition{
 	{
 		Name: BuildInfo, Type: Gauge, Labels: []string{"version", "node", "cluster_id"},
 		Help: "Always 1. The labels identify the node.",
@@ -65,7 +70,7 @@ var definitions = []Definition{
 	},
 	{
 		Name: SourceAgeSeconds, Type: Gauge,
-		Help: "Age of the oldest measurement. It grows while a source hangs.",
+		Help: "How long the oldest measurement is overdue. It grows while a source hangs.",
 		Note: "the source",
 	},
 	{Name: SeriesDropped, Type: Gauge, Help: "Series that are not exported because of Monitoring.MaxSeries."},

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
-	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
@@ -35,6 +35,7 @@ type Options struct {
 	Cluster      *cluster.Cluster
 	Events       *eventlog.Log
 	Disk         *Disk
+	Sampler      *sampler.Sampler
 	Machine      *memory.Machine // nil means that memory is not monitored
 	Profile      memory.Profile  // sizes of caches and budgets
 	PageMemory   *secret.Arena   // holds decrypted pages
@@ -54,6 +55,7 @@ type Service struct {
 	cluster      *cluster.Cluster
 	events       *eventlog.Log
 	disk         *Disk
+	sampler      *sampler.Sampler
 	machine      *memory.Machine
 	profile      memory.Profile
 	pageMemory   *secret.Arena
@@ -64,7 +66,6 @@ type Service struct {
 	log          *slog.Logger
 
 	memory         memory.StatusHolder
-	history        atomic.Pointer[metrics.History]
 	processSamples *ringbuffer.Log[ProcessSample]
 	partitioned    atomic.Pointer[[]string] // see partitionedNodes
 	reportNow      chan struct{}            // capacity 1; see ReportNow
@@ -80,6 +81,7 @@ func New(opts Options) *Service {
 		cluster:        opts.Cluster,
 		events:         opts.Events,
 		disk:           opts.Disk,
+		sampler:        opts.Sampler,
 		machine:        opts.Machine,
 		profile:        opts.Profile,
 		pageMemory:     opts.PageMemory,
