@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -44,7 +45,10 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	if err := c.ensureVersionFor(ctx, p.Command); err != nil {
 		return Result{}, err
 	}
+	span := trace.FromContext(ctx).Child("raft")
+	span.SetString(trace.OperationKey, p.Command.Type())
 	result, err := c.proposeWithRetry(ctx, p)
+	span.End(err)
 	return result, wrapNoMajority(ctx, err)
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -34,6 +35,7 @@ type Options struct {
 	Now        func() time.Time
 	Rand       *rand.Rand // owned by the database after Open
 	Logger     *slog.Logger
+	Tracer     *trace.Tracer // nil if tracing is off
 	Storage    StorageOptions
 	// BatchBytesMax limits the size of the documents in one transaction. A higher limit makes
 	// journal records larger and uses more memory. The default is 16 MiB.
@@ -156,6 +158,7 @@ type DB struct {
 	batchPool     sync.Pool // holds *batch values
 	pendingPool   sync.Pool // holds *pendingCommand values
 	cleaner       cleaner
+	tracedCommits *trace.Commits // nil if tracing is off
 	indexes       *index.Set
 }
 
@@ -198,6 +201,7 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), compressor.Close(), env.Close())
 	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
+	db.tracedCommits = trace.NewCommits(o.Tracer, o.Name)
 	db.indexes = index.Open(o.indexOptions(db))
 	db.cleaner.init(db)
 	return db, nil

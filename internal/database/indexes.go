@@ -19,7 +19,7 @@ func (o *Options) indexOptions(db *DB) index.Options {
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
 		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes,
 		Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, CompareExchange: o.Values,
-		BatchBytesMax: o.BatchBytesMax,
+		BatchBytesMax: o.BatchBytesMax, TracedCommits: db.tracedCommits,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,
 			SlowIOAfter: o.Storage.SlowIOAfter, NoMmap: o.Storage.NoMmap,

@@ -35,6 +35,11 @@ type ReplicationBatch struct {
 	// position that any task of the sender has reached.
 	FurthestKey string
 
+	// Traces lists the items that come from sampled commits, in ascending order.
+	Traces []TracedItems
+	// lastEtags holds the last etag before each item and after the final one, if there are Traces.
+	lastEtags []int64
+
 	Out changevector.Vector // the result: this replica's known vector after the batch
 	// the result: how many of Items this replica already had; External is not counted
 	DuplicateItems int
@@ -123,6 +128,9 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 		return err
 	}
 	b.DuplicateItems, b.DuplicateBytes = 0, 0 // reset the results, because the command may run again
+	if len(b.Traces) > 0 {
+		b.lastEtags = append(b.lastEtags[:0], before)
+	}
 	for i := range b.Items {
 		if err := store.Apply(tx, &b.Items[i], settled); err != nil {
 			return fmt.Errorf("change %q of another replica: %w", b.Items[i].ID, err)
@@ -136,6 +144,9 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 			b.DuplicateBytes += itemSizeBytes(&b.Items[i])
 		}
 		before = after
+		if len(b.Traces) > 0 {
+			b.lastEtags = append(b.lastEtags, after)
+		}
 	}
 	return store.ReleaseContents(tx, retained)
 }

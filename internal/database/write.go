@@ -58,6 +58,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
 	p.tracked = tracker != nil
+	db.startSpans(ctx, p)
 	isCommitter, err := db.queue.add(p)
 	if err == nil && !isCommitter {
 		isCommitter, err = db.queue.wait(ctx, p)
@@ -74,6 +75,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err == nil && tracker != nil {
 		tracker.add(db.describeWrites(p))
 	}
+	db.endSpans(p, err)
 	p.cmd = nil
 	db.pendingPool.Put(p)
 	db.recordRefusal(err)
@@ -95,6 +97,7 @@ func (db *DB) commitBatch() {
 	var seq uint64
 	if err == nil {
 		seq = db.outbox.put(commit, batch.events)
+		batch.startJournalSpans()
 	}
 	if mutation.Is(mutation.NotifyBeforeDurable) {
 		db.changes.Publish(batch.events)
@@ -124,11 +127,14 @@ func (db *DB) commitBatch() {
 	db.returnBatch(batch)
 }
 
-// runPending runs the command of p. If p is tracked for the write concern, runPending also records
-// the last etag before and after the command.
+// runPending runs the command of p. If p is traced, or tracked for the write concern, runPending
+// also records the last etag before and after the command.
 func (db *DB) runPending(tx *storage.WriteTx, p *pendingCommand) (err error) {
-	if !p.tracked {
+	if !p.tracked && p.spans == nil {
 		return db.runCommand(tx, p.cmd)
+	}
+	for _, s := range p.spans {
+		s.phase.End(nil) // the command has left the queue
 	}
 	if p.etagBefore, err = db.store.LastEtag(tx); err != nil {
 		return err

@@ -28,6 +28,8 @@ type pendingCommand struct {
 	// records the last etag before and after the command, for DB.describeWrites.
 	tracked               bool
 	etagBefore, etagAfter int64
+
+	spans []commitSpan // nil unless the command is traced
 }
 
 // writeQueue holds the commands that wait for a batch, and decides which caller commits the next

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -23,6 +24,7 @@ type batch struct {
 	x     *Index
 	timer stepTimer
 	stats BatchStats
+	spans trace.Batch
 
 	nextProgress progress // replaces x.progress once the batch has committed
 	snapshotEtag int64    // etag of the last write in the snapshot
@@ -60,7 +62,11 @@ func (x *Index) newBatch() *batch {
 // run indexes and commits changes, and then writes pending output documents. It reports whether
 // more output documents remain.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
-	if err := b.indexChanges(ctx); err != nil {
+	b.spans = b.x.set.opts.TracedCommits.NewBatch("index", trace.Internal)
+	err = b.indexChanges(ctx)
+	b.spans.SetString("rookery.index", b.x.Name())
+	b.spans.End(err)
+	if err != nil {
 		return false, err
 	}
 	b.x.publishBatch(b)
@@ -148,6 +154,7 @@ func (b *batch) processTombstones(ctx context.Context, tx *storage.ReadTx) error
 		}
 		for removed, err := range b.x.set.store.RemovedDocuments(tx, c.collection, c.tombstoneEtag) {
 			if err == nil {
+				b.spans.Add(removed.Etag)
 				err = b.remove(removed.ID)
 			}
 			if err != nil {
@@ -201,6 +208,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 		for d, err := range documents {
 			b.timer.documentRead()
 			if err == nil {
+				b.spans.Add(d.Etag)
 				err = b.mapDocument(ctx, d)
 			}
 			if err == nil {

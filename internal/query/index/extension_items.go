@@ -166,6 +166,7 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	case kind == entry.Counters:
 		for c, err := range store.CountersSince(tx, b.nextProgress.extensionEtag) {
 			if err == nil {
+				b.spans.Add(c.Etag)
 				err = b.mapDocumentCounters(ctx, c.Document)
 			}
 			if err != nil {
@@ -179,6 +180,7 @@ func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) er
 	}
 	for s, err := range store.SegmentsSince(tx, b.nextProgress.extensionEtag) {
 		if err == nil {
+			b.spans.Add(s.Etag)
 			err = b.mapWrittenSegment(ctx, makeItemKey(s.Document, s.Name), s.Key)
 		}
 		if err != nil {

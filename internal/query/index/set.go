@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -39,6 +40,7 @@ type Options struct {
 	Rand            *rand.Rand // owned by the Set after Open
 	Logger          *slog.Logger
 	Documents       DocumentSource
+	TracedCommits   *trace.Commits        // the sampled commits of Documents; may be nil
 	Changes         *changes.Hub          // receives index events; may be nil
 	Encryption      *storage.Encryption   // the documents' encryption, which also applies to the indexes
 	Scripts         *script.Engine        // runs JavaScript definitions; if nil, they are rejected
