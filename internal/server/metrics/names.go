@@ -91,6 +91,18 @@ const (
 	// Alerts.
 	AlertActive Name = "alert_active"
 
+	// Inputs of alert rules that package notification measures.
+	RecentUncleanStarts     Name = "recent_unclean_starts"
+	PeerLastReport          Name = "peer_last_report_timestamp_seconds"
+	DatabasePlannedAbsences Name = "database_planned_absences"
+	DatabaseHeldBackLimit   Name = "database_held_back_limit_bytes"
+	AddressSpaceRatio       Name = "address_space_ratio"
+	NodeRefused             Name = "node_refused"
+	MemoryLockFailures      Name = "memory_lock_failures"
+	UnsafeSetting           Name = "unsafe_setting"
+	BackupRequired          Name = "backup_required"
+	HintOccurrences         Name = "hint_occurrences"
+
 	// Inputs of alert rules.
 	DatabaseDiskFull    Name = "database_disk_full"
 	ReplicationPosition Name = "replication_position"

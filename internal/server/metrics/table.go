@@ -259,6 +259,49 @@ var mainDefinitions = []Definition{
 		Help: "1 while the alert is raised, otherwise absent.",
 		Note: "the text of the alert",
 	},
+	{
+		Name: RecentUncleanStarts, Type: Gauge, Internal: true,
+		Help: "Starts after a crash or a kill in the last 15 minutes.",
+	},
+	{
+		Name: PeerLastReport, Type: Gauge, Labels: []string{"peer"}, Internal: true,
+		Help: "When the last health report of the peer arrived.",
+	},
+	{
+		Name: DatabasePlannedAbsences, Type: Gauge, Labels: []string{"database"}, Internal: true,
+		Help: "Replicas that are not members because they are new or their node is drained.",
+	},
+	{
+		Name: DatabaseHeldBackLimit, Type: Gauge, Labels: []string{"database"}, Internal: true,
+		Help: "Held-back space at which the reader is ended.",
+	},
+	{
+		Name: AddressSpaceRatio, Type: Gauge, Internal: true,
+		Help: "Used address space as a share of its limit.",
+	},
+	{
+		Name: NodeRefused, Type: Gauge, Internal: true,
+		Help: "1 if the cluster refuses this node.",
+		Note: "the reason",
+	},
+	{
+		Name: MemoryLockFailures, Type: Gauge, Internal: true,
+		Help: "Failed attempts to lock decrypted pages in memory.",
+	},
+	{
+		Name: UnsafeSetting, Type: Gauge, Labels: []string{"key"}, Internal: true,
+		Help: "1 for each setting that endangers data.",
+		Note: "the danger",
+	},
+	{
+		Name: BackupRequired, Type: Gauge, Internal: true,
+		Help: "1 in production mode, otherwise 0. Absent if no backups are expected.",
+	},
+	{
+		Name: HintOccurrences, Type: Gauge, Labels: []string{"hint", "database"}, Internal: true,
+		Help: "How often the reason for a hint has occurred.",
+		Note: "the latest example",
+	},
 
 	{
 		Name: DatabaseDiskFull, Type: Gauge, Labels: []string{"database"}, Internal: true,
