@@ -15,6 +15,8 @@ const (
 	ViaCertificate AuthMethod = "certificate"
 	ViaKey         AuthMethod = "key"     // a bearer token obtained by logging in with an API key
 	ViaSession     AuthMethod = "session" // the session cookie of a user who signed in to the Studio with an API key
+
+	ViaMonitoringToken AuthMethod = "monitoring token" // a bearer token from Monitoring.TokenFile
 )
 
 // Caller identifies the sender of a request. The zero value is an unauthenticated caller.

@@ -18,6 +18,10 @@ func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (don
 		r.Caller = access.UnsecuredCaller()
 		return func() {}, nil
 	}
+	if h.hasMonitoringToken(req, rt) {
+		r.Caller = access.Caller{Grant: access.Grant{Clearance: access.Operator}, Via: access.ViaMonitoringToken}
+		return func() {}, nil
+	}
 	if r.Caller, err = h.env.Identify(req, rt.Permission); rt.Permission == access.Anyone {
 		return func() {}, nil
 	}

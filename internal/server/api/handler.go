@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/export"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
@@ -23,6 +24,8 @@ type Options struct {
 	Logger *slog.Logger
 	Logs   *logbuffer.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
 	Stop   func()             // shuts the process down gracefully; nil for an embedded node
+
+	MonitoringTokens *export.TokenFile // nil without Monitoring.TokenFile
 
 	FeedTiming web.FeedTiming // zero means web.DefaultFeedTiming
 }
@@ -39,6 +42,8 @@ type Handler struct {
 
 	hosts   *hostGuard
 	traffic *monitorapi.Traffic
+
+	monitoringTokens *export.TokenFile // may be nil
 
 	// parseBudget limits the memory that large request bodies take while they are parsed and
 	// stored.
@@ -67,6 +72,7 @@ func New(o Options) *Handler {
 		responseBudget: web.NewResponseBudget(memoryBytes),
 		idleTimeout:    o.Server.Config().StalledClientTimeout,
 	}
+	h.monitoringTokens = o.MonitoringTokens
 	h.env.Dispatcher = dispatcher{h}
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming

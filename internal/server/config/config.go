@@ -35,6 +35,8 @@ type Config struct {
 	Security                 Security
 	Production               bool
 	Audit                    Audit
+	Export                   Export
+	SNMP                     SNMP
 	Backup                   Backup
 	ETL                      ETL
 	Certificates             Certificates

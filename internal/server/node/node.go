@@ -97,6 +97,10 @@ func Start(o Options) (*Node, error) {
 	if o.FS == nil {
 		o.FS = vfs.OS()
 	}
+	tokens, err := openMonitoringTokens(o)
+	if err != nil {
+		return nil, errors.Join(err, CloseAll(o.Listeners))
+	}
 	s, err := server.Open(server.Options{
 		Network: o.Network, Hosts: o.Hosts, OpenTarget: o.OpenTarget, Drivers: o.Drivers, Consumers: o.Consumers,
 		Config: o.Config, FS: o.FS, Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
@@ -112,9 +116,12 @@ func Start(o Options) (*Node, error) {
 	if err := n.checkExposure(o); err != nil {
 		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
 	}
+	handler := api.New(api.Options{
+		Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop,
+		MonitoringTokens: tokens,
+	})
 	n.http = &http.Server{
-		Handler: withHSTS(o.Config,
-			withStudio(api.New(api.Options{Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio)),
+		Handler:           withHSTS(o.Config, withStudio(handler, o.Studio)),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),

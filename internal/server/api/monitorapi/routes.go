@@ -54,6 +54,7 @@ func Routes(env *web.Env, o Options) []web.Route {
 	}
 	return slices.Concat(
 		h.nodeRoutes(),
+		exportRoutes(env, o),
 		h.databaseRoutes(),
 		h.diagnosticRoutes(),
 	)
