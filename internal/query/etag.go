@@ -60,10 +60,13 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 }
 
 // queryHash hashes the query, its parameters, and the external values that were bound into the
-// plan, such as compare-exchange values.
-func queryHash(q *rql.Query, params jsondoc.Doc, external []byte) uint64 {
+// plan, such as compare-exchange values. If text is empty, it prints the query.
+func queryHash(q *rql.Query, text string, params jsondoc.Doc, external []byte) uint64 {
+	if text == "" {
+		text = q.String()
+	}
 	h := fnv.New64a()
-	h.Write([]byte(q.String()))
+	h.Write([]byte(text))
 	h.Write([]byte{0})
 	if len(params) > 0 {
 		h.Write(params.Text())

@@ -74,6 +74,7 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 			continue
 		}
 		b.remaining--
+		r.Returned++
 		r.Skipped = int64(b.duplicates[i] + b.deleted)
 		if err == nil && b.row.RawJSON == nil {
 			err = r.collectExtras(&b.row)

@@ -57,6 +57,7 @@ type PlanEnv struct {
 	// finds sorters for order by custom(…); nil means there are none
 	FindSorter func(name string) (code string, ok bool)
 	Now        time.Time // for now() and today()
+	Text       string    // the source of the query, if known; saves printing it for the etag
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.
@@ -88,7 +89,7 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
 	if pl.err != nil {
 		return nil, pl.err
 	}
-	p.hash = queryHash(q, params, pl.externalValues)
+	p.hash = queryHash(q, env.Text, params, pl.externalValues)
 	return p, nil
 }
 

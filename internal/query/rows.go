@@ -20,6 +20,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 			return
 		}
 		for _, text := range r.summaries {
+			r.Returned++
 			if !yield(Row{RawJSON: text}, nil) {
 				return
 			}
@@ -55,6 +56,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 				return
 			}
 			remaining--
+			r.Returned++
 			if !yield(row, nil) || remaining == 0 {
 				return
 			}

@@ -22,6 +22,7 @@ type Result struct {
 	Total     int64  // number of rows in all pages
 	Scanned   int64  // number of matches that the filter clause scanned; 0 without a filter
 	Skipped   int64  // matches within the page that produced no row; final once Rows has finished
+	Returned  int64  // number of rows that Rows has yielded so far
 	Etag      int64  // changes whenever the result may have changed; see Plan.etag
 	Stale     bool   // the index has not yet processed all written documents
 	IndexedAt time.Time
@@ -109,6 +110,9 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 func (r *Result) MatchesOnPage() int64 {
 	return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size)))
 }
+
+// MatchesBeforePage returns the number of matches that precede the requested page.
+func (r *Result) MatchesBeforePage() int64 { return min(r.Total, int64(r.page.Start)) }
 
 // IsPaged reports whether the request or the query limits the number of rows. Clients send
 // math.MaxInt32 for no limit.

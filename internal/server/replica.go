@@ -55,6 +55,8 @@ type localReplica struct {
 	monitor       *monitor.Replica
 	feedFollower  *feed.Follower
 
+	untrackQueries func() // makes the executor release Replica.Queries
+
 	codeEtag atomic.Uint64 // CodeEtag of the last applied cluster state
 	configMu sync.Mutex    // serializes applyRecord
 
@@ -216,6 +218,7 @@ func (r *localReplica) closeOnce() error {
 	r.subscriptions.Close()
 	r.Jobs.Close()
 	r.backups.Close()
+	r.untrackQueries()
 	if err := r.DB.Close(); err != nil {
 		return err
 	}
@@ -264,6 +267,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	r.prepareEpoch(ctx, s, db)
 	r.DB = db
+	r.trackQueries(s)
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,

@@ -254,6 +254,11 @@ func (x *Index) idleDuration() time.Duration {
 	return time.Duration(x.set.queriedAt.Load() - last)
 }
 
+// UnusedFor returns the time since the index was last queried or, if that is later, opened.
+func (x *Index) UnusedFor() time.Duration {
+	return time.Duration(x.set.opts.Now().UnixNano() - max(x.queriedAt.Load(), x.openedAt))
+}
+
 // Status reports to clients whether the index is indexing: "Running", "Paused", "Pending" or
 // "Disabled". An index that has stopped with an error counts as paused. Clients receive this in
 // addition to the State.

@@ -5,7 +5,7 @@
 // limit and offset are in paging.go. Conditions are in where.go and bool_function.go, operands in
 // value.go and call.go, and the language inside timeseries(…) in timeseries.go. The types of the
 // syntax tree are in the files tree*.go. Query.String (print.go) prints canonical RQL, which parses
-// to an equal tree except for positions.
+// to an equal tree except for positions. Query.AppendShape (print_shape.go) omits the values.
 //
 // ParseSubscription (subscription.go) uses the same parser with fewer clauses. In a subscription's
 // where clause, any condition that is not RQL is taken as JavaScript (subscription_where.go).

@@ -9,6 +9,11 @@ import "strconv"
 // If q came from Parse, parsing the result gives a tree equal to q except for positions.
 func (q *Query) String() string {
 	p := printer{b: make([]byte, 0, 256)}
+	p.query(q)
+	return string(p.b)
+}
+
+func (p *printer) query(q *Query) {
 	for i := range q.Declarations {
 		p.declaration(&q.Declarations[i])
 	}
@@ -32,9 +37,9 @@ func (q *Query) String() string {
 		p.value(q.FilterLimit)
 	}
 	if q.Update != nil {
-		p.text(" update " + q.Update.Text)
+		p.text(" update ")
+		p.script(q.Update.Text)
 	}
-	return string(p.b)
 }
 
 // FormatCondition returns c as RQL, as it would appear after "where".
@@ -51,7 +56,10 @@ func FormatValue(v Value) string {
 	return string(p.b)
 }
 
-type printer struct{ b []byte }
+type printer struct {
+	b          []byte
+	hideValues bool // print a shape; see Query.AppendShape
+}
 
 func (p *printer) text(s string)   { p.b = append(p.b, s...) }
 func (p *printer) quoted(s string) { p.b = appendQuoted(p.b, s) }
@@ -88,11 +96,11 @@ func (p *printer) declaration(d *Declaration) {
 	p.text("(")
 	for i, name := range d.Params {
 		p.comma(i)
-		p.text(name)
+		p.parameterName(name)
 	}
 	p.text(") ")
 	if d.Function != nil {
-		p.text(d.Function.Text)
+		p.script(d.Function.Text)
 	} else {
 		p.text("{ ")
 		p.timeSeries(d.TimeSeries)
@@ -190,6 +198,10 @@ func (p *printer) limit(l *Limit) {
 }
 
 func (p *printer) value(v Value) {
+	if p.hideValues && isConstant(v) {
+		p.text("?")
+		return
+	}
 	switch v := v.(type) {
 	case *StringLit:
 		p.quoted(v.Text)

@@ -1,17 +1,19 @@
 package rql
 
+import "strconv"
+
 // condition prints c without enclosing parentheses.
 func (p *printer) condition(c Condition) {
 	switch c := c.(type) {
 	case *Or:
-		p.terms(c.Terms, " or ", isOr)
+		p.alternatives(c.Terms)
 	case *And:
 		p.terms(c.Terms, " and ", isOrAnd)
 	case *Not:
 		p.text("not ")
 		p.term(c.Term, isOrAndNot)
 	case *Constant:
-		p.value(&BoolLit{Value: c.Value})
+		p.b = strconv.AppendBool(p.b, c.Value)
 	case *Compare:
 		p.value(c.Left)
 		p.text(" " + c.Op.String() + " ")
@@ -27,7 +29,7 @@ func (p *printer) condition(c Condition) {
 	case *CallCondition:
 		p.call(c.Call)
 	case *ScriptCondition:
-		p.text(c.Text)
+		p.script(c.Text)
 	default:
 		p.function(c)
 	}
@@ -39,7 +41,7 @@ func (p *printer) in(c *In) {
 		p.text(" all")
 	}
 	p.text(" in (")
-	p.values(c.List)
+	p.list(c.List)
 	p.text(")")
 }
 

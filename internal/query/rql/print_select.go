@@ -12,7 +12,7 @@ func (p *printer) selectClause(s *Select) {
 	case s.All:
 		p.text("*")
 	case s.Object != nil:
-		p.text(s.Object.Text)
+		p.script(s.Object.Text)
 	}
 	for i, item := range s.Items {
 		p.comma(i)
@@ -84,12 +84,10 @@ func (p *printer) include(item Include) {
 		if x.Source != nil {
 			p.path(x.Source)
 		}
-		for i, name := range x.Names {
-			if i > 0 || x.Source != nil {
-				p.text(", ")
-			}
-			p.value(name)
+		if x.Source != nil && len(x.Names) > 0 {
+			p.text(", ")
 		}
+		p.list(x.Names)
 	case *IncludeTimeSeries:
 		p.includeTimeSeries(x)
 	case *IncludeCompareExchange:
@@ -97,7 +95,7 @@ func (p *printer) include(item Include) {
 		p.path(x.Path)
 	case *IncludeRevisions:
 		p.text("revisions(")
-		p.values(x.Args)
+		p.list(x.Args)
 	case *IncludeHighlight:
 		p.text("highlight(")
 		p.path(x.Field)

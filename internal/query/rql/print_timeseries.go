@@ -54,6 +54,10 @@ func (p *printer) timeRange(r *TimeRange) {
 }
 
 func (p *printer) span(s Span) {
+	if p.hideValues {
+		p.text("? " + s.Unit.String() + "s")
+		return
+	}
 	p.b = strconv.AppendInt(p.b, int64(s.Count), 10)
 	p.text(" " + s.Unit.String())
 	if s.Count != 1 {

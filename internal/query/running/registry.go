@@ -16,6 +16,7 @@ import (
 type Spec struct {
 	Database   string
 	Text       string
+	Shape      string // Text without its values
 	Parameters []byte // a JSON object, or nil; must not be modified while the query runs
 	StartedAt  time.Time
 	Stream     bool // results are sent while the query runs, at the client's pace

@@ -90,6 +90,7 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotS
 		if err != nil {
 			return err
 		}
+		in.SkipStats = true // the inner request plans the query again
 		q, err := queryapi.PlanQuery(h.env, r, in)
 		if err == nil {
 			indexSnapshot = indexes.Open(r.HTTP.Context(), q)

@@ -45,6 +45,7 @@ type Config struct {
 	Memory                   Memory
 	Cluster                  Cluster
 	Consistency              Consistency
+	Queries                  Queries
 	Patching                 Patching
 	Logs                     Logs
 	TrafficWatch             TrafficWatch

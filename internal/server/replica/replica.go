@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query/shape"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -28,6 +29,7 @@ type Replica struct {
 	Links    *replication.Set
 	Jobs     *job.Set
 	Failures FailureCounters
+	Queries  *shape.Table // statistics of the queries since the database was opened
 
 	latestRecord atomic.Pointer[state.Database]
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/query/shape"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -29,6 +30,7 @@ type Change struct {
 	Hints []schema.Hint
 
 	query *Query
+	kind  shape.Kind
 	// command returns the command that changes the document with the given ID.
 	command     func(id string) database.Command
 	locateError func(error) error // adds the position in the query text to an error
@@ -49,7 +51,8 @@ func (e *Executor) Delete(source Source, req Request) (*Change, error) {
 		return nil, err
 	}
 	return &Change{
-		StaleTimeout: WaitMax, query: q, command: func(id string) database.Command { return &database.Delete{ID: id} },
+		StaleTimeout: WaitMax, query: q, kind: shape.Delete,
+		command:     func(id string) database.Command { return &database.Delete{ID: id} },
 		locateError: func(err error) error { return err },
 	}, nil
 }
@@ -65,17 +68,19 @@ type Update struct {
 // Update returns the operation for a query with an update clause. It returns the errors of
 // rql.Parse and query.NewUpdate.
 func (e *Executor) Update(source Source, req Request) (*Update, error) {
-	parsed, err := rql.Parse(req.Text)
+	q, err := e.parse(source, req)
 	if err != nil {
 		return nil, err
 	}
-	planned, err := query.NewUpdate(parsed, req.Parameters, e.planEnv(&source))
+	planned, err := query.NewUpdate(q.parsed, req.Parameters, q.planEnv())
 	if err != nil {
+		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
+	q.Plan = planned.Plan
 	u := &Update{patchTemplate: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
 	u.Change = Change{
-		StaleTimeout: WaitMax, query: &Query{Request: req, Plan: planned.Plan, Source: source, executor: e},
+		StaleTimeout: WaitMax, query: q, kind: shape.Patch,
 		command: func(id string) database.Command { return u.newPatch(id) }, locateError: planned.RelocateError,
 	}
 	return u, nil
@@ -102,6 +107,7 @@ type DryRunResult struct {
 func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, err error) {
 	q := *u.query
 	q.Page.ForceDocuments = true
+	q.SkipStats = true
 	err = q.Run(ctx, func(result *query.Result) error {
 		for row, err := range result.Rows() {
 			if err == nil && !row.IsDocument() {
@@ -139,7 +145,7 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 // errors of Query.Run and of the commands.
 func (c *Change) Run(ctx context.Context, report func(Progress)) (processed int64, err error) {
 	r := &changeRun{Change: c, report: report}
-	err = r.run(ctx)
+	err = c.query.observe(ctx, c.kind, r.run)
 	return r.processedCount, c.locateError(err)
 }
 
@@ -188,9 +194,10 @@ func (r *changeRun) run(ctx context.Context) error {
 
 // collectMatches runs the query, and records the matching documents in r.matches.
 func (r *changeRun) collectMatches(ctx context.Context) error {
-	q := *r.query
+	q := r.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
+	defer q.observeResult() // releases the result's memory before the documents are changed
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
 		result, err := q.run(ctx, tx, db)
 		if err != nil {

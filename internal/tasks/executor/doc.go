@@ -9,6 +9,8 @@
 //     no document has are left out of an auto-index (absent_fields.go).
 //   - Executor.Update and Executor.Delete (change.go) prepare a Change: an operation that patches
 //     or deletes all documents that a query matches, and reports its progress.
+//   - Query.observe (observe.go) measures each query and Change, and records it in the shape.Table
+//     of its database.
 //   - Executor.Do (ids.go) completes IDs such as "users|" with the next value of an identity, which
 //     is a cluster-wide counter, and then runs a database command.
 //   - Values (values.go) reads compare-exchange values for scripts, queries and indexes.
@@ -16,5 +18,6 @@
 //
 // Everything that the cluster has to agree on goes through Node. The package is independent of how
 // requests arrive and how responses are encoded. Between calls it keeps only the list of running
-// queries. Its only goroutines belong to a Change, and end before Change.Run returns.
+// queries and the tables of shapes. Its only goroutines belong to a Change, and end before
+// Change.Run returns.
 package executor

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -40,6 +41,7 @@ type Executor struct {
 	node    Node
 	now     func() time.Time
 	queries running.Registry
+	shapes  sync.Map // *shape.Table by *database.DB; see Track
 
 	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
@@ -99,7 +101,7 @@ func (e *Executor) sorterLookup(database string) func(name string) (text string,
 
 // queryDatabase returns what a plan needs in order to run on db: the store, the script engine with
 // its limits, the compare-exchange values and the current time. The result has no index yet.
-func (e *Executor) queryDatabase(db *database.DB) query.Database {
+func (e *Executor) queryDatabase(db *database.DB, now time.Time) query.Database {
 	engine, limits := db.Scripts()
-	return query.Database{Store: db.Store(), Scripts: engine, ScriptLimits: limits, CompareExchange: e.Values(db), Now: e.now()}
+	return query.Database{Store: db.Store(), Scripts: engine, ScriptLimits: limits, CompareExchange: e.Values(db), Now: now}
 }

@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"math"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -23,6 +24,9 @@ type IndexSnapshot struct {
 	// name that is reported to clients.
 	emptyIndexName  string
 	emptyCollection string // the collection that had no documents
+
+	openTime  time.Duration // the time to choose, create, wait for and open the index
+	staleWait time.Duration // the part of openTime that Freshness.Wait caused
 }
 
 // BorrowIndexSnapshot wraps a snapshot that the caller has opened and remains responsible for
@@ -32,15 +36,21 @@ func BorrowIndexSnapshot(snapshot *index.Snapshot) *IndexSnapshot {
 }
 
 // openIndex opens the latest snapshot of the index that serves q. An error is stored in the result,
-// whose view method returns it.
-func (q *Query) openIndex(ctx context.Context) *IndexSnapshot {
+// whose view method returns it. now is the current time.
+func (q *Query) openIndex(ctx context.Context, now time.Time) *IndexSnapshot {
 	opened := &IndexSnapshot{}
 	q.readIndex(ctx, opened, nil, func(idx *index.Index) (_ *index.Snapshot, err error) {
-		if opened.fresh, err = q.Freshness.waitForIndex(ctx, idx); err != nil {
-			return nil, err
+		if q.Freshness.Wait {
+			waitStart := q.executor.now()
+			opened.fresh, err = q.Freshness.waitForIndex(ctx, idx)
+			opened.staleWait += q.executor.now().Sub(waitStart)
+			if err != nil {
+				return nil, err
+			}
 		}
 		return idx.OpenSnapshot()
 	})
+	opened.openTime = q.executor.now().Sub(now)
 	if opened.emptyIndexName != "" {
 		opened.fresh = q.Freshness.Wait
 	}
@@ -109,7 +119,7 @@ func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 	if !q.Plan.NeedsIndex() {
 		return nil
 	}
-	opened := q.openIndex(ctx)
+	opened := q.openIndex(ctx, q.executor.now())
 	if opened.err != nil || opened.emptyIndexName != "" {
 		return opened
 	}

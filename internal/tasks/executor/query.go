@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
@@ -12,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/running"
 	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/query/shape"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -21,6 +23,9 @@ type Request struct {
 	Parameters jsondoc.Doc // a JSON object, or nil if there are no parameters
 	Page       query.Page
 	Freshness  Freshness
+	// SkipStats keeps the request out of the query statistics, because it is a trial or will be
+	// planned again.
+	SkipStats bool
 }
 
 // NewRequest returns a request for all results that does not wait for a stale index.
@@ -65,32 +70,51 @@ type Query struct {
 	Stream  bool
 	Unblock func()
 
-	executor *Executor
+	executor   *Executor
+	parsed     *rql.Query
+	receivedAt time.Time       // when parsing began; zero once the first run has counted that time
+	execution  shape.Execution // the measurements of the current run
+	result     *query.Result   // the latest result of the current run, or nil
 }
 
 // Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlanWith.
 func (e *Executor) Query(source Source, req Request) (*Query, error) {
-	parsed, err := rql.Parse(req.Text)
+	q, err := e.parse(source, req)
 	if err != nil {
 		return nil, err
 	}
-	plan, err := query.NewPlanWith(parsed, req.Parameters, e.planEnv(&source))
-	if err != nil {
+	if q.Plan, err = query.NewPlanWith(q.parsed, req.Parameters, q.planEnv()); err != nil {
+		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	return &Query{Request: req, Plan: plan, Source: source, executor: e}, nil
+	return q, nil
 }
 
-// planEnv returns the planner's inputs other than the request itself.
-func (e *Executor) planEnv(source *Source) query.PlanEnv {
-	return query.PlanEnv{Now: e.now(), CompareExchange: e.Values(source.DB), FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: func(id string) (text jsondoc.Doc, found bool, err error) {
+// parse returns a Query that has no plan yet.
+func (e *Executor) parse(source Source, req Request) (q *Query, err error) {
+	q = &Query{Request: req, Source: source, executor: e, receivedAt: e.now()}
+	if q.parsed, err = rql.Parse(req.Text); err != nil {
+		q.recordInvalid(err)
+		return nil, err
+	}
+	return q, nil
+}
+
+// planEnv returns the planner's inputs other than the syntax tree and the parameters.
+func (q *Query) planEnv() query.PlanEnv {
+	e, source := q.executor, &q.Source
+	loadDocument := func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = source.view(func(tx *storage.ReadTx) error {
 			doc, ok, err := source.DB.Store().Documents().Get(tx, id)
 			text, found = slices.Clone(doc.Data), ok
 			return err
 		})
 		return text, found, err
-	}}
+	}
+	return query.PlanEnv{
+		Text: q.Text, Now: q.receivedAt, CompareExchange: e.Values(source.DB),
+		FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: loadDocument,
+	}
 }
 
 // View holds the snapshots that a query runs on. It is valid until the callback that received it
@@ -119,6 +143,7 @@ func (v View) Run() (*query.Result, error) {
 // collections and fields.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
+	q.result = result
 	if err != nil || q.Plan.Index() != "" {
 		return result, err
 	}
@@ -159,19 +184,31 @@ func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 //
 // View returns errors from fn and from the index, or a *running.KilledError if the query was
 // killed.
-func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
-	spec := running.Spec{Database: q.Source.DB.Name(), Text: q.Text, StartedAt: q.executor.now(), Stream: q.Stream}
+func (q *Query) View(ctx context.Context, fn func(View) error) error {
+	kind := shape.Query
+	if q.Stream {
+		kind = shape.Stream
+	}
+	return q.observe(ctx, kind, func(ctx context.Context) error { return q.viewRegistered(ctx, fn) })
+}
+
+// viewRegistered calls fn while the query is in the registry of running queries.
+func (q *Query) viewRegistered(ctx context.Context, fn func(View) error) (err error) {
+	spec := running.Spec{
+		Database: q.Source.DB.Name(), Text: q.Text, Shape: q.Shape().Text,
+		StartedAt: q.execution.StartedAt, Stream: q.Stream,
+	}
 	if q.Parameters != nil {
 		spec.Parameters = q.Parameters.Text()
 	}
 	ctx, entry := q.executor.queries.Begin(ctx, spec, q.Unblock)
 	defer func() { err = entry.End(err) }()
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
-		name := q.Plan.IndexName()
 		if db.Index != nil {
-			name = db.Index.Name
+			entry.SetIndex(db.Index.Name)
+		} else {
+			entry.SetIndex(q.Plan.IndexName())
 		}
-		entry.SetIndex(name)
 		return fn(View{Tx: tx, Running: entry, ctx: ctx, db: db, query: q})
 	})
 }
@@ -180,17 +217,20 @@ func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
 // snapshot of an index.
 func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Database) error) error {
 	source := &q.Source
-	db := q.executor.queryDatabase(source.DB)
+	db := q.executor.queryDatabase(source.DB, q.execution.StartedAt)
 	switch {
 	case !q.Plan.NeedsIndex():
 		return source.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
 	case source.Index != nil:
+		q.observeIndex(source.Index)
+		q.execution.Duration += source.Index.openTime // spent before this run began
 		return source.Index.view(source.view, db, fn)
 	case source.IsHistorical:
 		return source.view(func(tx *storage.ReadTx) error { return q.viewHistorical(ctx, tx, db, fn) })
 	}
-	snapshot := q.openIndex(ctx)
+	snapshot := q.openIndex(ctx, q.execution.StartedAt)
 	defer snapshot.close()
+	q.observeIndex(snapshot)
 	return snapshot.view(source.DB.View, db, fn)
 }
 
@@ -200,6 +240,8 @@ func (q *Query) viewHistorical(ctx context.Context, tx *storage.ReadTx, db query
 	snapshot := &IndexSnapshot{fresh: true}
 	q.readIndex(ctx, snapshot, tx, func(x *index.Index) (*index.Snapshot, error) { return x.OpenSnapshotAt(ctx, tx) })
 	defer snapshot.close()
+	snapshot.openTime = q.executor.now().Sub(q.execution.StartedAt)
+	q.observeIndex(snapshot)
 	return snapshot.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
 }
 

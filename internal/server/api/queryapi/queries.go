@@ -158,9 +158,15 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	default:
 		return &web.UnsupportedError{What: "a query with debug=" + debug}
 	}
-	times := queryTimes{started: start, planned: h.now()}
+	stepTime := func() time.Time { // reads the clock only if the response reports the steps
+		if q.Plan.WantsTimings() {
+			return h.now()
+		}
+		return start
+	}
+	times := queryTimes{started: start, planned: stepTime()}
 	return withQueryView(r, q, func(v executor.View) error {
-		times.opened = h.now()
+		times.opened = stepTime()
 		result, err := v.Run()
 		if err != nil {
 			return err
@@ -168,7 +174,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 		if r.NotModified(strconv.Itoa(int(result.Etag))) {
 			return nil
 		}
-		times.searched = h.now()
+		times.searched = stepTime()
 		if err := h.writeQueryResult(r, v.Tx, result, metadataOnly, start); err != nil {
 			return err
 		}

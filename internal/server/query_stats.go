@@ -1,0 +1,12 @@
+package server
+
+import (
+	"github.com/rookerydb/rookery/internal/query/shape"
+)
+
+// trackQueries starts to collect statistics of the queries on the open database.
+func (r *localReplica) trackQueries(s *Server) {
+	c, _ := s.config.ForDatabase(r.Record.Settings) // databaseOptions has logged the error
+	r.Queries = shape.NewTable(shape.Options{Database: r.Record.Name, Now: s.now, SlowAfter: c.Queries.SlowAfter})
+	r.untrackQueries = s.executor.Track(r.DB, r.Queries)
+}
