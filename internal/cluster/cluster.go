@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -118,6 +119,7 @@ type Cluster struct {
 	// snapshotTransferID numbers the snapshots that this node receives, so that a transfer can
 	// detect that a later one has replaced it. It is owned by the Raft loop.
 	snapshotTransferID int64
+	proposalDurations  measure.Histogram
 
 	randMu sync.Mutex
 	rand   *rand.Rand

@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // LogRange returns the first and last index of this node's log. Earlier entries have been compacted
@@ -34,3 +36,9 @@ func (c *Cluster) Ping(ctx context.Context, n state.Node) (time.Duration, error)
 	err := c.endpoint.Handshake(ctx, n.ID())
 	return c.now().Sub(start), err
 }
+
+// ProposalDurations returns the durations of the successful calls of Propose.
+func (c *Cluster) ProposalDurations() measure.Distribution { return c.proposalDurations.Distribution() }
+
+// IO returns the recorder of the disk operations of the Raft log and the cluster state.
+func (c *Cluster) IO() *iometrics.Recorder { return c.env.IO() }

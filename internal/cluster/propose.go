@@ -47,7 +47,11 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	}
 	span := trace.FromContext(ctx).Child("raft")
 	span.SetString(trace.OperationKey, p.Command.Type())
+	start := c.now()
 	result, err := c.proposeWithRetry(ctx, p)
+	if err == nil {
+		c.proposalDurations.Observe(c.now().Sub(start))
+	}
 	span.End(err)
 	return result, wrapNoMajority(ctx, err)
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/storage/iometrics"
+	"github.com/rookerydb/rookery/internal/base/measure"
 )
 
 // BatchRun describes one batch: the commands of one committer's turn. They shared one transaction,
@@ -26,7 +26,7 @@ type BatchStats struct {
 	Bytes                    int64
 	Time, Longest            time.Duration
 	Largest                  int // the highest number of commands in one batch
-	Histogram                iometrics.Histogram
+	Histogram                measure.Distribution
 	Recent                   []BatchRun // the most recent batches, oldest first
 }
 
@@ -68,7 +68,7 @@ func (l *batchLog) add(start time.Time, commands []*pendingCommand) BatchRun {
 	stats.Time += run.Duration
 	stats.Longest = max(stats.Longest, run.Duration)
 	stats.Largest = max(stats.Largest, run.Commands)
-	stats.Histogram.Add(run.Duration)
+	stats.Histogram.Observe(run.Duration)
 	return run
 }
 
@@ -86,4 +86,11 @@ func (db *DB) BatchStats() BatchStats {
 	oldest := stats.Count % recentBatchesMax
 	stats.Recent = append(append(stats.Recent, l.recent[oldest:]...), l.recent[:oldest]...)
 	return stats
+}
+
+// BatchTotals is like BatchStats, but leaves out the recent batches, and does not allocate.
+func (db *DB) BatchTotals() BatchStats {
+	db.batchLog.mu.Lock()
+	defer db.batchLog.mu.Unlock()
+	return db.batchLog.stats
 }

@@ -2,6 +2,7 @@ package database
 
 import (
 	"cmp"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -41,8 +42,10 @@ const (
 // stallLog keeps the longest stalls of each recent minute, so that shorter stalls can be listed
 // once longer ones have expired.
 type stallLog struct {
-	mu      sync.Mutex // guards longest
+	mu      sync.Mutex // guards the fields below
 	longest []Stall    // sorted by duration, longest first
+	totals  map[Cause]time.Duration
+	latest  Stall // the last stall whose cause was inferred
 }
 
 // Stalls returns the slowest batches of the last few minutes, longest first.
@@ -54,11 +57,21 @@ func (db *DB) Stalls() []Stall {
 	return slices.Clone(l.longest[:min(len(l.longest), stallsMax)])
 }
 
-// recordStall records a batch if it is among the slowest. throttled reports whether storage applied
+// StallTotals returns the total duration of all stalls since the database was opened, by cause.
+func (db *DB) StallTotals() map[Cause]time.Duration {
+	db.stalls.mu.Lock()
+	defer db.stalls.mu.Unlock()
+	return maps.Clone(db.stalls.totals)
+}
+
+// recordStall records a batch if it was slow. throttled reports whether storage applied
 // backpressure to it. To infer the cause, it compares the I/O of the documents' environment, which
 // is the first of DB.Environments, with the I/O of each index.
 func (db *DB) recordStall(run BatchRun, throttled bool) {
-	if run.Duration < stallThreshold || !db.stalls.isAmongLongest(run) {
+	if run.Duration < stallThreshold {
+		return
+	}
+	if !db.stalls.isAmongLongest(run) && db.stalls.addToLatestCause(run) {
 		return
 	}
 	end := run.Start.Add(run.Duration)
@@ -161,9 +174,27 @@ func (l *stallLog) nthLongestInMinute(n int, at time.Time) int {
 	return -1
 }
 
+// addToLatestCause counts run under the cause of the latest stall if that stall began less than a
+// second earlier, and reports whether it did. On a slow disk every batch is a stall, and inferring
+// each cause would slow writes further.
+func (l *stallLog) addToLatestCause(run BatchRun) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if run.Start.Sub(l.latest.Start).Abs() >= time.Second {
+		return false
+	}
+	l.totals[l.latest.Cause] += run.Duration
+	return true
+}
+
 func (l *stallLog) add(s Stall) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.totals == nil {
+		l.totals = map[Cause]time.Duration{}
+	}
+	l.totals[s.Cause] += s.Duration
+	l.latest = s
 	l.longest = append(l.longest, s)
 	slices.SortStableFunc(l.longest, func(a, b Stall) int { return cmp.Compare(b.Duration, a.Duration) })
 	if extra := l.nthLongestInMinute(stallsMax+1, s.Start); extra >= 0 {

@@ -100,7 +100,12 @@ func (e *Env) failUnlessTransient(err error) error {
 // failIfCorrupt fails the environment if the read error err reports corruption, because further
 // writes could only spread it. It returns err.
 func (e *Env) failIfCorrupt(err error) error {
-	if fault.Of(err) == fault.Corrupt && e.failure.Load() == nil {
+	if fault.Of(err) != fault.Corrupt {
+		return err
+	}
+	e.counts.lastCorruption.Store(new(err))
+	e.counts.corruptReads.Add(1)
+	if e.failure.Load() == nil {
 		_ = e.fail(err) // the reader gets the original error
 	}
 	return err

@@ -46,7 +46,8 @@ type counters struct {
 	flushTime, syncTime                atomic.Int64
 	recoveredRecords, recoveredBytes   int64 // these and the next field are set by Open
 	spills                             int
-	framesRead                         atomic.Int64
+	framesRead, corruptReads           atomic.Int64
+	lastCorruption                     atomic.Pointer[error]
 }
 
 func (c *counters) recordFlush(written []*buffer, elapsed time.Duration) {
@@ -86,6 +87,14 @@ func (e *Env) Stats() Stats {
 	s.Readers = e.chain.readerCount()
 	s.OldestReaderAge, _ = e.chain.oldestReaderAge(e.opts.Now())
 	return s
+}
+
+// CorruptReads returns the number of reads that found a damaged page, and the error of the last one.
+func (e *Env) CorruptReads() (count int64, last error) {
+	if count = e.counts.corruptReads.Load(); count > 0 {
+		last = *e.counts.lastCorruption.Load()
+	}
+	return count, last
 }
 
 func (c *snapshotChain) readerCount() (n int64) {

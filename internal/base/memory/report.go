@@ -85,7 +85,19 @@ var runtimeParts = []struct {
 // memory that the caller knows of. NewReport reads the list of mappings, which takes a few
 // milliseconds.
 func NewReport(root fs.FS, dataDir string, offHeap int64) Report {
-	r := Report{OffHeapBytes: offHeap, AddressSpace: ReadAddressSpace(root)}
+	r := NewRuntimeReport(offHeap)
+	r.AddressSpace = ReadAddressSpace(root)
+	r.readMappings(readFile(root, "proc/self/smaps"), strings.TrimSuffix(dataDir, "/")+"/")
+	if r.ResidentBytes > 0 {
+		r.UntouchedBytes = max(0, r.knownAnonymousBytes()-r.AnonymousBytes)
+	}
+	return r
+}
+
+// NewRuntimeReport is like NewReport, but omits the values that come from the operating system. It
+// takes only microseconds.
+func NewRuntimeReport(offHeap int64) Report {
+	r := Report{OffHeapBytes: offHeap}
 	samples := make([]metrics.Sample, len(runtimeParts))
 	for i, p := range runtimeParts {
 		samples[i].Name = p.name
@@ -95,10 +107,6 @@ func NewReport(root fs.FS, dataDir string, offHeap int64) Report {
 		if samples[i].Value.Kind() == metrics.KindUint64 {
 			*p.part(&r) += int64(samples[i].Value.Uint64())
 		}
-	}
-	r.readMappings(readFile(root, "proc/self/smaps"), strings.TrimSuffix(dataDir, "/")+"/")
-	if r.ResidentBytes > 0 {
-		r.UntouchedBytes = max(0, r.knownAnonymousBytes()-r.AnonymousBytes)
 	}
 	return r
 }

@@ -9,3 +9,11 @@ func FreeBytes(fsys FS, dir string) (int64, bool) {
 	}
 	return 0, false
 }
+
+// CapacityBytes is like FreeBytes, but returns the size of the disk.
+func CapacityBytes(fsys FS, dir string) (int64, bool) {
+	if disk, ok := fsys.(interface{ CapacityBytes(string) (int64, bool) }); ok {
+		return disk.CapacityBytes(dir)
+	}
+	return 0, false
+}

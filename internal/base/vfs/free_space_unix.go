@@ -14,3 +14,12 @@ func (osFS) FreeBytes(dir string) (int64, bool) {
 	}
 	return int64(stat.Bavail * uint64(stat.Bsize)), true
 }
+
+// CapacityBytes implements the optional method that the package-level CapacityBytes calls.
+func (osFS) CapacityBytes(dir string) (int64, bool) {
+	var stat unix.Statfs_t
+	if err := unix.Statfs(dir, &stat); err != nil || stat.Blocks == 0 {
+		return 0, false
+	}
+	return int64(stat.Blocks * uint64(stat.Bsize)), true
+}

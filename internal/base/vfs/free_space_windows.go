@@ -16,3 +16,13 @@ func (osFS) FreeBytes(dir string) (int64, bool) {
 	}
 	return int64(free), true
 }
+
+// CapacityBytes implements the optional method that the package-level CapacityBytes calls.
+func (osFS) CapacityBytes(dir string) (int64, bool) {
+	name, err := windows.UTF16PtrFromString(filepath.FromSlash(dir))
+	var total uint64
+	if err != nil || windows.GetDiskFreeSpaceEx(name, nil, &total, nil) != nil {
+		return 0, false
+	}
+	return int64(total), true
+}

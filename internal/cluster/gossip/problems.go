@@ -1,6 +1,9 @@
 package gossip
 
-import "bytes"
+import (
+	"bytes"
+	"time"
+)
 
 // DecodeProblems returns a Record with only the Problems and Unreached fields of payload, or a zero
 // Record if payload is invalid. Most records have neither field set. DecodeProblems detects that
@@ -11,4 +14,13 @@ func DecodeProblems(payload []byte) Record {
 	}
 	r, _ := DecodeRecord(payload)
 	return Record{Problems: r.Problems, Unreached: r.Unreached}
+}
+
+// DecodePublishedAt returns Record.PublishedAt without decoding the rest of payload, and reports
+// whether payload has that field.
+func DecodePublishedAt(payload []byte) (at time.Time, ok bool) {
+	_, rest, _ := bytes.Cut(payload, []byte(`"PublishedAt":"`))
+	text, _, _ := bytes.Cut(rest, []byte(`"`))
+	err := at.UnmarshalText(text)
+	return at, err == nil
 }

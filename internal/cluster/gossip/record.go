@@ -13,13 +13,15 @@ import (
 // Record is the status that a node publishes about itself. Fields may be added: older nodes relay
 // them without reading them.
 type Record struct {
-	Format    int // set to recordFormat by Encode
-	Started   time.Time
-	Version   string // product version
-	Problems  []Problem
-	Unreached []string `json:",omitempty"` // tags of live nodes that this node cannot reach
-	Load      Load
-	Databases []Database
+	Format int // set to recordFormat by Encode
+	// PublishedAt is the time by the clock of the node. Older builds omit it.
+	PublishedAt time.Time `json:",omitzero"`
+	Started     time.Time
+	Version     string // product version
+	Problems    []Problem
+	Unreached   []string `json:",omitempty"` // tags of live nodes that this node cannot reach
+	Load        Load
+	Databases   []Database
 	// CatchingUp describes the replicas on the node that are not members of their groups.
 	CatchingUp []CatchUp `json:",omitempty"`
 	// Omitted is the number of databases that Encode dropped to stay within PayloadBytesMax.

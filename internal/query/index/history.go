@@ -68,8 +68,9 @@ func (e EndReason) String() string { return [...]string{"Done", "Bytes", "Time",
 // document at a time would evict all other records within moments.
 type history struct {
 	log     *ringbuffer.Log[BatchStats]
-	mu      sync.Mutex // guards current; acquired before the mutex of log
+	mu      sync.Mutex // guards the fields below; acquired before the mutex of log
 	current BatchStats // the record that later batches are merged into; empty if Batches is 0
+	totals  BatchTotals
 }
 
 func newHistory() *history { return &history{log: ringbuffer.New[BatchStats](HistoryMax)} }
@@ -77,6 +78,7 @@ func newHistory() *history { return &history{log: ringbuffer.New[BatchStats](His
 func (h *history) add(s *BatchStats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.totals.add(s)
 	if h.current.Batches > 0 && !h.current.merge(s) {
 		h.seal()
 	}

@@ -240,7 +240,7 @@ var mainDefinitions = []Definition{
 	},
 	{
 		Name: TaskFailuresTotal, Type: Counter, Labels: []string{"database", "kind", "task"},
-		Help: "Failed attempts of the task.",
+		Help: "Times that the task began to fail, or failed with a different error.",
 	},
 	{
 		Name: TaskDeadLetters, Type: Gauge, Labels: []string{"database", "kind", "task"},

@@ -23,8 +23,6 @@ const (
 	// SlowMax is the number of slow operations that are listed. Older slow operations are only
 	// counted.
 	SlowMax = 32
-	// histogramBuckets covers durations up to 2^31 µs, about 35 minutes.
-	histogramBuckets = 32
 	// DurationMax limits the duration of an event to about six days. Up to this limit, a duration
 	// survives conversion to milliseconds as a float64 exactly.
 	DurationMax = 1 << 49 * time.Nanosecond

@@ -29,6 +29,8 @@ type Recorder struct {
 	stats   [kindEnd]kindStats
 	running runningOps
 	slow    slowList
+
+	aggregate *Aggregate // nil until Aggregate.Include
 }
 
 // New returns an empty Recorder.
@@ -79,6 +81,9 @@ func (op Op) DoneBytes(bytes int64, err error) {
 	r.ring.add(event)
 	stats := &r.stats[op.kind]
 	stats.add(&event)
+	if r.aggregate != nil {
+		r.aggregate.add(&event)
+	}
 	if took >= r.slowAfter && op.kind.IsSingleCall() {
 		if !countedAsSlow {
 			stats.totals.Slow++

@@ -99,12 +99,7 @@ func (m *model) recordEnd(e iometrics.Event) {
 	if e.Duration >= iometrics.DefaultSlowAfter && e.Kind < iometrics.Flush {
 		total.Slow++
 	}
-	for i := range total.Histogram {
-		if e.Duration < iometrics.BucketBound(i) || i == len(total.Histogram)-1 {
-			total.Histogram[i]++
-			break
-		}
-	}
+	total.Histogram.Observe(e.Duration)
 	m.totals[e.Kind] = total
 }
 

@@ -144,7 +144,8 @@ func writeStats(b *strings.Builder, events []Event) {
 			continue
 		}
 		fmt.Fprintf(b, "  %-13s %8d %10s %10s %10s %10s %10s\n", kind, totals.Count, formatBytes(totals.Bytes), formatDuration(totals.Time),
-			formatDuration(totals.Histogram.Quantile(0.5)), formatDuration(totals.Histogram.Quantile(0.99)), formatDuration(totals.Longest))
+			formatDuration(RoundUp(totals.Histogram.Quantile(0.5))), formatDuration(RoundUp(totals.Histogram.Quantile(0.99))),
+			formatDuration(totals.Longest))
 	}
 }
 

@@ -3,6 +3,8 @@ package iometrics
 import (
 	"math/bits"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/measure"
 )
 
 // Totals holds the statistics of one kind of operation since the environment was opened. Count is
@@ -14,35 +16,16 @@ type Totals struct {
 	Slow          uint64 // number of slow operations, including running ones that a Watch.Poll has found to be slow
 	Bytes         int64
 	Time, Longest time.Duration
-	Histogram     Histogram
+	Histogram     measure.Distribution
 }
 
-// Histogram counts durations in exponential buckets. Bucket i counts the durations below 2^i µs
-// that do not fall into an earlier bucket. The last bucket also counts all longer durations.
-type Histogram [histogramBuckets]uint64
-
-// BucketBound returns the exclusive upper bound of histogram bucket i.
-func BucketBound(i int) time.Duration { return time.Microsecond << i }
-
-// Add counts one duration.
-func (h *Histogram) Add(d time.Duration) {
-	h[min(bits.Len64(uint64(d/time.Microsecond)), histogramBuckets-1)]++
-}
-
-// Quantile returns an upper bound for the q-quantile of the durations, where q is between 0 and 1:
-// the BucketBound of the bucket that contains it. It returns 0 if the histogram is empty.
-func (h *Histogram) Quantile(q float64) time.Duration {
-	var total, seen uint64
-	for _, n := range h {
-		total += n
+// RoundUp returns the smallest power of two microseconds that exceeds d, or 0 if d is 0. Reports of
+// I/O show the bounds of buckets and quantiles at this resolution.
+func RoundUp(d time.Duration) time.Duration {
+	if d == 0 {
+		return 0
 	}
-	for i, n := range h {
-		seen += n
-		if n > 0 && float64(seen) >= q*float64(total) {
-			return BucketBound(i)
-		}
-	}
-	return 0
+	return time.Microsecond << bits.Len64(uint64(d/time.Microsecond))
 }
 
 // Minute holds the statistics of the operations of one kind that ended during one minute. The
@@ -77,7 +60,7 @@ func (k *kindStats) add(e *compactEvent) {
 	t.Bytes += e.bytes
 	t.Time += time.Duration(e.duration)
 	t.Longest = max(t.Longest, time.Duration(e.duration))
-	t.Histogram.Add(time.Duration(e.duration))
+	t.Histogram.Observe(time.Duration(e.duration))
 	if e.failed {
 		t.Failed++
 	}

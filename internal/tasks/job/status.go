@@ -139,6 +139,19 @@ func (s *Set) WithLag(t TaskStatus) TaskStatus {
 	return t
 }
 
+// Failures returns how often a task has begun to fail on this node, or has failed with a different
+// error than before, since the database was opened.
+func (s *Set) Failures(name state.TaskName) int64 {
+	r := s.find(name)
+	if r == nil {
+		return 0
+	}
+	t := r.options.Task
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.failures
+}
+
 // latestProgress returns the saved progress of a task, or this node's in-memory progress if that
 // may be newer. It may be newer in two cases: in an ownership mode other than modeClaimed, where a
 // task runs without saving, and on the holder of a subscription or ongoing task, which delays the

@@ -34,6 +34,7 @@ type Task struct {
 	term          uint64     // the term that this process has claimed; 0 if none
 	progressTerm  uint64     // the term whose saved progress the progress field is based on
 	progress      Progress
+	failures      int64                    // see Set.Failures
 	sequence      uint64                   // incremented on each change of progress
 	savedSequence uint64                   // the latest sequence that the cluster has committed
 	lastSave      *request[state.TaskSave] // the latest save that carries progress
@@ -113,6 +114,9 @@ func (t *Task) update(fn func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if next := fn(t.progress); next != t.progress {
+		if next.Failing && (!t.progress.Failing || next.LastError != t.progress.LastError) {
+			t.failures++
+		}
 		t.progress = next
 		t.sequence++
 		t.notifyDirty()

@@ -117,7 +117,7 @@ func (s *Set) SampleBacklog() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
-		initialBytes := db.BatchStats().Bytes
+		initialBytes := db.BatchTotals().Bytes
 		// The byte counter starts at zero when the database is opened. To account for earlier
 		// writes, subtract the size of the used pages from the count of the first sample.
 		if last > 0 {
@@ -126,7 +126,7 @@ func (s *Set) SampleBacklog() error {
 		s.backlog.samples = []backlogSample{{at: s.opts.Now(), bytes: initialBytes}}
 	}
 	if newest := s.backlog.samples[len(s.backlog.samples)-1]; last > newest.etag {
-		s.backlog.add(s.opts.Now(), last, db.BatchStats().Bytes)
+		s.backlog.add(s.opts.Now(), last, db.BatchTotals().Bytes)
 	}
 	for _, l := range s.links {
 		if l.isLeaving {

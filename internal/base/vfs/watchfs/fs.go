@@ -45,6 +45,9 @@ func (f *FS) StalledWithin(d time.Duration) bool {
 // FreeBytes returns the free space of the wrapped file system; see vfs.FreeBytes.
 func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, dir) }
 
+// CapacityBytes returns the size of the wrapped file system; see vfs.CapacityBytes.
+func (f *FS) CapacityBytes(dir string) (int64, bool) { return vfs.CapacityBytes(f.FS, dir) }
+
 // begin starts the timer for an operation on the given number of bytes. If the timer fires, the
 // operation counts as stalled. The caller must pass the timer to FS.end when the operation returns.
 func (f *FS) begin(bytes int) *time.Timer {

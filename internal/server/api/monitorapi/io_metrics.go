@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -139,21 +140,27 @@ func writeDurations(r *web.Response, sum, longest time.Duration, count uint64) {
 }
 
 // writeHistogram appends the non-empty buckets of h, each with its upper bound in milliseconds as
-// the property Below.
-func writeHistogram(r *web.Response, h *iometrics.Histogram) {
+// the property Below. It merges the buckets whose bounds iometrics.RoundUp makes equal.
+func writeHistogram(r *web.Response, h *measure.Distribution) {
 	r.Str(`,"Histogram":[`)
 	first := true
-	for i, n := range h {
-		if n == 0 {
+	bound := func(bucket int) time.Duration {
+		return iometrics.RoundUp(time.Duration(measure.UpperBound(bucket) * float64(time.Second)))
+	}
+	var n uint64
+	for i, count := range &h.Counts {
+		n += count
+		if n == 0 || i+1 < measure.Buckets && bound(i+1) == bound(i) {
 			continue
 		}
 		if !first {
 			r.Str(`,`)
 		}
 		first = false
-		writeDuration(r, `{"Below":`, iometrics.BucketBound(i))
+		writeDuration(r, `{"Below":`, bound(i))
 		r.IntField(`,"Count":`, int64(n))
 		r.Str(`}`)
+		n = 0
 	}
 	r.Str(`]`)
 }

@@ -223,11 +223,8 @@ func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
 	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
 	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.receivedBytes-prev.receivedBytes)/seconds, float64(cur.sentBytes-prev.sentBytes)/seconds
-	var timedCount uint64
-	for i := range cur.histogram {
-		cur.histogram[i] -= prev.histogram[i]
-		timedCount += cur.histogram[i]
-	}
+	cur.histogram = cur.histogram.Since(&prev.histogram)
+	timedCount := cur.histogram.Count()
 	if timedCount > 0 {
 		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(timedCount)
 	}

@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
-	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // Traffic counts all requests of a node. It records individual requests only while a client watches
@@ -40,7 +40,7 @@ type requestTotals struct {
 	count, failed            uint64 // failed counts 5xx and aborted responses
 	receivedBytes, sentBytes int64  // body bytes
 	duration                 time.Duration
-	histogram                iometrics.Histogram
+	histogram                measure.Distribution
 }
 
 // requestRecord describes a finished request and its response. The JSON properties have the names
@@ -137,7 +137,7 @@ func (t *Traffic) addToTotals(r *web.Request, ended time.Time, elapsed time.Dura
 	t.totals.sentBytes += r.SentBytes
 	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
 		t.totals.duration += elapsed
-		t.totals.histogram.Add(elapsed)
+		t.totals.histogram.Observe(elapsed)
 	}
 	return t.totals.count
 }
