@@ -32,6 +32,7 @@ override earlier ones. See docs/reference/settings.md for all settings. The most
   --DataDir=DIR                       data directory
   --RunInMemory=true                  keep all data in memory
   --secure                            use TLS and authentication; creates the certificates on the first start
+  --playground                        run a public demo server with limits, which erases its data every hour
   --join URL                          join the cluster of the node at URL; later starts do not need it
   --token TOKEN                       the join token of a secured cluster; - reads it from standard input`,
 		Example:            "  rookery serve --DataDir=./data --ServerUrl=http://127.0.0.1:8080",
@@ -88,8 +89,8 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// expandFlagAliases rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
-// equivalent settings.
+// expandFlagAliases rewrites the flags "--secure", "--playground", "--join URL" and "--token TOKEN"
+// as the equivalent settings.
 func expandFlagAliases(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
@@ -98,6 +99,8 @@ func expandFlagAliases(args []string) []string {
 		switch setting := settings[flag]; {
 		case args[i] == "--secure":
 			out = append(out, "--Setup.Mode=Secured")
+		case args[i] == "--playground":
+			out = append(out, "--Playground.Enabled=true")
 		case setting != "" && hasValue:
 			out = append(out, setting+value)
 		case setting != "" && i+1 < len(args):

@@ -60,6 +60,8 @@ type Options struct {
 	// restart it is called again for the commands that follow the latest snapshot. It must not
 	// block.
 	OnApplied func(AppliedCommand)
+	// Intercept, if not nil, wraps each call of Propose.
+	Intercept Interceptor
 
 	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
 	NodeURL string // URL of a node that has no log yet; may be empty until a SetNodeURL command

@@ -35,6 +35,20 @@ import (
 // recovery may still form a majority among themselves, but whatever they commit is discarded when
 // they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
+	if c.options.Intercept != nil {
+		return c.options.Intercept(ctx, c, p, c.checkAndPropose)
+	}
+	return c.checkAndPropose(ctx, p)
+}
+
+// ProposeFunc commits a proposal, as Cluster.Propose does.
+type ProposeFunc func(context.Context, Proposal) (Result, error)
+
+// An Interceptor can refuse or change a proposal of this node. It calls propose to commit it.
+type Interceptor func(ctx context.Context, c *Cluster, p Proposal, propose ProposeFunc) (Result, error)
+
+// checkAndPropose is Propose without the Interceptor.
+func (c *Cluster) checkAndPropose(ctx context.Context, p Proposal) (Result, error) {
 	if _, isSetNodeURL := p.Command.(state.SetNodeURL); !isSetNodeURL {
 		if err := c.ExclusionError(); err != nil {
 			return Result{}, err

@@ -30,6 +30,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/playground"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -75,6 +76,8 @@ type Options struct {
 	// OnApplied, if not nil, is called with each committed cluster command as this node applies it.
 	// It must not block.
 	OnApplied func(cluster.AppliedCommand)
+	// Playground, if not nil, limits the size of databases and the cluster commands.
+	Playground *playground.Playground
 	// Sizes is zero in production. Tests set small values so that journal files are rotated and
 	// Raft snapshots are taken within a short run.
 	Sizes Sizes
@@ -170,6 +173,10 @@ func Open(o Options) (*Server, error) {
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashTracking())
 	}
+	if o.Playground != nil {
+		s.fs = o.Playground.LimitFS(s.fs, s.layout.databases())
+		s.sizes.JournalBytesMax = playground.JournalBytesMax
+	}
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
@@ -203,6 +210,10 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	peers := security.NewPeers(o.Network)
 	network, authenticator := s.clusterNetwork(o.Network, peers)
 	compared, equalAtJoin := s.config.ComparedSettings()
+	var intercept cluster.Interceptor
+	if o.Playground != nil {
+		intercept = o.Playground.InterceptProposal
+	}
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
 		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C,
@@ -214,6 +225,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		Encryption:    values.Encryption{Key: s.databaseKey, Random: s.cryptoRand},
 		SnapshotEvery: s.sizes.SnapshotEvery,
 		OnApplied:     o.OnApplied,
+		Intercept:     intercept,
 		DiskStalled:   s.disk.StalledRecently, StallTimeout: s.disk.StallAfter(),
 	})
 	if err != nil {

@@ -35,6 +35,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/playground"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -147,6 +148,7 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*database.TooManyLeasesError](err),
 		web.IsError[*web.BodyMemoryError](err),
 		web.IsError[*operation.BusyError](err),
+		web.IsError[*playground.BusyError](err),
 		web.IsError[*executor.SharedMemoryLimitError](err):
 		// Not 503, which would make clients treat the node as down.
 		status = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptionPrefix + "RavenException"}
@@ -237,6 +239,9 @@ func (h *Handler) writeError(r *web.Request, err error) {
 	}
 	if web.IsError[*replica.CompactingError](err) || web.IsError[*state.RestoringError](err) {
 		r.SetHeader("Retry-After", retryAfterSeconds)
+	}
+	if web.IsError[*playground.BusyError](err) {
+		r.SetHeader("Retry-After", "1")
 	}
 	if redirect, ok := errors.AsType[*taskapi.RedirectError](err); ok {
 		r.SetHeader("Location", redirect.Location)

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/export"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/playground"
 )
 
 // Options configures a Handler.
@@ -25,7 +26,8 @@ type Options struct {
 	Logs   *logbuffer.Handler // the buffer that Logger writes to; if nil, the log routes show nothing
 	Stop   func()             // shuts the process down gracefully; nil for an embedded node
 
-	MonitoringTokens *export.TokenFile // nil without Monitoring.TokenFile
+	MonitoringTokens *export.TokenFile      // nil without Monitoring.TokenFile
+	Playground       *playground.Playground // nil unless the node is a playground
 
 	FeedTiming web.FeedTiming // zero means web.DefaultFeedTiming
 }
@@ -74,6 +76,7 @@ func New(o Options) *Handler {
 	}
 	h.monitoringTokens = o.MonitoringTokens
 	h.env.Dispatcher = dispatcher{h}
+	h.env.Playground = o.Playground
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
@@ -136,7 +139,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 // serve dispatches r and leaves the result or the error in r's response. It aborts the connection
 // if an error occurs after the response has started.
 func (h *Handler) serve(r *web.Request) {
-	err := web.CallWithRecover(r, h.dispatch)
+	err := web.CallWithRecover(r, h.dispatchWithLimits)
 	if h.endAudit(r, err); err == nil {
 		return
 	}

@@ -41,6 +41,9 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			What: "the length of Requests", Value: strconv.Itoa(requests.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax),
 		}
 	}
+	if err := h.checkInnerEncodings(r, requests); err != nil {
+		return err
+	}
 	var indexes executor.IndexSnapshotSet
 	defer indexes.Close()
 	indexSnapshots := make([]*executor.IndexSnapshot, requests.Len())
@@ -152,6 +155,9 @@ func (h *Handler) serveInner(r *web.Request) error {
 		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
 	}
 	r.Route = rt
+	if err := h.checkInnerLimits(r); err != nil {
+		return err
+	}
 	return rt.Handler(r)
 }
 

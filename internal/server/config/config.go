@@ -34,6 +34,7 @@ type Config struct {
 	Encryption               Encryption
 	Security                 Security
 	Production               bool
+	Playground               Playground
 	Audit                    Audit
 	Export                   Export
 	SNMP                     SNMP

@@ -132,6 +132,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 	if err := c.checkProduction(); err != nil {
 		return Config{}, nil, err
 	}
+	if err := c.completePlayground(); err != nil {
+		return Config{}, nil, err
+	}
 	if err := c.completeTCP(); err != nil {
 		return Config{}, nil, err
 	}

@@ -11,6 +11,7 @@ import (
 // only the values of earlier settings.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
+		playgroundSettings(),
 		observerSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())

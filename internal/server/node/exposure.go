@@ -27,7 +27,7 @@ func (n *Node) checkExposure(o Options) error {
 			exposed = append(exposed, addr)
 		}
 	}
-	if len(exposed) == 0 {
+	if len(exposed) == 0 || o.Config.Playground.Enabled { // A playground gives no full access.
 		return nil
 	}
 	warnExposed(n.log, exposed)

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/playground"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/tcpapi"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
@@ -82,6 +83,9 @@ type Node struct {
 	// stopJoin stops the attempts to join a cluster, and waits for them to end.
 	stopJoin func()
 	log      *slog.Logger
+
+	api        *api.Handler
+	playground *playground.Playground // nil unless the node is a playground
 }
 
 // Start opens the data directory and starts serving. The caller must call Stop.
@@ -97,18 +101,28 @@ func Start(o Options) (*Node, error) {
 	if o.FS == nil {
 		o.FS = vfs.OS()
 	}
+	if o.Config.Playground.Enabled {
+		return startPlayground(o)
+	}
+	return start(o, nil)
+}
+
+// start implements Start, after the defaults of o are set. p may be nil.
+func start(o Options, p *playground.Playground) (*Node, error) {
 	tokens, err := openMonitoringTokens(o)
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
 	}
 	s, err := server.Open(server.Options{
-		Network: o.Network, Hosts: o.Hosts, OpenTarget: o.OpenTarget, Drivers: o.Drivers, Consumers: o.Consumers,
+		Playground: p,
+		Network:    o.Network, Hosts: o.Hosts, OpenTarget: o.OpenTarget, Drivers: o.Drivers, Consumers: o.Consumers,
 		Config: o.Config, FS: o.FS, Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
 	})
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
 	}
 	n := &Node{Server: s, serveErrs: make(chan error, len(o.Listeners)), joinErr: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
+	n.playground = p
 	n.workers = tcpapi.New(s, o.Logger)
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
@@ -119,12 +133,17 @@ func Start(o Options) (*Node, error) {
 	handler := api.New(api.Options{
 		Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop,
 		MonitoringTokens: tokens,
+		Playground:       p,
 	})
+	n.api = handler
 	n.http = &http.Server{
 		Handler:           withHSTS(o.Config, withStudio(handler, o.Studio)),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
+	}
+	if p != nil {
+		p.LimitConnections(n.http)
 	}
 	for _, l := range n.openPorts(o) {
 		go func() { n.serveErrs <- n.http.Serve(l) }()
@@ -216,6 +235,7 @@ func (n *Node) Stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	n.stopJoin()
+	n.playground.Stop()
 	n.Server.BeginStop()
 	n.workers.Shutdown()
 	n.Server.Membership().TransferLeadership(ctx)
@@ -228,7 +248,7 @@ func (n *Node) Stop() error {
 			err = errors.Join(err, serveErr)
 		}
 	}
-	return errors.Join(err, n.closePorts(), n.Server.Close())
+	return errors.Join(err, n.closePorts(), n.Server.Close(), n.playground.Close())
 }
 
 // Kill stops the node so that, to other nodes and clients, it looks like a crash: connections
@@ -236,13 +256,14 @@ func (n *Node) Stop() error {
 // cleanly.
 func (n *Node) Kill() error {
 	n.stopJoin()
+	n.playground.Stop()
 	err := n.http.Close()
 	for range cap(n.serveErrs) {
 		if err := <-n.serveErrs; !errors.Is(err, http.ErrServerClosed) {
 			n.log.Debug("HTTP listener failed", "err", err)
 		}
 	}
-	return errors.Join(err, n.closePorts(), n.Server.Close())
+	return errors.Join(err, n.closePorts(), n.Server.Close(), n.playground.Close())
 }
 
 // CloseAll closes listeners that no node has taken ownership of.

@@ -256,6 +256,13 @@ func (r *Registry) pruneLocked() {
 	r.finished = slices.Delete(r.finished, 0, expired)
 }
 
+// ForgetFinished drops the statuses of all finished operations.
+func (r *Registry) ForgetFinished() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.finished = nil
+}
+
 // Status returns the status of an operation of database, or of the server if database is empty. An
 // ID that is only reserved is reported as InProgress. Status returns a *MissingError if there is no
 // such operation, or it finished too long ago.

@@ -27,7 +27,7 @@ type Throttle struct {
 // Wait delays an attempt according to the recent failures of its source and name. It returns a
 // *BusyError if too many attempts are already waiting, or ctx.Err() if ctx is canceled.
 func (t *Throttle) Wait(ctx context.Context, source, name string) error {
-	source = sourceKey(source)
+	source = SourceKey(source)
 	delay, err := t.acquireSlot(source, name)
 	if delay == 0 || err != nil {
 		return err
@@ -40,7 +40,7 @@ func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 func (t *Throttle) RecordFailure(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.failuresBySource.add(sourceKey(source), failureTTL)
+	t.failuresBySource.add(SourceKey(source), failureTTL)
 	if name != "" {
 		t.failuresByName.add(name, failureTTL)
 	}
@@ -52,7 +52,7 @@ func (t *Throttle) RecordFailure(source, name string) {
 func (t *Throttle) RecordSuccess(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.successes.add(sourceKey(source)+" "+name, successTTL)
+	t.successes.add(SourceKey(source)+" "+name, successTTL)
 }
 
 // acquireSlot returns the delay for an attempt. If the delay is not zero, the attempt holds a
@@ -88,9 +88,9 @@ func (t *Throttle) releaseSlot(source string) {
 	}
 }
 
-// sourceKey returns the key under which a source is counted: its IPv4 address, or its IPv6 /64
+// SourceKey returns the key under which a source is counted: its IPv4 address, or its IPv6 /64
 // prefix, because a single host can choose any address in that range.
-func sourceKey(source string) string {
+func SourceKey(source string) string {
 	addr, err := netip.ParseAddr(source)
 	if err != nil {
 		withPort, err := netip.ParseAddrPort(source)

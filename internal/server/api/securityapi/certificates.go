@@ -230,9 +230,13 @@ func (h *handler) getWhoAmI(r *web.Request) error {
 			}
 		}
 	}
-	return r.JSON(map[string]any{
+	response := map[string]any{
 		"Name": caller.Name, "Thumbprint": caller.ID, "SecurityClearance": caller.Clearance, "Permissions": databasePermissions(caller.Grant),
 		"Via": caller.Via, "UnsecuredUrls": unsecuredURLs,
 		"Secured": h.server.Security() != nil,
-	})
+	}
+	if p := h.env.Playground; p != nil {
+		response["Playground"] = p.Status()
+	}
+	return r.JSON(response)
 }

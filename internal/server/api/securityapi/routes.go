@@ -130,9 +130,10 @@ func (h *handler) certificateRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/certificates/whoami", Permission: access.AnyUser,
-			Handler:   h.getWhoAmI,
-			Summary:   "Returns the name and the permissions of the caller.",
-			Responses: []string{"200 {" + grant + ", Thumbprint: string, Via: string, UnsecuredUrls: string[], Secured: bool}"},
+			Handler: h.getWhoAmI,
+			Summary: "Returns the name and the permissions of the caller.",
+			Responses: []string{"200 {" + grant + ", Thumbprint: string, Via: string, UnsecuredUrls: string[], Secured: bool, " +
+				"Playground?: {NextReset: string, ResetInMs: int, MaxDatabases: int, MaxDatabaseBytes: int, MaxBodyBytes: int}}"},
 		},
 	})
 }

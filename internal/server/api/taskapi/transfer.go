@@ -126,6 +126,11 @@ func (h *handler) postImport(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if p := h.env.Playground; p != nil {
+		if file, err = p.RestrictImport(file, &opts); err != nil {
+			return err
+		}
+	}
 	work := func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
 		defer interruptOnCancel(ctx, http.NewResponseController(r.Writer).SetReadDeadline, canceledImportGrace)()
 		return transfer.Import(ctx, r.DB, h.executor.ClusterAccess(r.DB), file, opts, report)

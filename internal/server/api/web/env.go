@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/playground"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
@@ -25,6 +26,7 @@ type Env struct {
 	Log        *slog.Logger
 	Dispatcher Dispatcher
 	FeedTiming FeedTiming
+	Playground *playground.Playground // nil unless the node is a playground
 
 	// The services of Server. Each package of routes uses the services that it needs.
 	ClusterTx     *clustertx.Service

@@ -9,16 +9,31 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/playground"
 )
 
 // StartOperation starts an operation on the request's database, and responds with its ID.
 func (env *Env) StartOperation(r *Request, kind, description string, work operation.Work) error {
+	if env.Playground != nil {
+		work = withPlaygroundLimits(env.Playground, work)
+	}
 	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), WithLoadThrottling(r.DB, work))
 	if err != nil {
 		return err
 	}
 	env.WriteOperationStarted(r, id)
 	return nil
+}
+
+// withPlaygroundLimits returns work with the time limit of p.
+func withPlaygroundLimits(p *playground.Playground, work operation.Work) operation.Work {
+	return func(ctx context.Context, report func(any)) (result any, err error) {
+		err = p.Run(ctx, playground.RunOptions{}, func(ctx context.Context) (err error) {
+			result, err = work(ctx, report)
+			return err
+		})
+		return result, err
+	}
 }
 
 // OperationScope returns the database whose operations r refers to, or "" for the server's
