@@ -140,6 +140,7 @@ var decoders = map[string]func([]byte) (commandHeader, state.Command, error){
 	state.AddMentoredReplica{}.Type():     decodeEnvelope[state.AddMentoredReplica],
 	state.SetDynamicDistribution{}.Type(): decodeEnvelope[state.SetDynamicDistribution],
 	state.Regroup{}.Type():                decodeEnvelope[state.Regroup],
+	state.SilenceAlert{}.Type():           decodeEnvelope[state.SilenceAlert],
 	state.SuspendObserver{}.Type():        decodeEnvelope[state.SuspendObserver],
 	state.ClaimTasks{}.Type():             decodeEnvelope[state.ClaimTasks],
 	state.SaveTasks{}.Type():              decodeEnvelope[state.SaveTasks],

@@ -55,6 +55,7 @@ type Options struct {
 	// WriteGuard is called before each write, and refuses it by returning an error. It must not
 	// block. Nil allows all writes.
 	WriteGuard func() error
+	Hints      HintOptions
 }
 
 // StorageOptions configures a database's storage environment. Zero values select the defaults of
@@ -197,6 +198,7 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 		store: bundle.New(bundle.Options{NodeTag: o.NodeTag, DatabaseID: o.DatabaseID, Now: o.Now, Rand: o.Rand, Compression: compressor}),
 		queue: newWriteQueue(o.Name, cmp.Or(o.BatchBytesMax, batchBytesMax)),
 	}
+	db.store.SetLargeDocumentHook(o.Hints.LargeDocument)
 	if err := env.View(func(tx *storage.ReadTx) error { return db.store.ResumeEpoch(tx) }); err != nil {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), compressor.Close(), env.Close())
 	}

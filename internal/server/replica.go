@@ -325,6 +325,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
 		WriteGuard: s.cluster.WriteGuard(),
+		Hints:      s.alerts.HintOptions(record.Name, c.Alerts),
 		Storage: database.StorageOptions{
 			CompressAboveBytes:    c.Storage.CompressAboveBytes,
 			SyncEvery:             c.Storage.SyncInterval,

@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
@@ -28,6 +29,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/notification"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/playground"
@@ -124,6 +126,8 @@ type Server struct {
 	// The services are set before servicesReady is closed.
 	servicesReady chan struct{}
 	sampler       *sampler.Sampler
+	alerts        *notification.Service
+	hints         alert.Hints
 	taskConfig    *taskconfig.Service
 	clusterTx     *clustertx.Service
 	subscriptions *subscriptions.Service
@@ -258,6 +262,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.membership.RunObserver,
 		s.membership.RunNodeComparison,
 		s.backups.RunWatcher,
+		s.alerts.RunLogger,
 		s.sampler.Run,
 		s.monitor.RunHealthReports,
 		s.monitor.RunDiskProbe,

@@ -118,6 +118,7 @@ func (s *Server) newServices(o Options) {
 		Version:      s.version,
 		StartedAt:    s.startedAt,
 	})
+	s.alerts = s.newAlerts(o)
 	close(s.servicesReady)
 }
 
@@ -180,6 +181,8 @@ func (n serviceNode) HasVersion(version int) bool { return n.supportsClusterVers
 func (n serviceNode) Requests() uint64 { return n.requests.Load() }
 
 func (n serviceNode) CatchUps() []gossip.CatchUp { return n.catchUpStatuses() }
+
+func (n serviceNode) AlertReport() []gossip.Alert { return n.alerts.Report() }
 
 func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.databaseKey(d) }
 

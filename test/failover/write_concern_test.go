@@ -138,6 +138,7 @@ func routesWithoutSample() map[string]string {
 			POST /admin/tasks/sink-pull-replication, PUT /admin/etl, RESET /admin/etl, PUT /admin/queue-sink,
 			PUT /subscriptions, POST /subscriptions/update, DELETE /subscriptions, POST /subscriptions/stream,
 			POST /subscriptions/next, POST /subscriptions/ack, POST /admin/definitions,
+			POST /alerts/dismiss, POST /alerts/postpone,
 			PUT /admin/configuration/settings, PUT /admin/configuration/client,
 			PUT /indexes, PUT /admin/indexes, DELETE /indexes, POST /indexes/set-lock, POST /indexes/set-priority,
 			POST /admin/indexes/disable, POST /admin/indexes/enable,
@@ -160,6 +161,7 @@ func routesWithoutSample() map[string]string {
 // no documents, and therefore need no writeSample.
 const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
+	/admin/alerts/
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
 	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session`
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -23,6 +24,20 @@ var clusterActions = []action{
 	{"administer", 24, administer},
 	{"control the observer", 6, controlObserver},
 	{"change members", 8, changeMembers},
+	{"silence an alert", 2, silenceAlert},
+}
+
+// silenceAlert dismisses or postpones an alert, or undoes that.
+func silenceAlert(c *client) error {
+	silence := state.Silence{AlertID: fmt.Sprint("NodeDown-", c.number%3)}
+	switch c.rand.IntN(3) {
+	case 0:
+		silence.Forever = true
+	case 1:
+		silence.PostponedUntil = time.Now().Add(time.Second).UTC()
+	}
+	_, err := c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: state.SilenceAlert{Silence: silence}})
+	return c.errOrDied(err)
 }
 
 // nextIdentity takes the next value of a random identity, which is a cluster-wide counter for IDs

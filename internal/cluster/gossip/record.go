@@ -27,6 +27,10 @@ type Record struct {
 	// Omitted is the number of databases that Encode dropped to stay within PayloadBytesMax.
 	// Databases with replication problems are dropped last.
 	Omitted int `json:",omitempty"`
+	// Alerts lists the alerts of the node, the most severe first. OmittedAlerts is the number of
+	// alerts that Encode dropped.
+	Alerts        []Alert `json:",omitempty"`
+	OmittedAlerts int     `json:",omitempty"`
 }
 
 // Problem describes a condition that needs an operator's attention.
@@ -133,7 +137,11 @@ func (r Record) Encode() ([]byte, error) {
 			d.Links[i].Error = truncate(d.Links[i].Error)
 		}
 	}
+	r.limitAlerts()
 	payload, err := json.Marshal(r)
+	if len(payload) > PayloadBytesMax && len(r.Alerts) > 0 {
+		payload, err = r.dropAlerts(func(a Alert) bool { return a.Optional })
+	}
 	if err != nil || len(payload) <= PayloadBytesMax {
 		return payload, err
 	}
@@ -146,6 +154,9 @@ func (r Record) Encode() ([]byte, error) {
 		if payload, err = json.Marshal(r); err != nil {
 			return nil, err
 		}
+	}
+	if len(payload) > PayloadBytesMax {
+		return r.dropAlerts(func(Alert) bool { return true })
 	}
 	return payload, nil
 }

@@ -200,6 +200,8 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.regroup(e, cmd)
 	case SuspendObserver:
 		return s.suspendObserver(e, cmd)
+	case SilenceAlert:
+		return s.silenceAlert(e, cmd)
 	case RaiseVersion:
 		return s.raiseVersion(cmd)
 	case SetAway:

@@ -47,6 +47,7 @@ type storedState struct {
 	Observer     observerState             `json:",omitzero"`
 	Backups      []ServerWideBackup        `json:",omitempty"`
 	Replications []ServerWideReplication   `json:",omitempty"`
+	Silences     []Silence                 `json:",omitempty"`
 	Databases    []storedDatabase
 	Requests     []appliedRequest
 }
@@ -84,6 +85,7 @@ func AppendState(dst []byte, s *State) []byte {
 		Recoveries: s.Recoveries, Client: s.Client, Databases: []storedDatabase{}, Requests: s.requests,
 	}
 	stored.Observer = s.observer
+	stored.Silences = s.silences
 	if s.LastTag != "" {
 		stored.Version = multiNodeFormatVersion
 	}
@@ -158,6 +160,7 @@ func (stored *storedState) toState() (*State, error) {
 		reservations: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, ownersIndex: stored.Index,
 		ServerWideBackups:      stored.Backups,
 		ServerWideReplications: stored.Replications,
+		silences:               stored.Silences,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster ID")
@@ -176,7 +179,7 @@ func (stored *storedState) toState() (*State, error) {
 	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !IsEncodableTime(d.At) }) {
 		return nil, errors.New("a decision has a time out of range")
 	}
-	if err := cmp.Or(s.loadCode(stored), stored.checkBackups(), stored.checkOngoing()); err != nil {
+	if err := cmp.Or(s.loadCode(stored), stored.checkBackups(), stored.checkOngoing(), stored.checkSilences()); err != nil {
 		return nil, err
 	}
 	for i := range stored.Databases {

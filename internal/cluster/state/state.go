@@ -45,6 +45,7 @@ type State struct {
 	// is not about individual tasks. It is not stored.
 	ownersIndex  uint64
 	observer     observerState
+	silences     []Silence                 // oldest first
 	reservations []Reservation             // tags held for the replacements of nodes; see ReserveTag
 	code         map[CodeKind][]property   // server-wide analyzers and sorters
 	databases    map[string]*Database      // by Key(Name); includes databases that are being deleted

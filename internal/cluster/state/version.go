@@ -16,7 +16,7 @@ const (
 	SubscriptionsVersion = 3
 	BackupsVersion       = 4 // backup schedules and restores
 	OngoingVersion       = 5 // ongoing tasks and connection strings
-	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes
+	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
 	NewestVersion        = DurabilityVersion
 )
 

@@ -26,6 +26,7 @@ type Store struct {
 	mayHaveGarbage   bool // a write may have left unreferenced chunks in blobs; see TakeGarbageFlag
 	counters         *counter.Store
 	receipts         *receipt.Store
+	largeDocuments   LargeDocumentHook
 	now              func() time.Time
 }
 

@@ -318,6 +318,9 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 	if mapErr == nil {
 		b.stats.Entries += int64(produced)
 		x.maxEntriesPerItem.Store(max(x.maxEntriesPerItem.Load(), int64(produced)))
+		if hook := &x.set.opts.Fanout; produced > hook.AboveEntries && hook.Notify != nil {
+			hook.Notify(x.Name(), d.ID, produced)
+		}
 	} else {
 		b.recordFailure(d.ID, actionMap, mapErr)
 		if err := x.sink.remove(refs.id); err != nil {
@@ -380,4 +383,11 @@ func (b *batch) commit(ctx context.Context) error {
 	b.timer.lap(StepCommit)
 	b.committed = true
 	return nil
+}
+
+// FanoutHook reports documents for which a map produces many entries. The zero value reports
+// nothing.
+type FanoutHook struct {
+	AboveEntries int
+	Notify       func(index, documentID string, entries int) // must not block
 }

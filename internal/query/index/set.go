@@ -47,6 +47,7 @@ type Options struct {
 	CompareExchange CompareExchangeSource // compare-exchange values; if nil, definitions that read them are rejected
 	// stores output documents; if nil, definitions with an output collection are rejected
 	OutputWriter OutputWriter
+	Fanout       FanoutHook
 
 	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
 	// but use more memory. The default is 16 MiB.

@@ -102,9 +102,15 @@ func checkSettingsDiffer(e *evaluation) {
 	}
 }
 
+// joinSubject marks a NodeRefused about a node that tries to join, and so has no tag.
+const joinSubject = "join"
+
 func checkNodeRefused(e *evaluation) {
 	for _, s := range e.above(metrics.NodeRefused, 0) {
 		e.report("", "", "The cluster refuses node %s%s", e.node, detail(s.Note))
+	}
+	for _, s := range e.above(metrics.JoinRefused, 0) {
+		e.report("", joinSubject, "Attempts to join the cluster keep failing%s", detail(s.Note))
 	}
 }
 
@@ -112,12 +118,9 @@ func checkReplicaMissing(e *evaluation) {
 	for _, s := range e.all(metrics.DatabaseMembers) {
 		db := s.Labels[0]
 		factor := e.get(metrics.DatabaseReplicationFactor, db).Value
-		if s.Value >= factor {
-			continue
+		if s.Value+e.get(metrics.DatabasePlannedAbsences, db).Value < factor {
+			e.report(db, "", "Database %s has %.0f of %.0f members%s", db, s.Value, factor, detail(s.Note))
 		}
-		f := e.report(db, "", "Database %s has %.0f of %.0f members%s", db, s.Value, factor, detail(s.Note))
-		// A replacement for a failed replica cures the fault only once it has caught up.
-		f.marginal = s.Value+e.get(metrics.DatabasePlannedAbsences, db).Value >= factor
 	}
 }
 

@@ -106,6 +106,8 @@ func Explains(cause, effect Alert) bool {
 		return false
 	case cause.Database != "" && effect.Database != "" && cause.Database != effect.Database:
 		return false
+	case cause.Name == NodeRefused && cause.Subject == joinSubject:
+		return effect.Name == NodeDown // a member that has lost its files is silent under its tag
 	case causeRule.scope == clusterScope:
 		return cause.Subject == "" || cause.Subject == effect.Subject
 	case effectRule.scope == clusterScope:

@@ -86,9 +86,10 @@ var rules = []Rule{
 	},
 	{
 		Name: NodeRefused, Severity: Critical, Hold: 5 * time.Second, scope: nodeScope, check: checkNodeRefused,
-		Condition: "The cluster refuses a node.",
-		Cause:     "The node has lost its files, or runs on a copy of a data directory.",
-		Cure:      "Stop the node if it is a copy. Otherwise run `rookery node replace URL TAG`.",
+		Condition: "The cluster refuses a member, or keeps refusing a node that tries to join.",
+		Cause:     "The node has lost its files, runs on a copy of a data directory, or has wrong credentials.",
+		Cure: "Stop a copy, correct the token or secret, or rebuild a node without files with " +
+			"`rookery node replace`.",
 		Explains: []Name{
 			NoMajority, NodeDown, LinkDown, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing,
 			TaskBehind,
@@ -226,7 +227,8 @@ var rules = []Rule{
 		Condition: "A database has fewer members than its replication factor. New replicas that are catching up and " +
 			"drained nodes count as members.",
 		Cause: "A replica has been down or behind for so long that it is in rehab.",
-		Cure:  "Start its node, or add a replica with `rookery database replica add URL/DATABASE`.",
+		Cure: "Start its node, or replace the replica with `rookery database replica add URL/DATABASE` and " +
+			"`rookery database replica remove`.",
 	},
 	{
 		Name: BackupFailed, Severity: Critical, scope: clusterScope, check: checkBackupFailed,

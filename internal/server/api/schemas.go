@@ -18,6 +18,12 @@ func sharedTypes() []openapi.Type {
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
+		{
+			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",
+			Definition: `{Id: string, Name: string, Severity: 'hint' | 'warning' | 'critical', Node: string, Database: string,
+			Subject: string, Since: time, Text: string, Cure: string, Dismissed: bool, PostponedUntil: time | null,
+			ReportedBy: string[], CausedBy?: string, Examples?: {Key: string, Text: string, At: time}[]}`,
+		},
 		{Name: "Moved", Description: "The data that has changed since it was read.", Definition: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
 			Prefixes: string[], Collections: string[]}`},
 

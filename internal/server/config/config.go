@@ -35,6 +35,7 @@ type Config struct {
 	Security                 Security
 	Production               bool
 	Playground               Playground
+	Alerts                   Alerts
 	Audit                    Audit
 	Export                   Export
 	SNMP                     SNMP

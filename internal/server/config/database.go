@@ -24,6 +24,9 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 		}
 		raw := rawSetting{key: key, text: overrides[key], origin: Origin{Source: DatabaseRecord}}
 		v, want := s.parse(raw.text)
+		if want != "" && s.lenient {
+			continue // IgnoredSettingWarnings reports it
+		}
 		if want != "" {
 			errs = append(errs, &InvalidSettingError{Key: s.Key, Value: s.redact(raw.text), Origin: raw.origin, Want: want})
 			continue
@@ -43,7 +46,11 @@ func IgnoredSettingWarnings(overrides map[string]string) (warnings []string) {
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		s, known := t.byKey[strings.ToLower(key)]
 		switch {
-		case overrides[key] == "" || known && s.PerDatabase:
+		case overrides[key] == "":
+		case known && s.PerDatabase:
+			if _, want := s.parse(overrides[key]); want != "" && s.lenient {
+				warnings = append(warnings, fmt.Sprintf("setting %q is ignored, because it is not %s", key, want))
+			}
 		case known && s.Effect == Active:
 			warnings = append(warnings, fmt.Sprintf("setting %q has no effect in a database record: set it on the server", key))
 		case known:

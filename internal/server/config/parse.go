@@ -96,6 +96,9 @@ func (p *parser) addEnvironment(raw rawSetting) {
 }
 
 func (p *parser) add(raw rawSetting) error {
+	if err := p.table.addHold(raw); err != nil {
+		return err
+	}
 	key := strings.ToLower(raw.key)
 	if _, ok := p.table.byKey[key]; !ok {
 		if !p.table.hasAcceptedPrefix(key) {

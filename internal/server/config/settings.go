@@ -12,7 +12,7 @@ import (
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
 		playgroundSettings(),
-		observerSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
+		observerSettings(), alertSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
 }

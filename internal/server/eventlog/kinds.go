@@ -22,12 +22,14 @@ const (
 	SettingsEvent Kind = "Settings"
 	// VersionEvent is about the cluster version and its upgrade.
 	VersionEvent Kind = "Version"
+	// AlertEvent reports that this node has raised or cleared an alert.
+	AlertEvent Kind = "Alert"
 )
 
 // Kinds returns all kinds of events.
 func Kinds() []Kind {
 	return []Kind{
 		NodeEvent, ElectionEvent, MembershipEvent, RefusalEvent, ObserverEvent, ReplicaEvent, TaskEvent,
-		SettingsEvent, VersionEvent,
+		SettingsEvent, VersionEvent, AlertEvent,
 	}
 }

@@ -251,18 +251,28 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 // RecordFailedJoin adds an event with the reason that this node cannot join a cluster. The
 // parameter seed is the URL of the node through which it has tried to join.
 func (s *Service) RecordFailedJoin(seed string, cause error) {
-	s.events.AddRepeated(eventlog.Event{
+	s.addJoinRefusal(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
 		Text: redactPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, cause)),
 	})
 }
 
 func (s *Service) recordRefusedJoin(from, reason string) {
-	s.events.AddRepeated(eventlog.Event{
+	s.addJoinRefusal(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
 		Text: redactPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, reason)),
 	})
 }
+
+func (s *Service) addJoinRefusal(e eventlog.Event) {
+	s.events.AddRepeated(e)
+	e.At = s.now()
+	s.lastJoinRefusal.Store(&e)
+}
+
+// LastJoinRefusal returns the latest event about a node that could not join, which may be this
+// node. It returns nil if there was none.
+func (s *Service) LastJoinRefusal() *eventlog.Event { return s.lastJoinRefusal.Load() }
 
 // redactPassword returns text with the password masked in every occurrence of rawURL.
 func redactPassword(rawURL, text string) string {

@@ -3,6 +3,7 @@ package membership
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -52,6 +53,8 @@ type Service struct {
 	heartbeatIdleTimeout time.Duration
 	now                  func() time.Time
 	log                  *slog.Logger
+
+	lastJoinRefusal atomic.Pointer[eventlog.Event]
 }
 
 // New returns a Service. It starts no goroutines.

@@ -98,6 +98,7 @@ const (
 	DatabaseHeldBackLimit   Name = "database_held_back_limit_bytes"
 	AddressSpaceRatio       Name = "address_space_ratio"
 	NodeRefused             Name = "node_refused"
+	JoinRefused             Name = "join_refused"
 	MemoryLockFailures      Name = "memory_lock_failures"
 	UnsafeSetting           Name = "unsafe_setting"
 	BackupRequired          Name = "backup_required"

@@ -285,6 +285,11 @@ var mainDefinitions = []Definition{
 		Note: "the reason",
 	},
 	{
+		Name: JoinRefused, Type: Gauge, Internal: true,
+		Help: "1 if an attempt to join the cluster was refused in the last few seconds.",
+		Note: "the node and the reason",
+	},
+	{
 		Name: MemoryLockFailures, Type: Gauge, Internal: true,
 		Help: "Failed attempts to lock decrypted pages in memory.",
 	},

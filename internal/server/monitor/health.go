@@ -46,6 +46,7 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 		}
 		report.Unreached = s.partitionedNodes()
 		report.CatchingUp = s.node.CatchUps()
+		report.Alerts = s.node.AlertReport()
 		if err := s.cluster.PublishStatus(report); err != nil {
 			s.log.Error("failed to publish the health report of this node", "err", err)
 			return

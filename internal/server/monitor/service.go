@@ -18,6 +18,8 @@ import (
 
 // Node is the part of the server that the service depends on.
 type Node interface {
+	// AlertReport returns the alerts of this node. It never blocks.
+	AlertReport() []gossip.Alert
 	// CatchUps returns the progress of this node's promotables and rehabs.
 	CatchUps() []gossip.CatchUp
 	// LoadFailures returns a problem for each database that should be open on this node and is not.

@@ -22,6 +22,7 @@ func Commands() []*cobra.Command {
 func MonitoringCommands() []*cobra.Command {
 	return cli.AllWithCredentials(
 		newHealthcheckCommand(),
+		newAlertCommand(),
 		newLogsCommand(),
 		newOperationCommand(),
 		newDebugPackageCommand(),

@@ -53,6 +53,7 @@ func Routes(env *web.Env, o Options) []web.Route {
 		logs:      o.Logs,
 	}
 	return slices.Concat(
+		h.alertRoutes(),
 		h.nodeRoutes(),
 		exportRoutes(env, o),
 		h.databaseRoutes(),

@@ -178,6 +178,9 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 		if err := h.writeQueryResult(r, v.Tx, result, metadataOnly, start); err != nil {
 			return err
 		}
+		if r.DB.IsLargeResult(result.Returned) {
+			h.server.Alerts().RecordLargeResult(r.DB.Name(), q.Shape().Text, result.Returned)
+		}
 		r.Buf = result.AppendSearchExtras(r.Buf)
 		r.Warnings(v.Warnings())
 		writeHints(r.Response, result.Hints)

@@ -9,7 +9,7 @@
   import EventText from "./EventText.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
 
-  const KINDS = ["Node", "Election", "Membership", "Refusal", "Observer", "Replica", "Task", "Settings", "Version"];
+  const KINDS = ["Node", "Election", "Membership", "Refusal", "Observer", "Replica", "Task", "Settings", "Version", "Alert"];
   const PAGE_SIZE = 100;
 
   // The number of events to request. The view has no pages: each click on "Show older events"
