@@ -27,6 +27,8 @@ var longRunningExample = regexp.MustCompile(`^rookery (serve|demo$|demo --nodes|
 // setupScripts holds, by command, the shell commands that create what its examples assume. $D is
 // the URL of the database, and $U the URL of its server.
 var setupScripts = map[string]string{
+	"alert": `printf '{"Text":"%06000000d"}' 0 | rookery document put $D large/1 - --collection Large
+		until ID=$(rookery alert list $U -o json | jq -er '.[0].Id'); do sleep 0.2; done`,
 	"import": `printf 'Sku,Name\n1,Tea\n' > products.csv; echo '{"Freight":1}' > orders.jsonl; rookery export $D shop.ravendbdump`,
 	"document conflict": `rookery database conflict-resolution $D --latest=false; echo '{}' | rookery document put $D users/1 - --collection Users
 		echo '{"BuildVersion":54117,"Conflicts":[{"Id":"users/1","Collection":"Users","ChangeVector":"B:1-1123456789012345678901","LastModified":"2024-01-01T00:00:00.0000000Z",

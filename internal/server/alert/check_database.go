@@ -104,13 +104,26 @@ func checkTaskFailing(e *evaluation) {
 func checkTaskBehind(e *evaluation) {
 	for _, s := range e.above(metrics.TaskLagItems, 0) {
 		db, kind, task := s.Labels[0], s.Labels[1], s.Labels[2]
-		if kind == "Backup" || e.isSet(metrics.TaskState, db, kind, task, "Paused") {
+		if !isContinuous(kind) || e.isSet(metrics.TaskState, db, kind, task, "Paused") {
 			continue
 		}
 		f := e.report(db, taskSubject(s), "The %s task %q of database %s makes no progress, with %s waiting.",
 			kind, task, db, count(s.Value, "change"))
 		f.setPosition(e.get(metrics.TaskProcessedTotal, db, kind, task).Value)
+		// A task whose filter matches nothing processes no items, but its backlog stays fresh.
+		age, ok := e.find(metrics.TaskLagSeconds, db, kind, task)
+		f.marginal = ok && age.Value < 2
 	}
+}
+
+// isContinuous reports whether a kind of task should process changes as they arrive. The other
+// kinds can wait on purpose: for a schedule, a replication delay, or a sink that is often offline.
+func isContinuous(kind string) bool {
+	switch kind {
+	case "Subscription", "RavenEtl", "SqlEtl", "ElasticSearchEtl", "QueueEtl", "QueueSink":
+		return true
+	}
+	return false
 }
 
 func checkDeadLetters(e *evaluation) {
@@ -126,8 +139,7 @@ func taskSubject(s metrics.Series) string { return s.Labels[1] + "/" + s.Labels[
 func checkBackupFailed(e *evaluation) {
 	for _, s := range e.above(metrics.BackupWarning, 0) {
 		db, kind := s.Labels[0], s.Labels[1]
-		// NoBackup covers a database without a task, and a new task has had no time for a drill.
-		if kind == "NoSchedule" || kind == "NotProven" && !e.isSet(metrics.BackupLastProven, db) {
+		if kind == "NoSchedule" { // NoBackup covers it
 			continue
 		}
 		age := "no backup has succeeded yet"

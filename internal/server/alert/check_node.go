@@ -77,7 +77,7 @@ func checkDiskSlow(e *evaluation) {
 	if len(writes) < 2 || writes[1].Summary.P50 <= 0.1 {
 		return
 	}
-	f := e.report("", "", "The median journal write on node %s takes %s.", e.node, formatSeconds(writes[1].Summary.P50))
+	f := e.report("", "", "The median journal write on node %s takes about %s.", e.node, formatSeconds(writes[1].Summary.P50))
 	f.Since = writes[1].At.Add(-metrics.HistoryInterval)
 	if bytes := slices.Collect(e.history.Points(metrics.DiskWrittenBytesTotal, journal, since)); len(bytes) == 2 {
 		f.marginal = bytes[1].Value-bytes[0].Value > largeWriteBytes*(writes[1].Value-writes[0].Value)

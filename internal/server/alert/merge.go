@@ -108,6 +108,8 @@ func Explains(cause, effect Alert) bool {
 		return false
 	case cause.Name == NodeRefused && cause.Subject == joinSubject:
 		return effect.Name == NodeDown // a member that has lost its files is silent under its tag
+	case cause.Name == NodeDown && effect.Name == BackupFailed:
+		return effect.Subject == "NotRunning" // the task may be pinned to the node
 	case causeRule.scope == clusterScope:
 		return cause.Subject == "" || cause.Subject == effect.Subject
 	case effectRule.scope == clusterScope:

@@ -176,7 +176,7 @@ var rules = []Rule{
 		Condition: "No health reports of a node arrive.",
 		Cause:     "The node is stopped, hangs, or is cut off from the network.",
 		Cure:      "Start the node. If its data is lost, run `rookery node replace URL TAG`.",
-		Explains:  []Name{LinkDown, ReplicaMissing, ReplicationStuck, TaskFailing},
+		Explains:  []Name{LinkDown, ReplicaMissing, ReplicationStuck, TaskFailing, BackupFailed},
 	},
 	{
 		Name: LinkDown, Severity: Warning, Hold: 5 * time.Second, scope: linkScope, check: checkLinkDown,
@@ -261,8 +261,9 @@ var rules = []Rule{
 	},
 	{
 		Name: TaskBehind, Severity: Warning, Hold: 300 * time.Second, scope: clusterScope, check: checkTaskBehind,
-		Condition: "A continuous task that is not paused has work, and makes no progress.",
-		Cause:     "A subscription has no worker, or a worker or destination does not acknowledge.",
+		Condition: "A subscription, queue sink or ETL task other than OLAP has work, is not paused, and " +
+			"makes no progress.",
+		Cause: "A subscription has no worker, or a worker or destination does not acknowledge.",
 		Cure: "Start a worker, or check the destination. Pause a task that is not needed with `rookery task " +
 			"pause`.",
 	},
@@ -275,10 +276,11 @@ var rules = []Rule{
 	},
 	{
 		Name: CertificateExpiring, Severity: Warning, scope: clusterScope, check: checkCertificateExpiring,
-		Condition: "A certificate expires within 14 days, and no automatic renewal is pending.",
-		Cause:     "The certificate is renewed by hand, or its renewal fails.",
-		Cure: "Renew it: `rookery cert replace` for a server, `rookery cert create` for a client, `rookery cert " +
-			"rotate-authority` for the authority.",
+		Condition: "A server, node or authority certificate expires within 14 days, and no automatic " +
+			"renewal is pending.",
+		Cause: "The certificate is renewed by hand, or its renewal fails.",
+		Cure: "Install a new server certificate with `rookery cert replace`, or a new authority with " +
+			"`rookery cert rotate-authority URL`. The log shows why an automatic renewal fails.",
 	},
 	{
 		Name: Conflicts, Severity: Warning, Hold: 60 * time.Second, scope: clusterScope, check: checkConflicts,

@@ -18,7 +18,9 @@ func newAlertCommand() *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{
 		Use: "alert", Short: "List, dismiss and postpone alerts",
 		Example: `  rookery alert list http://127.0.0.1:8080
-  rookery alert list http://127.0.0.1:8080/Northwind --check`,
+  rookery alert list http://127.0.0.1:8080/Northwind --check
+  rookery alert postpone http://127.0.0.1:8080 $ID 8h
+  rookery alert dismiss http://127.0.0.1:8080 $ID`,
 	}, `Every node lists the alerts of the whole cluster. An alert clears by itself when its cause is gone.
 With DATABASE, the commands cover only the alerts about that database, and need only access to it.`)
 	cmd.AddCommand(
