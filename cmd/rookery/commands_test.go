@@ -101,6 +101,16 @@ func TestOperation_CancelsOperationAndKillsQuery(t *testing.T) {
 	}
 	expect(0, "killed", "operation kill-query", running.ID.String())
 	<-done
+
+	expect(0, "delete,from index 'Names'", "operation shapes", "-o", "csv")
+	expect(2, "at least 1", "operation shapes", "--limit", "0")
+	expect(0, "reloaded", "settings set", "Monitoring.SlowQueryInMs", "0", "--reload")
+	expect(0, "Elm", "query", "from Herons where id() = 'herons/1'")
+	expect(0, "from Herons where id() = ?", "operation slow-queries", "-o", "csv")
+	expect(0, "saved", "index put", clitest.TempFile(t, "map('Herons', h => ({ Name: h.Name }))"), "--name", "Names2")
+	expect(0, "Elm", "query", "from index Names", "--wait", "10m")
+	expect(0, "Elm", "query", "from index Names2", "--wait", "10m")
+	expect(0, "CoveredIndex,Names2,rookery index delete", "operation advice", "-o", "csv")
 }
 
 // The map throws for herons/2, which gives the index an error to list. The output of "index show"

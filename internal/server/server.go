@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/server/advisor"
 	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/backups"
@@ -132,6 +133,7 @@ type Server struct {
 	clusterTx     *clustertx.Service
 	subscriptions *subscriptions.Service
 	membership    *membership.Service
+	advisor       *advisor.Service
 	backups       *backups.Service
 	ongoing       *ongoing.Service
 	monitor       *monitor.Service

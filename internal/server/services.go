@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/advisor"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/membership"
@@ -33,6 +34,9 @@ func (s *Server) Subscriptions() *subscriptions.Service { return s.subscriptions
 
 // Membership returns the service that adds, drains and removes nodes.
 func (s *Server) Membership() *membership.Service { return s.membership }
+
+// Advisor returns the service that finds indexes to delete.
+func (s *Server) Advisor() *advisor.Service { return s.advisor }
 
 // Backups returns the service for backups and restores.
 func (s *Server) Backups() *backups.Service { return s.backups }
@@ -93,6 +97,7 @@ func (s *Server) newServices(o Options) {
 		Events:       s.events,
 		Random:       s.cryptoRand,
 	})
+	s.advisor = newAdvisor(s)
 	s.ongoing = ongoing.New(ongoing.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:   newReplicaSource(s, func(r *localReplica) *ongoing.Replica { return r.ongoing.Load() }),
@@ -159,6 +164,9 @@ func (s *Server) peerServices() map[string]transport.Service {
 		}),
 		backups.PeerService: whenReady(func(ctx context.Context, conn *transport.Conn) {
 			s.backups.ServePeer(ctx, conn)
+		}),
+		advisor.UsageService: whenReady(func(_ context.Context, conn *transport.Conn) {
+			s.advisor.ServeUsage(conn)
 		}),
 		ongoing.SinksService: whenReady(func(_ context.Context, conn *transport.Conn) {
 			s.ongoing.ServeSinks(conn)

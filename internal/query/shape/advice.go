@@ -51,7 +51,7 @@ func (e *entry) advise(kind AdviceKind, x *Execution, rewrite func(*rql.Query) s
 		e.advice = append(e.advice, Advice{Kind: kind, Text: text, Query: truncate(string(q.AppendShape(nil)))})
 	}
 	e.advice[i].Calls++
-	e.advice[i].LastSeenAt = x.StartedAt
+	e.advice[i].LastSeenAt = x.StartedAt.UTC()
 }
 
 func (e *entry) adviceSince(cutoff time.Time) []Advice {

@@ -38,7 +38,7 @@ func (e *entry) updateMarks(x *Execution) {
 	if index := truncate(x.Index); index != "" && index != e.index {
 		if e.index != "" {
 			text := truncate("The index changed from " + e.index + " to " + index + ".")
-			e.indexChanged = &Mark{Kind: IndexChanged, At: x.StartedAt, Text: text}
+			e.indexChanged = &Mark{Kind: IndexChanged, At: x.StartedAt.UTC(), Text: text}
 		}
 		e.index = index
 	}
@@ -66,7 +66,7 @@ func (e *entry) closeWindow(now time.Time) {
 		case e.slower == nil:
 			text := fmt.Sprintf("The median duration rose from %v to %v.",
 				w.baseline.Round(time.Microsecond), median.Round(time.Microsecond))
-			e.slower = &Mark{Kind: Slower, At: now, Text: text}
+			e.slower = &Mark{Kind: Slower, At: now.UTC(), Text: text}
 		}
 	}
 	if e.slower == nil {

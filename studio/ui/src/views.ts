@@ -399,6 +399,15 @@ export const views: View[] = [
     load: () => import("./views/running-queries/RunningQueries.svelte"),
   },
   {
+    path: "query-statistics",
+    title: "Query statistics",
+    of: "database",
+    needs: "read",
+    keywords: "slow expensive shapes percentiles advice unused",
+    help: "operate/slow-queries.md",
+    load: () => import("./views/query-statistics/QueryStatistics.svelte"),
+  },
+  {
     path: "storage",
     title: "Storage",
     of: "both",

@@ -22,6 +22,7 @@ const READER = [
     "Compression",
     "Disk I/O",
     "Running queries",
+    "Query statistics",
     "Storage",
     "Databases",
   ],

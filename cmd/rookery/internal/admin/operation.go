@@ -23,6 +23,9 @@ func newOperationCommand() *cobra.Command {
   rookery operation show http://127.0.0.1:8080/Northwind $ID
   rookery operation wait http://127.0.0.1:8080/Northwind $ID --timeout 10m
   rookery operation cancel http://127.0.0.1:8080/Northwind $ID
+  rookery operation shapes http://127.0.0.1:8080/Northwind
+  rookery operation slow-queries http://127.0.0.1:8080/Northwind
+  rookery operation advice http://127.0.0.1:8080/Northwind
   rookery operation queries http://127.0.0.1:8080
   rookery operation kill-query http://127.0.0.1:8080/Northwind 7`,
 	}, `Imports, exports, backups and changes by query are operations of a database. Compactions and restores are operations of the
@@ -61,6 +64,7 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 						"Query %s killed.", args[0])
 				})),
 	)
+	cmd.AddCommand(newQueryStatsCommands()...)
 	return cmd
 }
 

@@ -31,6 +31,7 @@ func Routes(env *web.Env) []web.Route {
 	return slices.Concat(
 		h.nodeRoutes(),
 		h.diagnosticRoutes(),
+		h.shapeRoutes(),
 		h.queryRoutes(),
 		h.indexRoutes(),
 		h.codeRoutes(),
