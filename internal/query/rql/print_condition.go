@@ -15,9 +15,7 @@ func (p *printer) condition(c Condition) {
 	case *Constant:
 		p.b = strconv.AppendBool(p.b, c.Value)
 	case *Compare:
-		p.value(c.Left)
-		p.text(" " + c.Op.String() + " ")
-		p.value(c.Right)
+		p.compare(c)
 	case *Between:
 		p.value(c.Operand)
 		p.text(" between ")

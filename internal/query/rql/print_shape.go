@@ -33,6 +33,24 @@ func isConstant(v Value) bool {
 	return true
 }
 
+// compare prints a comparison. In "Name = Ada" and in "'Ada' = Name", Ada parses as a field but was
+// probably meant as a value, so a shape hides such a name.
+func (p *printer) compare(c *Compare) {
+	left, right := c.Left, c.Right
+	if rightPath, ok := right.(*Path); ok && p.hideValues {
+		hidden := &Path{Segments: []Segment{{Name: "<field>"}}}
+		if leftPath, ok := left.(*Path); ok && leftPath.Segments[0].Quoted {
+			left = hidden
+		}
+		if len(rightPath.Segments) == 1 {
+			right = hidden
+		}
+	}
+	p.value(left)
+	p.text(" " + c.Op.String() + " ")
+	p.value(right)
+}
+
 // list prints values whose number is not part of a shape.
 func (p *printer) list(values []Value) {
 	if p.hideValues && len(values) > 1 && !slices.ContainsFunc(values, func(v Value) bool { return !isConstant(v) }) {

@@ -43,8 +43,8 @@ type Advice struct {
 type Options struct {
 	Cluster     *cluster.Cluster
 	Replicas    replica.Source[*replica.Replica]
-	UnusedAfter time.Duration                   // the time without queries; the default is 7 days
-	OnAdvice    func(database string, a Advice) // called by Run
+	UnusedAfter time.Duration                        // the time without queries; the default is 7 days
+	OnAdvice    func(database string, list []Advice) // called by Run for each database; list may be empty
 }
 
 // Service advises on the indexes of a node's databases. It is safe for concurrent use.
@@ -68,12 +68,11 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ticker.C:
 		}
 		for r := range s.opts.Replicas.All() {
-			if slices.Index(r.LatestRecord().Topology.Members, s.opts.Cluster.Tag()) != 0 {
-				continue
+			var list []Advice
+			if slices.Index(r.LatestRecord().Topology.Members, s.opts.Cluster.Tag()) == 0 {
+				list = s.List(ctx, r.DB)
 			}
-			for _, a := range s.List(ctx, r.DB) {
-				s.opts.OnAdvice(r.Record.Name, a)
-			}
+			s.opts.OnAdvice(r.Record.Name, list)
 		}
 	}
 }

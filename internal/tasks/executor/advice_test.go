@@ -58,7 +58,7 @@ func TestAdvice_FilterToWhereScansNothing(t *testing.T) {
 			for _, value := range c[1:] {
 				text = strings.Replace(text, "?", value, 1)
 			}
-			return n.queryIDs(executor.NewRequest(text, nil))
+			return slices.Sorted(slices.Values(n.queryIDs(executor.NewRequest(text, nil))))
 		}
 		var got, want []string
 		before := n.measure(shape.FilterToWhere, func() { want = run(c[0]) })

@@ -30,7 +30,11 @@ export const DATABASE_SECTIONS: Section[] = [
   { title: "Import & export", icon: ArrowDownUp, paths: ["import", "export"] },
   { title: "Tasks", icon: Workflow, paths: ["tasks", "subscriptions", "operations", "connection-strings", "definitions"] },
   { title: "Backups", icon: Archive, paths: ["backups"] },
-  { title: "Diagnostics", icon: Activity, paths: ["io", "running-queries", "query-statistics", "storage", "memory", "traffic", "logs", "debug-package"] },
+  {
+    title: "Diagnostics",
+    icon: Activity,
+    paths: ["io", "running-queries", "query-statistics", "storage", "memory", "traffic", "logs", "debug-package"],
+  },
   { title: "Settings", icon: Settings, paths: ["settings", "keeping", "time-series", "compression"] },
 ];
 

@@ -47,7 +47,11 @@
   const path = (name: string) => databasePath(currentRoute.database, `debug/queries/${name}`);
   const shapes = new PolledResource<{ NodeTag: string; Since: string; Calls: number; TotalInMs: number; Results: Shape[] }>(path("shapes"));
   const slow = new PolledResource<{ ThresholdInMs: number; Results: SlowQuery[] }>(path("slow"));
-  const indexAdvice = new PolledResource<{ Results: { Index: string; Text: string }[] }>(path("index-advice"), undefined, INDEX_ADVICE_POLL_MS);
+  const indexAdvice = new PolledResource<{ Results: { Index: string; Text: string }[] }>(
+    path("index-advice"),
+    undefined,
+    INDEX_ADVICE_POLL_MS,
+  );
 
   let search = $state("");
   let sortKey = $state<(typeof COLUMNS)[number]["key"]>("TotalInMs");
@@ -86,7 +90,9 @@
               <th>Query</th><th>Share of time</th>
               {#each COLUMNS as { key, title } (key)}
                 <th class="number" aria-sort={sortKey === key ? "descending" : undefined}>
-                  <button onclick={() => (sortKey = key)}>{title}{#if sortKey === key}<span aria-hidden="true">&nbsp;↓</span>{/if}</button>
+                  <button onclick={() => (sortKey = key)}>
+                    {title}{#if sortKey === key}<span aria-hidden="true">&nbsp;↓</span>{/if}
+                  </button>
                 </th>
               {/each}
             </tr>
@@ -131,7 +137,9 @@
           <thead><tr><th>Index</th><th>Advice</th></tr></thead>
           <tbody>
             {#each indexAdvice.value.Results as advice (advice.Index)}
-              <tr><td class="wrap"><a href={link("index", { name: advice.Index })}>{advice.Index}</a></td><td class="wrap">{advice.Text}</td></tr>
+              <tr>
+                <td class="wrap"><a href={link("index", { name: advice.Index })}>{advice.Index}</a></td><td class="wrap">{advice.Text}</td>
+              </tr>
             {/each}
           </tbody>
         </table>
@@ -177,14 +185,54 @@
 </div>
 
 <style>
-  h2 { margin: 20px 0 8px; }
-  h2:first-child { margin-top: 0; }
-  th, td { vertical-align: top; white-space: nowrap; }
-  th button { padding: 0; border: 0; background: none; color: inherit; font: inherit; cursor: pointer; }
-  .text, .wrap { white-space: normal; overflow-wrap: anywhere; }
-  .text { width: 55%; min-width: 240px; }
-  code { display: block; white-space: pre-wrap; }
-  .percent-bar { display: inline-block; width: 60px; min-width: 0; }
-  .advice { margin-top: 6px; padding: 6px 10px; border-radius: var(--radius); background: var(--warning-bg); }
-  .advice code, .button { margin-top: 6px; }
+  h2 {
+    margin: 20px 0 8px;
+  }
+  h2:first-child {
+    margin-top: 0;
+  }
+  th,
+  td {
+    vertical-align: top;
+    white-space: nowrap;
+  }
+  th button {
+    padding: 0;
+    border: 0;
+    background: none;
+    color: inherit;
+    font: inherit;
+    cursor: pointer;
+  }
+  .text,
+  .wrap {
+    white-space: normal;
+    overflow-wrap: anywhere;
+  }
+  .wrap:first-child {
+    width: 25%;
+  }
+  .text {
+    width: 55%;
+    min-width: 240px;
+  }
+  code {
+    display: block;
+    white-space: pre-wrap;
+  }
+  .percent-bar {
+    display: inline-block;
+    width: 60px;
+    min-width: 0;
+  }
+  .advice {
+    margin-top: 6px;
+    padding: 6px 10px;
+    border-radius: var(--radius);
+    background: var(--warning-bg);
+  }
+  .advice code,
+  .button {
+    margin-top: 6px;
+  }
 </style>
