@@ -263,6 +263,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.membership.RunDrain,
 		s.membership.RunObserver,
 		s.membership.RunNodeComparison,
+		s.advisor.Run,
 		s.backups.RunWatcher,
 		s.alerts.RunLogger,
 		s.sampler.Run,

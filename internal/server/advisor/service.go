@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
@@ -43,8 +44,9 @@ type Advice struct {
 type Options struct {
 	Cluster     *cluster.Cluster
 	Replicas    replica.Source[*replica.Replica]
-	UnusedAfter time.Duration                        // the time without queries; the default is 7 days
-	OnAdvice    func(database string, list []Advice) // called by Run for each database; list may be empty
+	UnusedAfter time.Duration // the time without queries; the default is 7 days
+	Hints       *alert.Hints
+	Now         func() time.Time
 }
 
 // Service advises on the indexes of a node's databases. It is safe for concurrent use.
@@ -54,27 +56,6 @@ type Service struct{ opts Options }
 func New(o Options) *Service {
 	o.UnusedAfter = cmp.Or(o.UnusedAfter, unusedAfterDefault)
 	return &Service{opts: o}
-}
-
-// Run periodically passes all advice to Options.OnAdvice, until ctx ends. The advice is the same on
-// all replicas, so only the first member of a database group reports it.
-func (s *Service) Run(ctx context.Context) {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-		for r := range s.opts.Replicas.All() {
-			var list []Advice
-			if slices.Index(r.LatestRecord().Topology.Members, s.opts.Cluster.Tag()) == 0 {
-				list = s.List(ctx, r.DB)
-			}
-			s.opts.OnAdvice(r.Record.Name, list)
-		}
-	}
 }
 
 // List returns the advice for db, sorted by index. Following all of it is safe: an index that is

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/advisor"
+	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
@@ -85,7 +86,11 @@ func TestShapes_CountEveryKindOnceWithoutValues(t *testing.T) {
 	if got := len(decodeResults[any](t, slow)); got != 15 {
 		t.Errorf("%d slow queries, want 15", got)
 	}
-	if all := shapes.Body + slow.Body; strings.Contains(all, "secret") {
+	hints := fmt.Sprint(n.Server.Hints().Examples(alert.SlowQuery, "db1"))
+	if !strings.Contains(hints, "uses an index. Its shape is: from A filter N = ?") || strings.Contains(hints, "A stream") {
+		t.Errorf("hints = %s, want the filter with its advice, and no stream", hints)
+	}
+	if all := shapes.Body + slow.Body + hints; strings.Contains(all, "secret") {
 		t.Errorf("a value appears in %s", all)
 	}
 	page := n.Want(http.StatusOK, "GET", queryStatsPath+"shapes?pageSize=2", "")
@@ -141,6 +146,10 @@ func TestIndexAdvice_DeletingSavesIndexing(t *testing.T) {
 		}
 		if got != wantAdvice || gotMapped != wantMapped {
 			t.Fatalf("advice %q and %d maps, want %q and %d", got, gotMapped, wantAdvice, wantMapped)
+		}
+		n.Server.Advisor().ReportIndexes(t.Context())
+		if hints := n.Server.Hints().Examples(alert.UnusedIndex, "db1"); len(hints) != len(list) {
+			t.Errorf("hints = %v, want one for each of %v", hints, list)
 		}
 		return list
 	}
