@@ -267,6 +267,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	r.prepareEpoch(ctx, s, db)
 	r.DB = db
+	r.OpenedAt = s.now()
 	r.trackQueries(s)
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,

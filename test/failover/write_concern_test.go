@@ -163,7 +163,8 @@ const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tok
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
 	/admin/alerts/
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
-	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session`
+	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session
+	/monitoring/snmp/bulk`
 
 // A new route that may write fails this test until it has a sample, or a reason to have none.
 func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {

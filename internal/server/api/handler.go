@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/export"
+	"github.com/rookerydb/rookery/internal/server/export/raven"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/playground"
 )
@@ -46,6 +47,7 @@ type Handler struct {
 	traffic *monitorapi.Traffic
 
 	monitoringTokens *export.TokenFile // may be nil
+	raven            *raven.Exporter
 
 	// parseBudget limits the memory that large request bodies take while they are parsed and
 	// stored.
@@ -75,13 +77,14 @@ func New(o Options) *Handler {
 		idleTimeout:    o.Server.Config().StalledClientTimeout,
 	}
 	h.monitoringTokens = o.MonitoringTokens
+	h.raven = monitorapi.NewRavenExporter(h.env)
 	h.env.Dispatcher = dispatcher{h}
 	h.env.Playground = o.Playground
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
 	cpuTimes, _ := o.Server.Monitor().CPUTimes()
-	h.routeTable = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, CPUTimes: cpuTimes})
+	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs, CPUTimes: cpuTimes})
 	h.router = web.NewRouter(h.routeTable)
 	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
 	return h
@@ -90,6 +93,9 @@ func New(o Options) *Handler {
 // WithConn is the function for http.Server.ConnContext. Without it, a Handler cannot close the
 // connection of a caller whose access was revoked, or detect that a slow client is still reading.
 func WithConn(ctx context.Context, conn net.Conn) context.Context { return web.WithConn(ctx, conn) }
+
+// RavenExporter returns the exporter behind RavenDB's monitoring routes, which the SNMP agent shares.
+func (h *Handler) RavenExporter() *raven.Exporter { return h.raven }
 
 // OpenSockets returns the number of open WebSockets.
 func (h *Handler) OpenSockets() int { return h.env.OpenSockets() }
@@ -124,6 +130,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 			h.traffic.Unsecured.Add(1)
 		}
 		h.server.CountRequest()
+		if r.DB != nil && !r.Hijacked {
+			h.raven.CountRequest(r.DB, start)
+		}
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()

@@ -45,8 +45,6 @@ var missingFeatures = map[string]string{
 	"{db}/admin/migrate":               "migration from other databases",
 	"/admin/license":                   "license management",
 	"/license":                         "license management",
-	"/monitoring":                      "RavenDB's monitoring endpoints",
-	"/admin/monitoring":                "RavenDB's monitoring endpoints",
 	"/admin/metrics":                   "RavenDB's monitoring endpoints",
 	"{db}/metrics":                     "RavenDB's monitoring endpoints",
 	"/authentication/2fa":              "two-factor authentication",

@@ -138,3 +138,6 @@ func New(o Options) *Service {
 func (s *Service) databaseDir(name string) string {
 	return path.Join(s.databasesDir, replica.DirName(name))
 }
+
+// RunningCount returns the number of backups and restore drills that are running on this node.
+func (s *Service) RunningCount() int { return len(s.backupSlots) }

@@ -227,7 +227,7 @@ func TestParse_MasksSecrets(t *testing.T) {
 		if strings.Contains(e.Value, "hunter2") || strings.Contains(e.Value, "abc") {
 			t.Errorf("entry %s = %q, want the secret masked", e.Key, e.Value)
 		}
-		if e.Value == "***" {
+		if e.Value == "***" && e.Origin.Source != config.Default {
 			masked++
 		}
 	}

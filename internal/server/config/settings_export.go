@@ -53,7 +53,7 @@ func exportSettings() []Setting {
 		},
 		{
 			Key: "Monitoring.Snmp.Address", IfWrong: Local, Type: Text, Default: "127.0.0.1",
-			Doc:   "IP address of the SNMP agent. If it is set, the server does not start without the agent.",
+			Doc:   "IP address of the SNMP agent. If it is set, a wrong SNMP setting or a busy port stops the server.",
 			store: func(c *Config, v value) { c.SNMP.Address = v.text },
 		},
 		{

@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/export/raven"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/playground"
@@ -80,6 +81,7 @@ type Node struct {
 	// ports distribute the connections of the https listeners and of the TCP port by protocol.
 	ports   []*tlsport.Port
 	workers *tcpapi.Server
+	snmp    *raven.Agent // may be nil
 	// stopJoin stops the attempts to join a cluster, and waits for them to end.
 	stopJoin func()
 	log      *slog.Logger
@@ -136,6 +138,9 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 		Playground:       p,
 	})
 	n.api = handler
+	if err := n.startSNMP(o, handler.RavenExporter()); err != nil {
+		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
+	}
 	n.http = &http.Server{
 		Handler:           withHSTS(o.Config, withStudio(handler, o.Studio)),
 		ReadHeaderTimeout: headerTimeout,

@@ -46,6 +46,9 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 // closePorts closes the ports and the connections of TCP workers, and waits for the goroutines in
 // n.acceptors.
 func (n *Node) closePorts() (err error) {
+	if n.snmp != nil {
+		err = n.snmp.Close()
+	}
 	for _, port := range n.ports {
 		err = errors.Join(err, port.Close())
 	}

@@ -29,6 +29,7 @@ type Replica struct {
 	Links    *replication.Set
 	Jobs     *job.Set
 	Failures FailureCounters
+	OpenedAt time.Time
 	Queries  *shape.Table // statistics of the queries since the database was opened
 
 	latestRecord atomic.Pointer[state.Database]

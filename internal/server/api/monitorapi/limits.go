@@ -21,3 +21,6 @@ const (
 	requestHistorySeconds = 300
 	requestSumsMax        = 8192
 )
+
+// oidsMax limits the OIDs in one request, and so the size of its response.
+const oidsMax = 10_000

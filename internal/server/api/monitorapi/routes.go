@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/export/raven"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/openapi"
@@ -17,6 +18,7 @@ import (
 
 // Options holds the sources that the routes report on.
 type Options struct {
+	Raven    *raven.Exporter
 	Traffic  *Traffic
 	Logs     *logbuffer.Handler
 	CPUTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
