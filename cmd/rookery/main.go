@@ -26,7 +26,7 @@ func main() {
 	root := newRootCommand()
 	root.SetArgs(defaultToServe(os.Args[1:]))
 	if err := root.ExecuteContext(context.Background()); err != nil {
-		fmt.Fprintln(cli.TerminalSafe(os.Stderr), "rookery:", err)
+		fmt.Fprintln(cli.TerminalSafe(root.ErrOrStderr()), "rookery:", err)
 		os.Exit(cli.ExitCode(err))
 	}
 }

@@ -56,10 +56,16 @@ func serve(cmd *cobra.Command, args []string) error {
 	}
 	cfg, warnings, err := config.Parse(args, os.Environ(), os.ReadFile)
 	if err != nil {
+		if config.SelectsJSONLogs(args, os.Environ(), os.ReadFile) {
+			useJSONOutput(cmd)
+		}
 		return launch.ExplainSettingError(err)
 	}
 	logs := launch.NewLogs(cmd.ErrOrStderr(), cfg)
 	log := slog.New(logs)
+	if cfg.Logs.JSON {
+		useJSONOutput(cmd)
+	}
 	for _, w := range warnings {
 		log.Warn("setting", "warning", w.String())
 	}

@@ -327,6 +327,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		},
 		WriteGuard: s.cluster.WriteGuard(),
 		Hints:      s.alerts.HintOptions(record.Name, c.Alerts),
+		Tracer:     s.tracer,
 		Storage: database.StorageOptions{
 			CompressAboveBytes:    c.Storage.CompressAboveBytes,
 			SyncEvery:             c.Storage.SyncInterval,

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -27,6 +28,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/export/otlp"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
@@ -121,6 +123,8 @@ type Server struct {
 	cryptoRand io.Reader
 	scripts    *script.Engine // shared by all databases
 	executor   *executor.Executor
+	tracer     *trace.Tracer  // nil if tracing is off
+	otlp       *otlp.Exporter // nil if OpenTelemetry is off
 	// slows down the catch-up of other replicas while this node serves clients
 	pacer *replication.Pacer
 
@@ -247,6 +251,9 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	}
 	s.newServices(o)
 	s.backups.RemoveTempFiles()
+	if err := s.startTelemetry(o.URL); err != nil {
+		return err
+	}
 	s.membership.AnnounceAddresses(o.URL, "")
 	// If there are database files from before this node joined its cluster, no database may be
 	// opened yet: the reconcile loop first moves those files aside.
@@ -313,6 +320,9 @@ func (s *Server) shutDown() error {
 		}
 	}
 	s.scripts.Close()
+	if s.otlp != nil {
+		s.otlp.Close() // after the databases, whose tasks end spans when they stop
+	}
 	if s.cluster != nil {
 		err = errors.Join(err, s.cluster.Close())
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -232,7 +233,7 @@ func (h *Handler) writeError(r *web.Request, err error) {
 		if stack := panicStack(err); stack != "" {
 			log = log.With("stack", stack)
 		}
-		log.Error("request failed", "method", r.Method, "url", r.Path, "err", err)
+		log.ErrorContext(r.HTTP.Context(), "request failed", "method", r.Method, "url", r.Path, "err", err)
 	}
 	if missing, ok := errors.AsType[*state.DatabaseMissingError](err); ok && r.Status == http.StatusServiceUnavailable {
 		r.SetHeader("Database-Missing", strings.Map(web.SanitizeHeaderRune, missing.Name))
@@ -304,6 +305,10 @@ func appendError(r *web.Request, typ, message string, err error) {
 		if r.JSON(stopped.Report) != nil {
 			r.Str(`null`)
 		}
+	}
+	if id := trace.IDFromContext(r.HTTP.Context()); id != "" {
+		r.Str(`,"TraceId":`)
+		r.Quote(id)
 	}
 	r.Str(`,"title":`)
 	r.Quote(http.StatusText(r.Status))

@@ -124,6 +124,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	}
 	start, completed := h.traffic.Begin(), false
 	resp.StartedAt = start
+	span := startSpan(h.server.Tracer(), &r)
 	defer func() {
 		h.traffic.End(&r, start, completed)
 		if hr.TLS == nil && h.server.Security() != nil {
@@ -133,6 +134,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		if r.DB != nil && !r.Hijacked {
 			h.raven.CountRequest(r.DB, start)
 		}
+		endSpan(span, &r, completed)
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()
@@ -155,7 +157,7 @@ func (h *Handler) serve(r *web.Request) {
 	if r.HeadersSent || r.Hijacked {
 		// Part of the response was already sent with a success status, so closing the connection is
 		// the only way left to signal the failure.
-		h.log.Error("response interrupted", "url", r.Path, "err", err)
+		h.log.ErrorContext(r.HTTP.Context(), "response interrupted", "url", r.Path, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	maskSecrets(r, err)

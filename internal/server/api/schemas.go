@@ -16,7 +16,7 @@ func sharedTypes() []openapi.Type {
 	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(),
 		taskapi.RestoreTypes()), []openapi.Type{
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
-			type: string, title: string, status: int, detail: string,
+			type: string, title: string, status: int, detail: string, TraceId?: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
 		{
 			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",

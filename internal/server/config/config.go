@@ -50,6 +50,7 @@ type Config struct {
 	Queries                  Queries
 	Patching                 Patching
 	Logs                     Logs
+	OpenTelemetry            OpenTelemetry
 	TrafficWatch             TrafficWatch
 
 	// every setting of the table, then the keys that match acceptedPrefixes, in a stable order

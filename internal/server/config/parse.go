@@ -41,6 +41,7 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 		p.addAll(list)
 	}
 	p.addAll(fromArgs)
+	p.addOTelVariables(env)
 	p.warnSecretArguments(fromArgs)
 	if p.err != nil {
 		return Config{}, nil, p.err
@@ -125,6 +126,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 		raw := p.values[key]
 		p.addEntry(&c, Entry{Key: raw.key, Value: raw.text, Origin: raw.origin, Effect: NotImplemented, Class: Local})
 		p.warnNoEffect(raw.key, raw.origin)
+	}
+	if err := p.completeOpenTelemetry(&c.OpenTelemetry); err != nil {
+		return Config{}, nil, err
 	}
 	if err := c.completeCertificates(); err != nil {
 		return Config{}, nil, err

@@ -91,6 +91,9 @@ type Setting struct {
 	// on the machine can read, or from the settings file, which tends to be copied and shared.
 	environmentOnly bool
 
+	// otelVariable is the standard OTEL_* variable that supplies the value if no other source does.
+	otelVariable string
+
 	// store writes the value to the Config. It is nil if no field receives the value directly.
 	store func(c *Config, v value)
 	// reject returns the reason to refuse a value, such as a conflict with another setting, or ""

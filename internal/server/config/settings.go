@@ -13,6 +13,7 @@ func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
 		playgroundSettings(),
 		observerSettings(), alertSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
+		openTelemetrySettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
 }
@@ -218,6 +219,11 @@ func logSettings() []Setting {
 			store: func(c *Config, v value) { c.Logs.Mode = LogMode(v.text) },
 		},
 		{
+			Key: "Logs.Format", IfWrong: Local, Type: Choice, Default: "text", Choices: []string{"text", "json"},
+			Doc:   "Format of the lines that the server writes to standard error and standard output.",
+			store: func(c *Config, v value) { c.Logs.JSON = v.text == "json" },
+		},
+		{
 			Key: "Logs.Path", Type: Text,
 			Doc: "Directory for log files. Default: log to standard error.", Effect: NotImplemented,
 		},
@@ -284,4 +290,7 @@ const (
 func (m LogMode) String() string { return string(m) }
 
 // Logs holds the logging settings.
-type Logs struct{ Mode LogMode }
+type Logs struct {
+	Mode LogMode
+	JSON bool
+}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/ringbuffer"
+	"github.com/rookerydb/rookery/internal/base/trace"
 )
 
 const (
@@ -88,11 +89,23 @@ func (h *Handler) Handle(ctx context.Context, r slog.Record) error {
 // HandleUnfiltered retains and forwards r regardless of the level. It is for records that the
 // operator has turned on separately.
 func (h *Handler) HandleUnfiltered(ctx context.Context, r slog.Record) error {
+	r = withTraceID(ctx, r)
 	h.retain(ctx, r)
 	return h.next.Handle(ctx, r)
 }
 
+// withTraceID adds the ID of the trace that ctx carries, if any. It is called after the check for
+// repeats, because the ID would make every line unique.
+func withTraceID(ctx context.Context, r slog.Record) slog.Record {
+	if id := trace.IDFromContext(ctx); id != "" {
+		r = r.Clone()
+		r.AddAttrs(slog.String("trace_id", id))
+	}
+	return r
+}
+
 func (h *Handler) log(ctx context.Context, r slog.Record) error {
+	r = withTraceID(ctx, r)
 	if r.Level >= slog.LevelInfo {
 		h.retain(ctx, r)
 	}

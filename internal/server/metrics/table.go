@@ -40,6 +40,7 @@ func Lookup(name Name) (Definition, bool) {
 var definitions = slices.Concat(
 	mainDefinitions,
 	ravenDefinitions,
+	traceDefinitions,
 )
 
 var mainDefinitions = []Definition{

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -15,6 +16,7 @@ type batch struct {
 	rendered      load.Rendered // the items to send, rendered; nil if the loader must render them
 	caughtUp      bool          // the feed had no more rows
 	stats         BatchStats
+	spans         trace.Batch
 	reservedBytes int           // reserved from the memory budget
 	done          chan struct{} // closed when the loader has finished with the batch
 
@@ -41,6 +43,7 @@ type item struct {
 	retryFingerprint string
 	retryKey         deadletter.Key // key of the retried dead letter
 	failure          *failure
+	span             *trace.Span // nil unless the commit was sampled
 
 	isSettled     bool
 	hadDeadLetter bool // the document already had a dead letter
@@ -68,6 +71,10 @@ const (
 )
 
 func (b *batch) add(it item) {
+	if !it.skip {
+		it.span = b.spans.Add(it.etag)
+		it.change.Traceparent = it.span.Context().Traceparent()
+	}
 	b.items = append(b.items, it)
 	b.stats.Documents++
 	b.stats.Rows += len(it.change.Rows)
@@ -117,7 +124,9 @@ func openEtags(items []*item) []int64 {
 func (s *session) newBatch() (b *batch, bytesMax int) {
 	limit := s.options.Settings.BatchBytesMax
 	reserved := s.options.Budget.Reserve(2*min(batchBytesMin, limit), 2*limit)
-	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}, reserved / 2
+	b = &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}
+	b.spans = s.options.DB.TracedCommits().NewBatch("etl", trace.Client)
+	return b, reserved / 2
 }
 
 // recordMemoryAndTransformTime is called once a batch has been filled and rendered. It adjusts the
@@ -133,5 +142,19 @@ func (s *session) recordMemoryAndTransformTime(b *batch, start time.Time) {
 
 func (s *session) releaseBatch(b *batch) {
 	s.options.Budget.Add(-b.reservedBytes)
+	s.endSpans(b)
 	close(b.done)
+}
+
+// endSpans ends the spans of a batch. A span fails if one of its items was not loaded.
+func (s *session) endSpans(b *batch) {
+	for i := range b.items {
+		if it := &b.items[i]; it.failure != nil {
+			it.span.Fail("rejected")
+		} else if !it.isSettled {
+			it.span.Fail("unacknowledged")
+		}
+	}
+	b.spans.SetString("rookery.task", s.task.Definition.Name)
+	b.spans.End(nil)
 }

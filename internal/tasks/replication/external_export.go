@@ -13,6 +13,7 @@ import (
 type exporter struct {
 	*exchange
 	reader       externalReader
+	spans        sentSpans
 	lastAck      externalAck // the latest acknowledgement
 	requestsSent int         // number of batches and offers (see sendOffer) sent
 	sentUpTo     int64       // etag at which the last batch ended
@@ -43,6 +44,8 @@ func (e *exporter) run(ctx context.Context) error {
 	if err := e.start(); err != nil {
 		return err
 	}
+	e.spans = sentSpans{peer: e.remoteHello.Database + "/" + e.remoteHello.Tag, peerTraces: e.remoteHello.Traces}
+	defer e.spans.abort()
 	defer e.updatePeer(func(p *peer) { p.checkpoints = e.reader.pendingCheckpoints })
 	for {
 		pause, err := e.step(ctx)
@@ -113,6 +116,7 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 		return r.pause, err
 	}
 	b.Furthest = e.furthestReceived
+	e.spans.add(&b)
 	text := appendBatch(nil, &b)
 	e.set.epochs.recordSentExternally(b.To.Own)
 	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.readUpTo, append(e.allowedContents, r.contents)
@@ -181,6 +185,7 @@ func (e *exporter) handleAck(a externalAck) error {
 		e.set.external.recordAck(e.peer)
 		e.recordMark(a.Mark)
 	}
+	e.spans.acknowledge(a.Answered - e.lastAck.Answered)
 	e.allowedContents = slices.Delete(e.allowedContents, 0, a.Answered-e.lastAck.Answered)
 	e.lastAck.Answered, e.lastAck.Stored, e.lastAck.Safe = a.Answered, min(a.Stored, e.sentUpTo), min(a.Safe, e.sentUpTo)
 	if a.Has != nil {
@@ -219,6 +224,7 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 		return err
 	}
 	e.requestsSent, e.allowedContents, e.lastAck.Has = e.requestsSent+1, append(e.allowedContents, nil), nil
+	e.spans.add(&batch{}) // an offer is acknowledged like a batch
 	if err := e.sendJSON(offerKind, nextOffer); err != nil {
 		return err
 	}

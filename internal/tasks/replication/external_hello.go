@@ -37,6 +37,8 @@ type hello struct {
 	// Origins indicates that the sender of the hello can decode items that have an origin (see the
 	// glossary in ARCHITECTURE.md).
 	Origins bool `json:",omitempty"`
+	// Traces indicates that the sender of the hello records traces, and wants batchHeader.Traces.
+	Traces bool `json:",omitempty"`
 }
 
 // wireFlow is the JSON form of a Flow.
@@ -64,6 +66,7 @@ func (s *Set) newHello(session *Session) (hello, error) {
 		Oldest: protocolVersionMin, Newest: protocolVersionMax, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(),
 		Tag: s.opts.Tag, Link: session.Link,
 		Send: toWireFlow(session.Send), Receive: toWireFlow(session.Receive), Mark: &mark, Writer: writer, Origins: true,
+		Traces: db.TracedCommits() != nil,
 	}, err
 }
 

@@ -177,6 +177,9 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	im.recordBatchMark(h.Mark)
 	cmd := &database.ReplicationBatch{Source: im.positionKey, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
 	cmd.FurthestKey = im.furthestKey()
+	if len(items) == h.Items { // otherwise the indexes of the traces no longer match
+		cmd.Traces = h.tracedItems()
+	}
 	cmd.External.DeliveredEtag = im.set.external.deliveredEtag(im.remoteHello.GroupID)
 	if im.isRestricted {
 		cmd.External.Peers = im.set.replicaIDs()

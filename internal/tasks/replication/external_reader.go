@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
@@ -89,6 +90,7 @@ var errDelayed = errors.New("the change is delayed")
 func (r *externalReader) next() (b batch, err error) {
 	store := r.set.opts.DB.Store()
 	r.contents, r.pause, b.rowsMax = nil, progressInterval, batchItemsMax*skippedRowsPerItem
+	b.spans = r.set.opts.DB.TracedCommits().NewBatch("replicate", trace.Client)
 	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		last, err := store.LastEtag(tx)
 		if err == nil {

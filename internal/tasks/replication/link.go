@@ -169,6 +169,7 @@ type session struct {
 	*link
 	conn            *sealedConn
 	reader          reader
+	spans           sentSpans
 	consumer        *database.Consumer
 	deliveredEtag   int64      // the receiver needs no more changes up to this etag, neither local nor relayed ones
 	ackedConsumerAt time.Time  // when the consumer was last advanced
@@ -230,6 +231,8 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
 		},
 	}
+	s.spans = sentSpans{peer: l.member.Tag, peerTraces: response.Traces}
+	defer s.spans.abort()
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
 	if missedDeletes {
@@ -318,6 +321,7 @@ func (s *session) sendBatch(b *batch) error {
 	if s.inFlight++; b.hasLocalWrites {
 		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
+	s.spans.add(b)
 	s.set.epochs.recordSent(s.member.ReplicaID, b.To)
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
 		return s.preferRemoteError(err)
@@ -396,6 +400,7 @@ func (s *session) handleAck(a ack) error {
 		return err
 	}
 	s.peerKnown = known
+	s.spans.acknowledge(1)
 	s.set.epochs.recordAcknowledged(s.member.ReplicaID, a.To)
 	if a.Hold {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)

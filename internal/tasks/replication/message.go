@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
@@ -61,6 +62,8 @@ type openResponse struct {
 	// an earlier session of the source is still open and may store a batch, so Position may not be
 	// final
 	Busy bool `json:",omitempty"`
+	// Traces means that the receiver records traces, and wants batchHeader.Traces.
+	Traces bool `json:",omitempty"`
 
 	// readFrom is not sent; the source sets it to the position at which it resumes reading. That is
 	// Position, unless Position refers to writes that the source has lost (see epochGuard.verify).
@@ -91,12 +94,15 @@ type batchHeader struct {
 	Transactions string `json:",omitempty"`
 
 	Destinations []json.RawMessage `json:",omitempty"` // changed records of databases outside the group
+
+	Traces []itemTrace `json:",omitempty"` // the items of sampled commits, if the receiver has asked for them
 }
 
 // batch is a sequence of encoded changes.
 type batch struct {
 	batchHeader
 	items          []byte
+	spans          trace.Batch
 	hasLocalWrites bool // some changes were written on this node
 
 	itemsMax           int  // number of items in a batch of a paced mentor; 0 means batchItemsMax

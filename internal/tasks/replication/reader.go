@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -84,6 +85,7 @@ type reader struct {
 // a single pass (see collectAll).
 func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sentPos
+	b.spans = r.db.TracedCommits().NewBatch("replicate", trace.Client)
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		last, err := r.db.Store().LastEtag(tx)
 		if err != nil {
@@ -257,6 +259,7 @@ func appendChanges(
 			return false, err
 		}
 		if *at = c.Etag; ok {
+			b.traceNextItem(c.Etag)
 			b.items = bundle.AppendItem(b.items, &item)
 			b.Items++
 		}

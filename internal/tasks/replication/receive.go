@@ -114,6 +114,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	}
 	db := r.set.opts.DB
 	response := openResponse{Replica: db.ID(), Nonce: r.set.newNonce(), Feed: r.isMentor, Busy: busy}
+	response.Traces = db.TracedCommits() != nil
 	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().ReplicaPosition(tx, r.source.Replica)
 		if err != nil {
@@ -169,6 +170,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		return ack{}, err
 	}
 	cmd := &database.ReplicationBatch{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: settled}
+	cmd.Traces = h.tracedItems()
 	for {
 		err := r.store(ctx, cmd)
 		if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {

@@ -1,6 +1,10 @@
 package subscription
 
-import "time"
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/trace"
+)
 
 // Batch is a set of documents that is sent to a worker at once. It must not be modified. The memory
 // of its items is reused after the worker has acknowledged the batch and called Next again.
@@ -21,6 +25,8 @@ type Item struct {
 	// gets a new owner, it may be too low: that owner knows only of the failed deliveries that a
 	// stored retry has counted.
 	Try int
+	// Span traces the delivery if the commit was sampled. Workers may call only its Context method.
+	Span *trace.Span
 }
 
 // Failure identifies a document of a batch that a worker could not process.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -25,6 +26,7 @@ type delivery struct {
 	// there is no timeout
 	deadline time.Time
 	timer    *time.Timer // nil if there is no visibility timeout
+	spans    trace.Batch
 	result
 }
 
@@ -172,6 +174,7 @@ func (r *run) settleLocked(d *delivery, res result) {
 		return
 	}
 	d.result = res
+	d.endSpans(r.def.Name)
 	if d.timer != nil {
 		d.timer.Stop()
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -20,6 +21,7 @@ type batchBuilder struct {
 	tx         storage.Tx
 	matches    *query.MatchBatch
 	selection  *selection
+	spans      trace.Batch
 	startedAt  time.Time // monotonic
 	bytesMax   int
 	rows       int  // feed rows read so far
@@ -33,6 +35,7 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	builder := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.getBuffer()}, startedAt: time.Now(), bytesMax: budget.grantBatch()}
 	defer budget.Add(-builder.bytesMax)
 	db := d.hub.opts.DB
+	builder.spans = db.TracedCommits().NewBatch("deliver", trace.Client)
 	d.snapshotAt, d.recordWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
 	var includes query.BatchIncludes
 	err = db.View(func(tx *storage.ReadTx) (err error) {
@@ -44,7 +47,7 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 		budget.recycle(builder.buffer)
 		return nil, builder.progressed, err
 	}
-	del = &delivery{entries: builder.selection.entries, worker: req.worker, confirmed: make(chan struct{})}
+	del = &delivery{entries: builder.selection.entries, worker: req.worker, spans: builder.spans, confirmed: make(chan struct{})}
 	if large := builder.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
 		builder.buffer = bytes.Clone(large)
 		budget.recycle(large)
@@ -186,4 +189,5 @@ func (b *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, match query.Ma
 	}
 	b.selection.take(e)
 	b.add(buffer, r, match, e.sends+1)
+	b.items[len(b.items)-1].Span = b.spans.Add(r.Etag)
 }

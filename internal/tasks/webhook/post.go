@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/base/redact"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -59,6 +60,9 @@ func (s *sender) post(ctx context.Context, msg *message) postResult {
 		// A nil value is not sent, but makes net/http treat the request as idempotent, so that it
 		// retries on a new connection if the receiver has closed an idle one.
 		"Idempotency-Key": nil,
+	}
+	if parent := subscription.Traceparent(msg.items); parent != "" {
+		request.Header.Set(trace.Header, parent)
 	}
 	if len(keys) > 0 {
 		request.Header["webhook-signature"] = []string{signature(keys, msg.id, timestamp, msg.body)}

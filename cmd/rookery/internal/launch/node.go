@@ -190,11 +190,23 @@ func advertisedURL(cfg config.Config, bound net.Addr) string {
 	return endpoint.String()
 }
 
-// NewLogs returns a log that writes text lines to w. Its initial level comes from the setting
+// NewLogs returns a log that writes to w in the format Logs.Format. Its initial level comes from
 // Logs.Mode, and can change while the node runs.
 func NewLogs(w io.Writer, cfg config.Config) *logbuffer.Handler {
 	level, _ := logbuffer.ParseMode(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
+	if cfg.Logs.JSON {
+		return logbuffer.New(slog.NewJSONHandler(w, &slog.HandlerOptions{ReplaceAttr: formatStringer}), level)
+	}
 	return logbuffer.New(slog.NewTextHandler(w, nil), level)
+}
+
+// formatStringer gives durations and enumerations the same values in JSON as in text, instead of
+// bare numbers.
+func formatStringer(_ []string, a slog.Attr) slog.Attr {
+	if _, ok := a.Value.Any().(fmt.Stringer); ok && a.Value.Kind() != slog.KindTime {
+		return slog.String(a.Key, a.Value.String())
+	}
+	return a
 }
 
 // TokenSetting is the command-line setting with which a node joins a secured cluster. A join token

@@ -27,11 +27,12 @@ const ContentType = "application/json"
 // Event is one message. Target is its Kafka topic or RabbitMQ exchange; RoutingKey applies only to
 // RabbitMQ.
 type Event struct {
-	Change     int // index of the change in the batch
-	Target     string
-	RoutingKey string
-	Body       []byte
-	Delete     bool // a delete event, whose Body only identifies the document
+	Change      int // index of the change in the batch
+	Target      string
+	RoutingKey  string
+	Body        []byte
+	Delete      bool   // a delete event, whose Body only identifies the document
+	Traceparent string // see load.Change
 	load.Attributes
 }
 
@@ -87,7 +88,11 @@ func (b *Builder) Events(batch *load.Batch, check func(*Event) error) ([]Event, 
 		for n := range events[first:] {
 			e := &events[first+n]
 			e.Change = i
+			e.Traceparent = c.Traceparent
 			b.fillDefaults(e, c, n)
+			if e.Traceparent != "" && check(e) != nil {
+				e.Traceparent = "" // the header must not make a message too large
+			}
 			if err := cmp.Or(e.checkSize(), check(e)); err != nil {
 				refused[i] = err
 			}
@@ -140,7 +145,8 @@ func (e *Event) checkSize() error {
 // Header is an attribute in its wire form.
 type Header struct{ Name, Value string }
 
-// Headers returns the non-empty attributes of e, with prefix added to each name.
+// Headers returns the non-empty attributes of e, with prefix added to each name. The header
+// traceparent has no prefix, because tracing libraries expect it under its own name.
 func (e *Event) Headers(prefix string) []Header {
 	timestamp := ""
 	if !e.Time.IsZero() {
@@ -160,6 +166,9 @@ func (e *Event) Headers(prefix string) []Header {
 		if h.Value != "" {
 			headers = append(headers, Header{prefix + h.Name, h.Value})
 		}
+	}
+	if e.Traceparent != "" {
+		headers = append(headers, Header{"traceparent", e.Traceparent})
 	}
 	return headers
 }

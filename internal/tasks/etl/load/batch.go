@@ -26,6 +26,8 @@ type Change struct {
 	// that the script can name. A script can turn this off.
 	Replaces bool
 	Rows     []Row
+	// Traceparent is the header that continues the trace of the commit; empty if it was not sampled.
+	Traceparent string
 
 	// Counters and Series are set if a document's counters or time series changed without the
 	// document itself. Such a Change replaces nothing, and applies to the destination's document
