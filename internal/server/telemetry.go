@@ -26,7 +26,8 @@ func (s *Server) startTelemetry(url string) (err error) {
 	s.otlp, err = otlp.Start(otlp.Options{
 		Config: settings, Policy: s.config.EgressPolicy, Tracer: s.tracer, Logger: s.log,
 		NodeTag: s.NodeTag, NodeURL: url, Version: s.version, StartedAt: s.startedAt,
-		Snapshot: func() *metrics.Snapshot { return s.sampler.History().Latest() },
+		SeriesMax: s.config.Export.SeriesMax,
+		Snapshot:  func() *metrics.Snapshot { return s.sampler.History().Latest() },
 	})
 	return err
 }

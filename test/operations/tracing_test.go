@@ -27,7 +27,7 @@ import (
 
 const sampledTraceID = "4bf92f3577b34da6a3ce929d0e0e4736"
 
-func tracingBinary() string { return cmp.Or(os.Getenv("ROOKERY_BINARY"), "../../bin/rookery") }
+func tracingBinary() string { return cmp.Or(os.Getenv("ROOKERY_BIN"), "../../bin/rookery") }
 
 // startCollector runs the OpenTelemetry collector. output returns what its debug exporter has
 // printed so far.
@@ -75,7 +75,7 @@ func spanPaths(output string) map[string]string {
 // putTraced stores an order with the Go client, whose hook adds the header.
 func putTraced(t *testing.T, url string) {
 	t.Helper()
-	store, err := client.Open(client.Config{
+	store, err := client.Open(t.Context(), client.Config{
 		URLs: []string{url}, Database: nodes.Database,
 		Trace: func(_ context.Context, r client.TraceRequest) func(client.TraceResult) {
 			r.Header.Set("traceparent", "00-"+sampledTraceID+"-00f067aa0ba902b7-01")
@@ -85,9 +85,9 @@ func putTraced(t *testing.T, url string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer store.Close()
+	defer store.Close(t.Context())
 	type Order struct{ Name string }
-	if _, err := store.Put(t.Context(), "hidden/1", &Order{Name: "hidden"}); err != nil {
+	if _, err := store.Put(t.Context(), &Order{Name: "hidden"}, "hidden/1"); err != nil {
 		t.Fatal(err)
 	}
 }

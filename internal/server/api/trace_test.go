@@ -39,6 +39,7 @@ func TestTracing_RecordsSampledRequestsWithoutValues(t *testing.T) {
 	n.Want(201, "PUT", apitest.DocsPath+"?id=hidden/2", document, "traceparent", "invalid")
 	n.Want(409, "PUT", apitest.DocsPath+"?id=hidden/1", document, "traceparent", parent, "If-Match", `""`).WantField(t, traceID, "TraceId")
 	n.Want(200, "POST", apitest.QueriesPath, `{"Query":"from Users where Name = 'hidden'","WaitForNonStaleResults":true}`, "traceparent", parent)
+	n.AwaitStartedOperation(n.Want(200, "DELETE", apitest.QueriesPath, `{"Query":"from Shops"}`, "traceparent", parent))
 	if err := n.Server.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -61,6 +62,7 @@ func TestTracing_RecordsSampledRequestsWithoutValues(t *testing.T) {
 	for key, want := range map[string]int{
 		"PUT /databases/{db}/docs db.namespace=db1": 2, "commit": 2, "queue": 2, "journal": 1, "commit error.type=conflict": 1,
 		"query db.query.text=from Users where Name = ?": 1, "query db.collection.name=Users": 1, "raft": 1, "index": 1,
+		"query db.operation.name=delete": 1,
 	} {
 		if got[key] != want {
 			t.Errorf("%s: got %d spans, want %d, in %v", key, got[key], want, got)

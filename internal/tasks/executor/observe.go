@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/shape"
 )
@@ -52,14 +53,32 @@ func (q *Query) observe(ctx context.Context, kind shape.Kind, run func(context.C
 		defer cpulabel.Restore(ctx)
 	}
 
-	x.Err = run(ctx)
+	span := trace.FromContext(ctx).Child("query")
+	x.TraceID = trace.IDFromContext(ctx)
+	x.Err = run(trace.NewContext(ctx, span))
 
 	x.Duration += x.PlanTime + q.executor.now().Sub(x.StartedAt)
 	q.observeResult()
+	q.endSpan(span, kind)
 	if table != nil {
 		table.Record(x)
 	}
 	return x.Err
+}
+
+// endSpan ends the span of the current run, which may be nil.
+func (q *Query) endSpan(span *trace.Span, kind shape.Kind) {
+	if span == nil {
+		return
+	}
+	x := &q.execution
+	span.SetString(trace.DatabaseKey, q.Source.DB.Name())
+	span.SetString(trace.CollectionKey, q.Plan.Collection())
+	span.SetString(trace.OperationKey, string(kind))
+	span.SetString(trace.QueryTextKey, x.Shape.Text)
+	span.SetString("rookery.query.shape", x.Shape.ID)
+	span.SetString("rookery.index", x.Index)
+	span.End(x.Err)
 }
 
 // observeIndex records the index that the current run reads, and how long it took to open.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/operation"
@@ -17,7 +18,11 @@ func (env *Env) StartOperation(r *Request, kind, description string, work operat
 	if env.Playground != nil {
 		work = withPlaygroundLimits(env.Playground, work)
 	}
-	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), WithLoadThrottling(r.DB, work))
+	span := trace.FromContext(r.HTTP.Context())
+	traced := func(ctx context.Context, report func(any)) (any, error) {
+		return work(trace.NewContext(ctx, span), report)
+	}
+	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), WithLoadThrottling(r.DB, traced))
 	if err != nil {
 		return err
 	}

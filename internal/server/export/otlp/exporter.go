@@ -27,11 +27,12 @@ import (
 
 // Options configures an Exporter.
 type Options struct {
-	Config   config.OpenTelemetry
-	Policy   egress.Policy
-	Tracer   *trace.Tracer            // required if Config.Traces has a URL
-	Snapshot func() *metrics.Snapshot // returns the series to export; required if Config.Metrics has a URL
-	Logger   *slog.Logger
+	Config    config.OpenTelemetry
+	Policy    egress.Policy
+	Tracer    *trace.Tracer            // required if Config.Traces has a URL
+	Snapshot  func() *metrics.Snapshot // returns the latest snapshot; required if Config.Metrics has a URL
+	SeriesMax int                      // see export.Select
+	Logger    *slog.Logger
 
 	NodeTag   func() string // the tag changes when the node joins a cluster
 	NodeURL   string        // may be empty

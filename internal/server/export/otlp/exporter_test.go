@@ -104,15 +104,15 @@ func TestEncodeBuckets_NumbersByLowerBound(t *testing.T) {
 }
 
 func TestMetricsEncoder_MarksResetsAndOmitsInternalMetrics(t *testing.T) {
-	encoder := metricsEncoder{at: 1}
+	encoder := metricsEncoder{seriesMax: 100, at: 1}
 	var got []uint64
 	for i, value := range []float64{5, 7, 2, 3} {
 		snapshot := &metrics.Snapshot{At: time.Unix(0, int64(10+i))}
 		snapshot.AddValue(metrics.AuthRefusalsTotal, metrics.Labels{}, value)
 		snapshot.AddValue(metrics.IndexPosition, metrics.Labels{"db", "index"}, 1)
 		list := encoder.encode(snapshot)
-		if len(list) != 1 {
-			t.Fatalf("got %v, want one metric", list)
+		if len(list) != 2 {
+			t.Fatalf("got %v, want the counter and series_dropped", list)
 		}
 		got = append(got, list[0].GetSum().DataPoints[0].StartTimeUnixNano)
 	}

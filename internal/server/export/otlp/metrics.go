@@ -11,13 +11,14 @@ import (
 	metricspb "go.opentelemetry.io/proto/slim/otlp/metrics/v1"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
+	"github.com/rookerydb/rookery/internal/server/export"
 	"github.com/rookerydb/rookery/internal/server/metrics"
 )
 
 // exportMetrics sends the latest snapshot after each interval, and when the Exporter is closing.
 func (e *Exporter) exportMetrics(ctx context.Context) {
 	s := sender{Exporter: e, signal: e.opts.Config.Metrics}
-	encoder := metricsEncoder{at: unixNano(e.opts.StartedAt)}
+	encoder := metricsEncoder{seriesMax: e.opts.SeriesMax, at: unixNano(e.opts.StartedAt)}
 	ticker := time.NewTicker(e.opts.Config.MetricsInterval)
 	defer ticker.Stop()
 	for isLast := false; !isLast; {
@@ -45,6 +46,7 @@ func (e *Exporter) exportMetrics(ctx context.Context) {
 // metricsEncoder converts consecutive snapshots. OTLP marks the reset of a cumulative series, as
 // when its database is reopened, with a new start time, so the encoder remembers the last values.
 type metricsEncoder struct {
+	seriesMax         int
 	at, previousAt    uint64 // times of the snapshots, in Unix nanoseconds
 	current, previous map[seriesKey]cumulativeState
 }
@@ -64,9 +66,9 @@ func (e *metricsEncoder) encode(snapshot *metrics.Snapshot) (list []*metricspb.M
 	e.at = unixNano(snapshot.At)
 	e.current = make(map[seriesKey]cumulativeState, len(e.previous))
 	const cumulative = metricspb.AggregationTemporality_AGGREGATION_TEMPORALITY_CUMULATIVE
-	for _, d := range metrics.Definitions() {
-		series := snapshot.Series[d.Name]
-		if d.Internal || len(series) == 0 {
+	for _, family := range export.Select(snapshot, e.seriesMax) {
+		d, series := family.Definition, family.Series
+		if len(series) == 0 {
 			continue
 		}
 		m := &metricspb.Metric{Name: metrics.Prefix + string(d.Name), Description: d.Help, Unit: unit(d.Name)}
