@@ -47,7 +47,7 @@ func (c *Cluster) nodeTag(raftID uint64) string {
 
 // LeaderChange records an election, or the loss of a leader, as this node observed it.
 type LeaderChange struct {
-	Seq    uint64 // sequence number, starting at 1
+	Seq    uint64 // position among the leader changes and votes, starting at 1
 	At     time.Time
 	Term   uint64
 	Leader string      // tag of the new leader; empty if this node knows of none
@@ -101,6 +101,7 @@ func (c *Cluster) LeaderChanges(lastSeq uint64) []LeaderChange {
 type electionTracker struct {
 	mu         sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
 	changes    []LeaderChange
+	votes      []Vote
 	seq        uint64
 	raftStatus raft.Status // the last status that the Raft loop reported
 	stallTimer *time.Timer // fires when a leader's loop is blocked; nil until this node first leads

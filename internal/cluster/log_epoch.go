@@ -73,7 +73,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.AppliedIndex(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
-		OnStatusChange: c.onLeadershipChange, DiskStalled: c.tickAndCheckDisk,
+		OnStatusChange: c.onLeadershipChange, OnVote: c.onVote, DiskStalled: c.tickAndCheckDisk,
 	})
 	return err
 }

@@ -3,6 +3,8 @@ package server
 import (
 	"path"
 
+	"github.com/rookerydb/rookery/internal/server/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
@@ -13,8 +15,7 @@ const (
 	databasesName  = "Databases" // contains one directory for each database
 	formerName     = "Former"    // files of deleted replicas, and from before a join
 	masterKeyName  = "master.key"
-	probeName      = "probe" // written to check that the disk responds
-	eventsName     = "events"
+	probeName      = "probe"         // written to check that the disk responds
 	operationsName = "operation-ids" // upper bound of the issued operation IDs
 	spaceCheckName = "room.new"      // temporary file that checks whether a database fits
 )
@@ -28,7 +29,8 @@ func (l layout) databases() string  { return path.Join(l.root, databasesName) }
 func (l layout) former() string     { return path.Join(l.root, formerName) }
 func (l layout) masterKey() string  { return path.Join(l.root, masterKeyName) }
 func (l layout) probe() string      { return path.Join(l.root, probeName) }
-func (l layout) events() string     { return path.Join(l.root, eventsName) }
+func (l layout) events() string     { return path.Join(l.root, eventlog.FileName) }
+func (l layout) metrics() string    { return path.Join(l.root, diagnosis.RingFileName) }
 func (l layout) operations() string { return path.Join(l.root, operationsName) }
 func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 

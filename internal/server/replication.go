@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
@@ -21,6 +22,7 @@ func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 		replication.Refuse(conn, err)
 		return
 	}
+	ctx = cpulabel.Set(ctx, cpulabel.Replication, req.Database, "from node "+req.Tag)
 	if err := r.Links.Receive(ctx, conn, req); ctx.Err() == nil {
 		s.log.Debug("replication from a node ended", "db", req.Database, "node", req.Tag, "err", err)
 		replication.Refuse(conn, err)

@@ -27,6 +27,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/diagnosis"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/export/otlp"
 	"github.com/rookerydb/rookery/internal/server/keyring"
@@ -133,6 +134,7 @@ type Server struct {
 	sampler       *sampler.Sampler
 	alerts        *notification.Service
 	hints         alert.Hints
+	diagnosis     *diagnosis.Service
 	taskConfig    *taskconfig.Service
 	clusterTx     *clustertx.Service
 	subscriptions *subscriptions.Service
@@ -273,6 +275,8 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.advisor.Run,
 		s.backups.RunWatcher,
 		s.alerts.RunLogger,
+		s.diagnosis.RunRecorder,
+		s.diagnosis.RunProfiler,
 		s.sampler.Run,
 		s.monitor.RunHealthReports,
 		s.monitor.RunDiskProbe,

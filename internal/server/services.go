@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/advisor"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/diagnosis"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
@@ -62,6 +63,7 @@ func (s *Server) newServices(o Options) {
 		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.AllowedPrograms,
 		Secrets: s, Connect: o.OpenTarget, Policy: s.config.EgressPolicy,
 	}
+	s.diagnosis = s.newDiagnosis(o)
 	s.taskConfig = taskconfig.New(taskconfig.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Targets: targets, Random: s.cryptoRand,
 	})
@@ -161,6 +163,9 @@ func (s *Server) peerServices() map[string]transport.Service {
 		}),
 		subscriptions.WorkerPortService: whenReady(func(_ context.Context, conn *transport.Conn) {
 			s.subscriptions.ServeWorkerPort(conn)
+		}),
+		diagnosis.PeerService: whenReady(func(ctx context.Context, conn *transport.Conn) {
+			s.diagnosis.ServePeer(ctx, conn)
 		}),
 		backups.PeerService: whenReady(func(ctx context.Context, conn *transport.Conn) {
 			s.backups.ServePeer(ctx, conn)

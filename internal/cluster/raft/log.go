@@ -31,6 +31,8 @@ type Options struct {
 	// OnStatusChange, if not nil, is called with each new Status, on the goroutine that owns the
 	// Log.
 	OnStatusChange func(Status)
+	// OnVote, if not nil, is called on the same goroutine with each candidacy and vote of this node.
+	OnVote func(Vote)
 	// DiskStalled, if not nil, is called on each tick and reports whether this node's disk is
 	// stalled. It must not block. A node with a stalled disk avoids being the leader
 	// (disk_stall.go).
@@ -61,6 +63,8 @@ type Log struct {
 	transport      Transport
 	snapshotSender SnapshotSender
 	onStatusChange func(Status)
+	onVote         func(Vote)
+	lastVote       Vote // the last argument of onVote
 	diskStalled    func() bool
 	ticks          <-chan time.Time
 	logger         *slog.Logger
@@ -125,7 +129,7 @@ func Open(o Options) (l *Log, err error) {
 	l = &Log{
 		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport,
 		snapshotSender: o.SnapshotSender, onStatusChange: o.OnStatusChange, diskStalled: o.DiskStalled,
-		ticks: o.Ticks, logger: o.Logger,
+		onVote: o.OnVote, ticks: o.Ticks, logger: o.Logger,
 		confState: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(),
 		checkpointIndex: index, checkpointEvery: uint64(o.CheckpointEvery),
 		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},

@@ -54,6 +54,7 @@ func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 			l.sendSnapshot(m)
 			continue
 		}
+		l.reportVote(m)
 		b, err := proto.MarshalOptions{}.MarshalAppend([]byte{raftMessage}, m)
 		if err != nil {
 			panic("BUG: failed to marshal a Raft message: " + err.Error())

@@ -9,6 +9,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -73,7 +74,7 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 	x.pending.Store(s.mustWaitLocked(x))
 	ctx, cancel := context.WithCancel(s.ctx)
 	x.stop = cancel
-	go x.run(ctx)
+	go func() { x.run(cpulabel.Set(ctx, cpulabel.Index, s.opts.Database, x.Name())) }()
 	return x
 }
 

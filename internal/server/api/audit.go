@@ -25,6 +25,7 @@ var extraAuditedRoutes = []string{
 	"DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
 	"POST /databases/{db}/subscriptions/dead-letters/retry", "POST /databases/{db}/subscriptions/dead-letters/discard",
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
+	"GET /admin/debug/cluster-info-package",
 }
 
 // beginAudit records the start of an audited request. While the audit log cannot write to its

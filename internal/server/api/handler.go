@@ -86,6 +86,7 @@ func New(o Options) *Handler {
 	cpuTimes, _ := o.Server.Monitor().CPUTimes()
 	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs, CPUTimes: cpuTimes})
 	h.router = web.NewRouter(h.routeTable)
+	o.Server.Diagnosis().SetPartSource(monitorapi.PeerParts(h.env, o.Logs))
 	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
 	return h
 }

@@ -1,10 +1,7 @@
 package eventlog
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"log/slog"
 	"slices"
 	"strings"
@@ -49,33 +46,32 @@ type Status struct {
 func Open(opts Options) *Log {
 	l := &Log{opts: opts, added: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{})}
 	l.closeOnce = sync.OnceFunc(l.shutDown)
-	file, err := readFile(opts.FS, opts.Path)
-	if err != nil {
+	if err := l.load(opts.FS, opts.Path); err != nil {
 		l.fail(fmt.Errorf("read the event log: %w", err))
 		close(l.done)
 		return l
 	}
-	l.ring, l.status.Last = decodeFile(file)
-	l.status.Saved = l.status.Last
 	go l.writeLoop()
 	return l
 }
 
-func readFile(fsys vfs.FS, name string) ([]byte, error) {
-	f, err := fsys.Open(name, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // the file was only read
-	file := make([]byte, FileBytes)
-	n, err := f.ReadAt(file, 0)
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return file[:n], err
+// Read returns the events in a file, oldest first. A server may be writing the file.
+func Read(fs vfs.FS, path string) ([]Event, error) {
+	var l Log
+	err := l.load(fs, path)
+	events, _ := l.List(Query{OldestFirst: true})
+	return events, err
+}
+
+// load reads the file into a log that is not shared yet.
+func (l *Log) load(fs vfs.FS, path string) error {
+	return ringFile(fs, path).Scan(func(number uint64, slot []byte) {
+		if e, ok := decodeSlot(slot); ok {
+			l.ring = storeInRing(l.ring, e)
+			l.status.Last = max(l.status.Last, number)
+			l.status.Saved = l.status.Last
+		}
+	})
 }
 
 // Close writes the remaining events, waiting at most closeTimeout. The log can still be read

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"log/slog"
 	"os"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/ringfile"
 )
 
 func openLog(t *testing.T, disk vfs.FS) *Log {
@@ -225,8 +225,7 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, offset := range map[string]int{
-		"checksum": checksumOffset, "format": formatOffset, "number": numberOffset, "time": timeOffset,
-		"term": termOffset, "count": countOffset, "texts": textsOffset,
+		"time": timeOffset, "term": termOffset, "count": countOffset, "texts": textsOffset,
 	} {
 		if row := fmt.Sprintf("| %d | %s |", offset, name); !strings.Contains(string(page), row) {
 			t.Errorf("docs/internals/format/events.md lacks the row %q", row)
@@ -241,10 +240,9 @@ func FuzzDecodeSlot(f *testing.F) {
 	f.Add(appendSlot(nil, &Event{Number: 1, Kind: "Node", Text: "\x1b[2J\u009b\u202e\xff\n"}))
 	f.Add(appendSlot(nil, &Event{Number: 9, Node: strings.Repeat("\xff", textsBytesMax)}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		decodeFile(data)
 		slot := make([]byte, slotBytes)
 		copy(slot, data)
-		binary.LittleEndian.PutUint32(slot, crc32.Checksum(slot[formatOffset:], castagnoli))
+		ringfile.Seal(slot, formatVersion, binary.LittleEndian.Uint64(slot[timeOffset-8:]))
 		e, ok := decodeSlot(slot)
 		if !ok {
 			return

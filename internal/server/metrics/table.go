@@ -38,6 +38,7 @@ func Lookup(name Name) (Definition, bool) {
 
 // definitions joins the tables. A feature with many metrics has its table in a file table_*.go.
 var definitions = slices.Concat(
+	diagnosisDefinitions,
 	mainDefinitions,
 	ravenDefinitions,
 	traceDefinitions,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -28,6 +29,7 @@ type watcher struct {
 	failingLinks map[string]failingLink
 	lastRefusal  uint64 // sequence number of the last refused connection that was recorded
 	lastElection uint64 // sequence number of the last leader change that was recorded
+	votes        voteRecorder
 }
 
 // RunWatcher records events until ctx ends. It checks the cluster shortly after each change of its
@@ -104,10 +106,12 @@ func (w *watcher) checkReports() {
 	w.service.events.Tick()
 }
 
-// recordElections records the leader changes that have happened since the last call.
+// recordElections records the votes and leader changes since the last call, in their order.
 func (w *watcher) recordElections() {
 	changes := w.service.cluster.LeaderChanges(w.lastElection)
+	votes := w.service.cluster.Votes(w.votes.lastSeq)
 	for i, c := range changes {
+		w.votes.record(w.service.events, votes, c.Seq)
 		w.lastElection = c.Seq
 		if c.Leader == "" && c.Reason == raft.LeadershipTransfer && i+1 < len(changes) {
 			continue // the gap during a leadership transfer needs no warning
@@ -118,6 +122,7 @@ func (w *watcher) recordElections() {
 		}
 		w.record(e)
 	}
+	w.votes.record(w.service.events, votes, math.MaxUint64)
 }
 
 // compareLiveness records the nodes that have stopped responding, have restarted, or respond again.

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -190,6 +192,8 @@ func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.C
 // run calls work, records the outcome, and notifies subscribers.
 func (r *Registry) run(ctx context.Context, op *activeOperation, work Work) (result any, err error) {
 	defer op.cancel()
+	defer cpulabel.Restore(ctx)
+	ctx = cpulabel.Set(ctx, cpulabel.Operation, op.status.Database, fmt.Sprintf("%s %d", op.status.Kind, op.status.ID))
 	result, err = runRecovering(ctx, work, func(progress any) { r.report(op, progress) })
 	r.finish(op, result, err)
 	r.notify(op.status.Database, op.status.ID)

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -79,6 +80,7 @@ func (r *runner) configure(def namedDefinition, predecessors []<-chan struct{}, 
 	r.cancel, r.done = cancel, ended
 	wg.Go(func() {
 		defer close(ended)
+		ctx := cpulabel.Set(ctx, cpulabel.Task, r.options.DB.Name(), r.name.Name)
 		for _, predecessor := range predecessors {
 			<-predecessor
 		}

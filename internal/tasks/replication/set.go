@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -209,7 +210,7 @@ func (s *Set) startLinkLocked(m Member, isLeaving bool) {
 		if predecessorDone != nil {
 			<-predecessorDone
 		}
-		l.run(ctx)
+		l.run(cpulabel.Set(ctx, cpulabel.Replication, s.opts.DB.Name(), "to node "+m.Tag))
 	}()
 }
 

@@ -26,6 +26,7 @@ func MonitoringCommands() []*cobra.Command {
 		newLogsCommand(),
 		newOperationCommand(),
 		newDebugPackageCommand(),
+		newDoctorCommand(),
 	)
 }
 

@@ -11,9 +11,15 @@ import (
 )
 
 func newDebugPackageCommand() *cobra.Command {
+	var wholeCluster bool
 	cmd := cli.ServerCommand("debug-package URL[/DATABASE] FILE", "Save diagnostics of a server or a database as a ZIP file", cli.NonEmptyArgs(2, 2),
 		func(cmd *cobra.Command, target cli.Remote, args []string) error {
-			resp, err := target.Send(cmd.Context(), http.MethodGet, target.ScopedPath("/debug/info-package"), nil, nil, "")
+			path, params := target.ScopedPath("/debug/info-package"), cli.Params()
+			if wholeCluster {
+				path, params = clusterPackagePath, cli.Params("database", target.Name)
+				target = target.Server()
+			}
+			resp, err := target.Send(cmd.Context(), http.MethodGet, path, params, nil, "")
 			if err != nil {
 				return err
 			}
@@ -24,6 +30,7 @@ func newDebugPackageCommand() *cobra.Command {
 			}
 			return err
 		})
+	cmd.Flags().BoolVar(&wholeCluster, "cluster", false, "include every node of the cluster; needs operator permission")
 	cmd.Example = "  rookery debug-package http://127.0.0.1:8080 debug.zip"
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/debug/info-package",
 		cli.WithLongHelp(cmd, `Send the file to whoever is helping you troubleshoot. It has settings, metrics, the log, and the statistics and index definitions of

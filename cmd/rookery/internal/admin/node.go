@@ -61,6 +61,7 @@ func newNodeCommand() *cobra.Command {
 			newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats")),
 		cli.Requires(access.Operate, "GET /admin/debug/memory/stats",
 			newReportCommand("memory", "Show what a node uses its memory for", "/admin/debug/memory/stats")),
+		newNodeTopCommand(),
 	)
 	cmd.AddCommand(
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/drain", drain),

@@ -2,16 +2,19 @@ package monitorapi
 
 import (
 	"archive/zip"
+	"bytes"
+	"context"
 	"encoding/json"
-	"io"
-	"net/http"
 	"net/url"
-	"runtime/pprof"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // debugFile describes a file in a debug package: its name, a description of its contents, and the
@@ -30,6 +33,9 @@ var nodeDebugFiles = []debugFile{
 	{"memory.json", "memory usage", "/admin/debug/memory/stats"},
 	{"operations.json", "server operations", "/admin/operations"},
 	{"databases.json", "database names", "/databases?namesOnly=true"},
+	{diagnosis.EventsFile, "the event log", "/admin/cluster/events?pageSize=2048"},
+	{"cluster-status.json", "nodes, replicas and their lag", "/admin/cluster/status"},
+	{"observer.json", "decisions of the cluster observer", "/admin/cluster/observer/decisions"},
 }
 
 var databaseDebugFiles = []debugFile{
@@ -52,36 +58,130 @@ var databaseDebugFiles = []debugFile{
 	{"refresh.json", "refresh configuration", "/refresh/config"},
 	{"compression.json", "compression configuration", "/documents-compression/config"},
 	{"time-series.json", "time series configuration", "/timeseries/config"},
+	{"replication.json", "links to the other replicas", "/debug/replication"},
+	{"tasks.json", "tasks with their owners and lag", "/tasks/status"},
+	{"subscriptions.json", "state of subscriptions, without queries and webhooks", "/subscriptions/status"},
+	{"etl.json", "state of ETL tasks", "/etl/stats"},
+	{"backups.json", "state of backup tasks, without definitions", "/admin/backups"},
+}
+
+// omittedProperties lists, by file, the JSON properties that may hold credentials or values from
+// documents. The description of a patch by query is its text.
+var omittedProperties = map[string][]string{
+	"operations.json":    {"Description"},
+	"subscriptions.json": {"Query", "Webhook"},
+	"backups.json":       {"Definition"},
 }
 
 // getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting, which the
 // route calls "info package". It covers the node and all open databases, or the node and the
 // databases named in the request.
 func (h *handler) getInfoPackage(r *web.Request) error {
-	names := r.Params.All("database")
-	if len(names) == 0 {
-		for _, db := range h.server.OpenDatabases() {
-			names = append(names, db.Name())
-		}
-	}
-	return h.serveDebugPackage(r, "node", func(p *debugPackage) {
-		p.addRoutes("", "", nodeDebugFiles)
-		p.addFile("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
-		p.addFile("queries.json", "running queries, without parameter values",
-			func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
-		p.addFile("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
-		p.addFile("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
-		for _, name := range names {
-			p.addRoutes("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), databaseDebugFiles)
-		}
-	})
+	return h.serveParts(r, "node", h.nodeParts(r.Caller, r.Params.All("database")))
 }
 
 // getDatabaseInfoPackage returns the debug package of only the database in the path.
 func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
-	return h.serveDebugPackage(r, r.DB.Name(), func(p *debugPackage) {
-		p.addRoutes("", "/databases/"+url.PathEscape(r.DB.Name()), databaseDebugFiles)
+	return h.serveParts(r, r.DB.Name(), h.databaseParts(r.Caller, r.DB.Name(), ""))
+}
+
+// getClusterInfoPackage returns an archive with the debug package of each node.
+func (h *handler) getClusterInfoPackage(r *web.Request) error {
+	p := diagnosis.ClusterPackage{Tag: h.server.NodeTag(), Databases: r.Params.All("database")}
+	p.Parts = h.nodeParts(r.Caller, p.Databases)
+	for _, n := range h.monitor.ClusterOverview().Nodes {
+		if n.Tag != p.Tag {
+			p.Peers = append(p.Peers, diagnosis.Peer{Tag: n.Tag, LastReport: n.LastReport.UTC(), Report: n.Record})
+		}
+	}
+	return h.serveArchive(r, "cluster", func(sink diagnosis.Sink) error {
+		return h.server.Diagnosis().CollectCluster(r.HTTP.Context(), p, sink)
 	})
+}
+
+// PeerParts returns the source of the debug package that other nodes get. The requesting node has
+// checked that its client is an operator.
+func PeerParts(env *web.Env, logs *logbuffer.Handler) diagnosis.PartSource {
+	h := &handler{env: env, server: env.Server, now: env.Now, logs: logs}
+	operator := access.Caller{Grant: access.Grant{Clearance: access.Operator}, Via: access.ViaCertificate}
+	return func(databases []string) []diagnosis.Part { return h.nodeParts(operator, databases) }
+}
+
+// nodeParts returns the parts for the node and the given databases, or else all open databases.
+func (h *handler) nodeParts(caller access.Caller, databases []string) []diagnosis.Part {
+	parts := append(h.server.Diagnosis().Parts(),
+		diagnosis.Part{Name: "log.txt", Description: "recent log messages", Read: h.readLog},
+		diagnosis.Part{
+			Name: "queries.json", Description: "running queries, without values",
+			Read: func(context.Context) ([]byte, error) { return json.Marshal(h.queriesWithoutValues()) },
+		},
+	)
+	for _, file := range nodeDebugFiles {
+		parts = append(parts, h.routePart("", file, web.ReportRequest{Route: file.route, Caller: caller}))
+	}
+	if len(databases) == 0 {
+		for _, db := range h.server.OpenDatabases() {
+			databases = append(databases, db.Name())
+		}
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(databases))) {
+		folder := url.PathEscape(name)
+		if strings.Trim(folder, ".") == "" {
+			folder = "_" + folder // not a valid name, but it must not select another folder
+		}
+		parts = append(parts, h.databaseParts(caller, name, "databases/"+folder+"/")...)
+	}
+	return parts
+}
+
+func (h *handler) databaseParts(caller access.Caller, database, dir string) (parts []diagnosis.Part) {
+	for _, file := range databaseDebugFiles {
+		request := web.ReportRequest{Route: "/databases/{db}" + file.route, Database: database, Caller: caller}
+		parts = append(parts, h.routePart(dir, file, request))
+	}
+	return parts
+}
+
+// routePart returns a part below dir that holds the response to request.
+func (h *handler) routePart(dir string, file debugFile, request web.ReportRequest) diagnosis.Part {
+	read := func(ctx context.Context) ([]byte, error) {
+		body, err := h.env.Dispatcher.Report(ctx, request)
+		if err != nil || omittedProperties[file.name] == nil {
+			return body, err
+		}
+		var value any
+		decoder := json.NewDecoder(bytes.NewReader(body))
+		decoder.UseNumber()
+		if err := decoder.Decode(&value); err != nil {
+			return nil, err
+		}
+		deleteProperties(value, omittedProperties[file.name])
+		return json.Marshal(value)
+	}
+	return diagnosis.Part{Name: dir + file.name, Description: file.description, Read: read}
+}
+
+// deleteProperties deletes the named properties from decoded JSON, at every depth.
+func deleteProperties(value any, names []string) {
+	switch value := value.(type) {
+	case map[string]any:
+		for _, name := range names {
+			delete(value, name)
+		}
+		for _, child := range value {
+			deleteProperties(child, names)
+		}
+	case []any:
+		for _, child := range value {
+			deleteProperties(child, names)
+		}
+	}
+}
+
+func (h *handler) readLog(context.Context) ([]byte, error) {
+	var b bytes.Buffer
+	err := h.writeLog(&b, time.Time{}, h.now().Add(time.Hour))
+	return b.Bytes(), err
 }
 
 // queriesWithoutValues returns the running queries without their parameter values.
@@ -95,90 +195,43 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 	return list
 }
 
-// serveDebugPackage responds with the archive that fill builds. If the query parameter "list" is
-// true, it responds with only the names and descriptions of the files. subject becomes part of the
-// archive's file name.
-func (h *handler) serveDebugPackage(r *web.Request, subject string, fill func(*debugPackage)) error {
-	p := debugPackage{handler: h, request: r}
+// listedFile is an entry in the list of a debug package's files. Holds describes the contents.
+type listedFile struct{ Name, Holds string }
+
+// serveParts responds with an archive of the parts. If the query parameter "list" is true, it
+// responds with only their names and descriptions.
+func (h *handler) serveParts(r *web.Request, subject string, parts []diagnosis.Part) error {
 	listOnly, err := r.BoolParam("list")
 	if err != nil {
 		return err
 	}
 	if listOnly {
-		fill(&p)
-		return r.JSON(struct{ Files []listedFile }{p.listedFiles})
+		var list struct{ Files []listedFile }
+		for _, part := range parts {
+			list.Files = append(list.Files, listedFile{part.Name, part.Description})
+		}
+		return r.JSON(list)
 	}
+	return h.serveArchive(r, subject, func(sink diagnosis.Sink) error {
+		return diagnosis.Collect(r.HTTP.Context(), parts, sink)
+	})
+}
+
+// serveArchive responds with a ZIP archive of the files that collect produces. subject becomes part
+// of the archive's file name.
+func (h *handler) serveArchive(r *web.Request, subject string, collect func(diagnosis.Sink) error) error {
 	setDownloadHeaders(r.Response, "application/zip",
 		"rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
-	p.archive = zip.NewWriter(web.BodyWriter{Response: r.Response})
-	fill(&p)
-	if p.err != nil {
-		return p.err
-	}
-	return p.archive.Close()
-}
-
-// debugPackage is a debug package that is being written. If a file cannot be produced, its error is
-// written in place of the contents. Only a client disconnect aborts the archive.
-type debugPackage struct {
-	handler     *handler
-	request     *web.Request
-	archive     *zip.Writer // nil if files are only listed
-	listedFiles []listedFile
-	// the error that aborted the archive; no more files are added once it is set
-	err error
-}
-
-// listedFile is an entry in the list of a debug package's files. Holds describes the contents.
-type listedFile struct{ Name, Holds string }
-
-// addRoutes adds a file below dir for each entry of list, with the response of the route at
-// pathPrefix + route.
-func (p *debugPackage) addRoutes(dir, pathPrefix string, list []debugFile) {
-	for _, file := range list {
-		p.addFile(dir+file.name, file.description, func(w io.Writer) error {
-			text, err := p.handler.dispatchGet(p.request, pathPrefix+file.route)
-			if err == nil {
-				_, err = w.Write(text)
-			}
-			return err
-		})
-	}
-}
-
-func (p *debugPackage) addFile(name, description string, write func(io.Writer) error) {
-	if p.archive == nil {
-		p.listedFiles = append(p.listedFiles, listedFile{name, description})
-		return
-	}
-	if p.err == nil {
-		p.err = p.request.HTTP.Context().Err()
-	}
-	if p.err != nil {
-		return
-	}
-	w, err := p.archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: p.handler.now().UTC()})
+	archive := zip.NewWriter(web.BodyWriter{Response: r.Response})
+	err := collect(func(name string, content []byte) error {
+		w, err := archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: h.now().UTC()})
+		if err == nil {
+			_, err = w.Write(content)
+		}
+		return err
+	})
 	if err != nil {
-		p.err = err
-		return
+		return err
 	}
-	if err := write(w); err != nil {
-		_, p.err = io.WriteString(w, "error: "+err.Error()+"\n")
-	}
-}
-
-// dispatchGet runs an internal GET request for target with the credentials of outer, and returns
-// the response body.
-func (h *handler) dispatchGet(outer *web.Request, target string) ([]byte, error) {
-	path, query, _ := strings.Cut(target, "?")
-	path, err := url.PathUnescape(path)
-	if err != nil {
-		return nil, err
-	}
-	inner := &web.Request{
-		Response: &web.Response{}, Method: http.MethodGet, Path: path, RawQuery: query, Params: web.ParseParams(query),
-		Header: http.Header{}, HTTP: outer.HTTP,
-	}
-	err = web.CallWithRecover(inner, h.env.Dispatcher.Dispatch)
-	return inner.Buf, err
+	return archive.Close()
 }

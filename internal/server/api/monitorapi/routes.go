@@ -58,6 +58,7 @@ func Routes(env *web.Env, o Options) []web.Route {
 		h.alertRoutes(),
 		h.nodeRoutes(),
 		exportRoutes(env, o),
+		h.diagnosisRoutes(),
 		h.databaseRoutes(),
 		h.diagnosticRoutes(),
 	)

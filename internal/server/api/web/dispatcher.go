@@ -1,6 +1,11 @@
 package web
 
-import "runtime/debug"
+import (
+	"context"
+	"runtime/debug"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+)
 
 // Dispatcher gives handlers access to the middleware and the table of errors in package api, which
 // they cannot import.
@@ -11,6 +16,15 @@ type Dispatcher interface {
 	Fail(r *Request, err error)
 	// StatusFor returns the status and the exception type that report err to a client.
 	StatusFor(err error) ErrorStatus
+	// Report runs the handler of a GET route without a client, and returns the response body.
+	Report(ctx context.Context, request ReportRequest) ([]byte, error)
+}
+
+// ReportRequest selects a response for a debug package.
+type ReportRequest struct {
+	Route    string // the path of a route, which may contain {db}, and a query
+	Database string
+	Caller   access.Caller // must have the permission of the route
 }
 
 // ErrorStatus is the HTTP status code and the exception type that report an error to a client. The

@@ -96,7 +96,7 @@ func (env *Env) BaseURL(r *Request) string {
 	if public := env.Server.PublicURL(); public != "" {
 		return public
 	}
-	if r.HTTP.TLS != nil {
+	if r.HTTP.TLS != nil || r.HTTP.URL.Scheme == "https" {
 		return "https://" + r.HTTP.Host
 	}
 	return "http://" + r.HTTP.Host
