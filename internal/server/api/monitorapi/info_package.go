@@ -113,7 +113,7 @@ func (h *handler) nodeParts(caller access.Caller, databases []string) []diagnosi
 		diagnosis.Part{Name: "log.txt", Description: "recent log messages", Read: h.readLog},
 		diagnosis.Part{
 			Name: "queries.json", Description: "running queries, without values",
-			Read: func(context.Context) ([]byte, error) { return json.Marshal(h.queriesWithoutValues()) },
+			Read: func(context.Context) ([]byte, error) { return json.Marshal(render.ListRunningShapes(h.env)) },
 		},
 	)
 	for _, file := range nodeDebugFiles {
@@ -182,17 +182,6 @@ func (h *handler) readLog(context.Context) ([]byte, error) {
 	var b bytes.Buffer
 	err := h.writeLog(&b, time.Time{}, h.now().Add(time.Hour))
 	return b.Bytes(), err
-}
-
-// queriesWithoutValues returns the running queries without their parameter values.
-func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
-	list := render.ListRunningQueries(h.env, "")
-	for _, db := range list {
-		for i := range db.RunningQueries {
-			db.RunningQueries[i].QueryInfo.QueryParameters = nil
-		}
-	}
-	return list
 }
 
 // listedFile is an entry in the list of a debug package's files. Holds describes the contents.

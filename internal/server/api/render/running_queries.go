@@ -36,10 +36,22 @@ type queryInfo struct {
 // ListRunningQueries returns the running queries of a database, or of all databases if the name is
 // empty. It omits databases without running queries.
 func ListRunningQueries(env *web.Env, database string) []DatabaseQueries {
+	return groupQueries(env.Executor.Running().List(database), env.Now())
+}
+
+// ListRunningShapes returns the running queries of all databases, without literals and parameters.
+func ListRunningShapes(env *web.Env) []DatabaseQueries {
+	list := env.Executor.Running().List("")
+	for i := range list {
+		list[i].Text, list[i].Parameters = list[i].Shape, nil
+	}
+	return groupQueries(list, env.Now())
+}
+
+func groupQueries(list []running.Status, now time.Time) []DatabaseQueries {
 	all := []DatabaseQueries{}
 	positionByDatabase := map[string]int{}
-	now := env.Now()
-	for _, q := range env.Executor.Running().List(database) {
+	for _, q := range list {
 		i, known := positionByDatabase[q.Database]
 		if !known {
 			i, positionByDatabase[q.Database] = len(all), len(all)
