@@ -50,10 +50,20 @@ func (c *Cluster) PublishStatus(r gossip.Record) error {
 	return nil
 }
 
+// gossipTableLocked returns the table, or nil if this node has not published a status under its
+// current Raft ID. After a join, the former ID belongs to another node, so the former table would
+// pass this node's status off as a restart of that node.
+func (c *Cluster) gossipTableLocked() *gossip.Table {
+	if table := c.gossip.table; table != nil && table.Self() == c.identity.Load().RaftID {
+		return table
+	}
+	return nil
+}
+
 // receiveGossip merges a gossip message from another node, and posts the response if there is one.
 func (c *Cluster) receiveGossip(from uint64, message []byte) {
 	c.gossip.mu.Lock()
-	table := c.gossip.table
+	table := c.gossipTableLocked()
 	var response []byte
 	var err error
 	if table != nil {
@@ -75,8 +85,8 @@ func (c *Cluster) receiveGossip(from uint64, message []byte) {
 func (c *Cluster) PeerStatuses() (list []PeerStatus) {
 	byID := map[uint64]gossip.NodeStatus{}
 	c.gossip.mu.Lock()
-	if c.gossip.table != nil {
-		for _, status := range c.gossip.table.Statuses() {
+	if table := c.gossipTableLocked(); table != nil {
+		for _, status := range table.Statuses() {
 			byID[status.ID] = status
 		}
 	}

@@ -54,7 +54,7 @@ func (c *Cluster) PushStatusToLeader() {
 	leader := c.leadership.Load().Leader
 	var message []byte
 	c.gossip.mu.Lock()
-	if table := c.gossip.table; table != nil && leader != 0 && leader != table.Self() {
+	if table := c.gossipTableLocked(); table != nil && leader != 0 && leader != table.Self() {
 		message = table.DigestMessage()
 	}
 	c.gossip.mu.Unlock()

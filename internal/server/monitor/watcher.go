@@ -21,10 +21,6 @@ type watcher struct {
 	service  *Service
 	previous ClusterOverview          // the previous overview; empty at the first check
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
-	// joinedAt is when this node moved to another cluster, or zero if it has not. compareLiveness
-	// ignores earlier reports: they are this node's own, sent under its former tag, which may name
-	// a different node in the new cluster.
-	joinedAt time.Time
 	// failingLinks holds the nodes that this node cannot connect to, by tag.
 	failingLinks map[string]failingLink
 	lastRefusal  uint64 // sequence number of the last refused connection that was recorded
@@ -66,7 +62,6 @@ func (w *watcher) checkState() {
 	switch previous := w.previous.State; {
 	case previous == nil:
 	case previous.ClusterID != current.State.ClusterID:
-		w.joinedAt = w.service.now()
 		w.record(eventlog.Event{
 			Kind: eventlog.MembershipEvent, Node: w.service.cluster.Tag(),
 			Text: fmt.Sprintf("This node is now node %s of cluster %s", w.service.cluster.Tag(), current.State.ClusterID),
@@ -129,7 +124,7 @@ func (w *watcher) recordElections() {
 func (w *watcher) compareLiveness(current ClusterOverview) {
 	for _, n := range current.Nodes {
 		switch prev, _ := w.previous.Node(n.Tag); {
-		case !prev.LastReport.After(w.joinedAt) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
+		case prev.LastReport.IsZero() || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
 			// There is nothing to compare: n is this node, or one of the two overviews has no
 			// report from n, as after this node has started or joined another cluster.
 		case prev.Responsive && !n.Responsive:
