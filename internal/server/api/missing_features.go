@@ -52,7 +52,7 @@ var missingFeatures = map[string]string{
 	"{db}/admin/sql-migration":         "migration from other databases",
 	"{db}/admin/smuggler/migrate":      "migration from other databases",
 	"{db}/subscriptions/performance":   "the diagnostics of RavenDB's subscriptions",
-	"/admin/debug/cpu":                 "RavenDB's debug endpoints",
+	"/admin/debug/cpu/stats":           "RavenDB's debug endpoints",
 	"/admin/debug/memory":              "RavenDB's debug endpoints",
 	"/admin/debug/proc":                "RavenDB's debug endpoints",
 	"/admin/debug/threads":             "RavenDB's debug endpoints",
