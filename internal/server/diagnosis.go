@@ -15,11 +15,12 @@ func (s *Server) newDiagnosis(o Options) *diagnosis.Service {
 	// A server without a Machine shares its process with a test or another program.
 	ownsProcess := o.Machine != nil
 	opts := diagnosis.Options{
-		FS:        s.fs,
-		Profiling: ownsProcess,
-		Metrics:   s.sampler.History,
-		Dialer:    s.cluster,
-		Logger:    s.log,
+		FS:         s.fs,
+		Profiling:  ownsProcess,
+		Metrics:    s.sampler.History,
+		AlertHolds: s.config.Alerts.Holds,
+		Dialer:     s.cluster,
+		Logger:     s.log,
 	}
 	// On a simulated disk, the file would only take 8 MiB of memory.
 	if !s.config.RunInMemory && (ownsProcess || o.FS == vfs.OS()) {

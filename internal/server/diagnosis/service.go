@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
@@ -19,9 +20,9 @@ type Options struct {
 	RingPath string // empty means that the metrics are not saved
 	// Profiling reports whether the server may profile its process without an explicit request.
 	Profiling  bool
-	Metrics    func() *metrics.History  // must not block
-	Events     []eventlog.Event         // the event log at the start, oldest first
-	AlertHolds map[string]time.Duration // the holds that the settings change, by alert
+	Metrics    func() *metrics.History      // must not block
+	Events     []eventlog.Event             // the event log at the start, oldest first
+	AlertHolds map[alert.Name]time.Duration // the holds that the settings change
 	Dialer     noderpc.Dialer
 	Logger     *slog.Logger
 }
@@ -70,7 +71,7 @@ func (s *Service) Annotate(_ *metrics.History, next *metrics.Snapshot) (record b
 		next.SetNote(metrics.MemoryBytes, metrics.Labels{"heap"}, note)
 	}
 	for name, hold := range s.opts.AlertHolds {
-		next.AddValue(metrics.AlertHoldSeconds, metrics.Labels{name}, hold.Seconds())
+		next.AddValue(metrics.AlertHoldSeconds, metrics.Labels{string(name)}, hold.Seconds())
 	}
 	return false
 }

@@ -34,6 +34,7 @@ var nodeDebugFiles = []debugFile{
 	{"operations.json", "server operations", "/admin/operations"},
 	{"databases.json", "database names", "/databases?namesOnly=true"},
 	{diagnosis.EventsFile, "the event log", "/admin/cluster/events?pageSize=2048"},
+	{diagnosis.AlertsFile, "current alerts of the cluster", "/admin/alerts"},
 	{"cluster-status.json", "nodes, replicas and their lag", "/admin/cluster/status"},
 	{"observer.json", "decisions of the cluster observer", "/admin/cluster/observer/decisions"},
 }
