@@ -39,7 +39,7 @@ func TestTracing_RecordsSampledRequestsWithoutValues(t *testing.T) {
 	n.Want(201, "PUT", apitest.DocsPath+"?id=hidden/2", document, "traceparent", "invalid")
 	n.Want(409, "PUT", apitest.DocsPath+"?id=hidden/1", document, "traceparent", parent, "If-Match", `""`).WantField(t, traceID, "TraceId")
 	n.Want(200, "POST", apitest.QueriesPath, `{"Query":"from Users where Name = 'hidden'","WaitForNonStaleResults":true}`, "traceparent", parent)
-	n.AwaitStartedOperation(n.Want(200, "DELETE", apitest.QueriesPath, `{"Query":"from Shops"}`, "traceparent", parent))
+	n.AwaitStartedOperation(n.Want(202, "DELETE", apitest.QueriesPath, `{"Query":"from Shops"}`, "traceparent", parent))
 	if err := n.Server.Close(); err != nil {
 		t.Fatal(err)
 	}
