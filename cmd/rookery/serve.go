@@ -84,7 +84,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	if err := printJoinCommand(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
 		log.Warn("failed to create a join token", "err", err)
 	}
-	if cfg.Cluster.JoinURL != "" {
+	if cfg.Cluster.JoinURL != "" || len(cfg.Cluster.Seeds) > 0 {
 		go printWhenJoined(cmd.OutOrStdout(), n.Server.Cluster())
 	}
 	reason, err := stopper.Wait(n)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/groupfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
@@ -26,7 +27,7 @@ import (
 func keyringOptions(c config.Config, dataFS, masterKeyFS vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
 	dirs := layout{root: c.DataDir}
 	o := keyring.Options{
-		FS: dataFS, DatabasesDir: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
+		FS: keyFS(c, dataFS), DatabasesDir: dirs.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
 		ExtraKeys: []keyring.Database{security.ClusterKey(c.DataDir)},
 		Master: keyring.MasterSource{
 			Path: dirs.masterKey(), CreateIfMissing: true,
@@ -35,9 +36,18 @@ func keyringOptions(c config.Config, dataFS, masterKeyFS vfs.FS, random io.Reade
 		},
 	}
 	if keyPath := c.Encryption.MasterKeyPath; keyPath != "" {
-		o.Master.FS, o.Master.Path, o.Master.CreateIfMissing = masterKeyFS, filepath.ToSlash(keyPath), false
+		o.Master.FS, o.Master.Path, o.Master.CreateIfMissing = keyFS(c, masterKeyFS), filepath.ToSlash(keyPath), false
 	}
 	return o
+}
+
+// keyFS returns the view of disk through which key files are read. It applies the setting
+// Security.AllowGroupAccess.
+func keyFS(c config.Config, disk vfs.FS) vfs.FS {
+	if c.Security.AllowGroupAccess {
+		return groupfs.New(disk)
+	}
+	return disk
 }
 
 // OpenKeyring opens the keyring of a data directory for inspection, even while a server is using

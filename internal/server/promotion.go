@@ -115,20 +115,7 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
 		return err
 	}
-	position, err := s.fetchPosition(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
-	if err != nil {
-		return fmt.Errorf("get the mentor's position: %w", err)
-	}
-	// The entries of cluster-wide transactions reach this replica's known vector only when the
-	// mentor has nothing left to relay, which may never happen under continuous writes. ApplyUpTo
-	// covers the transactions instead.
-	position = slices.DeleteFunc(position, func(e changevector.Entry) bool {
-		return e.Tag == changevector.RaftTag || e.Tag == changevector.TransactionTag
-	})
-	if err := r.DB.AwaitKnown(ctx, position); err != nil {
-		return err
-	}
-	if err := r.clusterTx.ApplyUpTo(ctx, s.cluster.State().Index); err != nil {
+	if err := r.awaitPositionOf(ctx, s, s.cluster.State().Mentor(record, s.NodeTag())); err != nil {
 		return err
 	}
 	p.dataAsOf = start
@@ -145,6 +132,24 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	p.indexesAsOf = start
 	r.recordProgress(s, p)
 	return nil
+}
+
+// awaitPositionOf waits until the replica has all writes that the node with the given tag has now.
+func (r *localReplica) awaitPositionOf(ctx context.Context, s *Server, tag string) error {
+	position, err := s.fetchPosition(ctx, tag, r.LatestRecord())
+	if err != nil {
+		return fmt.Errorf("get the position of node %s: %w", tag, err)
+	}
+	// The entries of cluster-wide transactions reach this replica's known vector only when the
+	// peer has nothing left to relay, which may never happen under continuous writes. ApplyUpTo
+	// covers the transactions instead.
+	position = slices.DeleteFunc(position, func(e changevector.Entry) bool {
+		return e.Tag == changevector.RaftTag || e.Tag == changevector.TransactionTag
+	})
+	if err := r.DB.AwaitKnown(ctx, position); err != nil {
+		return err
+	}
+	return r.clusterTx.ApplyUpTo(ctx, s.cluster.State().Index)
 }
 
 // recordProgress stores p, and notifies the leader immediately if the reported status has changed.

@@ -39,7 +39,8 @@ func (s *Server) openSecurity(ctx context.Context, o Options, peers *security.Pe
 		return nil
 	}
 	s.security, err = security.Open(ctx, security.Options{
-		Config: s.config, FS: s.fs, HostFS: o.FS, Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
+		Config: s.config, FS: keyFS(s.config, s.fs), HostFS: keyFS(s.config, o.FS),
+		Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
 	})
 	if err == nil {
 		s.loops.Go(func() { s.security.Run(ctx) })

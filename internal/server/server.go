@@ -37,6 +37,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/playground"
+	"github.com/rookerydb/rookery/internal/server/readiness"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -140,6 +141,7 @@ type Server struct {
 	subscriptions *subscriptions.Service
 	membership    *membership.Service
 	advisor       *advisor.Service
+	readiness     *readiness.Checker
 	backups       *backups.Service
 	ongoing       *ongoing.Service
 	monitor       *monitor.Service
@@ -267,6 +269,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	loops := []func(context.Context){
 		s.reconcile,
 		s.runCatchUpChecks,
+		s.readiness.Run,
 		s.clusterTx.RunExpiration,
 		s.clusterTx.RunApplier,
 		s.membership.RunDrain,

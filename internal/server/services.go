@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/readiness"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
@@ -84,6 +85,7 @@ func (s *Server) newServices(o Options) {
 		Events:               s.events,
 		HeartbeatIdleTimeout: heartbeatIdleElections * s.config.Cluster.ElectionTimeout,
 	})
+	s.readiness = readiness.New(readinessNode{Server: s, caughtUp: map[string]bool{}}, s.now)
 	s.backups = backups.New(backups.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:     newReplicaSource(s, func(r *localReplica) *backups.Replica { return r.backups }),

@@ -39,6 +39,8 @@ type Handler struct {
 	server *server.Server
 	log    *slog.Logger
 
+	joinsCluster bool // whether the settings name a cluster to join
+
 	routeTable []web.Route
 	router     *web.Router
 	openAPI    func() (openAPIDocument, error) // returns the body of /openapi.json
@@ -78,6 +80,8 @@ func New(o Options) *Handler {
 	}
 	h.monitoringTokens = o.MonitoringTokens
 	h.raven = monitorapi.NewRavenExporter(h.env)
+	settings := o.Server.Config().Cluster
+	h.joinsCluster = settings.JoinURL != "" || len(settings.Seeds) > 0
 	h.env.Dispatcher = dispatcher{h}
 	h.env.Playground = o.Playground
 	if o.FeedTiming != (web.FeedTiming{}) {
@@ -180,6 +184,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	}
 	if rt == nil {
 		return noRouteError(r.Method, r.Path, allowed)
+	}
+	if err := h.checkJoined(r, dbName); err != nil {
+		return err
 	}
 	done, err := h.authorize(r, rt, dbName)
 	if err != nil {

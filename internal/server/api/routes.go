@@ -24,6 +24,7 @@ func (h *Handler) routes(stop func(), monitor monitorapi.Options) []web.Route {
 		monitorapi.Routes(h.env, monitor),
 		clusterapi.Routes(h.env, stop),
 		h.nodeRoutes(),
+		h.probeRoutes(),
 		securityapi.Routes(h.env),
 	)
 }

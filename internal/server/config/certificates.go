@@ -19,6 +19,7 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 // Certificates holds the settings for certificates that are not issued by the cluster's own CA.
 type Certificates struct {
 	Path, Password string
+	KeyPath        string // empty if the key is in the file at Path
 	// External programs. PasswordProgram prints the password of the certificate file.
 	// LoadProgram prints this node's certificate, and RenewProgram prints a certificate for all
 	// nodes. ChangeProgram receives a replaced certificate. The Path of a program that is not
@@ -69,6 +70,8 @@ func certificateSettings() []Setting {
 			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](../operate/network.md#server-certificates) and its "+
 				"key. Reloaded when it changes.",
 				func(c *Certificates) *string { return &c.Path }),
+			textSetting(prefix+"KeyPath", "PEM file with the key, if that file has only PEM certificates. Reloaded when it changes.",
+				func(c *Certificates) *string { return &c.KeyPath }),
 			{
 				Key: prefix + "Password", IfWrong: Loud, Type: Secret, Doc: "Password of the PFX file.",
 				store: func(c *Config, v value) { c.Certificates.Password = v.text },
@@ -177,6 +180,8 @@ func (c *Config) completeCertificates() error {
 	certs.ACME.Enabled = strings.EqualFold(strings.TrimSpace(c.rawValue("Setup.Mode")), "LetsEncrypt")
 	c.Security.TLSRequired = c.Security.TLSRequired || certs.Configured() || certs.ACME.Enabled
 	switch {
+	case certs.KeyPath != "" && certs.Path == "":
+		return c.refusedError("Security.Certificate.KeyPath", "it needs the certificate: set Security.Certificate.Path")
 	case !c.Security.TLSRequired && !c.Secured():
 		return nil
 	case certs.Path != "" && certs.LoadProgram.Path != "":

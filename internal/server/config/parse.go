@@ -130,6 +130,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 	if err := p.completeOpenTelemetry(&c.OpenTelemetry); err != nil {
 		return Config{}, nil, err
 	}
+	if err := c.completeSeeds(); err != nil {
+		return Config{}, nil, err
+	}
 	if err := c.completeCertificates(); err != nil {
 		return Config{}, nil, err
 	}

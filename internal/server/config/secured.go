@@ -13,7 +13,8 @@ type Security struct {
 	// NoRedirect disables the redirect for browsers that use http on an https port.
 	NoRedirect bool
 
-	KeysOverHTTP bool // accept API keys without TLS
+	KeysOverHTTP     bool // accept API keys without TLS
+	AllowGroupAccess bool // accept key files that their group can access
 }
 
 // IsTLS reports whether e is served with TLS and authentication.

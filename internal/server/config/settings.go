@@ -11,6 +11,7 @@ import (
 // only the values of earlier settings.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
+		seedSettings(),
 		playgroundSettings(),
 		observerSettings(), alertSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		openTelemetrySettings(),
@@ -264,8 +265,10 @@ type Storage struct {
 
 // Cluster holds the settings for consensus between nodes.
 type Cluster struct {
-	JoinURL          string // URL of a node of the cluster to join; empty if none
-	JoinToken        string // join token for a secured cluster
+	JoinURL          string   // URL of a node of the cluster to join; empty if none
+	JoinToken        string   // join token for a secured cluster
+	Seeds            []string // distinct https URLs, in lower case and with a port
+	SecretFile       string   // set if and only if there are seeds
 	ElectionTimeout  time.Duration
 	OperationTimeout time.Duration // timeout of one cluster command
 	CommandBytesMax  int

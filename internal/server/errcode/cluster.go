@@ -42,6 +42,14 @@ var (
 		"The URL leads to a node that has not joined a cluster itself, or to another program.",
 		"use the URL of a node that is in the cluster",
 	}
+	BadClusterSecret = &Descriptor{
+		"cluster-secret-file", fault.Invalid, "The file in Cluster.SecretFile is missing, unreadable, too short or too long.",
+		"copy the file from another node, or create a new one with 'rookery cluster secret FILE'",
+	}
+	ClusterSecretMismatch = &Descriptor{
+		"cluster-secret-mismatch", fault.Forbidden, "A node and one of its seeds do not have the same cluster secret.",
+		"give all nodes the same Cluster.SecretFile, and restart the nodes whose file has changed",
+	}
 	HasDatabases = &Descriptor{
 		"join-with-databases", fault.Invalid, "Only an empty node can join a cluster.",
 		"let the other node join this one, or export the databases and join with an empty DataDir",
@@ -55,7 +63,7 @@ var (
 
 var joinCodes = []*Descriptor{
 	PortInUse, TokenMissing, TokenMalformed, TokenUnknown, TokenExpired, TokenUsedUp, TokenClusterMismatch, ClockSkew,
-	UnreachableFromCluster, NotAMember, HasDatabases, HasOwnAuthority,
+	UnreachableFromCluster, NotAMember, HasDatabases, HasOwnAuthority, BadClusterSecret, ClusterSecretMismatch,
 }
 
 const fixJoinAgain = "restart that node with --join and a new token"

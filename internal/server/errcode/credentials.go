@@ -26,7 +26,8 @@ var (
 		"ask an administrator for more access",
 	}
 	FilePermissions = &Descriptor{
-		"file-permissions", fault.Invalid, "Other users can read a file with a private key.", "restrict the file with chmod 600",
+		"file-permissions", fault.Invalid, "Other users can read a file with a private key.",
+		"restrict the file with chmod 600, or set Security.AllowGroupAccess if its group needs access",
 	}
 	KeyMismatch = &Descriptor{
 		"key-mismatch", fault.Invalid, "Only the key or only the certificate was replaced.",

@@ -8,7 +8,8 @@
 // that consume a subscription over the TCP protocol. An unsecured node accepts both kinds of
 // connection on one additional port, the TCP port. A secured node, which is a node with an https
 // address, accepts them over TLS, by default on its https port. To join a secured cluster, a node
-// presents a join token, which is a secret that the cluster has issued for that purpose.
+// presents a join token, which is a secret that the cluster has issued for that purpose, or
+// proves that it knows the cluster secret of its seeds (seeds.go).
 //
 // A node runs goroutines that serve each listener, and optionally one that joins a cluster and one
 // that repeats a warning about exposed addresses. Node.Stop and Node.Kill end them.

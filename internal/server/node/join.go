@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
@@ -93,9 +95,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 			return true, nil
 		}
 		missedRecovery, err := n.Server.Membership().DiscoverAddresses(ctx, seed)
-		// The other node's refusal arrives as plain text, so search the text for the code of
-		// errcode.NodeAuthorityRetired.
-		if !missedRecovery && (err == nil || !strings.Contains(err.Error(), errcode.NodeAuthorityRetired.Code)) {
+		if !mustRejoin(missedRecovery, err) {
 			return false, err // not done yet: this node may still learn that it was removed
 		}
 	}
@@ -104,6 +104,13 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 		err = sec.Join(ctx, address, ownURL)
 	}
 	return false, err
+}
+
+// mustRejoin reports whether the results of membership.Service.DiscoverAddresses mean that a member
+// of a secured cluster has to join again.
+func mustRejoin(missedRecovery bool, err error) bool {
+	// The other node's refusal arrives as plain text, so search the text for the code.
+	return missedRecovery || err != nil && strings.Contains(err.Error(), errcode.NodeAuthorityRetired.Code)
 }
 
 // isPermanent reports whether err means that retrying with the same join token cannot succeed.
@@ -153,17 +160,22 @@ func requestJoin(ctx context.Context, seed, ownURL string) error {
 	return errors.New(failure.Message)
 }
 
-// startJoin starts joining the cluster at seed in the background. It does nothing if seed is empty.
-func (n *Node) startJoin(seed, ownURL string) {
-	if seed == "" {
+// startJoin starts joining the cluster that the settings name, if any, in the background.
+func (n *Node) startJoin(settings config.Cluster, ownURL string) {
+	if settings.JoinURL == "" && len(settings.Seeds) == 0 {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n.join(ctx, seed, ownURL)
+		if settings.JoinURL != "" {
+			n.join(ctx, settings.JoinURL, ownURL)
+			return
+		}
+		joiner := seedJoiner{node: n, seeds: settings.Seeds, ownURL: ownURL}
+		joiner.run(ctx)
 	}()
 	n.stopJoin = func() { cancel(); <-done }
-	n.log.Info("joining a cluster", "seed", seed)
+	n.log.Info("joining a cluster", "seed", cmp.Or(settings.JoinURL, strings.Join(settings.Seeds, ";")))
 }

@@ -154,7 +154,7 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 		go func() { n.serveErrs <- n.http.Serve(l) }()
 	}
 	if o.ListenNodes != nil {
-		n.startJoin(o.Config.Cluster.JoinURL, o.URL)
+		n.startJoin(o.Config.Cluster, o.URL)
 	}
 	return n, nil
 }

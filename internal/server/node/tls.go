@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/join"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/seed"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
@@ -23,7 +24,7 @@ func (n *Node) openPorts(o Options) []net.Listener {
 }
 
 // openPort wraps l in TLS, and returns the listener for its HTTP connections. Unless o.ListenNodes
-// is nil, it also starts serving other nodes, nodes that join with a token, and TCP workers on l.
+// is nil, it also starts serving other nodes, nodes that join, and TCP workers on l.
 func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) net.Listener {
 	sec := n.Server.Security()
 	options := tlsport.Options{
@@ -31,13 +32,14 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 		NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
 	}
 	if o.ListenNodes != nil {
-		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol}, true
+		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol, seed.Protocol}, true
 	}
 	port := tlsport.New(l, options)
 	n.ports = append(n.ports, port)
 	if o.ListenNodes != nil {
 		go n.acceptNodes(security.NodeListener(port.Listener(security.NodeProtocol)))
 		n.acceptors.Go(func() { n.Server.Membership().ServeJoins(port.Listener(join.Protocol)) })
+		n.acceptors.Go(func() { n.Server.Membership().ServeJoins(port.Listener(seed.Protocol)) })
 		n.acceptors.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	}
 	return port.Listener(tlsport.HTTP)

@@ -111,7 +111,6 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.createdAuthority = true
 	return s.propose(ctx, "", signerChange,
 		s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
 }

@@ -106,17 +106,30 @@ func (s *Service) fetchConfiguredCert(ctx context.Context) (data []byte, source 
 		data, err = runProgram(ctx, settings.LoadProgram, "LoadCertificate", certificateBytesMax)
 		return data, describeOutput(settings.LoadProgram), false, err
 	}
-	info, err := s.opts.HostFS.Stat(settings.Path)
+	data, worldReadable, err = s.readCertificateFile("Security.Certificate.Path", settings.Path)
+	if err != nil || settings.KeyPath == "" {
+		return data, settings.Path, worldReadable, err
+	}
+	// If only one of the files has been replaced so far, the pair fails to parse, and the previous
+	// certificate stays in use. Only the key's permissions matter.
+	key, worldReadable, err := s.readCertificateFile("Security.Certificate.KeyPath", settings.KeyPath)
+	defer clear(key)
+	return bytes.Join([][]byte{data, key}, []byte("\n")), settings.Path + " with " + settings.KeyPath, worldReadable, err
+}
+
+// readCertificateFile reads the file that the named setting refers to.
+func (s *Service) readCertificateFile(setting, file string) (data []byte, worldReadable bool, err error) {
+	info, err := s.opts.HostFS.Stat(file)
 	if err == nil && info.SizeBytes > certificateBytesMax {
-		return nil, "", false, errcode.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
+		return nil, false, errcode.BadFile.Errorf("%s is larger than %d bytes", file, certificateBytesMax)
 	}
 	if err == nil {
-		data, err = vfs.ReadFile(s.opts.HostFS, settings.Path)
+		data, err = vfs.ReadFile(s.opts.HostFS, file)
 	}
 	if err != nil {
-		err = errcode.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
+		err = errcode.NoCertificateFile.Errorf("cannot read %s (%v)", setting, err)
 	}
-	return data, settings.Path, info.Shared, err
+	return data, info.Shared, err
 }
 
 // parseWithPassword parses a server certificate. It runs Password.Exec only if the last password

@@ -14,7 +14,8 @@
 // to each other through Peers (peers.go), and verify each other's certificates in trust.go. A new
 // node joins with Service.Join (join_client.go), and a member handles the request in
 // Service.ServeJoins (join_server.go). In this package, a member is any node of the cluster,
-// whether or not it votes. See ADR 0067.
+// whether or not it votes. See ADR 0067. Nodes that share a cluster secret need no token
+// (seeds.go, ADR 0132).
 //
 // Three hashes refer to a certificate. Its thumbprint is the SHA-1 hash that users and clients see,
 // its fingerprint is the SHA-256 hash by which tables identify it, and its key hash identifies its

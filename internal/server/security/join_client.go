@@ -94,8 +94,13 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 		join.Refuse(conn, err) // so that the member logs the reason too
 		return err
 	}
+	return s.requestAdmission(ctx, conn, token.Text(), url)
+}
+
+// requestAdmission runs the rest of the join exchange with a member that has been verified.
+func (s *Service) requestAdmission(ctx context.Context, conn net.Conn, token, url string) error {
 	request := join.Request{
-		Token: token.Text(), Instance: s.opts.Cluster.NodeID(), URL: url, Address: s.opts.Cluster.NodeAddress(), Hosts: s.opts.Hosts,
+		Token: token, Instance: s.opts.Cluster.NodeID(), URL: url, Address: s.opts.Cluster.NodeAddress(), Hosts: s.opts.Hosts,
 	}
 	var admitted join.Admitted
 	if err := roundTrip(conn, request, &admitted); err != nil {

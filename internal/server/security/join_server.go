@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/seed"
 )
 
 // JoinHooks holds the server functions that ServeJoins calls for a joining node.
@@ -26,8 +27,8 @@ type JoinHooks struct {
 	Audit func(audit.Entry)
 }
 
-// ServeJoins admits nodes that present a valid join token, until l is closed. The listener must
-// return *tls.Conn values.
+// ServeJoins admits nodes that present a valid join token or know the cluster secret, until l is
+// closed. The listener must return *tls.Conn values.
 func (s *Service) ServeJoins(l net.Listener, hooks JoinHooks) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -55,19 +56,22 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	if !s.canSign() {
+	admit, via := s.admitNode, "join token"
+	if conn.(nodeConn).ConnectionState().NegotiatedProtocol == seed.Protocol {
+		admit, via = s.admitBySecret, "cluster secret"
+	} else if !s.canSign() {
 		// This node is not in a secured cluster, so it cannot admit others. If it is itself
 		// joining, the peer may be the member that dials back to it (see checkReachable). That
 		// member only needs the TLS handshake, and ignores the refusal.
 		join.Refuse(conn, errNoAuthority())
 		return
 	}
-	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: addressHost(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
-	switch node, err := s.admitNode(ctx, conn, hooks, &entry); {
+	entry := audit.Entry{Action: "join the cluster", Via: via, From: addressHost(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
+	switch node, err := admit(ctx, conn, hooks, &entry); {
 	case err == nil:
 		entry.Target = "node " + node.Tag + " at " + node.URL
 		hooks.Audit(entry)
-		s.opts.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
+		s.opts.Logger.Info("a node has joined", "via", via, "node", node.Tag, "url", node.URL)
 	case !errors.Is(err, io.EOF):
 		entry.Outcome, entry.Reason = audit.Refused, err.Error()
 		hooks.Audit(entry)
@@ -99,9 +103,22 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks,
 		return node, err
 	}
 	entry.Caller, entry.Credential = token.Name, token.ID
+	return s.enroll(ctx, conn, hooks, enrollment{request: request, watcher: token.Watcher, entry: *entry})
+}
+
+// enrollment is a request to join that has passed all checks.
+type enrollment struct {
+	request join.Request
+	watcher bool
+	entry   audit.Entry // identifies the caller
+}
+
+// enroll sends a new node its credentials, and adds it to the cluster once it has stored them.
+func (s *Service) enroll(ctx context.Context, conn net.Conn, hooks JoinHooks, e enrollment) (node cluster.NewNode, err error) {
+	request := e.request
 	// Sending the credentials is audited separately, because a node that disconnects right
 	// afterwards has the keys without becoming a member.
-	credentialsEntry := *entry
+	credentialsEntry := e.entry
 	credentialsEntry.Action, credentialsEntry.Target = "receive node credentials", request.URL
 	hooks.Audit(credentialsEntry)
 	if err := s.sendCredentials(conn, request); err != nil {
@@ -110,7 +127,7 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks,
 	if err := join.Receive(conn, &join.Ready{}); err != nil {
 		return node, err
 	}
-	node = cluster.NewNode{Address: request.Address, URL: request.URL, Watcher: token.Watcher}
+	node = cluster.NewNode{Address: request.Address, URL: request.URL, Watcher: e.watcher}
 	result, err := hooks.Add(ctx, node)
 	if node.Tag = result.Tag; err != nil {
 		return node, err

@@ -29,6 +29,8 @@ const (
 	// has been checked.
 	joinTimeout    = 40 * time.Second
 	preAuthTimeout = 10 * time.Second
+	// seedStatusTimeout is how long a seed may take to report its status.
+	seedStatusTimeout = 3 * time.Second
 	// joinsMax limits the number of join attempts that a node serves concurrently.
 	joinsMax = 256
 	// dialBackTimeout is how long a joining node may take to respond at its advertised address.

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/seed"
 	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
@@ -55,6 +56,7 @@ type Service struct {
 	admissions       table[admission] // by admissionName
 	joinTokens       table[JoinToken] // by token hash
 	createdAuthority bool             // see CreatedAuthority
+	clusterSecret    *seed.Secret     // nil without Cluster.SecretFile
 
 	filesMu          sync.Mutex // held while the node's credentials are replaced
 	nodeCert         atomic.Pointer[cert.Pair]
@@ -79,7 +81,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s.authorities.kind, s.admissions.kind, s.joinTokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
-	for _, step := range []func(context.Context) error{s.loadServingCerts, s.ensureNodeCert, s.initServingCerts} {
+	for _, step := range []func(context.Context) error{s.loadClusterSecret, s.loadServingCerts, s.ensureNodeCert, s.initServingCerts} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
 		}
@@ -100,8 +102,11 @@ func (s *Service) ensureNodeCert(ctx context.Context) error {
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
 	case s.opts.Config.Cluster.JoinURL != "":
 		err = s.ensureJoinKey()
+	case len(s.opts.Config.Cluster.Seeds) > 0:
+		err = s.prepareForSeeds()
 	default:
 		err = s.bootstrap(ctx)
+		s.createdAuthority = !s.canSkipAdmin()
 	}
 	if err != nil {
 		return err

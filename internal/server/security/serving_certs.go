@@ -70,7 +70,13 @@ func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKey
 // administrator. The test drivers of RavenDB's official clients start many in-memory servers
 // concurrently in one directory, and authenticate with the server certificate. Generating the
 // administrator's RSA key and writing its files would only slow them down.
+//
+// A cluster that forms from seeds skips it if the settings name an issuer of administrators: the
+// files would stay on a volume from which no operator collects them.
 func (s *Service) canSkipAdmin() bool {
+	if c := &s.opts.Config; len(c.Cluster.Seeds) > 0 && len(c.Certificates.AdminIssuers) > 0 {
+		return true
+	}
 	pair := s.serving.configured.pair.Load()
 	return s.opts.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)
 }

@@ -77,6 +77,7 @@ func newClusterCommand() *cobra.Command {
 		newEventsCommand(),
 		newRecoverCommand(),
 		newJoinTokenCommand(),
+		newClusterSecretCommand(),
 		newUpgradeCommand(),
 	)
 	cmd.AddCommand(newObserverCommands()...)

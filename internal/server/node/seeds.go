@@ -1,0 +1,134 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/seed"
+)
+
+// refusedRetryInterval is the time between attempts after a seed has refused this node. It is longer
+// than joinRetryInterval, because the seed audits each attempt.
+const refusedRetryInterval = 2 * time.Second
+
+// seedJoiner makes a node a member of the cluster of its seeds.
+type seedJoiner struct {
+	node   *Node
+	seeds  []string
+	ownURL string
+
+	attempts int           // attempts to join, which rotate through the members
+	delay    time.Duration // time until the next poll
+}
+
+// run polls the seeds and acts on their reports, until the node is a member that knows its leader,
+// or ctx ends. A node that is removed afterwards does not join again until it restarts.
+func (j *seedJoiner) run(ctx context.Context) {
+	var previous []seed.Report
+	var lastLogged string
+	for !j.isDone() {
+		j.delay = joinRetryInterval
+		current := j.poll(ctx)
+		decision := j.decide(ctx, previous, current)
+		previous = current
+		err := decision.Reason
+		switch decision.Action {
+		case seed.Found:
+			j.found(ctx)
+			return
+		case seed.Confirm:
+			j.delay = 0
+		case seed.Join:
+			err = j.join(ctx, decision.Members)
+		case seed.Wait:
+		}
+		if err != nil && ctx.Err() == nil && err.Error() != lastLogged {
+			lastLogged = err.Error()
+			j.node.log.Warn("cannot join the cluster yet", "err", err)
+		}
+		select {
+		case <-time.After(j.delay):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (j *seedJoiner) isDone() bool {
+	s := j.node.Server
+	return s.Security().SeedStatus().State == seed.Member && (s.Cluster().IsSingleNode() || s.Cluster().Leadership().Leader != "")
+}
+
+// poll requests the status of all seeds concurrently.
+func (j *seedJoiner) poll(ctx context.Context) []seed.Report {
+	reports := make([]seed.Report, len(j.seeds))
+	var wg sync.WaitGroup
+	for i, url := range j.seeds {
+		wg.Go(func() {
+			var status seed.Status
+			address, err := membership.TLSAddress(url)
+			if err == nil {
+				status, err = j.node.Server.Security().FetchSeedStatus(ctx, address)
+			}
+			reports[i] = seed.Report{Status: status, URL: url, Err: err}
+		})
+	}
+	wg.Wait()
+	for _, r := range reports {
+		if errcode.Of(r.Err) == errcode.ClusterSecretMismatch {
+			j.recordRefusal(r.URL, r.Err)
+		}
+	}
+	return reports
+}
+
+// decide returns the next step. A node that is already in a cluster uses the seeds to find the
+// current addresses of the other nodes, and joins again only if they require it.
+func (j *seedJoiner) decide(ctx context.Context, previous, current []seed.Report) seed.Decision {
+	sec := j.node.Server.Security()
+	self := sec.SeedStatus()
+	if sec.NeedsToJoin() {
+		return seed.Decide(self, previous, current)
+	}
+	for _, r := range current {
+		if r.State != seed.Member || r.Instance == self.Instance || j.isDone() {
+			continue
+		}
+		if mustRejoin(j.node.Server.Membership().DiscoverAddresses(ctx, r.URL)) {
+			return seed.Decision{Action: seed.Join, Members: []string{r.URL}}
+		}
+	}
+	return seed.Decision{Action: seed.Wait}
+}
+
+// join makes one attempt to join through one of the members.
+func (j *seedJoiner) join(ctx context.Context, members []string) error {
+	url := members[j.attempts%len(members)]
+	j.attempts++
+	address, err := membership.TLSAddress(url)
+	if err == nil {
+		err = j.node.Server.Security().JoinSeed(ctx, address, j.ownURL)
+	}
+	if err != nil && ctx.Err() == nil {
+		j.recordRefusal(url, err)
+	}
+	return err
+}
+
+func (j *seedJoiner) recordRefusal(url string, cause error) {
+	j.delay = refusedRetryInterval
+	j.node.Server.Membership().RecordFailedJoin(url, cause)
+}
+
+// found creates the cluster. A failure is permanent; see security.Service.FoundCluster.
+func (j *seedJoiner) found(ctx context.Context) {
+	if err := j.node.Server.Security().FoundCluster(ctx); err != nil {
+		j.node.joinErr <- fmt.Errorf("found the cluster: %w", err)
+		return
+	}
+	j.node.log.Info("founded a cluster, because all seeds are empty", "cluster", j.node.Server.Cluster().State().ClusterID)
+}
