@@ -44,7 +44,7 @@ services:
     ports: ["127.0.0.1:8080:8080"]
     volumes:
       - secret:/etc/rookery:ro
-      - a:/var/lib/rookery
+      - data-a:/var/lib/rookery
       - backups:/var/lib/rookery-backups
 
   b:
@@ -55,7 +55,7 @@ services:
     ports: ["127.0.0.1:8081:8080"]
     volumes:
       - secret:/etc/rookery:ro
-      - b:/var/lib/rookery
+      - data-b:/var/lib/rookery
       - backups:/var/lib/rookery-backups
 
   c:
@@ -66,12 +66,12 @@ services:
     ports: ["127.0.0.1:8082:8080"]
     volumes:
       - secret:/etc/rookery:ro
-      - c:/var/lib/rookery
+      - data-c:/var/lib/rookery
       - backups:/var/lib/rookery-backups
 
 volumes:
   secret:
-  a:
-  b:
-  c:
+  data-a:
+  data-b:
+  data-c:
   backups:

@@ -41,7 +41,7 @@ func (c *Config) completeSeeds() error {
 	const key = "Cluster.Seeds"
 	seeds := c.Cluster.Seeds
 	switch {
-	case len(seeds) == 0 && c.Cluster.SecretFile != "":
+	case c.rawValue(key) == "" && c.Cluster.SecretFile != "":
 		return c.refusedError("Cluster.SecretFile", "it needs the URLs of the nodes: set Cluster.Seeds")
 	case c.rawValue(key) == "":
 		return nil

@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/seed"
 )
 
@@ -21,8 +23,8 @@ type seedJoiner struct {
 	seeds  []string
 	ownURL string
 
-	attempts int           // attempts to join, which rotate through the members
-	delay    time.Duration // time until the next poll
+	nextMember int           // selects the member through which to join
+	delay      time.Duration // time from the start of this poll to the next
 }
 
 // run polls the seeds and acts on their reports, until the node is a member that knows its leader,
@@ -32,6 +34,7 @@ func (j *seedJoiner) run(ctx context.Context) {
 	var lastLogged string
 	for !j.isDone() {
 		j.delay = joinRetryInterval
+		start := time.Now()
 		current := j.poll(ctx)
 		decision := j.decide(ctx, previous, current)
 		previous = current
@@ -51,7 +54,7 @@ func (j *seedJoiner) run(ctx context.Context) {
 			j.node.log.Warn("cannot join the cluster yet", "err", err)
 		}
 		select {
-		case <-time.After(j.delay):
+		case <-time.After(j.delay - time.Since(start)):
 		case <-ctx.Done():
 			return
 		}
@@ -107,11 +110,15 @@ func (j *seedJoiner) decide(ctx context.Context, previous, current []seed.Report
 
 // join makes one attempt to join through one of the members.
 func (j *seedJoiner) join(ctx context.Context, members []string) error {
-	url := members[j.attempts%len(members)]
-	j.attempts++
+	url := members[j.nextMember%len(members)]
 	address, err := membership.TLSAddress(url)
 	if err == nil {
 		err = j.node.Server.Security().JoinSeed(ctx, address, j.ownURL)
+	}
+	// The leader decides the same through every member. Staying with one member lets that member see
+	// the repeated refusals, and raise one alert.
+	if _, reachedLeader := errors.AsType[*security.NotAddedError](err); !reachedLeader {
+		j.nextMember++
 	}
 	if err != nil && ctx.Err() == nil {
 		j.recordRefusal(url, err)

@@ -339,7 +339,7 @@ func TestProbes_ReportOpeningDatabasesHangingDiskAndDrain(t *testing.T) {
 	a.Close()
 	wantText(t, f.send(b, f.admin, "PUT /admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`), "status 201")
 	wantText(t, f.send(b, f.admin, "PUT /databases/Shop/docs?id=a", `{"Text":"missed"}`), "status 201")
-	resume = hang("/Shop")
+	resume = hang("/shop")
 	defer resume()
 	a = f.startSeed(0, disk)
 	f.awaitReadiness(a, "[-]databases")

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
@@ -109,8 +110,19 @@ func (s *Service) requestAdmission(ctx context.Context, conn net.Conn, token, ur
 	if err := s.installCredentials(ctx, admitted); err != nil {
 		return err
 	}
-	return roundTrip(conn, join.Ready{}, &join.Joined{})
+	if err := roundTrip(conn, join.Ready{}, &join.Joined{}); err != nil {
+		return &NotAddedError{Cause: err}
+	}
+	return nil
 }
+
+// NotAddedError reports that a node has received its credentials, but that the leader has not
+// confirmed its membership.
+type NotAddedError struct{ Cause error }
+
+func (e *NotAddedError) Error() string    { return e.Cause.Error() }
+func (e *NotAddedError) Unwrap() error    { return e.Cause }
+func (e *NotAddedError) Kind() fault.Kind { return fault.Unavailable }
 
 func roundTrip(conn net.Conn, request, response any) error {
 	if err := join.Send(conn, request); err != nil {

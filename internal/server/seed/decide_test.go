@@ -159,6 +159,7 @@ func TestDecide_ModelNeverHasTwoClusters(t *testing.T) {
 }
 
 func TestDecide_ModelShowsThatOnePollIsUnsafe(t *testing.T) {
+	tiertest.Medium(t)
 	split, _ := explore(func(self seed.Status, _, current []seed.Report) seed.Decision {
 		return seed.Decide(self, current, current)
 	})
