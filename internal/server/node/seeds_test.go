@@ -351,3 +351,20 @@ func TestProbes_ReportOpeningDatabasesHangingDiskAndDrain(t *testing.T) {
 	wantText(t, f.send(b, f.admin, "POST /admin/cluster/drain?nodeTag=A", ""), "status 20")
 	f.awaitReadiness(a, "[-]draining")
 }
+
+func TestSeeds_ExistingClusterAdmitsASeedAndAnUnlistedNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for several polls")
+	}
+	f := newSeedFixture(t, 3)
+	old := f.startSeed(1, nil, "--Cluster.Seeds=", "--Cluster.SecretFile=")
+	id := old.Server.Cluster().State().ClusterID
+	old.Close()
+	twoSeeds := "--Cluster.Seeds=" + strings.Join(f.urls[:2], ";")
+	old = f.startSeed(1, nil, twoSeeds)
+	unlisted := f.startSeed(2, nil, twoSeeds)
+	unlisted.Log.Await(t, "only when two seeds")
+	if got := f.awaitOneCluster(f.startSeed(0, nil, twoSeeds), old, unlisted); got != id {
+		t.Errorf("cluster = %s, want %s", got, id)
+	}
+}

@@ -18,5 +18,5 @@ func TestClusterSecret_NeverReplacesAFile(t *testing.T) {
 	if second, _ := os.ReadFile(file); !bytes.Equal(second, first) {
 		t.Error("the secret has changed")
 	}
-	program.Expect(t, 1, "32 to 4096 bytes", "cluster", "secret", clitest.TempFile(t, "password"))
+	program.Expect(t, 2, "32 to 4096 bytes", "cluster", "secret", clitest.TempFile(t, "password"))
 }
