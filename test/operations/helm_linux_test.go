@@ -191,6 +191,7 @@ func TestHelm_PodsFormAClusterAndReplaceALostVolume(t *testing.T) {
 		pod.awaitProbe(live, 200)
 	}
 	client.await("rookery node replace URL A", "cluster", "events", pods[1].url())
+	client.await("NodeRefused", "alert", "list", pods[1].url())
 	pods[0].awaitProbe(ready, 503)
 	client.run("node", "replace", pods[1].url(), "A")
 	pods[0].awaitProbe(ready, 200)

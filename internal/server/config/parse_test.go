@@ -54,7 +54,7 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 	c.Cluster.Observer = config.Observer{}
 	if want := (config.Cluster{
 		ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute,
-	}); c.Cluster != want {
+	}); !cmp.Equal(c.Cluster, want) {
 		t.Errorf("Cluster = %+v, want %+v", c.Cluster, want)
 	}
 	if got := c.Origin("DataDir"); got != (config.Origin{}) {
