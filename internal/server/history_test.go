@@ -30,8 +30,8 @@ func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) 
 			var got []int64
 			samples := s.Monitor().ActivityHistory("DB")
 			for i, sample := range samples {
-				got = append(got, sample.Value.LastEtag)
-				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(samples[i-1].At) != 5*time.Second {
+				got = append(got, sample.LastEtag)
+				if sample.DiskBytes == 0 || i > 0 && sample.At.Sub(samples[i-1].At) != 5*time.Second {
 					t.Errorf("sample %d of %+v: want nonzero disk bytes and 5 s between samples", i, samples)
 				}
 			}
@@ -64,8 +64,7 @@ func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) 
 	})
 }
 
-// A server takes samples only if it has Options.Machine. Here only node C, the owner of the
-// subscription, has it, so the samples that node A returns must come from C.
+// Only node C, the owner, samples the subscription, so the samples on node A must come from C.
 func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -97,6 +96,6 @@ func BenchmarkHistory_Sample(b *testing.B) {
 	putDocuments(b, mustCreate(b, s, "db"), "Orders", 100)
 	b.ReportAllocs()
 	for b.Loop() {
-		s.Monitor().SampleHistory()
+		s.Monitor().Sampler().Refresh(b.Context())
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
-	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
@@ -52,7 +51,6 @@ type localReplica struct {
 	subscriptions *subscriptions.Replica
 	backups       *backups.Replica
 	ongoing       atomic.Pointer[ongoing.Replica]
-	monitor       *monitor.Replica
 	feedFollower  *feed.Follower
 
 	untrackQueries func() // makes the executor release Replica.Queries
@@ -280,7 +278,6 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.subscriptions = s.subscriptions.NewReplica(&r.Replica)
 	r.backups = s.backups.NewReplica(&r.Replica)
 	r.ongoing.Store(s.ongoing.NewReplica(&r.Replica))
-	r.monitor = s.monitor.NewReplica(&r.Replica, r.subscriptions.Sample)
 	r.Jobs = r.newJobs(s)
 	r.loadConsumedEtag(s)
 	r.feedFollower = r.newFeedFollower(s)

@@ -286,7 +286,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.monitor.RunWatcher,
 	}
 	if o.Machine != nil {
-		loops = append(loops, s.monitor.MemoryLoop(), s.monitor.RunHistory)
+		loops = append(loops, s.monitor.MemoryLoop())
 	}
 	for _, loop := range loops {
 		s.loops.Go(func() { loop(ctx) })

@@ -24,6 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -76,6 +77,7 @@ func (s *Server) newServices(o Options) {
 	s.subscriptions = subscriptions.New(subscriptions.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:   newReplicaSource(s, func(r *localReplica) *subscriptions.Replica { return r.subscriptions }),
+		Metrics:    s.sampler.History,
 		TaskConfig: s.taskConfig,
 		Profile:    s.memoryProfile,
 	})
@@ -102,6 +104,10 @@ func (s *Server) newServices(o Options) {
 		Random:       s.cryptoRand,
 	})
 	s.advisor = newAdvisor(s)
+	s.sampler.AddDatabaseSource(s.backups.MetricsSource())
+	if s.security != nil {
+		s.sampler.AddSource(sampler.Source{Name: "certificates", Read: s.security.ReadMetrics})
+	}
 	s.ongoing = ongoing.New(ongoing.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:   newReplicaSource(s, func(r *localReplica) *ongoing.Replica { return r.ongoing.Load() }),
@@ -115,7 +121,8 @@ func (s *Server) newServices(o Options) {
 	})
 	s.monitor = monitor.New(monitor.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Now: s.now, Logger: s.log,
-		Replicas:     newReplicaSource(s, func(r *localReplica) *monitor.Replica { return r.monitor }),
+		Replicas:     newReplicaSource(s, func(r *localReplica) *replica.Replica { return &r.Replica }),
+		SystemDir:    s.layout.system(),
 		Problems:     s.backups,
 		Events:       s.events,
 		Disk:         s.disk,
@@ -221,6 +228,14 @@ func (n serviceNode) AwaitRemoval(ctx context.Context, name string) error {
 func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
 	_, err := n.awaitSettled(ctx, name)
 	return err
+}
+
+func (n serviceNode) DeadLetters(d *state.Database, task job.TaskStatus) *int64 {
+	def, ok := d.OngoingTaskByName(task.Task.Name)
+	if !ok {
+		return nil
+	}
+	return n.ongoing.Describe(d, def, task).Details.DeadLetters
 }
 
 func (n serviceNode) LoadFailures() []gossip.Problem {

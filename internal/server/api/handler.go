@@ -87,8 +87,11 @@ func New(o Options) *Handler {
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
-	cpuTimes, _ := o.Server.Monitor().CPUTimes()
-	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs, CPUTimes: cpuTimes})
+	o.Server.Monitor().Sampler().AddSource(h.traffic.MetricsSource(h.env))
+	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs})
+	for i := range h.routeTable {
+		h.routeTable[i].Class = web.Classify(&h.routeTable[i])
+	}
 	h.router = web.NewRouter(h.routeTable)
 	o.Server.Diagnosis().SetPartSource(monitorapi.PeerParts(h.env, o.Logs))
 	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
@@ -127,7 +130,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget,
 		ReceiveBudget: h.receiveBudget,
 	}
-	start, completed := h.traffic.Begin(), false
+	start, completed := h.traffic.Begin(&r), false
 	resp.StartedAt = start
 	span := startSpan(h.server.Tracer(), &r)
 	defer func() {
@@ -140,6 +143,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 			h.raven.CountRequest(r.DB, start)
 		}
 		endSpan(span, &r, completed)
+		if status := r.SentStatus(); status == http.StatusForbidden || status == http.StatusUnauthorized {
+			h.server.Monitor().CountAuthRefusal()
+		}
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()
@@ -179,6 +185,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	}
 	rt, dbName, allowed := h.router.Find(r.Method, r.Path)
 	r.Route = rt
+	h.traffic.Classify(r)
 	if err := checkOrigin(r); err != nil {
 		return err
 	}

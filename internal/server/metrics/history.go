@@ -164,6 +164,11 @@ func (h *History) Points(name Name, labels Labels, since time.Time) iter.Seq[Poi
 	}
 }
 
+// PointAt returns the sample of a series at one of Times, and reports whether it was present.
+func (h *History) PointAt(name Name, labels Labels, at time.Time) (Point, bool) {
+	return h.tracks[name][labels].pointAt(at)
+}
+
 // Increase returns by how much a counter has grown, from its first sample at or after since to
 // latest, which is a series of Latest. A decrease means that the counter started again at zero.
 func (h *History) Increase(name Name, latest Series, since time.Time) float64 {

@@ -1,7 +1,9 @@
 package metrics
 
 import (
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
@@ -29,10 +31,14 @@ type Snapshot struct {
 	Series map[Name][]Series
 }
 
-// Add adds a series. The snapshot must not have a series with the same name and labels.
+// Add adds a series. The snapshot must not have a series with the same name and labels. A note
+// is cut to NoteBytesMax.
 func (s *Snapshot) Add(name Name, series Series) {
 	if s.Series == nil {
 		s.Series = map[Name][]Series{}
+	}
+	if len(series.Note) > NoteBytesMax {
+		series.Note = strings.ToValidUTF8(series.Note[:NoteBytesMax-len("…")], "") + "…"
 	}
 	s.Series[name] = append(s.Series[name], series)
 }
@@ -111,4 +117,12 @@ func Bool(b bool) float64 {
 		return 1
 	}
 	return 0
+}
+
+// Timestamp returns t in seconds since 1970, to the microsecond.
+func Timestamp(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }
+
+// Duration converts the value of a metric in seconds.
+func Duration(seconds float64) time.Duration {
+	return time.Duration(math.Round(seconds * float64(time.Second)))
 }

@@ -42,6 +42,7 @@ var definitions = slices.Concat(
 	mainDefinitions,
 	ravenDefinitions,
 	traceDefinitions,
+	viewDefinitions,
 )
 
 var mainDefinitions = []Definition{
@@ -164,7 +165,7 @@ var mainDefinitions = []Definition{
 		Help: "Space that cannot be reused because a reader still needs it.",
 		Note: "the reader",
 	},
-	{Name: DatabaseWritesTotal, Type: Counter, Labels: []string{"database"}, Help: "Committed writes."},
+	{Name: DatabaseWritesTotal, Type: Counter, Labels: []string{"database"}, Help: "Committed write commands."},
 	{Name: DatabaseWritesQueued, Type: Gauge, Labels: []string{"database"}, Help: "Writes that wait for a commit."},
 	{
 		Name: DatabaseCommitDurationSeconds, Type: Histogram, Labels: []string{"database"},
@@ -232,6 +233,7 @@ var mainDefinitions = []Definition{
 	{
 		Name: TaskLagItems, Type: Gauge, Labels: []string{"database", "kind", "task"},
 		Help: "Changes that the task has not processed yet.",
+		Note: "\"at least\", if counting stopped early",
 	},
 	{
 		Name: TaskLagSeconds, Type: Gauge, Labels: []string{"database", "kind", "task"},
@@ -240,6 +242,7 @@ var mainDefinitions = []Definition{
 	{
 		Name: TaskProcessedTotal, Type: Counter, Labels: []string{"database", "kind", "task"},
 		Help: "Items that the task has processed.",
+		Note: "the ID of a subscription",
 	},
 	{
 		Name: TaskFailuresTotal, Type: Counter, Labels: []string{"database", "kind", "task"},

@@ -21,7 +21,7 @@ func RecordStart(events *eventlog.Log, tag, version string) {
 	}
 	if last, _ := events.List(eventlog.Query{Limit: 1}); len(last) > 0 && last[0].Text != stoppedText(last[0].Node) {
 		e.Severity = eventlog.Warning
-		e.Text += " after an unclean shutdown"
+		e.Text += uncleanStartSuffix
 	}
 	events.Add(e)
 }
@@ -33,3 +33,11 @@ func RecordStop(events *eventlog.Log, tag string) {
 }
 
 func stoppedText(tag string) string { return fmt.Sprintf("Node %s stopped", tag) }
+
+const uncleanStartSuffix = " after an unclean shutdown"
+
+// countUncleanStarts returns the number of unclean starts that are still in the event log.
+func countUncleanStarts(events *eventlog.Log) int {
+	list, _ := events.List(eventlog.Query{Kinds: []eventlog.Kind{eventlog.NodeEvent}, Text: uncleanStartSuffix})
+	return len(list)
+}

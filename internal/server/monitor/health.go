@@ -4,45 +4,27 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
-	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 )
 
 // RunHealthReports gossips this node's health until ctx ends or a report cannot be published.
-// Sampling can block on a stalled disk, so it runs in a second goroutine, and a stale sample is
-// reported as a stall. While a replica on this node is catching up, each report is also pushed
-// straight to the leader, whose observer promotes the replica.
+// A report is a view of the latest metrics, so it never waits for the disk. While a replica on this
+// node is catching up, each report is also pushed straight to the leader, whose observer promotes
+// the replica.
 func (s *Service) RunHealthReports(ctx context.Context) {
-	var latest atomic.Pointer[healthSample]
-	latest.Store(&healthSample{sampledAt: s.now(), record: gossip.Record{Started: s.startedAt.UTC(), Version: s.version}})
-	var sampling sync.WaitGroup
-	defer sampling.Wait()
-	sampling.Go(func() {
-		hs := healthSampler{service: s, lastSampledAt: s.now(), databases: map[string]databaseSample{}}
-		hs.cpuTimes, _ = s.CPUTimes()
-		for waitForNextReport(ctx, nil) {
-			latest.Store(&healthSample{sampledAt: s.now(), record: hs.sample()})
-		}
-	})
 	for running := true; running; running = waitForNextReport(ctx, s.reportNow) {
-		hs := latest.Load()
-		report := hs.record
-		if age := s.now().Sub(hs.sampledAt); age > sampleAgeMax {
-			report.Problems = append(
-				slices.Clip(report.Problems),
-				gossip.Problem{
-					Kind: gossip.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", age.Round(time.Second)),
-				},
-			)
-		} else if err := s.DiskProblem(); err != nil {
-			report.Problems = append(slices.Clip(report.Problems), gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
+		snapshot := s.Metrics().Latest()
+		report := gossip.Record{
+			PublishedAt: s.now().UTC(),
+			Started:     s.startedAt.UTC(),
+			Version:     s.version,
+			Problems:    s.currentProblems(snapshot),
+			Load:        reportedLoad(snapshot),
+			Databases:   reportedDatabases(snapshot),
 		}
 		report.Unreached = s.partitionedNodes()
 		report.CatchingUp = s.node.CatchUps()
@@ -65,7 +47,7 @@ func (s *Service) ReportNow() {
 	}
 }
 
-// waitForNextReport waits for reportInterval or for a signal on wake, which may be nil. It returns
+// waitForNextReport waits for reportInterval or for a signal on wake. It returns
 // false if ctx ends first.
 func waitForNextReport(ctx context.Context, wake <-chan struct{}) bool {
 	timer := time.NewTimer(reportInterval)
@@ -80,151 +62,109 @@ func waitForNextReport(ctx context.Context, wake <-chan struct{}) bool {
 	}
 }
 
-// healthSample is the health of this node at one point in time.
-type healthSample struct {
-	sampledAt time.Time
-	record    gossip.Record
+// reportChangedProblems arranges for a report as soon as a snapshot shows that a problem has begun
+// or ended, so that the observer does not wait for the next regular report.
+func (s *Service) reportChangedProblems() {
+	var previous []gossip.Problem
+	s.sampler.AfterPublish(func(h *metrics.History, _ bool) {
+		current := s.measuredProblems(h.Latest())
+		for i := range current {
+			current[i].Text = "" // it changes while the problem lasts
+		}
+		if !slices.Equal(current, previous) {
+			s.ReportNow()
+		}
+		previous = current
+	})
 }
 
-// healthSampler measures the health of this node. It keeps the counters of the previous sample,
-// from which it computes rates. Only the sampling goroutine uses it.
-type healthSampler struct {
-	service       *Service
-	lastSampledAt time.Time // time of the previous sample
-	// lastRequests and cpuTimes are the results of Node.Requests and Service.CPUTimes at the
-	// previous sample.
-	lastRequests uint64
-	cpuTimes     CPUTimes
-	databases    map[string]databaseSample // the databases that were open at the previous sample, by name
-	slowOps      uint64                    // number of slow disk operations since the current problem began
-	lastSlowOp   time.Time                 // when the last slow disk operation was noticed
-}
-
-// databaseSample is the last sample of an open database. Its etag and document count are read again
-// only after a commit; its replication links are read for every sample.
-type databaseSample struct {
-	// statsTx is the last committed transaction at the time that the etag and the document count
-	// were read.
-	statsTx storage.TxID
-	// slowIO is the database's count of slow disk operations at the last sample.
-	slowIO uint64
-	gossip.Database
-}
-
-// sample returns the current problems, load and databases of this node.
-func (hs *healthSampler) sample() gossip.Record {
-	s, now := hs.service, hs.service.now()
-	report := gossip.Record{Started: s.startedAt.UTC(), Version: s.version}
+// currentProblems returns the problems of this node. Problems of the whole node come first, and the
+// others are sorted by database.
+func (s *Service) currentProblems(snapshot *metrics.Snapshot) (list []gossip.Problem) {
 	if err := s.cluster.LoopError(); err != nil {
-		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
+		list = append(list, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
 	}
 	if err := s.cluster.ExclusionError(); err != nil {
-		report.Problems = append(report.Problems, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
+		list = append(list, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}
-	hs.readDatabases(&report)
-	report.Problems = append(report.Problems, s.problems.Problems()...)
-	if hs.slowOps > 0 && now.Sub(hs.lastSlowOp) < slowIOReportPeriod {
-		report.Problems = append(
-			report.Problems,
-			gossip.Problem{
-				Kind: gossip.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", hs.slowOps,
-					s.config.Storage.SlowIOThreshold),
-			},
-		)
-	} else {
-		hs.slowOps = 0
+	list = append(list, s.node.LoadFailures()...)
+	list = append(list, s.measuredProblems(snapshot)...)
+	if err := s.DiskProblem(); err != nil && !slices.ContainsFunc(list, func(p gossip.Problem) bool { return p.Hangs }) {
+		list = append(list, gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})
 	}
-	status := s.memory.Status()
-	if status.Severity != memory.Normal {
-		report.Problems = append(report.Problems, gossip.Problem{
-			Kind: gossip.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20),
+	slices.SortStableFunc(list, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
+	return append(list, s.problems.Problems()...)
+}
+
+// measuredProblems returns the problems that follow from a snapshot. Unlike alerts, they begin
+// without delay.
+func (s *Service) measuredProblems(snapshot *metrics.Snapshot) (list []gossip.Problem) {
+	for _, writable := range snapshot.Series[metrics.DatabaseWritable] {
+		if writable.Value != 0 {
+			continue
+		}
+		p := gossip.Problem{Kind: gossip.DatabaseFailed, Database: writable.Labels[0], Text: writable.Note}
+		if full, _ := snapshot.Find(metrics.DatabaseDiskFull, writable.Labels); full.Value != 0 {
+			p.Kind = gossip.DiskFull
+		}
+		list = append(list, p)
+	}
+	if n := snapshot.Sum(metrics.DiskSlowOperations); n > 0 {
+		text := fmt.Sprintf("%.0f disk operations took longer than %v.", n, s.config.Storage.SlowIOThreshold)
+		list = append(list, gossip.Problem{Kind: gossip.SlowDisk, Text: text})
+	}
+	if snapshot.Sum(metrics.MemoryLow) > 0 {
+		text := fmt.Sprintf("%d MiB of memory are available.", int64(snapshot.Sum(metrics.MemoryAvailableBytes))>>20)
+		list = append(list, gossip.Problem{Kind: gossip.LowMemory, Text: text})
+	}
+	if age := metrics.Duration(snapshot.Sum(metrics.HealthAgeSeconds)).Round(time.Second); age >= healthAgeMax {
+		text := fmt.Sprintf("The disk has not responded for %v.", age)
+		list = append(list, gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: text})
+	}
+	return list
+}
+
+func reportedLoad(snapshot *metrics.Snapshot) gossip.Load {
+	cpu := func(part string) *float64 {
+		if series, ok := snapshot.Find(metrics.CPUMachineRatio, metrics.Labels{part}); ok {
+			return new(series.Value)
+		}
+		return nil
+	}
+	return gossip.Load{
+		CPU:               cpu("process"),
+		MachineCPU:        cpu("machine"),
+		MemoryBytes:       int64(snapshot.Sum(metrics.ProcessResidentBytes)),
+		AvailableBytes:    int64(snapshot.Sum(metrics.MemoryAvailableBytes)),
+		RequestsPerSecond: snapshot.Sum(metrics.RequestsPerSecond),
+		PendingWrites:     int(snapshot.Sum(metrics.DatabaseWritesQueued)),
+	}
+}
+
+// reportedDatabases returns the readable databases, sorted by name. databaseSource adds the metrics
+// of a link together, so their series are parallel. The same holds for the etag and the documents.
+func reportedDatabases(snapshot *metrics.Snapshot) (list []gossip.Database) {
+	series := snapshot.Series
+	links := map[string][]gossip.Link{}
+	for i, connected := range series[metrics.ReplicationConnected] {
+		name := connected.Labels[0]
+		links[name] = append(links[name], gossip.Link{
+			To:     connected.Labels[1],
+			IsDown: connected.Value == 0,
+			Error:  connected.Note,
+			Items:  int64(series[metrics.ReplicationLagItems][i].Value),
+			Bytes:  int64(series[metrics.ReplicationLagBytes][i].Value),
+			Lag:    metrics.Duration(series[metrics.ReplicationLagSeconds][i].Value),
+			Relays: series[metrics.ReplicationRelaying][i].Value != 0,
 		})
 	}
-	times, _ := s.CPUTimes()
-	report.Load.CPU, report.Load.MachineCPU = times.UsageSince(hs.cpuTimes)
-	requests := s.node.Requests()
-	report.Load.RequestsPerSecond = float64(requests-hs.lastRequests) / max(now.Sub(hs.lastSampledAt), time.Millisecond).Seconds()
-	report.Load.MemoryBytes, report.Load.AvailableBytes = memory.TakeReading(os.DirFS("/")).ResidentBytes, status.AvailableBytes
-	hs.lastSampledAt, hs.cpuTimes, hs.lastRequests = now, times, requests
-	return report
-}
-
-// readDatabases adds the databases of this node and their problems to report, sorted by database
-// name.
-func (hs *healthSampler) readDatabases(report *gossip.Record) {
-	open := map[string]databaseSample{}
-	report.Problems = append(report.Problems, hs.service.node.LoadFailures()...)
-	for rep := range hs.service.replicas.All() {
-		name := rep.Record.Name
-		if p, ok := problemBlockingWrites(rep); ok {
-			report.Problems = append(report.Problems, p)
-		}
-		d, err := hs.readDatabase(rep, report)
-		if err != nil {
-			continue // the database is closing, or has failed, which is reported as a problem already
-		}
-		open[name] = d
-		report.Databases = append(report.Databases, d.Database)
+	for i, etag := range series[metrics.DatabaseLastEtag] {
+		list = append(list, gossip.Database{
+			Name:      etag.Labels[0],
+			Etag:      int64(etag.Value),
+			Documents: int64(series[metrics.DatabaseDocuments][i].Value),
+			Links:     links[etag.Labels[0]],
+		})
 	}
-	hs.databases = open
-	slices.SortFunc(report.Databases, func(a, b gossip.Database) int { return cmp.Compare(a.Name, b.Name) })
-	slices.SortFunc(report.Problems, func(a, b gossip.Problem) int { return cmp.Compare(a.Database, b.Database) })
-}
-
-// problemBlockingWrites returns the problem that keeps an open database from accepting writes, and
-// reports whether there is one.
-func problemBlockingWrites(rep *Replica) (gossip.Problem, bool) {
-	err := rep.DB.Failed()
-	if err == nil && rep.DB.LastRefusal() != nil {
-		err = rep.DB.CheckWritable() // checks whether disk space is available again
-	}
-	if err == nil {
-		return gossip.Problem{}, false
-	}
-	p := gossip.Problem{Kind: gossip.DatabaseFailed, Database: rep.Record.Name, Text: err.Error()}
-	if storage.IsDiskFull(err) {
-		p.Kind = gossip.DiskFull
-	}
-	return p, true
-}
-
-// readDatabase returns the sample of an open database. It also adds the database's pending writes
-// to the load in report, and its new slow disk operations to hs.slowOps.
-func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (sample databaseSample, err error) {
-	stats := rep.DB.StorageStats()
-	sample, known := hs.databases[rep.Record.Name]
-	if known && stats.SlowIO > sample.slowIO {
-		hs.slowOps, hs.lastSlowOp = hs.slowOps+stats.SlowIO-sample.slowIO, hs.service.now()
-	}
-	if !known || stats.Tx != sample.statsTx {
-		dbStats, err := rep.DB.Stats()
-		if err != nil {
-			return sample, err
-		}
-		sample = databaseSample{
-			statsTx: stats.Tx, Database: gossip.Database{
-				Name: rep.Record.Name, Etag: dbStats.Documents.LastEtag, Documents: dbStats.Documents.Documents,
-			},
-		}
-		if err := rep.Links.SampleBacklog(); err != nil {
-			return sample, err
-		}
-	}
-	sample.slowIO, sample.Links = stats.SlowIO, nil
-	report.Load.PendingWrites += rep.DB.WritesQueued()
-	for _, linkState := range rep.Links.States() {
-		link := gossip.Link{
-			To:     linkState.Tag,
-			IsDown: !linkState.Connected,
-			Items:  linkState.Lag.Items,
-			Bytes:  linkState.Lag.Bytes,
-			Lag:    linkState.Lag.Duration,
-		}
-		link.Relays = linkState.IsRelaying
-		if linkState.Err != nil {
-			link.Error = linkState.Err.Error()
-		}
-		sample.Links = append(sample.Links, link)
-	}
-	return sample, nil
+	return list
 }

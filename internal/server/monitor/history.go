@@ -1,89 +1,86 @@
 package monitor
 
 import (
-	"context"
-	"sync"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/replica"
-	"github.com/rookerydb/rookery/internal/server/samples"
-	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 )
 
 // Activity is a sample of a database's counters. Rates are differences between two samples.
 type Activity struct {
+	At        time.Time
 	LastEtag  int64
 	Indexed   int64 // documents that the indexes have mapped since the database was loaded
 	DiskBytes int64
 }
 
-// Replica holds the recent samples of one open database.
-type Replica struct {
-	*replica.Replica
-	onSample func(now time.Time, lastEtag int64)
-
-	mu       sync.Mutex // guards activity
-	activity samples.Window[Activity]
-}
-
-// NewReplica returns the service's state for a replica that was just opened. onSample is called
-// after each sample, so that another service can take its own samples at the same moment.
-func (s *Service) NewReplica(r *replica.Replica, onSample func(now time.Time, lastEtag int64)) *Replica {
-	return &Replica{Replica: r, onSample: onSample}
-}
-
-// RunHistory samples the open databases until ctx ends.
-func (s *Service) RunHistory(ctx context.Context) {
-	ticker := time.NewTicker(samples.Interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
-		s.SampleHistory()
-	}
-}
-
-// SampleHistory takes one sample of each open database.
-func (s *Service) SampleHistory() {
-	now := s.now()
-	for r := range s.replicas.All() {
-		r.sample(now)
-	}
-}
-
-// sample adds one sample to the history. If the database has failed or is closing, the history gets
-// a gap; the error is reported elsewhere.
-func (r *Replica) sample(now time.Time) {
-	a := Activity{Indexed: r.DB.Indexes().MappedCount()}
-	err := r.DB.View(func(tx *storage.ReadTx) (err error) {
-		a.LastEtag, err = r.DB.Store().Documents().LastEtag(tx)
-		return err
-	})
-	if err != nil {
-		return
-	}
-	a.DiskBytes = r.DB.DiskBytes()
-	r.mu.Lock()
-	r.activity.Add(now, a)
-	r.mu.Unlock()
-	r.onSample(now, a.LastEtag)
-}
-
 // ActivityHistory returns the samples of the last five minutes of a database on this node, oldest
-// first. It is empty unless the database is open and RunHistory runs.
-func (s *Service) ActivityHistory(database string) []samples.Sample[Activity] {
+// first.
+func (s *Service) ActivityHistory(database string) (list []Activity) {
 	d, ok := s.cluster.State().Database(database)
 	if !ok {
 		return nil
 	}
-	rep := s.replicas.Find(d.Name, d.ID)
-	if rep == nil {
-		return nil
+	h, labels := s.Metrics(), metrics.Labels{d.Name}
+	for etag := range h.Points(metrics.DatabaseLastEtag, labels, h.Latest().At.Add(-metrics.RecentPeriod)) {
+		if etag.Note != d.ID {
+			continue // a deleted database had the same name
+		}
+		indexed, _ := h.PointAt(metrics.DatabaseIndexedTotal, labels, etag.At)
+		a := Activity{At: etag.At, LastEtag: int64(etag.Value), Indexed: int64(indexed.Value)}
+		for _, kind := range []string{"data", "journals", "indexes"} {
+			size, _ := h.PointAt(metrics.DatabaseSizeBytes, metrics.Labels{d.Name, kind}, etag.At)
+			a.DiskBytes += int64(size.Value)
+		}
+		list = append(list, a)
 	}
-	rep.mu.Lock()
-	defer rep.mu.Unlock()
-	return rep.activity.Samples()
+	return list
+}
+
+// ProcessSample holds the memory and CPU usage of the process at one point in time.
+type ProcessSample struct {
+	At time.Time
+	memory.Reading
+	AvailableBytes int64 // available on the machine, or to the control group of the process
+	CPU            CPUTimes
+}
+
+// ProcessSamples returns the samples of the last half hour, oldest first.
+func (s *Service) ProcessSamples() (list []ProcessSample) {
+	h := s.Metrics()
+	for sample := range h.Points(metrics.Goroutines, metrics.Labels{}, time.Time{}) {
+		list = append(list, newProcessSample(sample.At, func(name metrics.Name, label string) float64 {
+			p, _ := h.PointAt(name, metrics.Labels{label}, sample.At)
+			return p.Value
+		}))
+	}
+	return list
+}
+
+// ProcessSampleOf returns the usage of the process in a snapshot.
+func ProcessSampleOf(snapshot *metrics.Snapshot) ProcessSample {
+	return newProcessSample(snapshot.At.UTC(), func(name metrics.Name, label string) float64 {
+		series, _ := snapshot.Find(name, metrics.Labels{label})
+		return series.Value
+	})
+}
+
+func newProcessSample(at time.Time, value func(name metrics.Name, label string) float64) ProcessSample {
+	return ProcessSample{
+		At: at,
+		Reading: memory.Reading{
+			ResidentBytes: int64(value(metrics.ProcessResidentBytes, "")),
+			HeapBytes:     int64(value(metrics.HeapObjectBytes, "")),
+			Goroutines:    int(value(metrics.Goroutines, "")),
+			Collections:   int64(value(metrics.GCCyclesTotal, "")),
+			Paused:        metrics.Duration(value(metrics.GCPauseSecondsTotal, "")),
+		},
+		AvailableBytes: int64(value(metrics.MemoryAvailableBytes, "")),
+		CPU: CPUTimes{
+			Process: metrics.Duration(value(metrics.CPUSecondsTotal, "process")),
+			Machine: metrics.Duration(value(metrics.CPUSecondsTotal, "machine")),
+			Idle:    metrics.Duration(value(metrics.CPUSecondsTotal, "idle")),
+		},
+	}
 }

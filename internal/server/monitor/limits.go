@@ -10,9 +10,9 @@ const (
 	// reportInterval is how often a node publishes its health to the other nodes.
 	reportInterval = time.Second
 
-	// sampleAgeMax is the age of the latest health sample beyond which the disk is reported as
-	// stalled, because sampling the databases has blocked.
-	sampleAgeMax = 5 * time.Second
+	// healthAgeMax is how long the read of a database may block before the disk is reported as
+	// stalled. The last complete read is then five seconds old.
+	healthAgeMax = 4 * time.Second
 
 	// slowIOReportPeriod is how long a slow disk operation is reported as a problem.
 	slowIOReportPeriod = 5 * time.Minute
@@ -36,6 +36,22 @@ const (
 	// log.
 	taskEventsMax = 8
 
-	// processSamplesMax is the number of process samples that are kept: half an hour, in 40 KB.
-	processSamplesMax = 360
+	// rateIntervalMin is the shortest time over which a rate is computed. The system counts CPU
+	// time in steps of 10 ms.
+	rateIntervalMin = 500 * time.Millisecond
+
+	// openFilesInterval is how often file descriptors are counted, which takes a millisecond for a
+	// thousand. inspectedFilesMax bounds the descriptors whose kind is looked up.
+	openFilesInterval = 3 * time.Second
+	inspectedFilesMax = 2000
+
+	// clockOffsetsMax is the number of reports from which the clock of a peer is estimated.
+	clockOffsetsMax = 3
+
+	// backlogTimeMax bounds the time that one read spends on the lag and dead letters of the tasks
+	// of a database, to 2% of a CPU. The remaining tasks keep their values until their turn.
+	backlogTimeMax = 20 * time.Millisecond
+	// backlogAgeMax is how often a backlog is counted without a commit or progress. Documents also
+	// become due as time passes, and other clusters acknowledge changes.
+	backlogAgeMax = 10 * time.Second
 )

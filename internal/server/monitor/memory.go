@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/server/samples"
 )
 
 // memoryMonitor checks memory periodically. It publishes the status, logs changes, and returns
@@ -20,8 +19,7 @@ type memoryMonitor struct {
 	scavenger    *memory.Scavenger
 	addressSpace memory.AddressMonitor
 	// releases counts the calls of releaseMemory.
-	releases   uint64
-	lastSample time.Time // when the last ProcessSample was taken
+	releases uint64
 }
 
 // MemoryLoop takes a first reading of memory, so that MemoryStatus is valid from now on, and
@@ -57,7 +55,7 @@ func (m *memoryMonitor) run(ctx context.Context) {
 }
 
 // check reads the heap size, the available memory and the address space, reacts to them, and
-// publishes the status. It also takes a ProcessSample if one is due.
+// publishes the status.
 func (m *memoryMonitor) check(now time.Time) {
 	if m.scavenger.Step(memory.AllocatedBytes(), now) {
 		m.releaseMemory()
@@ -72,10 +70,6 @@ func (m *memoryMonitor) check(now time.Time) {
 	status := m.pressure.Status()
 	status.Releases, status.AddressWarning = m.releases, m.addressSpace.IsWarningActive()
 	m.service.memory.Publish(status)
-	if now.Sub(m.lastSample) >= samples.Interval {
-		m.service.processSamples.Add(m.service.sampleProcess())
-		m.lastSample = now
-	}
 }
 
 // onSeverityChange logs the new severity of memory pressure, and releases memory if the severity

@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
 // Node is the part of the server that the service depends on.
@@ -22,6 +23,8 @@ type Node interface {
 	AlertReport() []gossip.Alert
 	// CatchUps returns the progress of this node's promotables and rehabs.
 	CatchUps() []gossip.CatchUp
+	// DeadLetters returns the number of dead letters of an ongoing task, or nil if it is unknown.
+	DeadLetters(d *state.Database, task job.TaskStatus) *int64
 	// LoadFailures returns a problem for each database that should be open on this node and is not.
 	LoadFailures() []gossip.Problem
 	// Requests returns the number of requests that the node has completed.
@@ -31,12 +34,13 @@ type Node interface {
 // Options holds the dependencies of a Service. All are required, except for Machine.
 type Options struct {
 	Node         Node
-	Replicas     replica.Source[*Replica]
+	Replicas     replica.Source[*replica.Replica]
 	Problems     ProblemSource // the problems of backup tasks
 	Config       config.Config
 	Cluster      *cluster.Cluster
 	Events       *eventlog.Log
 	Disk         *Disk
+	SystemDir    string // the directory of the Raft log
 	Sampler      *sampler.Sampler
 	Machine      *memory.Machine // nil means that memory is not monitored
 	Profile      memory.Profile  // sizes of caches and budgets
@@ -51,12 +55,13 @@ type Options struct {
 // Service monitors one node. Its methods are safe for concurrent use.
 type Service struct {
 	node         Node
-	replicas     replica.Source[*Replica]
+	replicas     replica.Source[*replica.Replica]
 	problems     ProblemSource
 	config       config.Config
 	cluster      *cluster.Cluster
 	events       *eventlog.Log
 	disk         *Disk
+	systemDir    string
 	sampler      *sampler.Sampler
 	machine      *memory.Machine
 	profile      memory.Profile
@@ -67,34 +72,36 @@ type Service struct {
 	now          func() time.Time
 	log          *slog.Logger
 
-	memory         memory.StatusHolder
-	processSamples *ringbuffer.Log[ProcessSample]
-	partitioned    atomic.Pointer[[]string] // see partitionedNodes
-	reportNow      chan struct{}            // capacity 1; see ReportNow
+	memory       memory.StatusHolder
+	authRefusals atomic.Uint64
+	partitioned  atomic.Pointer[[]string] // see partitionedNodes
+	reportNow    chan struct{}            // capacity 1; see ReportNow
 }
 
-// New returns a Service. It starts no goroutines.
+// New returns a Service, and adds its sources to the sampler. It starts no goroutines.
 func New(opts Options) *Service {
-	return &Service{
-		node:           opts.Node,
-		replicas:       opts.Replicas,
-		problems:       opts.Problems,
-		config:         opts.Config,
-		cluster:        opts.Cluster,
-		events:         opts.Events,
-		disk:           opts.Disk,
-		sampler:        opts.Sampler,
-		machine:        opts.Machine,
-		profile:        opts.Profile,
-		pageMemory:     opts.PageMemory,
-		reportAgeMax:   opts.ReportAgeMax,
-		version:        opts.Version,
-		startedAt:      opts.StartedAt,
-		now:            opts.Now,
-		log:            opts.Logger,
-		processSamples: ringbuffer.New[ProcessSample](processSamplesMax),
-		reportNow:      make(chan struct{}, 1),
+	s := &Service{
+		node:         opts.Node,
+		replicas:     opts.Replicas,
+		problems:     opts.Problems,
+		config:       opts.Config,
+		cluster:      opts.Cluster,
+		events:       opts.Events,
+		disk:         opts.Disk,
+		sampler:      opts.Sampler,
+		machine:      opts.Machine,
+		profile:      opts.Profile,
+		pageMemory:   opts.PageMemory,
+		reportAgeMax: opts.ReportAgeMax,
+		version:      opts.Version,
+		startedAt:    opts.StartedAt,
+		now:          opts.Now,
+		log:          opts.Logger,
+		systemDir:    opts.SystemDir,
+		reportNow:    make(chan struct{}, 1),
 	}
+	s.addSources()
+	return s
 }
 
 // ProblemSource is another part of the node whose problems appear in the node's health reports.

@@ -145,6 +145,7 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 		Handler:           withHSTS(o.Config, withStudio(handler, o.Studio)),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
+		ConnState:         n.countConnections(),
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 	}
 	if p != nil {

@@ -113,6 +113,13 @@ func (s *Sampler) Run(ctx context.Context) {
 	s.reads.Wait()
 }
 
+// Refresh takes an additional snapshot, and returns the new history. Like Run, it waits only briefly
+// for a source that hangs. The caller must limit the rate of its calls.
+func (s *Sampler) Refresh(ctx context.Context) *metrics.History {
+	s.sample(ctx, s.readDue)
+	return s.History()
+}
+
 // SampleNow reads all sources regardless of their intervals, records a sample, and returns the new
 // history. It is meant for tests: it waits for every source until ctx ends, and no other snapshot
 // is taken in the meantime.
@@ -168,7 +175,10 @@ func (s *Sampler) listReaders(registered *registry) []*reader {
 		readers := s.databases[r]
 		for _, source := range registered.databaseSources[len(readers):] {
 			name := source.Name + " of database " + r.Record.Name
-			readers = append(readers, &reader{Source: Source{Name: name, Interval: source.Interval, Read: source.Open(r)}})
+			readers = append(readers, &reader{
+				Source:    Source{Name: name, Interval: source.Interval, Read: source.Open(r)},
+				forHealth: source.ForHealth,
+			})
 		}
 		open[r] = readers
 		all = append(all, readers...)
@@ -245,13 +255,21 @@ func (s *Sampler) merge(readers []*reader) *metrics.Snapshot {
 	now := s.opts.Now()
 	s.merged.Reset(now)
 	var oldest metrics.Series
+	var healthAge float64
 	for _, r := range readers {
-		busy := r.copyTo(&s.merged)
-		if age := now.Sub(r.startedAt).Seconds(); busy && age > oldest.Value {
+		if busy := r.copyTo(&s.merged); !busy {
+			continue
+		}
+		age := now.Sub(r.startedAt).Seconds()
+		if age > oldest.Value {
 			oldest = metrics.Series{Value: age, Note: r.Name}
+		}
+		if r.forHealth {
+			healthAge = max(healthAge, age)
 		}
 	}
 	s.merged.Add(metrics.SourceAgeSeconds, oldest)
+	s.merged.AddValue(metrics.HealthAgeSeconds, metrics.Labels{}, healthAge)
 
 	if s.previous == nil {
 		s.previous = map[metrics.Name][]metrics.Series{}

@@ -25,6 +25,8 @@ type Source struct {
 type DatabaseSource struct {
 	Name     string
 	Interval time.Duration
+	// ForHealth marks a source of health reports. If it hangs, the node counts as stalled.
+	ForHealth bool
 	// Open is called once for each replica, and must not block. The replica may be closed while the
 	// returned function runs.
 	Open func(*replica.Replica) ReadFunc
@@ -33,6 +35,7 @@ type DatabaseSource struct {
 // reader reads one source, and holds its last values.
 type reader struct {
 	Source
+	forHealth bool
 	startedAt time.Time        // of the last read; guarded by Sampler.round
 	spare     metrics.Snapshot // the buffer that the next read fills
 

@@ -11,8 +11,8 @@
 //
 // Start at Service.Create (change.go) and Replica (replica.go), which connects the hub of an open
 // database with its jobs. status.go sends requests to the owner of a subscription, worker_port.go
-// finds the address for TCP workers, and history.go keeps samples for charts.
+// finds the address for TCP workers, and history.go selects samples for charts.
 //
 // The package starts goroutines only for the duration of a call, one for each owner that it
-// contacts. The only lock is history.mu, one per Replica.
+// contacts. The package has no locks.
 package subscriptions

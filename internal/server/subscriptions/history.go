@@ -2,110 +2,52 @@ package subscriptions
 
 import (
 	"context"
-	"sync"
+	"strconv"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/samples"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// DeliverySample is a sample of the progress of a subscription.
+// DeliverySample is a sample of the progress of a subscription. Nodes exchange it as JSON.
 type DeliverySample struct {
-	// Delivered is the subscription's running total of processed items (job.Progress.Processed).
-	Delivered int64
-	Lag       job.Lag
-	LagKnown  bool
-
-	// The database's last etag and the subscription's position when Lag was computed.
-	etag     int64
-	position string
-}
-
-// history holds the recent samples of the subscriptions of one database.
-type history struct {
-	mu         sync.Mutex                                 // guards deliveries
-	deliveries map[uint64]*samples.Window[DeliverySample] // by subscription ID, for the subscriptions that this node owns
-}
-
-// Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
-// database's last etag at the time now.
-func (rep *Replica) Sample(now time.Time, lastEtag int64) {
-	view, err := rep.localView(rep.service)
-	if err != nil {
-		return // The database was deleted.
+	At    time.Time
+	Value struct {
+		Delivered int64 // the running total of processed items
+		Lag       job.Lag
+		LagKnown  bool
 	}
-	rep.history.add(now, view.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
-// sampleDeliveries returns a sample of each subscription that this node owns, by ID. etag is the
-// database's last etag. It reuses the lag of a subscription's previous sample if that lag is still
-// valid. Otherwise it computes the lag, but only until deadline; after that, the lag is unknown.
-func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]DeliverySample {
-	byID := map[uint64]DeliverySample{}
-	for _, def := range v.record.Subscriptions {
-		status := v.taskStatus(def)
-		if status.Owner.Tag != v.service.cluster.Tag() {
-			continue
+// deliverySamples returns the recent samples of a subscription from the metrics of this node.
+func (v *subscriptionView) deliverySamples(def state.Subscription) (list []DeliverySample) {
+	h := v.service.metrics()
+	labels := metrics.Labels{v.record.Name, state.SubscriptionKind, def.Name}
+	id := strconv.FormatUint(def.ID, 10)
+	for processed := range h.Points(metrics.TaskProcessedTotal, labels, h.Latest().At.Add(-metrics.RecentPeriod)) {
+		if processed.Note != id {
+			continue // a deleted subscription had the same name
 		}
-		d := DeliverySample{Delivered: status.Progress.Processed, etag: etag, position: status.Progress.Position}
-		if prev := v.replica.history.lastDelivery(def.ID); prev.lagStillValid(d) {
-			d = prev
-		} else if !v.service.now().After(deadline) {
-			if lag := v.replica.Jobs.WithLag(status).Lag; lag != nil {
-				d.Lag, d.LagKnown = *lag, true
-			}
+		sample := DeliverySample{At: processed.At}
+		sample.Value.Delivered = int64(processed.Value)
+		if items, ok := h.PointAt(metrics.TaskLagItems, labels, sample.At); ok {
+			sample.Value.Lag = job.Lag{Items: int64(items.Value), More: items.Note != ""}
+			sample.Value.LagKnown = true
 		}
-		byID[def.ID] = d
-	}
-	return byID
-}
-
-// lagStillValid reports whether the lag of d also holds for next. That is the case if the
-// subscription has not advanced, and either the database has no new writes or the lag had already
-// reached the limit at which counting stops.
-func (d DeliverySample) lagStillValid(next DeliverySample) bool {
-	return d.LagKnown && d.Delivered == next.Delivered && d.position == next.position && (d.etag == next.etag || d.Lag.More)
-}
-
-func (h *history) lastDelivery(id uint64) (d DeliverySample) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if window := h.deliveries[id]; window != nil {
-		d, _ = window.Newest()
-	}
-	return d
-}
-
-// add records one round of samples. It drops the history of subscriptions that are not in
-// deliveries, because they were deleted or have moved to another node.
-func (h *history) add(at time.Time, deliveries map[uint64]DeliverySample) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	kept := make(map[uint64]*samples.Window[DeliverySample], len(deliveries))
-	for id, d := range deliveries {
-		if kept[id] = h.deliveries[id]; kept[id] == nil {
-			kept[id] = &samples.Window[DeliverySample]{}
+		if age, _ := h.PointAt(metrics.TaskLagSeconds, labels, sample.At); age.Value > 0 {
+			sample.Value.Lag.Since = sample.At.Add(-metrics.Duration(age.Value))
 		}
-		kept[id].Add(at, d)
+		list = append(list, sample)
 	}
-	h.deliveries = kept
-}
-
-func (h *history) deliverySamples(def state.Subscription) []samples.Sample[DeliverySample] {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if window := h.deliveries[def.ID]; window != nil {
-		return window.Samples()
-	}
-	return nil
+	return list
 }
 
 // DeliveryHistory returns a subscription's samples of the last five minutes, oldest first, and the
 // tag of the owner that has taken them. Both are empty if the subscription has no owner. Errors:
 // those of Find, and *OwnerUnreachableError.
-func (s *Service) DeliveryHistory(ctx context.Context, database string, ref taskconfig.Ref) (list []samples.Sample[DeliverySample], owner string, err error) {
+func (s *Service) DeliveryHistory(ctx context.Context, database string, ref taskconfig.Ref) (list []DeliverySample, owner string, err error) {
 	view, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return nil, "", err

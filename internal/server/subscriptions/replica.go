@@ -25,7 +25,6 @@ type Replica struct {
 	*replica.Replica
 	service *Service
 	hub     *subscription.Hub
-	history history
 
 	// sources caches the results of feedSource by query text. Only FeedTasks uses it.
 	// Source.Deletes does not depend on the query, so FeedTasks sets it for each subscription.

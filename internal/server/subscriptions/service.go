@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
@@ -40,6 +41,7 @@ type Options struct {
 	Security   *security.Service // nil on a node without TLS
 	TaskConfig *taskconfig.Service
 	Profile    memory.Profile // sizes of caches and budgets
+	Metrics    func() *metrics.History
 	Now        func() time.Time
 	Logger     *slog.Logger
 }
@@ -53,6 +55,7 @@ type Service struct {
 	cluster    *cluster.Cluster
 	security   *security.Service
 	taskConfig *taskconfig.Service
+	metrics    func() *metrics.History
 	now        func() time.Time
 	log        *slog.Logger
 
@@ -68,6 +71,7 @@ func New(o Options) *Service {
 		cluster:     o.Cluster,
 		security:    o.Security,
 		taskConfig:  o.TaskConfig,
+		metrics:     o.Metrics,
 		now:         o.Now,
 		log:         o.Logger,
 		batchBudget: subscription.NewBudget(o.Profile.DeliveryBytes),

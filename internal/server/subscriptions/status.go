@@ -9,7 +9,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
-	"github.com/rookerydb/rookery/internal/server/samples"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -34,8 +33,8 @@ type workersRequest struct {
 type workersResponse struct {
 	subscription.Status
 	// Lag is computed from the owner's current position, which may be ahead of the saved position.
-	Lag     *job.Lag                         `json:",omitempty"`
-	History []samples.Sample[DeliverySample] `json:",omitempty"`
+	Lag     *job.Lag         `json:",omitempty"`
+	History []DeliverySample `json:",omitempty"`
 }
 
 // LiveStatus is a subscription with the status that its owner reports. Unlike in the result of
@@ -155,7 +154,7 @@ func (v *subscriptionView) handleRequest(req workersRequest) []workersResponse {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // The subscription is unknown here, because the requesting node has a newer or an older state.
 		case req.History:
-			responses[i].History = v.replica.history.deliverySamples(def)
+			responses[i].History = v.deliverySamples(def)
 		case req.Drop:
 			v.replica.hub.Drop(def.Name, req.WorkerID)
 		default:

@@ -45,6 +45,7 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 	if errcode.Of(err) == errcode.UnregisteredCertificate {
 		sec.DelayUnregistered(ctx, conn.RemoteAddr().String(), chain[0])
 	}
+	n.Monitor().CountAuthRefusal()
 	n.Audit(refusalEntry(caller, conn, database, err))
 	return nil, err
 }

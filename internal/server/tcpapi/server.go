@@ -157,3 +157,10 @@ func (s *Server) stop(end func(*session)) {
 	s.mu.Unlock()
 	s.wg.Wait()
 }
+
+// SessionCount returns the number of open connections.
+func (s *Server) SessionCount() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.sessions)
+}

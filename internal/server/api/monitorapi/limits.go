@@ -20,6 +20,9 @@ const (
 	// number of requestSum values that the history keeps: about 27 per second, 600 KB in total.
 	requestHistorySeconds = 300
 	requestSumsMax        = 8192
+	// historyPointsMax bounds the series times the samples in a response of getMetricsHistory. It
+	// allows for half an hour of 1,300 series, in a few megabytes.
+	historyPointsMax = 500_000
 )
 
 // oidsMax limits the OIDs in one request, and so the size of its response.

@@ -2,17 +2,20 @@ package monitorapi
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
@@ -72,7 +75,7 @@ type requestMetrics struct {
 	P50, P95, P99 float64
 }
 
-// ioMetricsSummary holds the rates of one kind of disk operation, summed over all open databases.
+// ioMetricsSummary holds the rates of one kind of disk operation, summed over the whole node.
 // Type is the name of the iometrics.Kind.
 type ioMetricsSummary struct {
 	Type                      string
@@ -95,24 +98,19 @@ type databaseMetrics struct {
 	UnprotectedSec *float64
 }
 
-// metricsCache holds the latest sample of nodeMetrics, encoded as JSON. All clients share it, so
-// the cost of sampling does not grow with the number of clients.
-//
-// prevRequests, prevCPU and prevIO are the cumulative counters as they were at that sample. The
-// next sample subtracts them from the current counters to compute its rates.
+// metricsCache holds the latest nodeMetrics, encoded as JSON. All clients share it, so the cost
+// does not grow with the number of clients.
 type metricsCache struct {
-	mu           sync.Mutex // guards the fields below, and is held while a sample is taken
-	sampledAt    time.Time
-	encoded      []byte
-	seq          uint64 // number of samples taken
-	prevRequests requestTotals
-	prevCPU      monitor.CPUTimes
-	prevIO       map[iometrics.Kind]iometrics.Totals
+	mu        sync.Mutex // guards the fields below, and is held while they are renewed
+	encodedAt time.Time
+	encoded   []byte
+	seq       uint64           // number of encodings
+	previous  metrics.Snapshot // the source of encoded, from which the next rates are computed
 }
 
 // getNodeMetrics returns the current metrics of the node.
 func (h *handler) getNodeMetrics(r *web.Request) error {
-	text, _, err := h.readMetrics()
+	text, _, err := h.readMetrics(r.HTTP.Context())
 	r.Raw(text)
 	return err
 }
@@ -121,7 +119,7 @@ func (h *handler) getNodeMetrics(r *web.Request) error {
 func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 	var lastSeq uint64
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
-		text, seq, err := h.readMetrics()
+		text, seq, err := h.readMetrics(r.HTTP.Context())
 		if err != nil || seq == lastSeq {
 			return err
 		}
@@ -130,45 +128,45 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 	}})
 }
 
-// readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
-// the cached sample is older than web.FeedTiming.BatchInterval, the time between two messages on a
-// WebSocket. The caller must not modify text.
-func (h *handler) readMetrics() (text []byte, seq uint64, err error) {
+// readMetrics returns the latest nodeMetrics as JSON, with a sequence number. It requests a new
+// snapshot if the cache is older than web.FeedTiming.BatchInterval, the time between two messages
+// on a WebSocket. The caller must not modify text.
+func (h *handler) readMetrics(ctx context.Context) (text []byte, seq uint64, err error) {
 	cache := &h.metrics
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	now := time.Now()
-	if cache.encoded != nil && now.Sub(cache.sampledAt) < h.env.FeedTiming.BatchInterval {
+	if cache.encoded != nil && now.Sub(cache.encodedAt) < h.env.FeedTiming.BatchInterval {
 		return cache.encoded, cache.seq, nil
 	}
-	since := cache.sampledAt
+	elapsed := now.Sub(cmp.Or(cache.encodedAt, h.startedAt))
+	current := h.monitor.Sampler().Refresh(context.WithoutCancel(ctx)).Latest()
+	change := metricsChange{from: &cache.previous, to: current, seconds: max(elapsed, time.Microsecond).Seconds()}
+	process := monitor.ProcessSampleOf(current)
+	node := nodeMetrics{
+		Time:      now.UTC(),
+		Interval:  web.Milliseconds(elapsed),
+		Processor: processorMetrics{Cores: runtime.NumCPU()},
+		Memory:    newMemoryMetrics(h.monitor),
+		Runtime:   newRuntimeMetrics(process.Reading),
+		Requests:  change.requests(),
+		IO:        change.diskOperations(),
+		Databases: h.databaseMetrics(current),
+	}
+	node.Requests.Unsecured = h.traffic.Unsecured.Load()
+	baseline := monitor.ProcessSampleOf(change.from)
 	if cache.encoded == nil {
-		since = h.startedAt
+		if samples := h.monitor.ProcessSamples(); len(samples) > 0 {
+			baseline = samples[0]
+		}
 	}
-	metrics := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(since))}
-	seconds := max(now.Sub(since), time.Microsecond).Seconds()
-	cache.sampleCPU(&metrics, h.monitor)
-	metrics.Memory = sampleMemory(h.monitor)
-	metrics.Runtime = newRuntimeMetrics(memory.TakeReading(os.DirFS("/")))
-	cache.sampleRequests(&metrics.Requests, h.traffic, seconds)
-	databases := h.server.OpenDatabases()
-	cache.sampleIO(&metrics, databases, seconds)
-	if metrics.Databases, err = h.sampleDatabases(databases); err != nil {
+	node.Processor.Process, node.Processor.Machine = process.CPU.UsageSince(baseline.CPU)
+	if cache.encoded, err = json.Marshal(node); err != nil {
 		return nil, 0, err
 	}
-	if cache.encoded, err = json.Marshal(metrics); err != nil {
-		return nil, 0, err
-	}
-	cache.sampledAt = now
+	cache.encodedAt, cache.previous = now, *current
 	cache.seq++
 	return cache.encoded, cache.seq, nil
-}
-
-func (c *metricsCache) sampleCPU(metrics *nodeMetrics, s *monitor.Service) {
-	times, _ := s.CPUTimes()
-	metrics.Processor.Cores = runtime.NumCPU()
-	metrics.Processor.Process, metrics.Processor.Machine = times.UsageSince(c.prevCPU)
-	c.prevCPU = times
 }
 
 func newRuntimeMetrics(r memory.Reading) runtimeMetrics {
@@ -200,7 +198,8 @@ func (h *handler) getProcessHistory(r *web.Request) error {
 	return r.JSON(history)
 }
 
-func sampleMemory(s *monitor.Service) memoryMetrics {
+// newMemoryMetrics lists the mappings of the process, which is too slow for the sampler.
+func newMemoryMetrics(s *monitor.Service) memoryMetrics {
 	report, status := s.MemoryReport(), s.MemoryStatus()
 	m := memoryMetrics{
 		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes,
@@ -214,84 +213,101 @@ func sampleMemory(s *monitor.Service) memoryMetrics {
 	return m
 }
 
-// sampleRequests computes the rates and latencies of the requests that finished since the previous
-// sample, which was taken the given number of seconds ago. The latencies cover only the requests in
-// the histogram, which leaves out WebSockets.
-func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, seconds float64) {
-	cur, prev := t.currentTotals(), c.prevRequests
-	c.prevRequests = cur
-	metrics.Running, metrics.Total, metrics.Unsecured = t.running.Load(), cur.count, t.Unsecured.Load()
-	metrics.PerSecond, metrics.FailedPerSecond = float64(cur.count-prev.count)/seconds, float64(cur.failed-prev.failed)/seconds
-	metrics.ReceivedPerSecond, metrics.SentPerSecond = float64(cur.receivedBytes-prev.receivedBytes)/seconds, float64(cur.sentBytes-prev.sentBytes)/seconds
-	cur.histogram = cur.histogram.Since(&prev.histogram)
-	timedCount := cur.histogram.Count()
-	if timedCount > 0 {
-		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(timedCount)
-	}
-	metrics.P50 = web.Milliseconds(cur.histogram.Quantile(0.5))
-	metrics.P95 = web.Milliseconds(cur.histogram.Quantile(0.95))
-	metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.99))
+// metricsChange computes rates from two snapshots.
+type metricsChange struct {
+	from, to *metrics.Snapshot
+	seconds  float64 // between them
 }
 
-// sampleIO computes the disk I/O rates of the open databases since the previous sample, from the
-// difference of their totals. When a database has been closed in the meantime, its totals drop out
-// and the difference is too small, or even negative. A kind of operation whose count has not grown
-// is therefore omitted, and the other values are clamped at 0.
-func (c *metricsCache) sampleIO(metrics *nodeMetrics, databases []*database.DB, seconds float64) {
-	cur := map[iometrics.Kind]iometrics.Totals{}
-	for _, db := range databases {
-		for _, env := range db.Environments() {
-			for _, t := range env.IO.Totals() {
-				sum := cur[t.Kind]
-				sum.Count, sum.Bytes, sum.Time = sum.Count+t.Count, sum.Bytes+t.Bytes, sum.Time+t.Time
-				cur[t.Kind] = sum
+func (c *metricsChange) rate(name metrics.Name, labels metrics.Labels) float64 {
+	from, _ := c.from.Find(name, labels)
+	to, _ := c.to.Find(name, labels)
+	return max(0, to.Value-from.Value) / c.seconds
+}
+
+// observations returns the durations that were added to a histogram of the later snapshot.
+func (c *metricsChange) observations(name metrics.Name, series metrics.Series) *measure.Distribution {
+	if from, ok := c.from.Find(name, series.Labels); ok {
+		return new(series.Distribution.Since(from.Distribution))
+	}
+	return series.Distribution
+}
+
+func averageMilliseconds(d *measure.Distribution) float64 {
+	return web.Milliseconds(metrics.Duration(d.SumSeconds)) / float64(max(1, d.Count()))
+}
+
+func (c *metricsChange) requests() requestMetrics {
+	var durations measure.Distribution
+	for _, series := range c.to.Series[metrics.RequestDurationSeconds] {
+		durations.Merge(c.observations(metrics.RequestDurationSeconds, series))
+	}
+	m := requestMetrics{
+		Running:           int64(c.to.Sum(metrics.RequestsRunning)),
+		Total:             uint64(c.to.Sum(metrics.RequestsTotal)),
+		ReceivedPerSecond: c.rate(metrics.RequestBytesTotal, metrics.Labels{"received"}),
+		SentPerSecond:     c.rate(metrics.RequestBytesTotal, metrics.Labels{"sent"}),
+		AverageDuration:   averageMilliseconds(&durations),
+		P50:               web.Milliseconds(iometrics.RoundUp(durations.Quantile(0.5))),
+		P95:               web.Milliseconds(iometrics.RoundUp(durations.Quantile(0.95))),
+		P99:               web.Milliseconds(iometrics.RoundUp(durations.Quantile(0.99))),
+	}
+	for _, series := range c.to.Series[metrics.RequestsTotal] {
+		rate := c.rate(metrics.RequestsTotal, series.Labels)
+		m.PerSecond += rate
+		if series.Labels[1] == "5xx" {
+			m.FailedPerSecond += rate
+		}
+	}
+	return m
+}
+
+// diskOperations returns the rates of the kinds of operations that have occurred.
+func (c *metricsChange) diskOperations() []ioMetricsSummary {
+	list := []ioMetricsSummary{}
+	for _, series := range c.to.Series[metrics.DiskOperationSeconds] {
+		if durations := c.observations(metrics.DiskOperationSeconds, series); durations.Count() > 0 {
+			list = append(list, ioMetricsSummary{
+				Type:            series.Labels[0],
+				PerSecond:       float64(durations.Count()) / c.seconds,
+				BytesPerSecond:  c.rate(metrics.DiskOperationBytesTotal, series.Labels),
+				AverageDuration: averageMilliseconds(durations),
+			})
+		}
+	}
+	slices.SortFunc(list, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
+	return list
+}
+
+// databaseMetrics returns the open databases of a snapshot, sorted by name.
+func (h *handler) databaseMetrics(snapshot *metrics.Snapshot) []databaseMetrics {
+	list := make([]databaseMetrics, len(snapshot.Series[metrics.DatabaseDocuments]))
+	byName := make(map[string]*databaseMetrics, len(list))
+	for i, series := range snapshot.Series[metrics.DatabaseDocuments] {
+		list[i] = databaseMetrics{Name: series.Labels[0], Documents: int64(series.Value)}
+		byName[list[i].Name] = &list[i]
+	}
+	each := func(name metrics.Name, apply func(d *databaseMetrics, value float64)) {
+		for _, series := range snapshot.Series[name] {
+			if d := byName[series.Labels[0]]; d != nil {
+				apply(d, series.Value)
 			}
 		}
 	}
-	metrics.IO = []ioMetricsSummary{}
-	for kind, t := range cur {
-		prev := c.prevIO[kind]
-		if t.Count <= prev.Count {
-			continue
-		}
-		n := float64(t.Count - prev.Count)
-		metrics.IO = append(metrics.IO, ioMetricsSummary{
-			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-prev.Bytes)/seconds),
-			AverageDuration: max(0, web.Milliseconds(t.Time-prev.Time)/n),
-		})
-	}
-	slices.SortFunc(metrics.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
-	c.prevIO = cur
-}
-
-func (h *handler) sampleDatabases(databases []*database.DB) ([]databaseMetrics, error) {
-	list := make([]databaseMetrics, 0, len(databases))
-	queries := map[string]int{}
+	each(metrics.DatabaseSizeBytes, func(d *databaseMetrics, size float64) { d.Size += int64(size) })
+	each(metrics.IndexState, func(d *databaseMetrics, _ float64) { d.Indexes++ })
+	each(metrics.IndexLagSeconds, func(d *databaseMetrics, lag float64) { d.StaleIndexes += int(metrics.Bool(lag > 0)) })
+	each(metrics.DatabaseStoredIndexErrors, func(d *databaseMetrics, n float64) { d.IndexErrors = int(n) })
+	each(metrics.BackupUnprotectedSeconds, func(d *databaseMetrics, age float64) { d.UnprotectedSec = &age })
+	each(metrics.BackupLastProven, func(d *databaseMetrics, at float64) {
+		d.LastProvenRestore = new(time.Unix(0, 0).Add(metrics.Duration(at)).Round(time.Microsecond).UTC())
+	})
 	for _, q := range h.executor.Running().List("") {
-		queries[q.Database]++
+		if d := byName[q.Database]; d != nil {
+			d.Queries++
+		}
 	}
-	for _, db := range databases {
-		s, err := db.Stats()
-		if err != nil {
-			continue // the database is closing
-		}
-		d := databaseMetrics{
-			Name: db.Name(), Documents: s.Documents.Documents, Size: db.DiskBytes(), Queries: queries[db.Name()],
-		}
-		for _, idx := range db.Indexes().All() {
-			d.Indexes++
-			if s, err := idx.Stats(); err == nil {
-				d.IndexErrors += s.StoredFailures
-				if s.Stale {
-					d.StaleIndexes++
-				}
-			}
-		}
-		h.addBackupMetrics(&d)
-		list = append(list, d)
-	}
-	slices.SortFunc(list, func(a, b databaseMetrics) int { return strings.Compare(a.Name, b.Name) })
-	return list, nil
+	return list
 }
 
 // progressMetrics describes the write and indexing progress of a database.
@@ -361,17 +377,4 @@ func readDatabaseProgress(db *database.DB) (progressMetrics, error) {
 		p.Indexes = append(p.Indexes, entry)
 	}
 	return p, nil
-}
-
-// addBackupMetrics fills in LastProvenRestore and UnprotectedSec, if the database has backup tasks.
-func (h *handler) addBackupMetrics(metrics *databaseMetrics) {
-	st := h.server.Cluster().State()
-	if d, ok := st.Database(metrics.Name); ok && len(d.Backups) > 0 {
-		status := h.backups.SavedStatus(st, d)
-		if metrics.LastProvenRestore = web.NilIfZero(status.LastProven); !status.Unknown {
-			if span, ok := status.UnprotectedDuration(); ok {
-				metrics.UnprotectedSec = new(span.Seconds())
-			}
-		}
-	}
 }

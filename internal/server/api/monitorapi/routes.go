@@ -8,7 +8,6 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/export/raven"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/monitor"
@@ -18,17 +17,15 @@ import (
 
 // Options holds the sources that the routes report on.
 type Options struct {
-	Raven    *raven.Exporter
-	Traffic  *Traffic
-	Logs     *logbuffer.Handler
-	CPUTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
+	Raven   *raven.Exporter
+	Traffic *Traffic
+	Logs    *logbuffer.Handler
 }
 
 // handler holds the dependencies of this package's routes.
 type handler struct {
 	env      *web.Env
 	server   *server.Server
-	backups  *backups.Service
 	monitor  *monitor.Service
 	executor *executor.Executor
 	now      func() time.Time
@@ -45,18 +42,17 @@ func Routes(env *web.Env, o Options) []web.Route {
 	h := &handler{
 		env:       env,
 		server:    env.Server,
-		backups:   env.Backups,
 		monitor:   env.Monitor,
 		executor:  env.Executor,
 		now:       env.Now,
 		traffic:   o.Traffic,
-		metrics:   metricsCache{prevCPU: o.CPUTimes},
 		startedAt: time.Now(),
 		logs:      o.Logs,
 	}
 	return slices.Concat(
 		h.alertRoutes(),
 		h.nodeRoutes(),
+		h.metricsHistoryRoutes(),
 		exportRoutes(env, o),
 		h.diagnosisRoutes(),
 		h.databaseRoutes(),

@@ -15,7 +15,7 @@ func (h *handler) getDatabaseHistory(r *web.Request) error {
 	}
 	results := []sample{}
 	for _, s := range h.monitor.ActivityHistory(r.DBName) {
-		results = append(results, sample{s.At, s.Value.LastEtag, s.Value.Indexed, s.Value.DiskBytes})
+		results = append(results, sample{s.At, s.LastEtag, s.Indexed, s.DiskBytes})
 	}
 	return r.JSON(struct{ Results []sample }{results})
 }

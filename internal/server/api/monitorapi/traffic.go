@@ -3,13 +3,11 @@ package monitorapi
 import (
 	"encoding/json"
 	"log/slog"
-	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/ringbuffer"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -20,7 +18,7 @@ import (
 // Traffic counts all requests of a node. It records individual requests only while a client watches
 // them, or while the request log is on.
 type Traffic struct {
-	running   atomic.Int64
+	counters  requestCounters
 	watchers  atomic.Int64
 	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
 	// the latest requests that finished while a client was watching
@@ -30,17 +28,8 @@ type Traffic struct {
 	logFilter atomic.Pointer[requestFilter] // never nil
 
 	mu        sync.Mutex // guards the fields below
-	totals    requestTotals
+	lastID    uint64
 	perSecond requestHistory
-}
-
-// requestTotals holds the cumulative statistics of finished requests. The fields duration and
-// histogram hold their latencies, and leave out WebSockets.
-type requestTotals struct {
-	count, failed            uint64 // failed counts 5xx and aborted responses
-	receivedBytes, sentBytes int64  // body bytes
-	duration                 time.Duration
-	histogram                measure.Distribution
 }
 
 // requestRecord describes a finished request and its response. The JSON properties have the names
@@ -76,17 +65,26 @@ func NewTraffic(settings config.TrafficWatch, logs *logbuffer.Handler) *Traffic 
 // Watchers returns the number of clients that are watching requests.
 func (t *Traffic) Watchers() int64 { return t.watchers.Load() }
 
-// Begin counts a request as running, and returns its start time.
-func (t *Traffic) Begin() time.Time {
-	t.running.Add(1)
+// Begin marks r as a request that is counted, and returns its start time.
+func (t *Traffic) Begin(r *web.Request) time.Time {
+	r.Class = web.ClassPending
 	return time.Now()
+}
+
+// Classify counts r as running in the class of its route. It ignores a request without a route, and
+// a request that is part of another one.
+func (t *Traffic) Classify(r *web.Request) {
+	if r.Class == web.ClassPending && r.Route != nil {
+		r.Class = r.Route.Class
+		t.counters.classes[r.Class].running.Add(1)
+	}
 }
 
 // End records a finished request. completed is false if its response was aborted.
 func (t *Traffic) End(r *web.Request, start time.Time, completed bool) {
 	elapsed := time.Since(start)
-	t.running.Add(-1)
-	id := t.addToTotals(r, start.Add(elapsed), elapsed, completed)
+	t.counters.end(r, elapsed, completed)
+	id := t.addToHistory(r, start.Add(elapsed), elapsed)
 	isLogged := t.logFilter.Load().matches(r, elapsed)
 	if !isLogged && t.watchers.Load() == 0 {
 		return
@@ -123,30 +121,14 @@ func redactQuery(query string) string {
 	return strings.Join(parts, "&")
 }
 
-// addToTotals adds a finished request to the totals and to the per-second history. It returns the
-// ID of the request, which is the number of requests finished so far.
-func (t *Traffic) addToTotals(r *web.Request, ended time.Time, elapsed time.Duration, completed bool) (id uint64) {
+// addToHistory adds a finished request to the per-second history. It returns the ID of the request,
+// which is the number of requests finished so far.
+func (t *Traffic) addToHistory(r *web.Request, ended time.Time, elapsed time.Duration) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.perSecond.add(r, ended, elapsed)
-	t.totals.count++
-	if !completed || r.SentStatus() >= http.StatusInternalServerError {
-		t.totals.failed++
-	}
-	t.totals.receivedBytes += max(0, r.ContentLength)
-	t.totals.sentBytes += r.SentBytes
-	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
-		t.totals.duration += elapsed
-		t.totals.histogram.Observe(elapsed)
-	}
-	return t.totals.count
-}
-
-// currentTotals returns a copy of the totals.
-func (t *Traffic) currentTotals() requestTotals {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.totals
+	t.lastID++
+	return t.lastID
 }
 
 // truncateUTF8 returns at most the first maxBytes bytes of s, cut at a character boundary.

@@ -86,7 +86,7 @@ func (t *Traffic) history() (list []requestSum, completeFrom int64, lastID uint6
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list, completeFrom = t.perSecond.sums()
-	return list, completeFrom, t.totals.count
+	return list, completeFrom, t.lastID
 }
 
 // requestSumResponse is the JSON form of a requestSum. The properties that it shares with

@@ -19,6 +19,7 @@ import (
 // read the method, path, headers and body from the other fields, not from the field HTTP.
 type Request struct {
 	*Response
+	Class RequestClass // under which the request counts as running
 
 	Method        string
 	Path          string

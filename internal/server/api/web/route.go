@@ -14,6 +14,7 @@ type Route struct {
 	Path       string // in lower case, and matched case-insensitively; {db} matches one path segment
 	Permission access.Permission
 	Handler    func(*Request) error
+	Class      RequestClass // set by package api, with Classify
 
 	Group   string          // the OpenAPI tag; see InGroup
 	Summary string          // one sentence
