@@ -28,7 +28,8 @@ import (
 
 // testNode is a node in a synctest bubble that can be restarted with different settings.
 type testNode struct {
-	machine *memory.Machine // used at the next start; usually nil
+	machine     *memory.Machine // used at the next start; usually nil
+	clockOffset time.Duration   // used at the next start
 	*server.Server
 	t       *testing.T
 	network *clustertest.Network
@@ -71,6 +72,8 @@ func (n *testNode) restart(settings ...string) {
 	o, port := testOptions(n.disk, settings...), n.network.Join(n.host)
 	o.Now, o.Rand, o.Logger = time.Now, rand.New(rand.NewPCG(n.starts, uint64(n.host[0]))), slog.New(slog.NewTextHandler(n, nil))
 	o.URL, o.Network, o.Version, o.Machine = "http://"+n.host, port, "build of "+n.host, n.machine
+	offset := n.clockOffset
+	o.Now = func() time.Time { return time.Now().Add(offset) }
 	s, err := server.Open(o)
 	if err != nil {
 		n.t.Fatal(err)

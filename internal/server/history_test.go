@@ -23,6 +23,7 @@ func TestHistory_SamplesDatabasesAndSubscriptionsEveryFiveSeconds(t *testing.T) 
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
 		s := mustOpen(t, o)
+		synctest.Wait() // the first sample has no database
 		db := mustCreate(t, s, "db")
 		mustSubscribe(t, s, newSubscriptionChange("orders", "Orders"))
 		wantEtags := func(want ...int64) {

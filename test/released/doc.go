@@ -11,6 +11,7 @@
 //	commands.txt    all commands and flags
 //	settings.txt    all settings, each with a value
 //	formats.txt     the versions of all on-disk formats
+//	metrics.txt     the names, types and labels of all metrics, if the release had any
 //	api/            Go source that uses everything that the public packages export
 //
 // The shape of a response is its JSON with a type name in place of each value (see responseShape).

@@ -38,6 +38,7 @@ func Record(root, name string, progress io.Writer) (err error) {
 		{"build the binary", r.build},
 		{"settings", r.recordSettings},
 		{"formats", r.recordFormats},
+		{"metrics", r.recordMetrics},
 		{"commands", r.recordCommands},
 		{"Go packages", r.recordAPI},
 		{"calls", r.recordCalls},

@@ -24,6 +24,7 @@ func MonitoringCommands() []*cobra.Command {
 		newHealthcheckCommand(),
 		newAlertCommand(),
 		newLogsCommand(),
+		newMetricsCommand(),
 		newOperationCommand(),
 		newDebugPackageCommand(),
 		newDoctorCommand(),

@@ -47,8 +47,6 @@ func TestMemoryStats_ReportBreakdown(t *testing.T) {
 	}
 }
 
-// A server samples its process only if server.Options.Machine is set. It takes the first sample
-// when it starts.
 func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -57,6 +55,7 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	}
 	machine := memory.Detect(os.DirFS("/"))
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashTracking()), Machine: &machine})
+	n.Server.Monitor().Sampler().SampleNow(t.Context())
 	resp := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
 	// CPU usage is relative to the previous sample, and there is none
 	resp.WantField(t, nil, "Results", 0, "Process")
