@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/metrics"
 )
@@ -44,5 +45,22 @@ func TestMetrics_CountRequestsByClass(t *testing.T) {
 	}
 	if running, queries := latest.Sum(metrics.RequestsRunning), latest.Sum(metrics.DatabaseQueriesTotal); running != 0 || queries != 1 {
 		t.Errorf("%v running requests and %v queries, want 0 and 1", running, queries)
+	}
+}
+
+func TestMetrics_ReportCertificatesAndRefusals(t *testing.T) {
+	t.Parallel()
+	n := startWithMonitoringToken(t, memfs.New())
+	n.NewRemoteClient(t).Want(http.StatusForbidden, "GET", "/admin/stats", "")
+	latest := n.Server.Monitor().Sampler().SampleNow(t.Context()).Latest()
+	if got := latest.Sum(metrics.AuthRefusalsTotal); got != 1 {
+		t.Errorf("%v refusals, want 1", got)
+	}
+	for kind, wantRenews := range map[string]float64{"node": 1, "authority": 0} {
+		expiry, _ := latest.Find(metrics.CertificateExpiry, metrics.Labels{kind})
+		renews, _ := latest.Find(metrics.CertificateRenews, metrics.Labels{kind})
+		if expiry.Value <= metrics.Timestamp(latest.At) || expiry.Note == "" || renews.Value != wantRenews {
+			t.Errorf("expiry %v, renewal %v; want a future time, a name and %v", expiry, renews, wantRenews)
+		}
 	}
 }
