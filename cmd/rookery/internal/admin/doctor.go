@@ -36,8 +36,8 @@ func newDoctorCommand() *cobra.Command {
 		Args:    cli.NonEmptyArgs(1, 1),
 		Example: "  rookery doctor http://127.0.0.1:8080",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if output != "text" && output != "json" {
-				return cli.Usagef("--output must be text or json, not %q", output)
+			if output != "" && output != "json" {
+				return cli.Usagef("--output must be json or omitted, not %q", output)
 			}
 			if since < 0 {
 				return cli.Usagef("--since must not be negative")
@@ -56,7 +56,7 @@ func newDoctorCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "output format: text or json")
+	cmd.Flags().StringVarP(&output, "output", "o", "", "json prints the report as JSON (default: a line for each finding)")
 	cmd.Flags().DurationVar(&since, "since", 0, "omit faults that ended longer than this before the last measurement")
 	cli.WithLongHelp(cmd, `Current faults come first, and what they explain is indented. Faults that have passed follow, with "until=".
 The exit code is 0 if there are at most hints, 1 if there are current or past faults, and 2 if nothing could be examined.`)

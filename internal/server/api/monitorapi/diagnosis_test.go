@@ -23,7 +23,7 @@ func TestClusterInfoPackage_OmitsQueryValues(t *testing.T) {
 	n.Put("users/1", "Users")
 	const query = `{"Query":"from Users where id() = 'Confidential'"}`
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", query)
-	n.AwaitStartedOperation(n.Want(http.StatusOK, "DELETE", "/databases/db1/queries", query))
+	n.AwaitStartedOperation(n.Want(http.StatusAccepted, "DELETE", "/databases/db1/queries", query))
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"mail","Query":"from Users where Name = 'Confidential'"}`)
 	files := n.GetArchive("/admin/debug/cluster-info-package")
 	if got := files["nodes/A/databases/db1/subscriptions.json"]; !strings.Contains(got, `"mail"`) {

@@ -59,6 +59,8 @@ var databaseDebugFiles = []debugFile{
 	{"refresh.json", "refresh configuration", "/refresh/config"},
 	{"compression.json", "compression configuration", "/documents-compression/config"},
 	{"time-series.json", "time series configuration", "/timeseries/config"},
+	{"query-shapes.json", "statistics of queries, without values", "/debug/queries/shapes"},
+	{"slow-queries.json", "recent slow queries, without values", "/debug/queries/slow"},
 	{"replication.json", "links to the other replicas", "/debug/replication"},
 	{"tasks.json", "tasks with their owners and lag", "/tasks/status"},
 	{"subscriptions.json", "state of subscriptions, without queries and webhooks", "/subscriptions/status"},
