@@ -23,14 +23,16 @@
   import Notifications from "./components/Notifications.svelte";
   import CommandPalette from "./components/CommandPalette.svelte";
   import ErrorMessage from "./components/ErrorMessage.svelte";
+  import PlaygroundBanner from "./components/PlaygroundBanner.svelte";
+  import { alertFeeds, alerts, watchAlerts } from "./lib/alerts.svelte";
   import { exposureWarning } from "./lib/exposure";
   import { formatBytes, pluralize } from "./lib/format";
   import { describePermission } from "./lib/grants";
   import { formatShortcut, registerShortcuts } from "./lib/shortcuts";
   import { FIRST_PAGE, manualLink } from "./lib/manual";
-  import { watchOperations, isRunning, notices, operations } from "./lib/notifications.svelte";
+  import { watchOperations, isRunning, notices, operations, showToast } from "./lib/notifications.svelte";
   import { blockedNavigation, navigate, guardUnsaved, hasUnsaved, link, currentRoute } from "./lib/router.svelte";
-  import { isAuthenticated, may, session } from "./lib/session.svelte";
+  import { isAuthenticated, isPlayground, may, session } from "./lib/session.svelte";
   import { toggleTheme, theme } from "./lib/preferences.svelte";
   import {
     backupWarningLabel,
@@ -42,7 +44,7 @@
     refreshState,
     server,
   } from "./lib/state.svelte";
-  import { findView, type View } from "./views";
+  import { findView, mayOpen, type View } from "./views";
   import { watchTaskAlerts } from "./views/tasks/attention.svelte";
 
   // searchMode is the scope of the command palette's search, or "" while the palette is closed.
@@ -53,17 +55,24 @@
   let loadedView = $state.raw<{ view: View; Component: Component }>();
   let failure = $state<unknown>(null); // why the module of the view could not be loaded
   let menuOpen = $state(false); // the menu drawer of narrow windows is open
+  let viewVersion = $state(0); // incremented to load the current view again
   let main: HTMLElement;
 
   // The styles below and the views use the same breakpoint.
   const narrowScreen = new MediaQuery("max-width: 760px");
 
   const me = $derived(session.me!);
-  const securityWarning = $derived(exposureWarning(me));
+  const securityWarning = $derived(isPlayground() ? "" : exposureWarning(me));
   const view = $derived(findView(currentRoute.view, currentRoute.database));
   const database = $derived(findDatabase(currentRoute.database));
   const staleCount = $derived(currentDatabase.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const runningCount = $derived(operations.list.filter(isRunning).length);
+  const bellCount = $derived(alerts.active.length + (runningCount || notices.unread));
+  const bellLabel = $derived(
+    ["Notifications", alerts.active.length && pluralize(alerts.active.length, "alert"), notices.unread && `${notices.unread} new`]
+      .filter(Boolean)
+      .join(", "),
+  );
 
   // Start polling the server state. selectDatabase calls refreshState itself, but only if the name
   // changes, and the name is initially empty.
@@ -80,8 +89,12 @@
 
   // While the current database is serving requests, count its tasks that need attention, for the
   // badge in the menu.
-  const watchedDatabase = $derived(isOpen(database) ? currentRoute.database : "");
+  const watchedDatabase = $derived(isOpen(database) && !isPlayground() ? currentRoute.database : "");
   $effect(() => (watchedDatabase ? untrack(() => watchTaskAlerts(watchedDatabase)) : undefined));
+
+  // The paths are joined, so that the feeds reconnect only if the paths change.
+  const alertPaths = $derived(alertFeeds(currentRoute.database).join(" "));
+  $effect(() => (alertPaths ? untrack(() => watchAlerts(alertPaths.split(" "))) : undefined));
 
   $effect(() => {
     const requested = view;
@@ -124,6 +137,15 @@
     currentTarget.target = hasUnsaved() ? "_blank" : "";
   }
 
+  // onPlaygroundReset shows the new data, unless that would discard the user's unsaved text.
+  async function onPlaygroundReset() {
+    showToast("The playground was reset.");
+    await refreshState();
+    if (hasUnsaved()) return;
+    if (currentRoute.database && !database) navigate(link("databases", {}, ""));
+    else viewVersion++;
+  }
+
   const confirmLeave = () => {
     const { to } = blockedNavigation;
     guardUnsaved(undefined);
@@ -154,13 +176,9 @@
     <a class="button ghost icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={setHelpTarget}>
       <Help size={16} />
     </a>
-    <button
-      class="button ghost icon bell"
-      aria-label="Notifications{notices.unread ? `, ${notices.unread} new` : ''}"
-      popovertarget="notifications"
-    >
+    <button class="button ghost icon bell" aria-label={bellLabel} popovertarget="notifications">
       <Bell size={16} />
-      {#if runningCount || notices.unread}<b class:busy={runningCount}>{runningCount || notices.unread}</b>{/if}
+      {#if bellCount}<b class:busy={runningCount} data-severity={alerts.highestSeverity}>{bellCount}</b>{/if}
     </button>
     <button class="button ghost icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
       {#if theme.current === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
@@ -175,6 +193,7 @@
   {#if view}<Tabs {view} />{/if}
 
   <main id="view" tabindex="-1" bind:this={main}>
+    {#if isPlayground()}<PlaygroundBanner onReset={onPlaygroundReset} />{/if}
     {#if securityWarning}
       <p class="security-banner" role="alert">
         <LockOpen size={15} />
@@ -189,6 +208,11 @@
       <ErrorMessage error={failure} retry={() => location.reload()} />
     {:else if !view}
       <p class="empty-state">This view doesn't exist. <a href={link("databases", {}, "")}>Go to databases</a></p>
+    {:else if isPlayground() && !mayOpen(view, currentRoute.database)}
+      <section class="empty-state">
+        <h2>This view isn't part of the playground</h2>
+        <p><a href={manualLink("start/install.md")}>Install Rookery</a> to try it.</p>
+      </section>
     {:else if !may(view.needs)}
       <section class="empty-state">
         <h2>You don't have access to this view</h2>
@@ -211,7 +235,7 @@
         Render nothing until the new view is loaded. The previous view would treat the new URL as
         its own.
       -->
-      {#key `${currentRoute.database}/${currentRoute.view}`}<div class="view-container"><loadedView.Component /></div>{/key}
+      {#key `${currentRoute.database}/${currentRoute.view}/${viewVersion}`}<div class="view-container"><loadedView.Component /></div>{/key}
     {/if}
   </main>
 
@@ -234,7 +258,7 @@
     {/if}
     {#if database?.RestoredFrom?.TasksOff}<a class="open warning" href={link("tasks")}>Restored, tasks off</a>{/if}
     <button class="link ml-auto" onclick={() => (showShortcuts = true)}>Shortcuts</button>
-    {#if !isAuthenticated()}
+    {#if !isAuthenticated() && !isPlayground()}
       <a class="open warning" href={link("access", {}, "")} title="This node accepts requests without authentication">
         <LockOpen size={12} /> Not secured
       </a>
@@ -340,6 +364,12 @@
     color: var(--on-accent);
     font-size: 10px;
     line-height: 15px;
+  }
+  .bell b[data-severity="warning"] {
+    background: var(--warning);
+  }
+  .bell b[data-severity="critical"] {
+    background: var(--error);
   }
 
   main {

@@ -33,7 +33,7 @@ export const DATABASE_SECTIONS: Section[] = [
   {
     title: "Diagnostics",
     icon: Activity,
-    paths: ["io", "running-queries", "query-statistics", "storage", "memory", "traffic", "logs", "debug-package"],
+    paths: ["io", "running-queries", "query-statistics", "storage", "metrics", "memory", "traffic", "logs", "debug-package"],
   },
   { title: "Settings", icon: Settings, paths: ["settings", "keeping", "time-series", "compression"] },
 ];

@@ -3,7 +3,7 @@
 
 import type { Component } from "svelte";
 
-import { may, type Permission } from "./lib/session.svelte";
+import { isPlayground, may, type Permission } from "./lib/session.svelte";
 
 export interface View {
   path: string; // the path in the URL; in a database view it follows the database name
@@ -381,6 +381,15 @@ export const views: View[] = [
     load: () => import("./views/settings/Settings.svelte"),
   },
   {
+    path: "metrics",
+    title: "Metrics",
+    of: "both",
+    needs: "operator",
+    keywords: "charts history monitoring latency lag requests cpu",
+    help: "reference/studio.md#metrics",
+    load: () => import("./views/metrics/Metrics.svelte"),
+  },
+  {
     path: "io",
     title: "Disk I/O",
     of: "both",
@@ -559,9 +568,20 @@ export const views: View[] = [
 // isInScope reports whether a view exists for a database, or for the server if database is empty.
 const isInScope = (view: View, database: string) => view.of === "both" || view.of === (database ? "database" : "server");
 
+// PLAYGROUND_PATHS lists the views whose routes a playground allows.
+const PLAYGROUND_PATHS = [
+  ...["databases", "overview", "statistics", "operations", "import", "export", "keeping", "time-series", "manual"],
+  ...["documents", "document", "schema", "conflicts", "revisions-bin", "compare-exchange", "identities", "query", "patch"],
+  ...["indexes", "index", "terms", "index-errors", "index-performance", "map-reduce", "analyzers", "analyzer"],
+];
+
+// mayOpen reports whether the user may open a view in a database, or on the server if it is empty.
+export const mayOpen = (view: View, database: string) =>
+  may(view.needs, database) && (!isPlayground() || PLAYGROUND_PATHS.includes(view.path));
+
 // isViewAvailable reports whether the menu and the search list a view while the given database is
 // open. An empty name means that none is open.
-export const isViewAvailable = (view: View, database: string) => (view.of !== "database" || database !== "") && may(view.needs, database);
+export const isViewAvailable = (view: View, database: string) => (view.of !== "database" || database !== "") && mayOpen(view, database);
 
 // findView returns the view for a route. A database view and a server-level view can have the same
 // path, as "backups" and "settings" do.

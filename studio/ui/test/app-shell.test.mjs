@@ -138,7 +138,7 @@ suite("the app shell", () => {
 
     const notifications = other.getByRole("complementary", { name: "Notifications" });
     await other.getByRole("button", { name: /^Notifications/ }).click();
-    await notifications.getByText("No notifications yet.").waitFor();
+    await notifications.getByRole("heading", { name: "Notifications" }).waitFor();
     await assertAccessible(other);
     await other.getByRole("heading", { name: "Databases" }).click();
     await notifications.waitFor({ state: "hidden" });

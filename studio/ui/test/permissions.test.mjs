@@ -31,6 +31,7 @@ const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package", "Connection strings", "Definitions"];
 const OPERATOR = [
   ...ADMIN,
+  "Metrics",
   "Memory",
   "Traffic watch",
   "Logs",

@@ -80,7 +80,7 @@
     height?: number; // in pixels
     axis?: (v: number) => string; // formats the labels of the y-axis
     binary?: boolean; // the values are bytes, so ticks are at powers of two
-    startAtZero?: boolean; // the y-axis starts at 0, for values that are never negative
+    startAtZero?: boolean; // the y-axis includes 0
     // onZoom receives the visible time range, in Unix seconds, whenever it changes for any reason.
     onZoom?: (from: number, to: number) => void;
   } = $props();
@@ -126,7 +126,9 @@
       scales: {
         // with a single point, uPlot would show a range of years
         x: { range: (u, min, max) => (u.data[0]?.length === 1 ? [u.data[0][0]! - 30, u.data[0][0]! + 30] : [min, max]) },
-        ...(startAtZero && { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } }),
+        ...(startAtZero && {
+          y: { range: (_: uPlot, min: number, max: number): uPlot.Range.MinMax => [Math.min(0, min * 1.1), Math.max(0, max * 1.1) || 1] },
+        }),
       },
       cursor: {
         bind: {
@@ -147,11 +149,11 @@
   // recreates the plot.
   //
   // A parent may take the `lines` prop from an object that it rebuilds with each update, as Charts
-  // does. An effect that read the prop would then run every time. stableLines changes only if the
-  // array itself is a different one.
-  const stableLines = $derived(lines);
+  // does. An effect that read the prop would then run every time. linesKey changes only if the
+  // names or colors of the lines do.
+  const linesKey = $derived(JSON.stringify(lines));
   $effect(() => {
-    void [theme.current, stableLines];
+    void [theme.current, linesKey];
     plot = untrack(() => new uPlot(plotOptions(), data as uPlot.AlignedData, container));
     return () => plot?.destroy();
   });

@@ -1,11 +1,11 @@
-<!-- Several charts of non-negative values over the same times, each in its own card. -->
+<!-- Several charts over the same times, each in its own card. -->
 <script lang="ts" module>
   import type { ChartSeries } from "./Chart.svelte";
 
   export interface ChartCard {
     title: string;
     link?: string; // URL of the view with more details
-    lines: ChartSeries[]; // pass the same array each time; a new array recreates the chart
+    lines: ChartSeries[];
     values: (number | null)[][]; // for each line, one value per entry of the `times` prop
     axis: (v: number) => string; // formats the labels of the y-axis
     binary?: boolean; // the values are bytes, so ticks are at powers of two

@@ -6,7 +6,7 @@
   import { get, isAborted, databasePath } from "../lib/api";
   import { modal } from "../lib/modal";
   import { navigate, link, currentRoute } from "../lib/router.svelte";
-  import { may } from "../lib/session.svelte";
+  import { isPlayground, may } from "../lib/session.svelte";
   import { currentDatabase, server } from "../lib/state.svelte";
   import { viewLink } from "../sections";
   import { isViewAvailable, views } from "../views";
@@ -74,7 +74,7 @@
   });
 
   $effect(() => {
-    if (!currentRoute.database || databasesOnly || !may("read")) return;
+    if (!currentRoute.database || databasesOnly || !may("read") || isPlayground()) return;
     const controller = new AbortController();
     get<{ Results: { SubscriptionName: string }[] }>(databasePath(currentRoute.database, "subscriptions"), {
       signal: controller.signal,

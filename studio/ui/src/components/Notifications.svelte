@@ -1,20 +1,25 @@
 <!--
-  The toasts in the corner, and the notification center with past notifications and long-running
-  operations.
+  The toasts in the corner, and the notification center with alerts, long-running operations and
+  past notifications.
 -->
 <script lang="ts">
   import X from "@lucide/svelte/icons/x";
 
-  import { formatTime } from "../lib/format";
+  import { alerts } from "../lib/alerts.svelte";
+  import { formatTime, pluralize } from "../lib/format";
   import { dismiss, dismissAll, hideToast, notices, operations } from "../lib/notifications.svelte";
   import { link } from "../lib/router.svelte";
   import { may } from "../lib/session.svelte";
+  import AlertCard from "./AlertCard.svelte";
   import OperationStatus from "./OperationStatus.svelte";
 
   const VISIBLE_MAX = 10; // number of operations to list
 
   let open = $state(false);
+  let showSilenced = $state(false);
   let notificationCenter: HTMLElement;
+
+  const close = () => notificationCenter.hidePopover();
 
   $effect(() => {
     if (open) notices.unread = 0;
@@ -49,11 +54,20 @@
       <button class="button ghost icon" aria-label="Close" popovertarget="notifications" popovertargetaction="hide"><X size={16} /></button>
     </header>
     <div class="list">
+      {#if alerts.disconnected}<p class="warning">Alerts may be out of date. Reconnecting…</p>{/if}
+      {#each alerts.active as alert (alert.Id)}<AlertCard {alert} onNavigate={close} />{/each}
+      {#if alerts.omitted}<p class="muted">{pluralize(alerts.omitted, "more alert")} not shown.</p>{/if}
+      {#if alerts.silenced.length > 0}
+        <button class="button" aria-expanded={showSilenced} onclick={() => (showSilenced = !showSilenced)}>
+          {pluralize(alerts.silenced.length, "hidden alert")}
+        </button>
+        {#each showSilenced ? alerts.silenced : [] as alert (alert.Id)}<AlertCard {alert} onNavigate={close} />{/each}
+      {/if}
       {#each operations.list.slice(0, VISIBLE_MAX) as operation (`${operation.database}/${operation.Id}`)}
         <OperationStatus {operation} />
       {/each}
       {#if operations.list.length > 0 && may("read")}
-        <a href={link("operations")} onclick={() => notificationCenter.hidePopover()}>All operations</a>
+        <a href={link("operations")} onclick={close}>All operations</a>
       {/if}
       {#if notices.history.length > 0}<button class="button" onclick={dismissAll}>Dismiss all</button>{/if}
       {#each notices.history as notice (notice.key)}
@@ -66,7 +80,7 @@
           <button class="button ghost icon" aria-label="Dismiss" onclick={() => dismiss(notice)}><X size={14} /></button>
         </article>
       {/each}
-      {#if operations.list.length + notices.history.length === 0}<p class="muted">No notifications yet.</p>{/if}
+      {#if alerts.all.length + operations.list.length + notices.history.length === 0}<p class="muted">No notifications yet.</p>{/if}
     </div>
   {/if}
 </aside>

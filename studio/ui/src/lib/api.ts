@@ -3,11 +3,15 @@
 
 import { untrack } from "svelte";
 
-import { refreshIdentity, session, waitForSignIn } from "./session.svelte";
+import { isPlayground, refreshIdentity, session, waitForSignIn } from "./session.svelte";
 
 // The root URL of the server. The Studio is served one path segment below it, whatever prefix a
 // proxy adds.
 export const serverRoot = new URL("..", document.baseURI);
+
+// A request that exceeds the rate limit of a playground has not run, and is sent again.
+const RATE_LIMIT_RETRIES_MAX = 5;
+const RATE_LIMIT_DELAY_MS = 1000;
 
 // QueryParams holds the query parameters of a URL. It is unrelated to RQL queries.
 export type QueryParams = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
@@ -60,11 +64,15 @@ export function apiUrl(path: string, query: QueryParams = {}): URL {
 // and is then retried. Any other method fails, because the user may no longer want the change by
 // then.
 export async function send(method: string, path: string, options?: RequestOptions): Promise<Response> {
-  for (;;) {
+  for (let retries = 0; ; retries++) {
     if (untrack(() => session.authError !== null)) await waitForSignIn();
     try {
       return await sendOnce(method, path, options);
     } catch (e) {
+      if (e instanceof ApiError && e.status === 429 && isPlayground() && retries < RATE_LIMIT_RETRIES_MAX) {
+        await new Promise((resolve) => setTimeout(resolve, RATE_LIMIT_DELAY_MS));
+        continue;
+      }
       if (!(e instanceof ApiError) || e.status !== 403) throw e;
       await refreshIdentity(); // the session has ended, or the user's permissions have changed
       if (session.authError === null) throw e;

@@ -41,22 +41,37 @@ const GRANTED_PERMISSION: Record<Clearance | AccessLevel, Permission> = {
   ClusterNode: "cluster admin",
 };
 
+// Playground describes a public demo server.
+export interface Playground {
+  NextReset: string; // changes with each reset
+  resetAt: number; // the same time by the browser's clock, in Unix milliseconds
+  MaxDatabases: number;
+  MaxDatabaseBytes: number;
+  MaxBodyBytes: number;
+}
+
 class Session {
   // The current user. It is kept when the session ends, so that the open view keeps its unsaved
   // text.
   me = $state.raw<Caller | null>(null);
   // The reason why the server rejects this browser, or null while the server accepts it.
   authError = $state<string | null>(null);
+  playground = $state.raw<Playground | null>(null);
+  isPlayground = $derived(this.playground !== null);
   failure = $state(""); // why the identity request failed
 }
 
 export const session = new Session();
+
+export const isPlayground = () => session.isPlayground;
 
 // may reports whether the user has a permission. Database permissions are checked for the current
 // database, unless another one is given.
 export function may(permission: Permission, database = currentRoute.database): boolean {
   const { me } = session;
   if (!me) return false;
+  // A visitor of a playground administers every database, but not the server.
+  if (isPlayground()) return PERMISSIONS.indexOf(permission) <= PERMISSIONS.indexOf(database ? "admin" : "user");
   const level = Object.entries(me.Permissions).find(([name]) => name.toLowerCase() === database.toLowerCase())?.[1];
   return [me.SecurityClearance, level].some(
     (granted) => granted && PERMISSIONS.indexOf(GRANTED_PERMISSION[granted]) >= PERMISSIONS.indexOf(permission),
@@ -93,7 +108,8 @@ async function fetchIdentity() {
   }
 }
 
-function setIdentity(me: Caller) {
+function setIdentity({ Playground, ...me }: Caller & { Playground?: Omit<Playground, "resetAt"> & { ResetInMs: number } }) {
+  session.playground = Playground ? { ...Playground, resetAt: Date.now() + Playground.ResetInMs } : null;
   // Assign only on a change, or everything that depends on session.me would run again.
   if (JSON.stringify(me) !== JSON.stringify(session.me)) session.me = me;
   session.authError = null;

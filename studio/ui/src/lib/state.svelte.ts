@@ -4,7 +4,7 @@
 import { untrack } from "svelte";
 
 import { get, isAborted, databasePath } from "./api";
-import { refreshIdentity, isAuthenticated, session } from "./session.svelte";
+import { refreshIdentity, isAuthenticated, isPlayground, session } from "./session.svelte";
 
 const POLL_MS = 3000;
 
@@ -77,9 +77,10 @@ export async function refreshState() {
   controller?.abort();
   const { signal } = (controller = new AbortController());
   try {
-    // Permissions can change while the page is open. The state is read untracked, because an effect
-    // that calls this function must not depend on the state that it changes.
-    if (untrack(() => server.databases && isAuthenticated() && session.authError === null)) await refreshIdentity();
+    // Permissions can change while the page is open, and a playground can restart. The state is
+    // read untracked, because an effect that calls this function must not depend on the state that
+    // it changes.
+    if (untrack(() => server.databases && (isAuthenticated() || isPlayground()) && session.authError === null)) await refreshIdentity();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
     const { name } = currentDatabase;
     if (isOpen(findDatabase(name))) {

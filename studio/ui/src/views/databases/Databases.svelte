@@ -8,7 +8,7 @@
   import { formatBytes, formatCount, pluralize } from "../../lib/format";
   import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
   import { navigate, link, currentRoute, setQuery } from "../../lib/router.svelte";
-  import { may } from "../../lib/session.svelte";
+  import { isPlayground, may } from "../../lib/session.svelte";
   import { isOpen, isRestoring, refreshDatabases, server, type Database, type DatabaseStats } from "../../lib/state.svelte";
   import BackupStatusLink from "../backups/BackupStatusLink.svelte";
   import RemainingReplicas from "./RemainingReplicas.svelte";
@@ -24,6 +24,7 @@
   // The statistics of each database, or the message of the error that prevented loading them.
   let statsByName = $state<Record<string, DatabaseStats | string>>({});
 
+  const mayCreateAndDelete = $derived(may("operator") || isPlayground());
   const filter = $derived(currentRoute.query.filter ?? "");
   const databases = $derived((server.databases ?? []).filter((database) => database.Name.toLowerCase().includes(filter.toLowerCase())));
   // The names of the listed databases that serve requests. They are joined into one string, so that
@@ -103,7 +104,7 @@
   }
 </script>
 
-{#if server.databases?.length === 0 && !may("operator")}
+{#if server.databases?.length === 0 && !mayCreateAndDelete}
   <section class="empty-state">
     <h2>No databases for you yet</h2>
     <p class="muted">Ask an operator for access to a database.</p>
@@ -115,15 +116,15 @@
     <p>
       <button class="button primary" onclick={() => (creating = true)}>Create database</button>
       <button class="button" disabled={busy} onclick={createSampleDatabase}>Use sample data</button>
-      <a class="button" href={link("restore")}>Restore from a backup</a>
+      {#if may("operator")}<a class="button" href={link("restore")}>Restore from a backup</a>{/if}
     </p>
   </section>
 {:else if server.databases}
   <div class="view">
     <div class="toolbar">
-      {#if may("operator")}<button class="button primary" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
+      {#if mayCreateAndDelete}<button class="button primary" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
         <button class="button" disabled={busy} onclick={createSampleDatabase}>New sample database</button>
-        <a class="button" href={link("restore")}>Restore from a backup</a>{/if}
+        {#if may("operator")}<a class="button" href={link("restore")}>Restore from a backup</a>{/if}{/if}
       <input
         class="input ml-auto"
         type="search"
@@ -137,7 +138,9 @@
       <table class="data-table">
         <thead>
           <tr>
-            <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">On disk</th><th>Backup</th><th>
+            <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">
+              On disk
+            </th>{#if !isPlayground()}<th>Backup</th>{/if}<th>
               <span class="visually-hidden">Actions</span>
             </th>
           </tr>
@@ -152,7 +155,7 @@
                       <b>{database.Name}</b>
                     </a>{/if}
                   {#if database.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
-                  {#if !database.SurvivesNodeLoss && !isRestoring(database)}<SingleReplicaTag
+                  {#if !database.SurvivesNodeLoss && !isPlayground() && !isRestoring(database)}<SingleReplicaTag
                       members={database.NodesTopology.Members}
                     />{/if}
                 </div>
@@ -191,9 +194,9 @@
               {:else}
                 <td colspan="4" class="muted">…</td>
               {/if}
-              <td>
-                {#if !isRestoring(database)}<BackupStatusLink {database} />{/if}
-              </td>
+              {#if !isPlayground()}<td>
+                  {#if !isRestoring(database)}<BackupStatusLink {database} />{/if}
+                </td>{/if}
               <td class="actions">
                 {#if may("operator") && !isRestoring(database)}<button
                     class="button ghost"
@@ -202,7 +205,10 @@
                   >
                     Compact
                   </button>
-                  <button class="button ghost" onclick={() => toggleDisabled(database)}>{database.Disabled ? "Enable" : "Disable"}</button>
+                  <button class="button ghost" onclick={() => toggleDisabled(database)}>
+                    {database.Disabled ? "Enable" : "Disable"}
+                  </button>{/if}
+                {#if mayCreateAndDelete && !isRestoring(database)}
                   <button class="button ghost danger" disabled={database.LockMode !== "Unlock"} onclick={() => (deleting = database.Name)}>
                     Delete
                   </button>{/if}
@@ -231,7 +237,7 @@
       This permanently deletes the database{typeof stats === "object" ? ` and its ${pluralize(stats.CountOfDocuments, "document")}` : ""}.
       You can recover it only from an export or a backup.
     </p>
-    <RemainingReplicas database={deleting} />
+    {#if may("operator")}<RemainingReplicas database={deleting} />{/if}
   </Confirm>
 {/if}
 

@@ -7,6 +7,7 @@
   import { errorMessage, post, put, send } from "../../lib/api";
   import { copy } from "../../lib/clipboard";
   import { navigate, link } from "../../lib/router.svelte";
+  import { isPlayground } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
   import { countNodes, defaultReplicas } from "./replicas";
   import ReplicasField from "./ReplicasField.svelte";
@@ -57,8 +58,10 @@
     <span>Name</span>
     <input class="input" bind:value={nameInput} autocomplete="off" spellcheck="false" />
   </label>
-  <ReplicasField bind:value={replicas} />
-  <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
+  {#if !isPlayground()}
+    <ReplicasField bind:value={replicas} />
+    <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
+  {/if}
   {#if key}
     <div class="field">
       <span>Encryption key</span>

@@ -12,6 +12,7 @@
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
+  import { countNodes } from "../databases/replicas";
 
   interface ArchiveFile {
     Name: string;
@@ -23,6 +24,13 @@
 
   const databaseOptions = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
   const selected = $derived(parseNameList(currentRoute.query.databases)); // empty means all databases
+  let nodeCount = $state(1);
+  if (may("operator"))
+    countNodes().then(
+      (count) => (nodeCount = count),
+      (e) => (failure = e),
+    );
+  const offersCluster = $derived(!currentRoute.database && nodeCount > 1);
   // Inside a database, the view offers that database's package. Otherwise it offers the server's.
   const archiveUrl = $derived(
     currentRoute.database
@@ -50,7 +58,7 @@
         Send this archive to whoever is helping you troubleshoot. It contains no documents or secrets, but may include index names and
         document IDs.
         {#if currentRoute.database && may("operator")}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs
-          and memory details.{/if}
+          and memory details, and can cover all nodes.{/if}
       </p>
       {#if !currentRoute.database && databaseOptions.length > 1}
         <CheckboxList
@@ -61,7 +69,19 @@
           onChange={(selected) => setQuery({ databases: formatNameList(selected) })}
         />
       {/if}
-      <div><a class="button primary" href={archiveUrl} download><Download size={15} /> Download</a></div>
+      <div class="downloads">
+        {#if offersCluster}
+          <a class="button primary" href={apiUrl("admin/debug/cluster-info-package", { database: selected }).href} download>
+            <Download size={15} /> Download for all {nodeCount} nodes
+          </a>
+          <a class="button" href={archiveUrl} download>Only node {server.node}</a>
+        {:else}
+          <a class="button primary" href={archiveUrl} download><Download size={15} /> Download</a>
+        {/if}
+      </div>
+      {#if offersCluster}<p class="muted">
+          Each node gets a folder with the files below. For a node that doesn't respond, it has the error and the node's last report.
+        </p>{/if}
     </div>
     {#if failure}<ErrorMessage error={failure} />{/if}
     {#if files}
@@ -81,6 +101,11 @@
     gap: 14px;
     max-width: 640px;
     margin-bottom: 20px;
+  }
+  .downloads {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 6px;
   }
   .data-table {
     max-width: 860px;

@@ -5,7 +5,6 @@
 <script lang="ts" module>
   import type { ChartSeries } from "../../components/Chart.svelte";
 
-  // These arrays are constants, because a new array would recreate the chart.
   const MEMORY: ChartSeries[] = [
     { name: "Process", color: "--accent" },
     { name: "Heap", color: "--io-journal" },
@@ -23,10 +22,10 @@
   import KeyMetrics from "../../components/KeyMetrics.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import TimeRange, { selectedMinutes } from "../../components/TimeRange.svelte";
   import { get } from "../../lib/api";
   import { formatBytes, formatCount, formatDuration, parseTimestamp, formatTime } from "../../lib/format";
   import { openFeed } from "../../lib/live";
-  import { currentRoute, setQuery } from "../../lib/router.svelte";
 
   // Sample holds the state of the server process at one point in time.
   interface Sample {
@@ -65,7 +64,6 @@
   const SAMPLE_SECONDS = 1; // the minimum time between two samples
   const POLL_MS = 5000; // polling interval for the details
   const FILES_MAX = 10; // how many data files are listed
-  const RANGE_MINUTES = [1, 5, 15, 30];
 
   const PART_LABELS: Record<string, string> = {
     HeapInUse: "Heap in use",
@@ -83,7 +81,7 @@
   let details = $state.raw<Details | null>(null);
   let failure = $state<unknown>(null);
 
-  const minutes = $derived(Number(currentRoute.query.minutes) || 5);
+  const minutes = $derived(selectedMinutes());
   const latest = $derived(samples.at(-1));
   const visibleSamples = $derived(samples.filter((m) => m.at >= (latest?.at ?? 0) - minutes * 60));
 
@@ -188,9 +186,7 @@
 
 <div class="view">
   <div class="toolbar">
-    <select class="input" aria-label="Time" value={minutes} onchange={(e) => setQuery({ minutes: e.currentTarget.value })}>
-      {#each RANGE_MINUTES as m (m)}<option value={m}>Last {m === 1 ? "minute" : `${m} minutes`}</option>{/each}
-    </select>
+    <TimeRange />
     {#if details && details.Severity !== "normal"}<span class="tag error">Memory is {details.Severity}</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}

@@ -2,7 +2,6 @@
 <script lang="ts" module>
   import type { ChartSeries } from "../../components/Chart.svelte";
 
-  // These arrays are constants, because a new array would recreate the chart.
   const REQUESTS: ChartSeries[] = [
     { name: "Requests", color: "--accent" },
     { name: "Failed", color: "--error" },
@@ -16,11 +15,11 @@
   import Charts, { type ChartCard } from "../../components/Charts.svelte";
   import KeyMetrics from "../../components/KeyMetrics.svelte";
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import { get, isAborted, databasePath, send } from "../../lib/api";
+  import { isAborted, databasePath, send } from "../../lib/api";
   import { formatBytes, formatCount, formatDuration, parseTimestamp, pluralize } from "../../lib/format";
   import { openFeed } from "../../lib/live";
   import { link, currentRoute } from "../../lib/router.svelte";
-  import { may } from "../../lib/session.svelte";
+  import { isPlayground, may } from "../../lib/session.svelte";
   import { currentDatabase, findDatabase } from "../../lib/state.svelte";
   import TasksOffNotice from "../backups/TasksOffNotice.svelte";
   import { ratesPerSecond, appendSamples, loadHistory, type Sample } from "./samples";
@@ -42,7 +41,6 @@
     null,
   );
   let serverStats = $state.raw<any>(null);
-  let hints = $state.raw<{ Title: string; Message: string }[]>([]);
   let failure = $state<unknown>(null);
 
   const isOperator = $derived(may("operator")); // Only operators can read server-wide metrics.
@@ -82,10 +80,6 @@
       (history) => (samples = appendSamples(history, samples)),
       (e) => isAborted(e) || (failure = e),
     );
-    get(databasePath(db, "debug/performance-hints")).then(
-      ({ Results }) => (hints = Results),
-      (e) => (failure = e),
-    );
     return () => {
       databaseFeed.close();
       controller.abort();
@@ -106,6 +100,7 @@
     return { close: () => clearInterval(timer) };
   }
 
+  const diagnosticsLink = (path: string) => (isPlayground() ? undefined : link(path));
   const formatRate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : formatCount(Math.round(v)));
   const charts = $derived<ChartCard[]>([
     {
@@ -114,7 +109,13 @@
       values: [samples.map((m) => m.requests), samples.map((m) => m.failed)],
       axis: formatRate,
     },
-    { title: "Writes per second", link: link("io"), lines: WRITES, values: [ratesPerSecond(samples, (m) => m.etag)], axis: formatRate },
+    {
+      title: "Writes per second",
+      link: diagnosticsLink("io"),
+      lines: WRITES,
+      values: [ratesPerSecond(samples, (m) => m.etag)],
+      axis: formatRate,
+    },
     {
       title: "Documents indexed per second",
       link: link("indexes"),
@@ -122,7 +123,14 @@
       values: [ratesPerSecond(samples, (m) => m.indexed)],
       axis: formatRate,
     },
-    { title: "Size on disk", link: link("storage"), lines: SIZES, values: [samples.map((m) => m.size)], axis: formatBytes, binary: true },
+    {
+      title: "Size on disk",
+      link: diagnosticsLink("storage"),
+      lines: SIZES,
+      values: [samples.map((m) => m.size)],
+      axis: formatBytes,
+      binary: true,
+    },
   ]);
   const documentsToIndex = $derived((progress?.Indexes ?? []).reduce((total, i) => total + i.Waiting, 0));
   const staleCount = $derived((progress?.Indexes ?? []).filter((i) => i.Stale).length);
@@ -158,9 +166,6 @@
         {#if may("admin")}<a href={link("backups")}>View backups</a>{/if}
       </p>
     {/if}
-    {#each hints as hint (hint.Message)}
-      <p class="hint warning"><b>{hint.Title}.</b> {hint.Message} <a href={link("io")}>View disk I/O</a></p>
-    {/each}
     {#each failedIndexes as index (index.Name)}
       <p class="hint error">
         {#if index.Failure}{index.Failure}{:else}<b>{index.Name}</b> failed to index {pluralize(index.Errors, "document")}.{/if}

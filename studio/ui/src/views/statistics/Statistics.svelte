@@ -6,7 +6,7 @@
   import { formatBytes, formatCount, formatDuration, pluralize } from "../../lib/format";
   import { openFeed } from "../../lib/live";
   import { link, currentRoute } from "../../lib/router.svelte";
-  import { may } from "../../lib/session.svelte";
+  import { isPlayground, may } from "../../lib/session.svelte";
   import StatsCard from "./StatsCard.svelte";
 
   const POLL_MS = 1000;
@@ -56,7 +56,7 @@
       const [detailedStats, sizes, txInfo, changeFeed] = await Promise.all([
         get(databasePath(database, "stats/detailed")),
         get<{ Collections: Record<string, Collection> }>(databasePath(database, "collections/stats/detailed")),
-        may("admin", database)
+        may("admin", database) && !isPlayground()
           ? get<{ Environments: { Name: string; Transactions: Transaction[] }[] }>(databasePath(database, "debug/txinfo"))
           : { Environments: [] },
         get<{ Consumers: Consumer[] }>(databasePath(database, "debug/change-feed")),
@@ -203,7 +203,7 @@
       </HorizontalScroll>
     </section>
 
-    {#if may("admin")}<section>
+    {#if may("admin") && !isPlayground()}<section>
         <h2>Open transactions</h2>
         <HorizontalScroll card>
           <table class="data-table" aria-label="Open transactions">

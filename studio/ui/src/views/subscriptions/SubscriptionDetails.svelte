@@ -4,7 +4,6 @@
 <script lang="ts" module>
   import type { ChartSeries } from "../../components/Chart.svelte";
 
-  // These arrays are constants, because a new array would recreate the chart.
   const LAG_SECONDS_LINES: ChartSeries[] = [{ name: "Lag", color: "--accent" }];
   const LAG_DOCUMENTS_LINES: ChartSeries[] = [{ name: "Lag", color: "--io-flush" }];
   const RATE_LINES: ChartSeries[] = [{ name: "Rate", color: "--io-journal" }];
