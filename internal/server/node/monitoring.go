@@ -24,7 +24,7 @@ func openMonitoringTokens(o Options) (*export.TokenFile, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read Monitoring.TokenFile=%s: %w", name, err)
 	}
-	if !o.Config.Secured() {
+	if !o.Config.Secured() && !o.Config.Playground.Enabled {
 		o.Logger.Warn("metrics can be read without the monitoring token, because the server is not secured")
 	}
 	return tokens, nil

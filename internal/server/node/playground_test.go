@@ -13,7 +13,9 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -140,6 +142,20 @@ func TestPlayground_DeniesRoutesAndConfiguration(t *testing.T) {
 		}
 		p.header.Set("ETag", fmt.Sprint(d.Etag))
 		p.want("PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`, 403, denied)
+	})
+}
+
+func TestPlayground_MonitoringTokenOpensOnlyMetrics(t *testing.T) {
+	token, file := strings.Repeat("t", 40), filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(file, []byte(token), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	withPlayground(t, "--Monitoring.TokenFile="+file, func(_ *testing.T, p *testPlayground) {
+		p.header.Set("Authorization", "Bearer x"+token)
+		p.want("GET", "/metrics", "", 403, denied)
+		p.header.Set("Authorization", "Bearer "+token)
+		p.want("GET", "/metrics", "", 200, "")
+		p.want("GET", "/admin/logs/download", "", 403, denied)
 	})
 }
 

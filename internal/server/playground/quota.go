@@ -32,6 +32,9 @@ type quotaFS struct {
 // FreeBytes returns the free space of the underlying disk.
 func (q *quotaFS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(q.FS, dir) }
 
+// CapacityBytes returns the size of the underlying disk.
+func (q *quotaFS) CapacityBytes(dir string) (int64, bool) { return vfs.CapacityBytes(q.FS, dir) }
+
 func (q *quotaFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := q.FS.Open(name, mode)
 	rest, isInDatabase := strings.CutPrefix(name, q.prefix)
