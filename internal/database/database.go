@@ -46,6 +46,9 @@ type Options struct {
 	Scripts *script.Engine
 	// ScriptLimits limits each script. Zero fields select the defaults of package script.
 	ScriptLimits script.Limits
+	// PlannedBytesMax limits what the patches of one Batch write in total. All of it is in memory
+	// before the transaction starts. Zero means that only the time of the scripts limits it.
+	PlannedBytesMax int64
 	// TrainAfterDocuments is the number of documents of a compressed collection that are sampled
 	// before a dictionary is trained; see compression.Options. The default is 1024.
 	TrainAfterDocuments int

@@ -29,6 +29,7 @@ type Patch struct {
 
 // planner is a command that has work to do before the writer's turn.
 type planner interface {
+	Command
 	// makePlan does that work on the newest snapshots. planningBudget is the command's time budget
 	// for that work, and also collects the writes of the commands planned so far. writerBudget is
 	// the budget that the command will have in the writer.
@@ -151,6 +152,7 @@ func (b *Batch) hasPlanners() bool {
 // the writer. Most planning errors are also left to the writer, because an earlier command may
 // change what the script reads, or be rejected first.
 func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
+	var plannedBytes int64
 	for _, cmd := range b.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
@@ -160,6 +162,11 @@ func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 		case planner:
 			if err := cmd.makePlan(ctx, db, planningBudget, writerBudget); ctx.Err() != nil || isPermanentScriptError(err) {
 				return err
+			}
+			if limit := db.options.PlannedBytesMax; limit > 0 {
+				if plannedBytes += int64(cmd.SizeBytes()); plannedBytes > limit {
+					return fault.Errorf(fault.TooLarge, "the patches of one transaction write more than %d MiB", limit>>20)
+				}
 			}
 		}
 	}

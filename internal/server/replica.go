@@ -319,7 +319,8 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(),
 		DatabaseID: record.ReplicaID(node), GroupID: record.ID,
 		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.memoryProfile.BatchBytesMax),
-		Values: executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
+		PlannedBytesMax: s.plannedBytesMax,
+		Values:          executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
 		WriteGuard: s.cluster.WriteGuard(),

@@ -113,6 +113,8 @@ type Server struct {
 	requests      atomic.Uint64 // number of completed requests
 	events        *eventlog.Log
 
+	plannedBytesMax int64 // see database.Options
+
 	lock       io.Closer // lock on the data directory
 	operations *operation.Registry
 	cluster    *cluster.Cluster
@@ -190,6 +192,7 @@ func Open(o Options) (*Server, error) {
 	if o.Playground != nil {
 		s.fs = o.Playground.LimitFS(s.fs, s.layout.databases())
 		s.sizes.JournalBytesMax = playground.JournalBytesMax
+		s.plannedBytesMax = playground.PlannedBytesMax
 	}
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()

@@ -236,6 +236,8 @@ func TestPlayground_LimitsDatabaseSize(t *testing.T) {
 	withPlayground(t, "--Playground.MaxDatabaseSizeInMb=16 --Playground.ResetInSec=30", func(t *testing.T, p *testPlayground) {
 		t.Helper()
 		p.want("PUT", northwind+"/docs?id=a", "{}", 201, "")
+		const grow = `{"Type":"PATCH","Id":"a","Patch":{"Script":"put('b/', {X: 'x'.repeat(1e6)})"}}`
+		p.want("POST", northwind+"/bulk_docs", `{"Commands":[`+strings.Repeat(grow+",", 20)+grow+`]}`, 413, "more than 16 MiB")
 		random := rand.NewChaCha8([32]byte{})
 		content := make([]byte, 1<<20)
 		for i := 0; ; i++ {

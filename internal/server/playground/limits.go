@@ -38,6 +38,9 @@ const (
 	// JournalBytesMax is the size of a database's largest journal file. Files of the default size
 	// would take most of the quota.
 	JournalBytesMax = 1 << 20
+	// PlannedBytesMax limits the output of the patches of one transaction. A short script could
+	// otherwise fill the memory before the quota refuses the write.
+	PlannedBytesMax = 16 << 20
 
 	// proposalTimeout limits a cluster command, which a visitor cannot cancel.
 	proposalTimeout = 15 * time.Second

@@ -571,7 +571,7 @@ const isInScope = (view: View, database: string) => view.of === "both" || view.o
 // PLAYGROUND_PATHS lists the views whose routes a playground allows.
 const PLAYGROUND_PATHS = [
   ...["databases", "overview", "statistics", "operations", "import", "export", "keeping", "time-series", "manual"],
-  ...["documents", "document", "schema", "conflicts", "revisions-bin", "compare-exchange", "identities", "query", "patch"],
+  ...["documents", "document", "schema", "revisions-bin", "compare-exchange", "identities", "query", "patch"],
   ...["indexes", "index", "terms", "index-errors", "index-performance", "map-reduce", "analyzers", "analyzer"],
 ];
 

@@ -105,7 +105,7 @@
           ["Attachments", formatCount(stats.CountOfAttachments)],
           ["Counter groups", formatCount(stats.CountOfCounterEntries)],
           ["Time series segments", formatCount(stats.CountOfTimeSeriesSegments)],
-          ["Conflicts", formatCount(stats.CountOfDocumentsConflicts), link("conflicts")],
+          ["Conflicts", formatCount(stats.CountOfDocumentsConflicts), isPlayground() ? "" : link("conflicts")],
           ["Tombstones", formatCount(stats.CountOfTombstones)],
         ]}
       />
