@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
@@ -44,7 +45,7 @@ func (h *Handler) dispatchWithLimits(r *web.Request) error {
 	if err := playground.CheckRoute(rt.Method, rt.Path); err != nil && !h.isPlaygroundScraper(r) {
 		return err
 	}
-	if err := bufferBody(p, r); err != nil {
+	if err := limitBody(p, r); err != nil {
 		return err
 	}
 	return h.dispatchWithDeadline(r, playground.RunOptions{NoTimeout: resource == playground.WebSocket})
@@ -70,9 +71,9 @@ func (h *Handler) dispatchWithDeadline(r *web.Request, o playground.RunOptions) 
 	})
 }
 
-// bufferBody replaces the body of r with a decompressed copy of limited size. The limit thus also
+// limitBody replaces the body of r with a decompressed one of limited size. The limit thus also
 // holds for handlers that stream their body, such as bulk inserts and attachments.
-func bufferBody(p *playground.Playground, r *web.Request) error {
+func limitBody(p *playground.Playground, r *web.Request) error {
 	if r.Body == nil || r.ContentLength == 0 {
 		return nil
 	}
@@ -80,16 +81,20 @@ func bufferBody(p *playground.Playground, r *web.Request) error {
 	if encodings := r.Header["Content-Encoding"]; len(encodings) > 1 || strings.Contains(web.FirstValue(encodings), ",") {
 		return playground.Deny("more than one Content-Encoding")
 	}
-	body, err := p.ReadBody(web.ClientReader{Reader: r.Body})
-	if err != nil {
-		return err
-	}
-	r.Body = bytes.NewReader(body)
+	r.Body = p.LimitBody(r.Body)
 	decompressed, err := r.BodyStream()
 	if err != nil {
 		return err
 	}
-	if body, err = p.ReadBody(decompressed); err != nil {
+	r.Header.Del("Content-Encoding")
+	r.Body = p.LimitBody(decompressed)
+	// Clients end the body of a bulk insert only after its response. Other bodies are read now, so
+	// that the upload does not count toward the time limit.
+	if r.Route.Path == "/databases/{db}/bulk_insert" {
+		return nil
+	}
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
 		return err
 	}
 	if r.Route.Method == http.MethodPut && r.Route.Path == "/admin/databases" {
@@ -97,7 +102,6 @@ func bufferBody(p *playground.Playground, r *web.Request) error {
 			return err
 		}
 	}
-	r.Header.Del("Content-Encoding")
 	r.Body = bytes.NewReader(body)
 	r.ContentLength = int64(len(body))
 	return nil

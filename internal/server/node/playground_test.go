@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"archive/zip"
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
@@ -163,14 +164,16 @@ func TestPlayground_LimitsBodiesOnEveryPath(t *testing.T) {
 	withPlayground(t, "--Playground.MaxBodySizeInKb=1", func(_ *testing.T, p *testPlayground) {
 		document := func(size int) string { return `{"a":"` + strings.Repeat("x", size-8) + `"}` }
 		p.want("PUT", northwind+"/docs?id=a", document(1024), 201, "")
+		p.want("PUT", northwind+"/docs?id=a", document(1025), 413, "1 KiB")
+		commands := `[{"Id":"b","Type":"PUT","Document":` + document(1024) + `}]`
 		for _, route := range []string{
-			"PUT /docs?id=a", "PUT /attachments?id=a&name=n", "POST /bulk_docs", "POST /bulk_insert?id=1", "POST /smuggler/import",
+			"PUT /docs?id=a", "PUT /attachments?id=a&name=n", "POST /bulk_docs", "POST /bulk_insert", "POST /smuggler/import",
 		} {
 			method, path, _ := strings.Cut(route, " ")
 			p.header.Del("Content-Encoding")
-			p.want(method, northwind+path, document(1025), 413, "1 KiB")
+			p.want(method, northwind+path, commands, 413, "1 KiB")
 			p.header.Set("Content-Encoding", "gzip")
-			p.want(method, northwind+path, gzipText(document(1025)), 413, "1 KiB")
+			p.want(method, northwind+path, gzipText(commands), 413, "1 KiB")
 		}
 		p.want("PUT", northwind+"/docs?id=a", gzipText(document(1024)), 201, "")
 		p.header.Set("Content-Encoding", "gzip, gzip")
@@ -192,6 +195,23 @@ func TestPlayground_LimitsBodiesOnEveryPath(t *testing.T) {
 			p.want("POST", importPath, file, 413, "8 KiB after decompression")
 		}
 		p.want("POST", importPath, gzipText("["+document(4<<10)+"]"), 200, "Import completed")
+	})
+}
+
+func TestPlayground_BulkInsertRespondsBeforeItsBodyEnds(t *testing.T) {
+	withPlayground(t, "", func(t *testing.T, p *testPlayground) {
+		t.Helper()
+		conn, err := p.pipe.Dial(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		const commands = `[{"Id":"b","Type":"PUT","Document":{}}]`
+		fmt.Fprintf(conn, "POST %s/bulk_insert HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n",
+			northwind, len(commands), commands)
+		if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, "204") {
+			t.Errorf("status line = %q, %v, want 204", line, err)
+		}
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -19,13 +20,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// ReadBody reads body to its end, and returns an error if it is larger than the playground allows.
-func (p *Playground) ReadBody(body io.Reader) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(body, p.limits.BodyBytesMax+1))
-	if int64(len(data)) > p.limits.BodyBytesMax {
-		return nil, fault.Errorf(fault.TooLarge, "the playground allows request bodies of %d KiB", p.limits.BodyBytesMax>>10)
+// LimitBody returns a reader of body that fails if body is larger than the playground allows.
+func (p *Playground) LimitBody(body io.Reader) io.Reader {
+	return limitedBody{http.MaxBytesReader(nil, io.NopCloser(body), p.limits.BodyBytesMax)}
+}
+
+// limitedBody translates the error of an http.MaxBytesReader.
+type limitedBody struct{ io.Reader }
+
+func (b limitedBody) Read(p []byte) (int, error) {
+	n, err := b.Reader.Read(p)
+	if tooLarge, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		err = fault.Errorf(fault.TooLarge, "the playground allows request bodies of %d KiB", tooLarge.Limit>>10)
 	}
-	return data, err
+	return n, err
 }
 
 // CheckRecord returns an error if the record of a new database configures anything, such as a
@@ -79,7 +87,7 @@ func (p *Playground) RestrictImport(file io.Reader, o *transfer.ImportOptions) (
 	o.OperateOnDatabaseRecordType = slices.DeleteFunc(o.OperateOnDatabaseRecordType, func(part string) bool {
 		return !slices.Contains(importedRecordParts, part)
 	})
-	data, err := p.ReadBody(file)
+	data, err := io.ReadAll(p.LimitBody(file))
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
@@ -76,13 +77,13 @@ func (r *Request) BodyStream() (io.Reader, error) {
 }
 
 // ClientReader reads data that a client sends. It reports a failed read as a *BodyReadError, so
-// that it is not taken for a failure of the server.
+// that it is not taken for a failure of the server. The error of a size limit is left unchanged.
 type ClientReader struct{ io.Reader }
 
 func (r ClientReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	// errors.Is is not used, because a wrapped io.EOF reports a failure, not the end of the data.
-	if err != nil && err != io.EOF {
+	if err != nil && err != io.EOF && fault.Of(err) != fault.TooLarge {
 		err = &BodyReadError{Cause: err}
 	}
 	return n, err
