@@ -48,7 +48,7 @@ func startExporterNode(t *testing.T, dir string, settings ...string) exporterNod
 // addDatabase creates a database with two documents and an index.
 func (n exporterNode) addDatabase(name string) {
 	put := func(path, body string) { n.WantStatus(n.Admin, 201, "PUT", path, body) }
-	put("/admin/databases", `{"DatabaseName":"`+name+`"}`)
+	put("/admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
 	put("/databases/"+name+"/docs?id=a", `{"Name":"Ann","@metadata":{"@collection":"Users"}}`)
 	put("/databases/"+name+"/docs?id=b", `{"@metadata":{"@collection":"é \"odd\"} \\"}}`)
 	put("/databases/"+name+"/admin/indexes",
@@ -191,7 +191,8 @@ func snmpSettings(settings string) (args []string) {
 
 // snmp returns a function that runs a command of Net-SNMP against the node, and returns its output.
 func (n exporterNode) snmp(command string, operands ...string) func() string {
-	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(n.Log.Await(n.t, "started the SNMP agent"))
+	log := n.Log.Await(n.t, "started the SNMP agent")
+	address := regexp.MustCompile(`SNMP agent" address=(\S+)`).FindStringSubmatch(log)[1]
 	args := append(strings.Fields(command+" -On -r 1 -t 0.5 "+address), operands...)
 	return func() string {
 		cmd := exec.CommandContext(n.t.Context(), args[0], args[1:]...)

@@ -91,7 +91,7 @@ func refusalReason(err error) string {
 // The HasSuffix check only avoids building a string for routes that cannot match.
 func isAudited(rt *web.Route) bool {
 	if rt.Permission >= access.AdminDatabase && rt.Method != http.MethodGet && rt.Method != http.MethodHead {
-		return rt.Path != "/monitoring/snmp/bulk" // this POST only reads, and must not wait for the disk
+		return true
 	}
 	return slices.ContainsFunc(extraAuditedRoutes, func(pattern string) bool {
 		return strings.HasSuffix(pattern, rt.Path) && pattern == rt.Method+" "+rt.Path

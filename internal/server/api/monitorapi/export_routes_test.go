@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -47,7 +48,7 @@ func startWithMonitoringToken(t *testing.T, disk vfs.FS) *apitest.Node {
 
 func putNameIndex(n *apitest.Node, database, name string) {
 	n.Want(201, "PUT", "/databases/"+database+"/admin/indexes",
-		`{"Indexes":[{"Name":"`+name+`","Maps":["from u in docs.Users select new { u.Name }"]}]}`)
+		`{"Indexes":[{"Name":"`+name+`","Maps":["from u in docs.Users select new { u.name }"]}]}`)
 }
 
 func TestMonitoringToken_OpensOnlyMonitoringRoutes(t *testing.T) {
@@ -81,6 +82,7 @@ func TestMonitoringToken_OpensOnlyMonitoringRoutes(t *testing.T) {
 }
 
 func TestExporters_RespondWhileTheDiskHangs(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	n := startWithMonitoringToken(t, disk)
@@ -185,7 +187,7 @@ func BenchmarkScrape(b *testing.B) {
 	for i := 1; i <= 10; i++ {
 		database := fmt.Sprint("db", i)
 		if i > 1 {
-			n.Want(201, "PUT", "/admin/databases", `{"DatabaseName":"`+database+`"}`)
+			n.Want(201, "PUT", "/admin/databases?name="+database, `{"DatabaseName":"`+database+`"}`)
 		}
 		n.Want(201, "PUT", "/databases/"+database+"/docs?id=a", `{"@metadata":{"@collection":"Users"}}`)
 		for j := range 20 {
