@@ -18,6 +18,7 @@ suite("the playground", () => {
       .getByRole("timer")
       .getByText(/^59:\d\d$/)
       .waitFor();
+    await page.locator("footer").getByText("3 indexes").waitFor();
     await assertAccessibleInBothThemes(page);
 
     const menu = page.getByRole("navigation", { name: "Views" }).getByRole("listitem");

@@ -68,7 +68,9 @@ function valueFormat(metric: string): (v: number) => string {
 }
 
 function plottedValues({ Type, Values, P99 }: Series, times: number[]): Values {
-  if (Type !== "counter") return (Type === "histogram" ? P99 : Values) ?? times.map(() => null);
+  if (Type === "gauge") return times.map((_, i) => Values[i] ?? null);
+  // A percentile of 0 means that nothing was measured in the interval.
+  if (Type === "histogram") return times.map((_, i) => P99?.[i] || null);
   return times.map((time, i) => {
     const [previous, value] = [Values[i - 1], Values[i]];
     if (previous == null || value == null || time === times[i - 1]) return null;
