@@ -145,16 +145,21 @@ func (s *Service) logChanges(ctx context.Context, c changes) {
 		return log
 	}
 	for _, a := range c.cleared {
-		logger(a).InfoContext(ctx, "alert cleared", "since", a.Since)
+		logger(a).Log(ctx, logLevel(a), "alert cleared", "since", a.Since)
 	}
 	for _, a := range c.raised {
-		level := slog.LevelWarn
-		if a.Severity == alert.Hint {
-			level = slog.LevelInfo
-		}
-		logger(a).Log(ctx, level, "alert raised", "text", a.Text, "cure", a.Cure)
+		logger(a).Log(ctx, logLevel(a), "alert raised", "text", a.Text, "cure", a.Cure)
 	}
 	if n := s.unlogged.Swap(0); n > 0 {
 		s.opts.Logger.WarnContext(ctx, "changes of alerts were not logged because the log was blocked", "count", n)
 	}
+}
+
+// logLevel returns the level for both raising and clearing, so that a log that shows the start of a
+// fault also shows its end.
+func logLevel(a alert.Alert) slog.Level {
+	if a.Severity == alert.Hint {
+		return slog.LevelInfo
+	}
+	return slog.LevelWarn
 }

@@ -154,7 +154,7 @@ func TestStep_RecordsEachChangeOnceWithoutWaitingForTheLog(t *testing.T) {
 		for len(n.logQueue) > 0 {
 			n.logChanges(t.Context(), <-n.logQueue)
 		}
-		for _, line := range []string{`WARN msg="alert raised" alert=DiskFull`, `INFO msg="alert cleared" alert=DiskFull`} {
+		for _, line := range []string{`WARN msg="alert raised" alert=DiskFull`, `WARN msg="alert cleared" alert=DiskFull`} {
 			if got := strings.Count(n.log.String(), line); got != databases {
 				t.Errorf("got %d lines with %s, want %d", got, line, databases)
 			}
