@@ -122,7 +122,7 @@ var rules = []Rule{
 			"MiB.",
 		Cause: "The load keeps growing, or the server leaks memory.",
 		Cure: "Look at `rookery node memory URL`. If the load has not grown, report a bug with the output of " +
-			"`rookery debug-package URL`.",
+			"`rookery debug-package URL FILE`.",
 		Explains: []Name{LowMemory},
 	},
 	{
