@@ -87,7 +87,7 @@ func TestDoctor_ExaminesNodeWhoseDiskHangs(t *testing.T) {
 
 func TestNodeTop_ShowsRunningWork(t *testing.T) {
 	c := nodes.Start(t, nodes.Options{Binary: diagnosisBinary(), Replicas: 1, Settings: []string{
-		"--Patching.MaxStepsForScript=1000000000", "--Patching.MaxTimeForScriptInMs=60000",
+		"--Patching.MaxStepsForScript=1000000000", "--Patching.MaxTimeForScriptInMs=30000",
 	}})
 	send := func(request string, body nodes.Object) {
 		t.Helper()

@@ -153,7 +153,7 @@ func ReadDataDir(fs vfs.FS, dir string) (*Evidence, error) {
 	if len(events) > 0 && !events[len(events)-1].IsStop() {
 		e.notef("The node has not shut down cleanly: it crashed, was killed, or is still running.")
 		if memory := diagnosis.DescribeMemory(n.latest()); memory != "" {
-			e.notef("Its last saved memory use was %s.", memory)
+			e.notef("Last saved state of its memory: %s.", memory)
 		}
 	}
 	return e, nil

@@ -118,7 +118,9 @@ func printDiagnosis(cmd *cobra.Command, report *doctor.Report, format string) er
 		}
 		return cli.PrintJSON(cmd, text)
 	}
-	if report.Warnings() == 0 {
+	if report.Warnings() == 0 && len(report.Notes) > 0 {
+		fmt.Fprintln(cmd.OutOrStdout(), "No faults found, but the evidence is incomplete.")
+	} else if report.Warnings() == 0 {
 		fmt.Fprintln(cmd.OutOrStdout(), "No faults found.")
 	}
 	for _, finding := range report.Findings {
