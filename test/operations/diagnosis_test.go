@@ -102,7 +102,7 @@ func TestNodeTop_ShowsRunningWork(t *testing.T) {
 	send("POST bulk_docs", nodes.Batch(puts...))
 	const loop = "{ for (;;) {} }"
 	send("PUT admin/indexes", nodes.Object{"Indexes": []nodes.Object{
-		{"Name": "Costly", "Maps": []string{"map('Orders', o => { while (!o.A) {} return { A: o.A } })"}},
+		{"Name": "Costly", "Maps": []string{"map('Orders', o => ({ A: 'ab'.repeat(1e5).split('').sort().length }))"}},
 	}})
 	send("PATCH queries", nodes.Object{"Query": nodes.Object{"Query": "from Orders update " + loop}})
 	done := make(chan error)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 )
 
 // Two servers in one process each get two requests, while a query is already running.
@@ -21,11 +22,7 @@ func TestProfileCPU_ConcurrentProfilesShowRunningWork(t *testing.T) {
 	defer work.Wait()
 	defer stop()
 	cpulabel.Prepare(cpulabel.Query, "Shop", "from Orders").Apply()
-	work.Go(func() {
-		for ctx.Err() == nil {
-			strings.Count("busy", "s")
-		}
-	})
+	work.Go(func() { spin(ctx) })
 	cpulabel.Restore(ctx)
 	first, second := New(Options{}), New(Options{})
 	for _, s := range []*Service{first, first, second, second} {
@@ -46,6 +43,41 @@ func TestProfileCPU_ConcurrentProfilesShowRunningWork(t *testing.T) {
 		})
 	}
 	requests.Wait()
+}
+
+func TestRunProfiler_NotesLargestConsumer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes several seconds of real time")
+	}
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	var work sync.WaitGroup
+	defer work.Wait()
+	defer stop()
+	work.Go(func() { spin(cpulabel.Set(ctx, cpulabel.Index, "Shop", "Costly")) })
+	var s *Service
+	var note string
+	now := time.Unix(1e9, 0)
+	s = New(Options{Profiling: true, Metrics: func() *metrics.History {
+		now = now.Add(highLoadHold)
+		next := &metrics.Snapshot{At: now}
+		next.AddValue(metrics.CPUUsedRatio, metrics.Labels{}, 1)
+		s.Annotate(nil, next)
+		if note = next.Series[metrics.CPUUsedRatio][0].Note; note != "" {
+			stop()
+		}
+		return new(metrics.History).Add(next)
+	}})
+	s.RunProfiler(ctx)
+	if !strings.HasPrefix(note, "index Costly in database Shop takes") {
+		t.Errorf("note = %q, want the index", note)
+	}
+}
+
+// spin uses the CPU until ctx ends.
+func spin(ctx context.Context) {
+	for ctx.Err() == nil {
+		continue
+	}
 }
 
 func TestLoadTracker_ProfilesOnlySustainedLoad(t *testing.T) {

@@ -98,7 +98,7 @@ func TestDiagnose_NamesEachFaultFirst(t *testing.T) {
 		return s.set(metrics.IndexLagSeconds, 9, "db", "x").set(metrics.IndexPosition, 1, "db", "x")
 	}
 	lowDisk := func(s sample) sample { return s.set(metrics.DiskFreeBytes, 5).set(metrics.DiskSizeBytes, 100) }
-	behind := func(s sample) sample { return s.set(metrics.TaskLagItems, 9, "db", "Etl", "x") }
+	behind := func(s sample) sample { return s.set(metrics.TaskLagItems, 9, "db", "Subscription", "x") }
 	var journal measure.Histogram
 
 	f("", func(s sample) { s.set(metrics.PeerUp, 1, "B") })
@@ -129,9 +129,9 @@ func TestDiagnose_NamesEachFaultFirst(t *testing.T) {
 	f("ReplicationStuck", func(s sample) { stuck(s) })
 	f("IndexErrors", func(s sample) { s.set(metrics.IndexErrorsTotal, s.second, "db", "x") })
 	f("IndexStale", func(s sample) { stale(s) })
-	f("TaskFailing >TaskBehind", func(s sample) { behind(s).set(metrics.TaskState, 1, "db", "Etl", "x", "Failing") })
+	f("TaskFailing >TaskBehind", func(s sample) { behind(s).set(metrics.TaskState, 1, "db", "Subscription", "x", "Failing") })
 	f("TaskBehind", func(s sample) { behind(s) })
-	f("DeadLetters", func(s sample) { s.set(metrics.TaskDeadLetters, 1, "db", "Etl", "x") })
+	f("DeadLetters", func(s sample) { s.set(metrics.TaskDeadLetters, 1, "db", "Subscription", "x") })
 	f("BackupFailed", func(s sample) { s.set(metrics.BackupWarning, 1, "db", "Failed") })
 	f("CertificateExpiring", func(s sample) { s.set(metrics.CertificateExpiry, 1e9+3*86400, "server") })
 }
