@@ -37,8 +37,8 @@ groups:
       - alert: RookeryNodeRefused
         expr: rookery_alert_active{alert="NodeRefused",severity!="hint"}
         annotations:
-          summary: "The cluster refuses a node."
-          description: "The node has lost its files, or runs on a copy of a data directory. Stop the node if it is a copy. Otherwise run `rookery node replace URL TAG`."
+          summary: "The cluster refuses a member, or keeps refusing a node that tries to join."
+          description: "The node has lost its files, runs on a copy of a data directory, or has wrong credentials. Stop a copy, correct the token or secret, or rebuild a node without files with `rookery node replace`."
       - alert: RookeryFilesLow
         expr: rookery_alert_active{alert="FilesLow",severity!="hint"}
         annotations:
@@ -128,7 +128,7 @@ groups:
         expr: rookery_alert_active{alert="ReplicaMissing",severity!="hint"}
         annotations:
           summary: "A database has fewer members than its replication factor. New replicas that are catching up and drained nodes count as members."
-          description: "A replica has been down or behind for so long that it is in rehab. Start its node, or add a replica with `rookery database replica add URL/DATABASE`."
+          description: "A replica has been down or behind for so long that it is in rehab. Start its node, or replace the replica with `rookery database replica add URL/DATABASE` and `rookery database replica remove`."
       - alert: RookeryBackupFailed
         expr: rookery_alert_active{alert="BackupFailed",severity!="hint"}
         annotations:
@@ -152,7 +152,7 @@ groups:
       - alert: RookeryTaskBehind
         expr: rookery_alert_active{alert="TaskBehind",severity!="hint"}
         annotations:
-          summary: "A continuous task that is not paused has work, and makes no progress."
+          summary: "A subscription, queue sink or ETL task other than OLAP has work, is not paused, and makes no progress."
           description: "A subscription has no worker, or a worker or destination does not acknowledge. Start a worker, or check the destination. Pause a task that is not needed with `rookery task pause`."
       - alert: RookeryDeadLetters
         expr: rookery_alert_active{alert="DeadLetters",severity!="hint"}
@@ -162,8 +162,8 @@ groups:
       - alert: RookeryCertificateExpiring
         expr: rookery_alert_active{alert="CertificateExpiring",severity!="hint"}
         annotations:
-          summary: "A certificate expires within 14 days, and no automatic renewal is pending."
-          description: "The certificate is renewed by hand, or its renewal fails. Renew it: `rookery cert replace` for a server, `rookery cert create` for a client, `rookery cert rotate-authority` for the authority."
+          summary: "A server, node or authority certificate expires within 14 days, and no automatic renewal is pending."
+          description: "The certificate is renewed by hand, or its renewal fails. Install a new server certificate with `rookery cert replace`, or a new authority with `rookery cert rotate-authority URL`. The log shows why an automatic renewal fails."
       - alert: RookeryConflicts
         expr: rookery_alert_active{alert="Conflicts",severity!="hint"}
         annotations:

@@ -260,6 +260,18 @@ zabbix_export:
             - type: PROMETHEUS_PATTERN
               parameters: [rookery_cluster_settings_differing, value, '']
               error_handler: DISCARD_VALUE
+        - uuid: c9b8ddc49ec04919bac897b394aa1d4f
+          name: spans_dropped_total
+          description: "Spans lost because the queue was full or the collector did not accept them."
+          type: DEPENDENT
+          key: rookery.spans_dropped_total
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_spans_dropped_total, value, '']
+              error_handler: DISCARD_VALUE
         - uuid: 9b8807f289ee4d8d95ed68f073464a79
           name: Alerts DataDamaged
           type: DEPENDENT
@@ -319,7 +331,7 @@ zabbix_export:
               name: RookeryNodeRefused
               expression: 'last(/Rookery/rookery.alerts[NodeRefused])>0'
               priority: HIGH
-              description: "The cluster refuses a node. The node has lost its files, or runs on a copy of a data directory. Stop the node if it is a copy. Otherwise run `rookery node replace URL TAG`."
+              description: "The cluster refuses a member, or keeps refusing a node that tries to join. The node has lost its files, runs on a copy of a data directory, or has wrong credentials. Stop a copy, correct the token or secret, or rebuild a node without files with `rookery node replace`."
         - uuid: eda6605d822a4fe9a657967ffe6a32c9
           name: Alerts FilesLow
           type: DEPENDENT
@@ -589,7 +601,7 @@ zabbix_export:
               name: RookeryReplicaMissing
               expression: 'last(/Rookery/rookery.alerts[ReplicaMissing])>0'
               priority: WARNING
-              description: "A database has fewer members than its replication factor. New replicas that are catching up and drained nodes count as members. A replica has been down or behind for so long that it is in rehab. Start its node, or add a replica with `rookery database replica add URL/DATABASE`."
+              description: "A database has fewer members than its replication factor. New replicas that are catching up and drained nodes count as members. A replica has been down or behind for so long that it is in rehab. Start its node, or replace the replica with `rookery database replica add URL/DATABASE` and `rookery database replica remove`."
         - uuid: a45d14aef71849509ddc51c8966f014c
           name: Alerts BackupFailed
           type: DEPENDENT
@@ -664,7 +676,7 @@ zabbix_export:
               name: RookeryTaskBehind
               expression: 'last(/Rookery/rookery.alerts[TaskBehind])>0'
               priority: WARNING
-              description: "A continuous task that is not paused has work, and makes no progress. A subscription has no worker, or a worker or destination does not acknowledge. Start a worker, or check the destination. Pause a task that is not needed with `rookery task pause`."
+              description: "A subscription, queue sink or ETL task other than OLAP has work, is not paused, and makes no progress. A subscription has no worker, or a worker or destination does not acknowledge. Start a worker, or check the destination. Pause a task that is not needed with `rookery task pause`."
         - uuid: 25e277c35f2b4fb88eb4c4a70076c682
           name: Alerts DeadLetters
           type: DEPENDENT
@@ -694,7 +706,7 @@ zabbix_export:
               name: RookeryCertificateExpiring
               expression: 'last(/Rookery/rookery.alerts[CertificateExpiring])>0'
               priority: WARNING
-              description: "A certificate expires within 14 days, and no automatic renewal is pending. The certificate is renewed by hand, or its renewal fails. Renew it: `rookery cert replace` for a server, `rookery cert create` for a client, `rookery cert rotate-authority` for the authority."
+              description: "A server, node or authority certificate expires within 14 days, and no automatic renewal is pending. The certificate is renewed by hand, or its renewal fails. Install a new server certificate with `rookery cert replace`, or a new authority with `rookery cert rotate-authority URL`. The log shows why an automatic renewal fails."
         - uuid: 931e7f3d684643fda375e68e08d60e26
           name: Alerts Conflicts
           type: DEPENDENT
@@ -848,7 +860,7 @@ zabbix_export:
                   error_handler: DISCARD_VALUE
             - uuid: fa97d873b1154894b57db27fcf63b3de
               name: '{#DATABASE}: database_writes_total'
-              description: "Committed writes."
+              description: "Committed write commands."
               type: DEPENDENT
               key: 'rookery.database_writes_total["{#DATABASE}"]'
               delay: '0'

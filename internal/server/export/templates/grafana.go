@@ -83,6 +83,7 @@ func GrafanaDashboard() ([]byte, error) {
 		"refresh":       "30s",
 		"time":          object{"from": "now-1h", "to": "now"},
 		"panels":        panels,
+		"annotations":   object{"list": []object{}},
 		"templating": object{"list": []object{
 			{"name": "datasource", "type": "datasource", "query": "prometheus"},
 			labelVariable("instance", metrics.BuildInfo),
