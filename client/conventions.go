@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"unicode"
+
+	"github.com/rookerydb/rookery/client/internal/idfield"
 )
 
 // Collector is implemented by document types that choose their own collection name. The Collection
@@ -32,7 +34,7 @@ func (c Conventions) withDefaults() Conventions {
 		c.Collection = CollectionName
 	}
 	if c.IDField == nil {
-		c.IDField = taggedIDField
+		c.IDField = idfield.Tagged
 	}
 	if c.IDPrefix == nil {
 		c.IDPrefix = IDPrefix
@@ -90,26 +92,6 @@ func IDPrefix(collection string) string {
 		return collection
 	}
 	return strings.ToLower(collection)
-}
-
-func taggedIDField(t reflect.Type) string {
-	for field := range exportedFields(t) {
-		if field.Tag.Get("rookery") == "id" {
-			return field.Name
-		}
-	}
-	return ""
-}
-
-// exportedFields yields the exported, visible fields of a struct type.
-func exportedFields(t reflect.Type) func(yield func(reflect.StructField) bool) {
-	return func(yield func(reflect.StructField) bool) {
-		for _, field := range reflect.VisibleFields(t) {
-			if field.IsExported() && !yield(field) {
-				return
-			}
-		}
-	}
 }
 
 // clearValue zeroes the value that doc points to, so that decoding into it does not leave removed

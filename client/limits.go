@@ -47,12 +47,6 @@ const (
 	// for which the server keeps the write's receipt.
 	retryWindow = 30 * time.Minute
 
-	// With FastestNode, a speed test times speedTestRounds health checks of each member. It takes
-	// at most speedTestTimeout, and is repeated after speedTestInterval.
-	speedTestRounds   = 3
-	speedTestTimeout  = 2 * time.Second
-	speedTestInterval = time.Minute
-
 	// snapshotSeconds is how long the server holds the snapshot of a SnapshotSession. It is the
 	// server's maximum.
 	snapshotSeconds = "30"

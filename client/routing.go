@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/client/internal/speedtest"
 )
 
 // do sends a request on behalf of the session. It tries the session's preferred node first, and
@@ -86,3 +88,16 @@ func (s *Store) readRoute() route {
 
 // rotationMask keeps route.rotation non-negative on platforms where int has 32 bits.
 const rotationMask = 1<<30 - 1
+
+// fastestNode returns the URL of the member that was fastest in the last speed test, if any.
+func (s *Store) fastestNode() string {
+	return s.speed.Fastest(s.goroutines, s.nodes.version(), func() speedtest.Checks {
+		checks := speedtest.Checks{}
+		for _, n := range s.nodes.topology().nodes {
+			if n.role == "Member" && !s.nodes.isFailed(n.url) {
+				checks[n.url] = func(ctx context.Context) bool { return s.isHealthy(ctx, n) }
+			}
+		}
+		return checks
+	})
+}

@@ -3,10 +3,11 @@ package client
 import (
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/client/internal/liveness"
 )
 
 // When a host loses power or its network, connections to it stay open for minutes. The code in this
@@ -39,7 +40,7 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*response,
 		if resp.status != http.StatusSwitchingProtocols { // a WebSocket detects silence through its own pings
 			stop = s.watchSilence(n, silenceMax, cancel)
 		}
-		resp.stream = &watchedStream{resp.stream, func() { stop(); cancel(nil) }}
+		resp.stream = &liveness.Stream{ReadCloser: resp.stream, OnClose: func() { stop(); cancel(nil) }}
 		return resp, nil
 	}
 	if err != nil && errors.Is(context.Cause(attemptCtx), errSilent) {
@@ -54,53 +55,12 @@ func (s *Store) failoverEnabled() bool {
 	return s.config.FailoverTimeout >= 0 && len(s.nodes.topology().nodes) > 1
 }
 
-// watchedStream is a response body that stops the silence detection for its request when it is
-// closed.
-type watchedStream struct {
-	io.ReadCloser
-	onClose func()
-}
-
-func (w *watchedStream) Close() error {
-	defer w.onClose()
-	return w.ReadCloser.Close()
-}
-
-// Write writes to the body of an upgraded connection, such as a WebSocket.
-func (w *watchedStream) Write(p []byte) (int, error) {
-	if writer, ok := w.ReadCloser.(io.Writer); ok {
-		return writer.Write(p)
-	}
-	return 0, errors.ErrUnsupported
-}
-
 // watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
-// gracePeriod. It starts no goroutine if stop is called soon, so fast requests stay cheap.
+// gracePeriod.
 func (s *Store) watchSilence(n node, gracePeriod time.Duration, cancel context.CancelCauseFunc) (stop func()) {
-	interval, lastAlive, done := max(s.config.FailoverTimeout, gracePeriod)/4, time.Now(), make(chan struct{})
-	timer := time.AfterFunc(interval, func() {
-		s.goroutines.Start(func(ctx context.Context) {
-			for {
-				if !s.isSilent(ctx, n) {
-					lastAlive = time.Now()
-				} else if time.Since(lastAlive) >= gracePeriod {
-					cancel(errSilent)
-					return
-				}
-				select {
-				case <-time.After(interval):
-				case <-done:
-					return
-				case <-ctx.Done():
-					return
-				}
-			}
-		})
-	})
-	return sync.OnceFunc(func() {
-		timer.Stop()
-		close(done)
-	})
+	isSilent := func(ctx context.Context) bool { return s.isSilent(ctx, n) }
+	watcher := liveness.Watcher{Timeout: s.config.FailoverTimeout, GracePeriod: gracePeriod, IsSilent: isSilent}
+	return watcher.Start(s.goroutines, func() { cancel(errSilent) })
 }
 
 // isSilent reports whether n is silent, from a recent response or probe, or else by probing n.

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/client/internal/background"
+	"github.com/rookerydb/rookery/client/internal/hilo"
 	"github.com/rookerydb/rookery/client/internal/httpcache"
 	"github.com/rookerydb/rookery/client/internal/liveness"
+	"github.com/rookerydb/rookery/client/internal/speedtest"
 )
 
 // A Store is a client for one database of a cluster. It is safe for concurrent use by multiple
@@ -24,14 +25,13 @@ type Store struct {
 
 	writers writerPool
 	probes  *liveness.Tracker
-	speed   speedTest
+	speed   speedtest.Tester
 
 	raftIndex    atomic.Int64  // highest Raft index that the store has seen
 	sessionCount atomic.Uint64 // counts sessions, for RoundRobin
 	refreshing   atomic.Bool   // a topology refresh is in progress
 
-	hiloMu sync.Mutex       // guards the hilo map, but not its values
-	hilo   map[string]*hilo // by ID prefix
+	hilo hilo.Generator
 }
 
 // Open returns a Store for the database c.Database. It contacts the cluster to discover the nodes
@@ -52,7 +52,7 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 	}
 	s := &Store{
 		config: c, keyTransport: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
-		goroutines: background.NewGroup(), hilo: map[string]*hilo{},
+		goroutines: background.NewGroup(),
 	}
 	s.probes = liveness.NewTracker()
 	if c.Database == "" {
@@ -74,7 +74,7 @@ func (s *Store) Close(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, releaseRangesTimeout)
 	defer cancel()
-	err := s.releaseRanges(ctx)
+	err := s.hilo.ReleaseAll(ctx, s.releaseRange)
 	if s.goroutines.Close() {
 		s.config.HTTPClient.CloseIdleConnections()
 	}

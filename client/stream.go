@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"iter"
 	"math"
 	"net/http"
 	"net/url"
 	"strconv"
+
+	"github.com/rookerydb/rookery/client/internal/jsonstream"
 )
 
 // Stream is like [Query] but is meant for large results. It decodes the results one at a time as
@@ -169,7 +169,7 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 func streamArray[T any](resp *response, property string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var err error
-		resp.body, err = forEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
+		resp.body, err = jsonstream.ForEachInProperty(json.NewDecoder(resp.stream), property, func(text json.RawMessage) error {
 			item, err := parse(text)
 			if err == nil && !yield(item, nil) {
 				err = errStopped
@@ -185,69 +185,3 @@ func streamArray[T any](resp *response, property string, parse func(json.RawMess
 
 // errStopped signals that the caller has stopped the iteration.
 var errStopped = errors.New("stopped")
-
-// forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
-// named property. It returns the object without that property, or the first error.
-func forEachInProperty(dec *json.Decoder, property string, fn func(json.RawMessage) error) ([]byte, error) {
-	if err := expectDelim(dec, json.Delim('{')); err != nil {
-		return nil, err
-	}
-	others := map[string]json.RawMessage{}
-	for dec.More() {
-		name, err := dec.Token()
-		if err != nil {
-			return nil, err
-		}
-		if name != property {
-			var skipped json.RawMessage
-			if err := dec.Decode(&skipped); err != nil {
-				return nil, unexpectedEOF(err)
-			}
-			others[fmt.Sprint(name)] = skipped
-			continue
-		}
-		if err := forEachElement(dec, fn); err != nil {
-			return nil, err
-		}
-	}
-	if err := expectDelim(dec, json.Delim('}')); err != nil {
-		return nil, err
-	}
-	return json.Marshal(others)
-}
-
-// forEachElement reads a JSON array from dec, and calls fn for each element.
-func forEachElement(dec *json.Decoder, fn func(json.RawMessage) error) error {
-	if err := expectDelim(dec, json.Delim('[')); err != nil {
-		return err
-	}
-	for dec.More() {
-		var text json.RawMessage
-		if err := dec.Decode(&text); err != nil {
-			return unexpectedEOF(err)
-		}
-		if err := fn(text); err != nil {
-			return err
-		}
-	}
-	return expectDelim(dec, json.Delim(']'))
-}
-
-func expectDelim(dec *json.Decoder, want json.Delim) error {
-	got, err := dec.Token()
-	if err != nil {
-		return unexpectedEOF(err)
-	}
-	if got != want {
-		return fmt.Errorf("expected %v, got %v", want, got)
-	}
-	return nil
-}
-
-// unexpectedEOF converts io.EOF, which here means a truncated response, to io.ErrUnexpectedEOF.
-func unexpectedEOF(err error) error {
-	if errors.Is(err, io.EOF) {
-		return io.ErrUnexpectedEOF
-	}
-	return err
-}

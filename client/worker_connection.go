@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/client/internal/batchstream"
+	"github.com/rookerydb/rookery/client/internal/jsonstream"
 )
 
 var errNoHeartbeat = errors.New("the node has stopped sending heartbeats")
@@ -75,7 +76,7 @@ func (c *connection) read(lines *batchstream.LineReader) error {
 			return &AnswerError{c.url, err}
 		}
 		if err != nil {
-			return unexpectedEOF(err)
+			return jsonstream.UnexpectedEOF(err)
 		}
 		batch, err := parser.ParseLine(line)
 		if errors.Is(err, batchstream.ErrClosed) {

@@ -1,7 +1,7 @@
 // Package liveness remembers when each node last responded, and lets concurrent requests share one
 // probe of a node that may have stopped responding. A probe is a check, supplied by the caller,
-// that sends a cheap request to find out whether the node still responds. The package starts no
-// goroutines.
+// that sends a cheap request to find out whether the node still responds. A Watcher probes in a
+// goroutine of the caller's group.
 package liveness
 
 import (
