@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -71,7 +72,7 @@ func (m *attachmentMachine) open(t *rapid.T) {
 	m.db, err = database.Open(smallOptions(m.disk))
 	mustRapid(t, err)
 	keep := int64(revisionsKept)
-	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
+	m.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
 }
 
 func mustRapid(t rapid.TB, err error) {
@@ -289,7 +290,7 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 // wantNothingLeft deletes all documents and revisions, and checks that no chunk remains. It puts
 // each document first, because only the delete of an existing document purges its revisions.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
-	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
+	m.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
 	for _, id := range modelDocumentIDs {
 		mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{}`)}}))
 		mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))

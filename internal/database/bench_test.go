@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
@@ -83,7 +84,7 @@ func BenchmarkDo_Revisions(b *testing.B) {
 		b.Run(fmt.Sprintf("revisions=%v", revisions), func(b *testing.B) {
 			db := openOnDisk(b)
 			if revisions {
-				db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+				db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 			}
 			var next atomic.Int64
 			var wg sync.WaitGroup

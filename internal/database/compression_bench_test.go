@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
@@ -36,7 +37,7 @@ func loadOrders(b *testing.B, o database.Options, compress bool, n int) {
 	b.Helper()
 	db, err := database.Open(o)
 	must(b, err)
-	db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: compress})
+	db.Store().SetCompressionPolicy(&docpolicy.Compression{All: compress})
 	orders := compressiontest.NewOrders(1)
 	for i := 0; i < n; {
 		var batch database.Batch

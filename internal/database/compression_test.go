@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
@@ -30,7 +31,7 @@ func openCompressed(t *testing.T, o database.Options) *compressedDB {
 	o.TrainAfterDocuments = 64
 	db, err := database.Open(o)
 	must(t, err)
-	db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: true, Revisions: true})
+	db.Store().SetCompressionPolicy(&docpolicy.Compression{All: true, Revisions: true})
 	return &compressedDB{DB: db, orders: compressiontest.NewOrders(1), texts: map[string]string{}, states: []map[string]string{{}}}
 }
 

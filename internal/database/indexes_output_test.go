@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -16,7 +16,7 @@ import (
 func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	t.Parallel()
 	db := openDB(t, memfs.New())
-	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))
+	policies, err := docpolicy.ParseRevisionConfig([]byte(`{"Default":{}}`))
 	must(t, err)
 	db.Store().SetRevisionPolicies(policies)
 	watch := watchAll(t, db)

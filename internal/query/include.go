@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -27,14 +28,14 @@ type includePlan struct {
 type reference struct {
 	field
 
-	pattern docstore.Reference // builds an ID from a value; its Path is the field
+	pattern docref.Reference // builds an ID from a value; its Path is the field
 }
 
 func (pl *planner) planReference(p *rql.Path) reference {
 	if len(p.Segments) != 1 || !p.Segments[0].Quoted {
 		return reference{field: pl.resolveField(p)}
 	}
-	pattern := docstore.ParseReference(p.Segments[0].Name)
+	pattern := docref.Parse(p.Segments[0].Name)
 	path := &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: pattern.Path, Quoted: true}}}
 	return reference{pl.resolveField(path), pattern}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -239,7 +239,7 @@ func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 		if len(steps) > 1 {
 			nextName = steps[1].name
 		}
-		return docstore.WalkDictionary(next, nextName, func(item jsondoc.Value) bool { return walkPath(item, steps[1:], fn) })
+		return docref.WalkDictionary(next, nextName, func(item jsondoc.Value) bool { return walkPath(item, steps[1:], fn) })
 	}
 	for entry := range v.KeysOrValues(steps[0].name) {
 		if !walkPath(entry, steps[1:], fn) {

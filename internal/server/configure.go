@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
@@ -67,7 +67,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	} else {
 		store.SetRevisionPolicies(policies)
 	}
-	if policy, err := docstore.ParseConflictPolicy(record.Field("RevisionsForConflicts")); err != nil {
+	if policy, err := docpolicy.ParseConflictRevisions(record.Field("RevisionsForConflicts")); err != nil {
 		s.log.Error("failed to apply the revisions configuration for conflicts", "db", record.Name, "err", err)
 	} else {
 		store.SetConflictRevisionPolicy(policy)
@@ -77,7 +77,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	} else {
 		store.SetKeptConflicts(c.KeptConflicts())
 	}
-	if policy, err := docstore.ParseCompressionPolicy(record.Field("DocumentsCompression")); err != nil {
+	if policy, err := docpolicy.ParseCompression(record.Field("DocumentsCompression")); err != nil {
 		s.log.Error("failed to apply the compression configuration", "db", record.Name, "err", err)
 	} else {
 		store.SetCompressionPolicy(policy)
@@ -97,16 +97,16 @@ func (r *localReplica) applyRecord(s *Server) {
 // parseRevisionPolicies parses the revisions configuration of a record. While a restored database
 // keeps its expired data (see state.Database.KeepsExpired), the returned policies create revisions
 // as configured, but never purge any.
-func parseRevisionPolicies(record *state.Database) (*docstore.RevisionPolicies, error) {
-	policies, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
+func parseRevisionPolicies(record *state.Database) (*docpolicy.RevisionConfig, error) {
+	policies, err := docpolicy.ParseRevisionConfig(record.Field("Revisions"))
 	if err != nil || policies == nil || !record.KeepsExpired() {
 		return policies, err
 	}
 	if policies.Default != nil {
-		policies.Default = &docstore.RevisionPolicy{Disabled: policies.Default.Disabled}
+		policies.Default = &docpolicy.Revisions{Disabled: policies.Default.Disabled}
 	}
 	for name, p := range policies.Collections {
-		policies.Collections[name] = docstore.RevisionPolicy{Disabled: p.Disabled}
+		policies.Collections[name] = docpolicy.Revisions{Disabled: p.Disabled}
 	}
 	return policies, nil
 }

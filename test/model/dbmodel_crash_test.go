@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
@@ -38,8 +38,8 @@ func recordRun(t *testing.T, seed uint64, actionCount int) *recordedRun {
 	run := &recordedRun{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
 	h := &harness{t: t, gen: newGenerator(rand.New(rand.NewPCG(seed, 1))), model: newDBModel(), options: modelOptions(run.disk)}
 	keep := int64(2)
-	h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{Keep: &keep, PurgeOnDelete: seed%4 == 0}
-	h.compression = docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true}
+	h.model.defaultRevisionPolicy = &docpolicy.Revisions{Keep: &keep, PurgeOnDelete: seed%4 == 0}
+	h.compression = docpolicy.Compression{All: seed%2 == 0, Revisions: true}
 	if seed%3 == 0 {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
@@ -48,7 +48,7 @@ func (h *harness) migrate() {
 	} else {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	h.compression = docstore.CompressionPolicy{All: !h.compression.All, Revisions: !h.compression.Revisions}
+	h.compression = docpolicy.Compression{All: !h.compression.All, Revisions: !h.compression.Revisions}
 	db, err := database.Open(h.options)
 	h.must("open a copy", err)
 	db.Store().SetCompressionPolicy(&h.compression)

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -33,7 +34,7 @@ type harness struct {
 	t           rapid.TB
 	gen         *generator
 	options     database.Options
-	compression docstore.CompressionPolicy
+	compression docpolicy.Compression
 	db          *database.DB
 	model       *dbModel
 	leases      []leasedSnapshot
@@ -56,7 +57,7 @@ func modelOptions(fsys vfs.FS) database.Options {
 }
 
 // drawOptions draws settings that must not affect any result.
-func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compression docstore.CompressionPolicy) {
+func drawOptions(source randomSource, engine *script.Engine) (o database.Options, compression docpolicy.Compression) {
 	o = modelOptions(memfs.New(memfs.WithoutCrashTracking()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
 	o.Storage.NoMmap = source.IntN(3) == 0
@@ -64,7 +65,7 @@ func drawOptions(source randomSource, engine *script.Engine) (o database.Options
 	if source.IntN(3) == 0 {
 		o.Encryption = storagetest.Encryption(0, 1)
 	}
-	return o, docstore.CompressionPolicy{All: source.IntN(2) == 0, Revisions: source.IntN(2) == 0}
+	return o, docpolicy.Compression{All: source.IntN(2) == 0, Revisions: source.IntN(2) == 0}
 }
 
 func (h *harness) open() {
@@ -78,9 +79,9 @@ func (h *harness) open() {
 
 // applyPolicies sets the model's revision policies on the database.
 func (h *harness) applyPolicies() {
-	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: h.model.defaultRevisionPolicy})
+	h.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: h.model.defaultRevisionPolicy})
 	if h.db.Store().SetConflictRevisionPolicy(nil); h.model.noConflictRevisions {
-		h.db.Store().SetConflictRevisionPolicy(&docstore.RevisionPolicy{Disabled: true})
+		h.db.Store().SetConflictRevisionPolicy(&docpolicy.Revisions{Disabled: true})
 	}
 }
 
@@ -226,7 +227,7 @@ func (h *harness) step() {
 func (h *harness) setPolicy() {
 	h.model.defaultRevisionPolicy = nil
 	if h.gen.IntN(4) > 0 {
-		h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{PurgeOnDelete: h.gen.IntN(3) == 0}
+		h.model.defaultRevisionPolicy = &docpolicy.Revisions{PurgeOnDelete: h.gen.IntN(3) == 0}
 		if keep := int64(h.gen.IntN(4)); keep > 0 {
 			h.model.defaultRevisionPolicy.Keep = &keep
 		}
@@ -280,9 +281,9 @@ func (h *harness) check() {
 // conflict first gets a document, so that there is something to delete.
 func (h *harness) deleteAll() {
 	h.t.Helper()
-	h.model.defaultRevisionPolicy = &docstore.RevisionPolicy{PurgeOnDelete: true}
-	h.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{
-		Default: h.model.defaultRevisionPolicy, Collections: map[string]docstore.RevisionPolicy{docstore.HiLoCollection: *h.model.defaultRevisionPolicy},
+	h.model.defaultRevisionPolicy = &docpolicy.Revisions{PurgeOnDelete: true}
+	h.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{
+		Default: h.model.defaultRevisionPolicy, Collections: map[string]docpolicy.Revisions{docstore.HiLoCollection: *h.model.defaultRevisionPolicy},
 	})
 	for _, key := range slices.Concat(sortedKeys(h.model.documents), sortedKeys(h.model.conflicts), sortedKeys(h.model.revisions)) {
 		if h.model.documents[key] == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -33,7 +33,7 @@ func (v variant) apply(h *harness) {
 	if v.encrypted {
 		h.options.Encryption = storagetest.Encryption(0, 1)
 	}
-	h.compression = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
+	h.compression = docpolicy.Compression{All: v.compressed, Revisions: v.compressed}
 }
 
 // TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants, and compares

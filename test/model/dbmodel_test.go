@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
@@ -31,7 +32,7 @@ type dbModel struct {
 	lastClusterTxIndex int64 // the index of the last cluster-wide transaction
 	// defaultRevisionPolicy applies to all collections except the one for HiLo. It is nil if
 	// revisions are off.
-	defaultRevisionPolicy *docstore.RevisionPolicy
+	defaultRevisionPolicy *docpolicy.Revisions
 	purged                bool // tombstones have been purged
 	noConflictRevisions   bool // conflicting versions do not become revisions
 }
@@ -96,7 +97,7 @@ func (d *modelDocument) clone() *modelDocument {
 	return &c
 }
 
-func (m *dbModel) revisionPolicy(collection string) *docstore.RevisionPolicy {
+func (m *dbModel) revisionPolicy(collection string) *docpolicy.Revisions {
 	if collection == docstore.HiLoCollection {
 		return nil
 	}
@@ -153,7 +154,7 @@ func (m *dbModel) isCurrentSaved(key string) bool {
 }
 
 // trimRevisions removes the oldest revisions of a document, beyond the number that p keeps.
-func (m *dbModel) trimRevisions(key string, p *docstore.RevisionPolicy) {
+func (m *dbModel) trimRevisions(key string, p *docpolicy.Revisions) {
 	if p.Keep != nil {
 		list := m.revisions[key]
 		m.revisions[key] = list[max(0, len(list)-int(*p.Keep)):]

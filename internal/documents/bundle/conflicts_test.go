@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -180,7 +181,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 		m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 		m.open(t)
 		if disabled {
-			m.store.SetConflictRevisionPolicy(&docstore.RevisionPolicy{Disabled: true})
+			m.store.SetConflictRevisionPolicy(&docpolicy.Revisions{Disabled: true})
 		}
 		m.update(t, func(tx *storage.WriteTx) error {
 			for i, text := range []string{`{"n":1}`, `{"n":2}`, `{"n":3}`} {

@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -49,7 +50,7 @@ func (m *storeFixture) open(t rapid.TB) {
 		Now: func() time.Time { m.now = m.now.Add(time.Second); return m.now },
 	})
 	if m.withRevisions {
-		m.store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		m.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	}
 }
 

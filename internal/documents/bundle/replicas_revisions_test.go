@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -37,8 +38,8 @@ func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 func enableRevisions(replicas []*replica) {
 	for _, r := range replicas {
 		r.store.SetHasOtherReplicas(true)
-		r.store.SetRevisionPolicies(&docstore.RevisionPolicies{
-			Default: &docstore.RevisionPolicy{}, Collections: map[string]docstore.RevisionPolicy{"purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))}},
+		r.store.SetRevisionPolicies(&docpolicy.RevisionConfig{
+			Default: &docpolicy.Revisions{}, Collections: map[string]docpolicy.Revisions{"purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))}},
 		})
 	}
 }

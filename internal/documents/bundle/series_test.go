@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -36,7 +37,7 @@ func newStore(t rapid.TB) *bundle.Store {
 		NodeTag: "A", DatabaseID: "0123456789012345678901", Rand: rand.New(rand.NewPCG(3, 4)),
 		Now: func() time.Time { now = now.Add(time.Second); return now },
 	})
-	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{"MinimumRevisionsToKeep":5}}`))
+	policies, err := docpolicy.ParseRevisionConfig([]byte(`{"Default":{"MinimumRevisionsToKeep":5}}`))
 	must(t, err)
 	store.SetRevisionPolicies(policies)
 	return store

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -105,7 +106,7 @@ func BenchmarkPut(b *testing.B) {
 		f := newFixture(b)
 		defer f.MustClose(b)
 		keep := int64(3)
-		f.store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
+		f.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
 		data := document1KiB(b, "")
 		putMany(b, f, data, benchDocuments)
 		benchPut(b, f, func(i int) docstore.Put { return docstore.Put{ID: ids[i%len(ids)], Data: data} })

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -138,7 +139,7 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 	text := func(c string) string {
 		return fmt.Sprintf(`{"@metadata":{"@collection":%q},"n":1,"pad":"pppppppppppppppppppppp"}`, c)
 	}
-	f.store.SetCompressionPolicy(&docstore.CompressionPolicy{Collections: map[string]bool{"users": true}})
+	f.store.SetCompressionPolicy(&docpolicy.Compression{Collections: map[string]bool{"users": true}})
 	f.mustPut("users/1", text("Users"))
 	f.mustPut("orders/1", text("Orders"))
 	if stored, saved := f.sizes("Users"); saved == 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -255,7 +256,7 @@ func (w *write) resolveConflict() {
 	}
 	policy := w.store.conflictPolicy.Load()
 	if w.verb == verbVerbatim {
-		policy = &RevisionPolicy{Disabled: true}
+		policy = &docpolicy.Revisions{Disabled: true}
 	}
 	for w.err == nil {
 		var found *Version

@@ -3,6 +3,7 @@ package docstore
 import (
 	"bytes"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -62,7 +63,7 @@ func (w *write) purgeAfterMerge() {
 
 // collectionPolicy returns the revision policy of the collection that the document is in, or was
 // deleted from.
-func (w *write) collectionPolicy() *RevisionPolicy {
+func (w *write) collectionPolicy() *docpolicy.Revisions {
 	if len(w.collectionKey) == 0 {
 		return w.store.revisionPolicy(w.oldCollectionKey)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/timespan"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 )
 
 // Earlier releases stored time spans that are now rejected as malformed, such as one with negative
@@ -13,11 +13,11 @@ import (
 func TestParseRevisionPolicies_LoadsStoredAges(t *testing.T) {
 	for age, want := range map[string]time.Duration{"1.-5:00:00": 19 * time.Hour, "213503.23:34:35": timespan.Max} {
 		policy := `{"MinimumRevisionAgeToKeep":"` + age + `"}`
-		policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":` + policy + `}`))
+		policies, err := docpolicy.ParseRevisionConfig([]byte(`{"Default":` + policy + `}`))
 		if err != nil || policies.Default.KeepAge != want {
 			t.Errorf("%s: got %+v, %v, want an age of %v", age, policies, err, want)
 		}
-		conflicts, err := docstore.ParseConflictPolicy([]byte(policy))
+		conflicts, err := docpolicy.ParseConflictRevisions([]byte(policy))
 		if err != nil || conflicts.KeepAge != want {
 			t.Errorf("%s for conflicts: got %+v, %v, want an age of %v", age, conflicts, err, want)
 		}

@@ -98,7 +98,7 @@ func (s *Store) findRevision(tx storage.Tx, lowerID, vector []byte) (found *tabl
 // NeedsRevision reports whether the next write of d must first save its current version, because no
 // revision of it exists.
 func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
-	if s.restoring || s.revisionPolicies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
+	if s.restoring || s.revisionPolicies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).KeepsAny() {
 		return false, nil
 	}
 	saved, err := s.hasRevision(tx, etagKey(rowKeyPrefix(d.ID), d.Etag+1), []byte(d.ChangeVector))
@@ -115,7 +115,7 @@ func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error
 	w := s.startWrite(tx, "EnsureRevision", Any())
 	w.setID(id)
 	w.load()
-	w.savesPrevious = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).keepsAny()
+	w.savesPrevious = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).KeepsAny()
 	etagBefore := w.state.etag
 	if w.savePreviousRevision(force); w.state.etag > etagBefore {
 		w.putState()

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -22,7 +23,7 @@ type revisionMachine struct {
 	etag      int64
 	documents map[string]modelVersion // by ID
 	revisions []modelVersion          // oldest first
-	policy    *docstore.RevisionPolicy
+	policy    *docpolicy.Revisions
 }
 
 // modelVersion is the model of a document or of a revision. The zero value, whose id is empty, is a
@@ -186,7 +187,7 @@ func (m *revisionMachine) saveRevision(t *rapid.T, tx *storage.WriteTx, id strin
 		return
 	case d.flags&docstore.HasRevisions == 0:
 		policy := m.policy
-		m.policy = &docstore.RevisionPolicy{}
+		m.policy = &docpolicy.Revisions{}
 		m.recordWrite(d)
 		m.policy = policy
 	case m.hasRevision(d):
@@ -208,14 +209,14 @@ func (m *revisionMachine) setPolicy(t *rapid.T) {
 	drawNumber := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
 	m.policy = nil
 	if rapid.IntRange(0, 3).Draw(t, "policy") > 0 {
-		m.policy = &docstore.RevisionPolicy{
+		m.policy = &docpolicy.Revisions{
 			PurgeOnDelete: drawNumber("purge") == 0, KeepAge: time.Duration(drawNumber("age")) * time.Second * 3, DeletesMax: drawNumber("deletes"),
 		}
 		if n := drawNumber("keep"); n > 0 {
 			m.policy.Keep = &n
 		}
 	}
-	policies := &docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Disabled: true}}}
+	policies := &docpolicy.RevisionConfig{Collections: map[string]docpolicy.Revisions{"users": {Disabled: true}}}
 	if m.policy != nil {
 		policies.Collections["users"] = *m.policy
 	}

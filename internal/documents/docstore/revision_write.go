@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -35,7 +36,7 @@ func (w *write) planRevision() {
 		return
 	}
 	policy := w.store.revisionPolicy(w.collectionKey)
-	w.savesPrevious = policy.keepsAny()
+	w.savesPrevious = policy.KeepsAny()
 	if !w.importOptions.HasRevisions {
 		w.policy = policy
 	}
@@ -80,7 +81,7 @@ func (w *write) planDeleteRevision() {
 		if !docrow.HasAnyFlag(w.oldFlagsField, Artificial) {
 			w.policy = w.store.revisionPolicy(w.oldCollectionKey)
 		}
-		w.savesPrevious = w.policy.keepsAny() && !w.policy.PurgeOnDelete
+		w.savesPrevious = w.policy.KeepsAny() && !w.policy.PurgeOnDelete
 		w.hadRevisions = w.newFlags&HasRevisions != 0 || w.conflicted && !w.store.conflictPolicy.Load().Disabled
 	}
 }
@@ -222,7 +223,7 @@ func (w *write) addCounts(name string, key []byte, deltas ...int64) error {
 }
 
 // purgeRevisions removes the oldest revisions that p does not keep.
-func (w *write) purgeRevisions(p *RevisionPolicy) {
+func (w *write) purgeRevisions(p *docpolicy.Revisions) {
 	if w.err != nil || p.Keep == nil && p.KeepAge <= 0 {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -37,9 +38,9 @@ type Store struct {
 	revisions        *table.Table
 	conflicts        *table.Table
 	removalRecords   *table.Table // records of explicitly removed revisions
-	revisionPolicies atomic.Pointer[RevisionPolicies]
+	revisionPolicies atomic.Pointer[docpolicy.RevisionConfig]
 	// conflictPolicy applies to the revisions that are saved from conflicts. It is never nil.
-	conflictPolicy      atomic.Pointer[RevisionPolicy]
+	conflictPolicy      atomic.Pointer[docpolicy.Revisions]
 	keptConflicts       atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
 	names               nameCache
 	scratch             write             // reused by the writer
@@ -49,7 +50,7 @@ type Store struct {
 	forceRemovalRecords bool              // see WithRemovalRecords
 	extensionStore      ExtensionStore
 	compression         *compression.Service // nil if no dictionaries are used
-	compressionPolicy   atomic.Pointer[CompressionPolicy]
+	compressionPolicy   atomic.Pointer[docpolicy.Compression]
 	hasOtherReplicas    atomic.Bool // see SetHasOtherReplicas
 	hasExternalPeers    atomic.Bool // see SetHasExternalPeers
 	storesOrigins       atomic.Bool // see SetStoresOrigins

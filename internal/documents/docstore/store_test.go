@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -50,7 +51,7 @@ func (f *fixture) newStore(seed uint64) {
 		NodeTag: "A", DatabaseID: databaseID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(seed, 2)), Compression: f.compressor,
 	})
 	if f.compressed {
-		f.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: true, Revisions: true})
+		f.store.SetCompressionPolicy(&docpolicy.Compression{All: true, Revisions: true})
 	}
 }
 

@@ -2,6 +2,7 @@ package docstore
 
 import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -140,7 +141,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 		revisionWasRemoved, w.err = s.isRemoved(tx, w.key, w.oldVector, currentVersionTicks)
 	}
 	if w.err == nil && (w.newFlags&HasRevisions == 0 || revisionWasRemoved) {
-		w.policy = &RevisionPolicy{}
+		w.policy = &docpolicy.Revisions{}
 		w.newFlags |= HasRevisions
 		w.changeListsOnly(func(*Extensions) {})
 		w.stamp()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -39,8 +40,8 @@ type write struct {
 	stored        storedBody // the new body in its stored form
 	addedCounts   counts     // the change to the counts of collectionKey
 
-	policy        *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
-	savesPrevious bool            // save the stored version as a revision, unless it has one
+	policy        *docpolicy.Revisions // the collection's revision policy; nil if the write creates no revision
+	savesPrevious bool                 // save the stored version as a revision, unless it has one
 	// previousSnapshot holds the counter and time series snapshots for that revision, if those
 	// extensions have already changed.
 	previousSnapshot *Extensions

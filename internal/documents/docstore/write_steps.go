@@ -243,7 +243,7 @@ func (w *write) putRow() {
 	if w.err != nil {
 		return
 	}
-	w.stored = w.compress(w.input.data, w.store.compressionPolicy.Load().compresses(w.collectionKey))
+	w.stored = w.compress(w.input.data, w.store.compressionPolicy.Load().Compresses(w.collectionKey))
 	if w.err != nil {
 		return
 	}

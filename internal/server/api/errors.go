@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query"
@@ -104,7 +105,7 @@ func statusFor(err error) web.ErrorStatus {
 		}
 	case web.IsError[*counter.OverflowError](err):
 		status.Type = exceptionPrefix + "Documents.Counters.CounterOverflowException"
-	case web.IsError[*docstore.PolicyError](err), web.IsError[*timeseries.InvalidError](err), web.IsError[*expiry.InvalidError](err):
+	case web.IsError[*docpolicy.Error](err), web.IsError[*timeseries.InvalidError](err), web.IsError[*expiry.InvalidError](err):
 		status.Type = "System.InvalidOperationException"
 	case web.IsError[*docstore.CollectionMismatchError](err):
 		status.Type = exceptionPrefix + "Documents.DocumentCollectionMismatchException"

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
@@ -311,7 +311,7 @@ func (r *restoration) withProgress(file io.ReadCloser, size int64) io.ReadCloser
 // setCompression makes db compress documents as they are written. An invalid configuration is
 // ignored here, and logged when the database is loaded.
 func setCompression(db *database.DB, configuration []byte) {
-	if policy, err := docstore.ParseCompressionPolicy(configuration); err == nil {
+	if policy, err := docpolicy.ParseCompression(configuration); err == nil {
 		db.Store().SetCompressionPolicy(policy)
 	}
 }

@@ -253,7 +253,7 @@ func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	}
 }
 
-// The empty ClientHelloInfo stands for Java, which sends no name that lacks a dot. Go programs and
+// The empty ClientHelloInfo imitates Java, which sends no name that lacks a dot. Go programs and
 // curl omit only IP addresses, so they must get the node certificate, as must other nodes.
 func TestCertificateFile_IsPresentedToClientsThatOmitItsName(t *testing.T) {
 	tiertest.Medium(t)

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -202,7 +203,7 @@ func onlyDocument(db *databasetest.DB) (id, text string) {
 func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 	db, l := openList(t)
 	db.Store().Documents().SetKeptConflicts(&docstore.KeptConflicts{All: true})
-	db.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	db.Store().Documents().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	recordEntries(db, 7, deadEntry("a"))
 	id, text := onlyDocument(db)
 	data, err := jsondoc.Parse([]byte(strings.Replace(text, `"Tries":3`, `"Tries":4`, 1)))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsonerror"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -37,7 +38,7 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 		MaxItemsToProcess     *int64
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &InvalidError{Reason: docstore.DescribeJSONError(err)}
+		return nil, &InvalidError{Reason: jsonerror.Describe(err)}
 	}
 	if in == nil {
 		return nil, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
@@ -176,7 +177,7 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 	n := startNode(t)
 	defer n.MustClose()
-	n.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	n.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	n.put("users/1", `,"@expires":"2024-05-06T07:00:01Z","@refresh":"2024-05-06T07:00:01Z","own":1`)
 	n.SetNow(secondsLater(1))
 	n.apply(docstore.Refresh, 0)

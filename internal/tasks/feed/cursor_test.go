@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -44,7 +45,7 @@ func TestCursor_YieldsRowsOfItsSource(t *testing.T) {
 // row that its Previous refers to, or -1 if Previous is nil.
 func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
-	a.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	a.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	a.put("Items", "a", "b", "a")
 	a.delete("a")
 	a.put("Items", "a")

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/history"
@@ -48,7 +49,7 @@ type machine struct {
 func newMachine(t rapid.TB) *machine {
 	t.Helper()
 	m := &machine{DB: databasetest.Open(t, baseTime), t: t, states: []map[string]docState{{}}}
-	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	return m
 }
 
@@ -217,7 +218,7 @@ func TestRevertTo_UsesOldestRemainingRevision(t *testing.T) {
 	m := newMachine(t)
 	defer m.MustClose()
 	two := int64(2)
-	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &two}})
+	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &two}})
 	text := func(n int, collection string) string {
 		return fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":%q}}`, n, collection)
 	}
@@ -320,7 +321,7 @@ func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
 	m.put("orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	m.MustDo(&database.SaveRevision{ID: "orders/1"})
 	two := int64(2)
-	m.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Collections: map[string]docstore.RevisionPolicy{"users": {Keep: &two, Disabled: true}}})
+	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Collections: map[string]docpolicy.Revisions{"users": {Keep: &two, Disabled: true}}})
 	checkEnforce := func(e docstore.EnforceOptions, wantRemoved, wantUserRevisions, wantOrderRevisions int64) {
 		t.Helper()
 		progress, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})

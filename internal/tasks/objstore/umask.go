@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// umaskFS wraps vfs.OS, which creates private files and directories, and leaves the permissions of
-// those that a Folder creates to the umask.
+// umaskFS wraps vfs.OS, which creates private files and directories. It lets the umask decide the
+// permissions of the files and directories that a Folder creates.
 type umaskFS struct{ vfs.FS }
 
 func (u umaskFS) Open(name string, mode vfs.Mode) (vfs.File, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -90,7 +91,7 @@ func TestSet_DropsAttachmentAddedConcurrentlyWithDelete(t *testing.T) {
 func TestSet_KeepsContentSharedWithPurgedRevisionInSameBatch(t *testing.T) {
 	keep := int64(1)
 	configure := func(s *docstore.Store) {
-		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
+		s.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
 		t, a := g.t, g.replicas[0]

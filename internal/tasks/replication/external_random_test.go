@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -47,7 +48,7 @@ func runExternalHistory(env *testEnv, seed uint64) {
 			g.configure = func(store *docstore.Store) {
 				store.SetStoresOrigins(usesOrigins(seed))
 				if keepsRevisions {
-					store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+					store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 				}
 				store.SetKeptConflicts(&docstore.KeptConflicts{All: keepsConflicts})
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -21,7 +22,7 @@ import (
 // keepRevisions is an option for testEnv.addGroup that enables revisions.
 func keepRevisions(g *group) {
 	g.configure = func(store *docstore.Store) {
-		store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	}
 }
 

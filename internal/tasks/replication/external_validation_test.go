@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
@@ -243,7 +243,7 @@ func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)
 	source.Store().SetHasExternalPeers(true)
-	source.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
+	source.Store().Documents().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
 	for _, id := range []string{"docs/1", "docs/2"} {
 		source.MustPut(id, `{"@metadata":{"@collection":"Docs","@expires":"2050-01-01T00:00:00.0000000Z"}}`)
 		source.MustDo(increment(id))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -231,7 +232,7 @@ func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 	configure := func(s *docstore.Store) {
 		s.SetStoresOrigins(true)
-		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
+		s.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -183,14 +184,14 @@ func runHistory(t *testing.T, seed uint64) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 1))
 	keep := int64(1 + rng.IntN(4))
-	policies, keepsConflicts := &docstore.RevisionPolicies{}, seed%3 == 0
+	policies, keepsConflicts := &docpolicy.RevisionConfig{}, seed%3 == 0
 	if rng.IntN(2) == 0 {
-		policies.Default = &docstore.RevisionPolicy{Keep: &keep}
+		policies.Default = &docpolicy.Revisions{Keep: &keep}
 	}
 	configure := func(s *docstore.Store) {
 		s.SetStoresOrigins(usesOrigins(seed))
 		s.SetRevisionPolicies(policies)
-		s.SetCompressionPolicy(&docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true})
+		s.SetCompressionPolicy(&docpolicy.Compression{All: seed%2 == 0, Revisions: true})
 		if keepsConflicts {
 			s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
 		}

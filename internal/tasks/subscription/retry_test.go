@@ -12,7 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -268,7 +268,7 @@ func TestVisibilityTimeout_RedeliversBatchToAnotherWorker(t *testing.T) {
 func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
-		n.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		n.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 		n.put("a", "a:x", "b")
 		task := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()
 		w := task.connect(workerOptions{}).wantBatch("a a b")

@@ -26,7 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -174,7 +174,7 @@ func sampleDump(t testing.TB, emptyCluster *cluster.Cluster) []byte {
 	t.Helper()
 	source := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
 	defer func() { must(t, source.Close()) }()
-	source.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	source.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	for i := range 4 {
 		id := fmt.Sprintf("users/%d", i)
 		put(t, source.DB, id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, i))

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -86,7 +87,7 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	check := func(first, firstParams, second, secondParams string, wantDocuments int64, want transfer.Outcomes) {
 		t.Helper()
 		tg := newTargetWithoutCluster(t)
-		tg.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		tg.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 		tg.importWithParams(firstParams, first)
 		dryRun := tg.importWithParams(secondParams+"&dryRun=true", second)
 		report, stats := tg.importWithParams(secondParams, second), tg.stats()
@@ -135,7 +136,7 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	file := sampleDump(t, emptyCluster)
 	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
 		tg := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
-		tg.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		tg.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 		importDump := func(query string) []string {
 			o := parseOptions(t, query)
 			o.OperateOnTypes = kinds

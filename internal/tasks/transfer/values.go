@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -166,9 +167,9 @@ func (imp *importer) putRecordPart(ctx context.Context, name string, value []byt
 func checkRecordPart(name string, value []byte) (err error) {
 	switch name {
 	case "Revisions":
-		_, err = docstore.ParseRevisionPolicies(value)
+		_, err = docpolicy.ParseRevisionConfig(value)
 	case "DocumentsCompression":
-		_, err = docstore.ParseCompressionPolicy(value)
+		_, err = docpolicy.ParseCompression(value)
 	case "Expiration":
 		_, err = expiry.ParseConfiguration(docstore.Expiration, value)
 	case "Refresh":

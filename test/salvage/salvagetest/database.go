@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -182,7 +183,7 @@ func (d *Database) open(t testing.TB, shape Shape) {
 		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random,
 		Compression: d.compressor,
 	})
-	d.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress})
+	d.store.SetCompressionPolicy(&docpolicy.Compression{All: shape.Compress})
 }
 
 // commit performs n puts and deletes in one transaction.

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -75,8 +76,8 @@ func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 	f.db, err = database.Open(o)
 	must(t, err)
 	keep := int64(4)
-	f.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{Keep: &keep}})
-	f.db.Store().SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress, Revisions: shape.Compress})
+	f.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
+	f.db.Store().SetCompressionPolicy(&docpolicy.Compression{All: shape.Compress, Revisions: shape.Compress})
 	for range shape.Ops {
 		id := fmt.Sprintf("Docs/%d-É", f.random.IntN(12))
 		f.randomWrite(t, id)

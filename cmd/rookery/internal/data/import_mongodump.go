@@ -16,7 +16,7 @@ import (
 const emptyGzipBytes = 23
 
 // bsonCollection returns the collection that mongodump writes to the named file, or "" if the name
-// is not that of a BSON file.
+// has no BSON extension.
 func bsonCollection(name string) string {
 	escaped, ok := strings.CutSuffix(strings.TrimSuffix(filepath.Base(name), ".gz"), ".bson")
 	if !ok {

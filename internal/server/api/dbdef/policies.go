@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -29,15 +30,15 @@ var PolicyFields = map[string]string{
 func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	switch PolicyFields[name] {
 	case "Revisions":
-		err = docstore.CheckRevisionPolicies(text)
+		err = docpolicy.CheckRevisionConfig(text)
 	case "RevisionsForConflicts":
-		err = docstore.CheckConflictPolicy(text)
+		err = docpolicy.CheckConflictRevisions(text)
 	case "Expiration":
 		_, err = expiry.ParseConfiguration(docstore.Expiration, text)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, text)
 	case "DocumentsCompression":
-		_, err = docstore.ParseCompressionPolicy(text)
+		_, err = docpolicy.ParseCompression(text)
 	case "ConflictSolverConfig":
 		c, err := resolution.Parse(text)
 		if err == nil && c != nil {

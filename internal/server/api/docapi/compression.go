@@ -1,7 +1,7 @@
 package docapi
 
 import (
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -17,7 +17,7 @@ func (h *handler) postCompressionConfiguration(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := docstore.ParseCompressionPolicy(text); err != nil {
+	if _, err := docpolicy.ParseCompression(text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, "DocumentsCompression", text)

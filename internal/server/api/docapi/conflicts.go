@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -108,7 +109,7 @@ func (h *handler) postConflictRevisionsConfiguration(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := docstore.CheckConflictPolicy(text); err != nil {
+	if err := docpolicy.CheckConflictRevisions(text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, "RevisionsForConflicts", text)

@@ -11,6 +11,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -57,8 +58,8 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.Loade
 			continue
 		}
 		for _, path := range paths {
-			reference := docstore.ParseReference(path)
-			docstore.WalkReferences(loaded[i].Doc.Data.Root(), reference.Path, func(v jsondoc.Value) bool {
+			reference := docref.Parse(path)
+			docref.Walk(loaded[i].Doc.Data.Root(), reference.Path, func(v jsondoc.Value) bool {
 				id := reference.ID(v)
 				key := strings.ToLower(id)
 				if id == "" || seen[key] {

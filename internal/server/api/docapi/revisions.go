@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -189,7 +190,7 @@ func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := docstore.CheckRevisionPolicies(text); err != nil {
+	if err := docpolicy.CheckRevisionConfig(text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, "Revisions", text)

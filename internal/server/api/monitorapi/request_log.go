@@ -36,7 +36,7 @@ type requestFilter struct {
 }
 
 // requestTypes maps the first segment of a route, after the database and "admin", to the type of
-// its requests. The empty key stands for all other routes.
+// its requests. The empty key applies to all other routes.
 var requestTypes = map[string]string{
 	"":              "None",
 	"attachments":   "Documents",

@@ -21,7 +21,7 @@ func putRollingIndex(n *apitest.Node, field string) {
 	n.Want(http.StatusCreated, "PUT", adminIndexesURL, `{"Indexes":[`+rollingDefinition(field)+`]}`)
 }
 
-// wantStatuses checks the status of index I, followed by that of its replacement if it has one.
+// wantStatuses checks the statuses of index I and, if it has one, of its replacement.
 func wantStatuses(t *testing.T, n *apitest.Node, statuses ...string) {
 	t.Helper()
 	var want []map[string]string

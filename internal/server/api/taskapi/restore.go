@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/jsonerror"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
@@ -90,7 +90,7 @@ func readRestoreRequest(r *web.Request, dst any) error {
 	}
 	var properties map[string]json.RawMessage
 	if err := json.Unmarshal(text, &properties); err != nil {
-		return restore.Invalidf("the request body must be a JSON object: %s", docstore.DescribeJSONError(err))
+		return restore.Invalidf("the request body must be a JSON object: %s", jsonerror.Describe(err))
 	}
 	for name, value := range properties {
 		if string(value) == "null" || string(value) == `""` || strings.HasPrefix(name, "$") {
@@ -108,7 +108,7 @@ func readRestoreRequest(r *web.Request, dst any) error {
 		if name, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); unknown {
 			return restore.Invalidf("property %s is not supported: check its spelling, or leave it out", web.Truncate(name))
 		}
-		return restore.Invalidf("property %s", strings.TrimPrefix(docstore.DescribeJSONError(err), "Source."))
+		return restore.Invalidf("property %s", strings.TrimPrefix(jsonerror.Describe(err), "Source."))
 	}
 	return nil
 }

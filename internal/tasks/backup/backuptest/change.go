@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
@@ -31,9 +32,9 @@ const (
 // Configure applies Revisions and Compression to db until it is closed.
 func Configure(t testing.TB, db *database.DB) {
 	t.Helper()
-	revisions, err := docstore.ParseRevisionPolicies([]byte(Revisions))
+	revisions, err := docpolicy.ParseRevisionConfig([]byte(Revisions))
 	must(t, err)
-	compression, err := docstore.ParseCompressionPolicy([]byte(Compression))
+	compression, err := docpolicy.ParseCompression([]byte(Compression))
 	must(t, err)
 	db.Store().SetRevisionPolicies(revisions)
 	db.Store().SetCompressionPolicy(compression)

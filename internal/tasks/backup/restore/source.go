@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/base/jsonerror"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
@@ -78,7 +78,7 @@ func (s *Source) Destination() (d objstore.Destination, file string, err error) 
 		return d, "", Invalidf("Type %s needs Settings, which name the folder, and no BackupLocation", s.Type)
 	}
 	if err := json.Unmarshal(s.Settings, settings); err != nil {
-		return d, "", Invalidf("Settings: %s", docstore.DescribeJSONError(err))
+		return d, "", Invalidf("Settings: %s", jsonerror.Describe(err))
 	}
 	file = cutFile(folder, "")
 	return d, file, nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
@@ -86,7 +86,7 @@ func TestApply_BehaviorFunctionsSelectDeletes(t *testing.T) {
 // Raven replaces the document with each revision in turn, and then deletes it.
 func TestApply_SendsEachRevision(t *testing.T) {
 	s := newSourceDB(t)
-	s.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	s.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
 	s.put("o", "Orders", `"a":1`)
 	s.put("o", "Orders", `"a":2`)
 	s.mustDo(&database.Delete{ID: "o"})

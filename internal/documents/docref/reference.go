@@ -1,4 +1,6 @@
-package docstore
+// Package docref finds the IDs of other documents in a document, by the paths that clients use for
+// includes. It reads only the JSON value that it is given.
+package docref
 
 import (
 	"strings"
@@ -8,14 +10,14 @@ import (
 
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
-	Path           string // in the syntax of WalkReferences
+	Path           string // in the syntax of Walk
 	prefix, suffix string // put around a value to form the ID
 }
 
-// ParseReference parses an include path as clients write it. If the field holds only part of an ID,
+// Parse parses an include path as clients write it. If the field holds only part of an ID,
 // the rest follows the path: "Supplier(suppliers/)" gives a prefix, and "Supplier[suppliers/{0}-A]"
 // gives a template for the whole ID.
-func ParseReference(text string) Reference {
+func Parse(text string) Reference {
 	const placeholder = "{0}"
 	if path, prefix, ok := strings.Cut(text, "("); ok && strings.HasSuffix(prefix, ")") {
 		return Reference{Path: path, prefix: strings.TrimSuffix(prefix, ")")}
@@ -41,13 +43,13 @@ func (r *Reference) ID(v jsondoc.Value) string {
 	return r.prefix + id + r.suffix
 }
 
-// WalkReferences calls fn with each value at an include path in v. It is like jsondoc.Value.Walk,
+// Walk calls fn with each value at an include path in v. It is like jsondoc.Value.Walk,
 // except that [] after the name of a dictionary selects its values; see WalkDictionary. It stops
 // and returns false as soon as fn does.
-func WalkReferences(v jsondoc.Value, path string, fn func(jsondoc.Value) bool) bool {
+func Walk(v jsondoc.Value, path string, fn func(jsondoc.Value) bool) bool {
 	name, rest := jsondoc.CutPath(path)
 	segment := strings.TrimSuffix(path[:len(path)-len(rest)], ".")
-	walkRest := func(item jsondoc.Value) bool { return WalkReferences(item, rest, fn) }
+	walkRest := func(item jsondoc.Value) bool { return Walk(item, rest, fn) }
 	more := true
 	v.Walk("", func(item jsondoc.Value) bool {
 		if path == "" {

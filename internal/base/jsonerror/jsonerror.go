@@ -1,4 +1,5 @@
-package docstore
+// Package jsonerror rewords the errors of encoding/json for users.
+package jsonerror
 
 import (
 	"encoding/json"
@@ -6,9 +7,9 @@ import (
 	"fmt"
 )
 
-// DescribeJSONError describes an error from decoding a configuration in terms of JSON types instead
+// Describe describes an error from decoding a configuration in terms of JSON types instead
 // of Go types.
-func DescribeJSONError(err error) string {
+func Describe(err error) string {
 	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {
 		return err.Error()

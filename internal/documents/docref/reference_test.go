@@ -1,22 +1,22 @@
-package docstore_test
+package docref_test
 
 import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docref"
 )
 
 // Each case gives an include path and the IDs that it yields. Every value at the path adds its ID
 // and a space, so a value that is not a reference adds only the space.
-func TestParseReference_DerivesIDs(t *testing.T) {
+func TestParse_DerivesIDs(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"A":"companies/1","N":7,"S":"x","L":[{"P":1},{"P":""},{"P":"2"}],"D":{"k/1":{"P":"v/1"}}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	check := func(include, want string) {
 		t.Helper()
-		r, got := docstore.ParseReference(include), ""
+		r, got := docref.Parse(include), ""
 		doc.Root().Walk(r.Path, func(v jsondoc.Value) bool {
 			got += r.ID(v) + " "
 			return true
