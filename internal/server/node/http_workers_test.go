@@ -315,7 +315,7 @@ func TestStream_RedirectsToOwner(t *testing.T) {
 	s.wantResponse(http.StatusNoContent, "POST", "ack?name=s&batch="+worker.wantBatch(`"@id":"a"`), `{"Failed":[]}`)
 
 	s.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	s.wantResponse(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `{"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
+	s.wantResponse(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
 	s.wantResponse(http.StatusOK, "POST", "/databases/Shop/admin/tasks/assign?name=s&node="+first.Server.NodeTag(), "")
 	worker.wantBatch(`"Url":"` + first.URL + `","CanReconnect":true`)
 }
