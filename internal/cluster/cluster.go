@@ -301,6 +301,14 @@ func (c *Cluster) publish(s *state.State, term uint64) {
 	close(previous.changed)
 }
 
+// AppliedIndex returns an index that includes every entry whose values the caller has seen. The
+// index of State can be lower, because the Raft loop stores the values of a batch before it publishes
+// the State. Errors: the error of ctx, *ClosedError, *FailedError.
+func (c *Cluster) AppliedIndex(ctx context.Context) (uint64, error) {
+	err := c.runOnLoop(ctx, func() {}) // waits for the current batch
+	return c.State().Index, err
+}
+
 // WaitIndex blocks until this node has applied the log up to index. Errors: the error of ctx,
 // *ClosedError, *FailedError, *LogReplacedError.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {

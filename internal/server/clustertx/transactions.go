@@ -130,10 +130,11 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	if err := s.cluster.Barrier(ctx); err != nil {
 		return err
 	}
-	if index := s.cluster.State().Index; newest > index {
-		return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
+	index, err := s.cluster.AppliedIndex(ctx)
+	if err != nil || newest <= index {
+		return err
 	}
-	return nil
+	return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
 }
 
 // setBaseVectors sets the Base of each write (see docstore.Store.ClusterTxBase). It does nothing if
