@@ -2,7 +2,7 @@ package config
 
 func apiKeySettings() []Setting {
 	return []Setting{{
-		Key: "Security.ApiKeys.AllowHttp", IfWrong: Loud, Type: Bool, Default: "false",
+		Key: "Security.ApiKeys.AllowHttp", IfMisconfigured: Loud, Type: Bool, Default: "false",
 		Doc: "Accept API keys on the http addresses of a secured server. The key stays secret, but anyone on the network can read the data and reuse the access token issued for the key " +
 			"for 30 minutes. Callers without a token are refused, unless `Security.UnsecuredAccessAllowed` is set.",
 		store: func(c *Config, v value) { c.Security.KeysOverHTTP = v.flag },

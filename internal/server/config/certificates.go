@@ -52,11 +52,11 @@ type ACME struct {
 func certificateSettings() []Setting {
 	const prefix = "Security.Certificate."
 	textSetting := func(key, doc string, field func(*Certificates) *string) Setting {
-		return Setting{Key: key, IfWrong: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = v.text }}
+		return Setting{Key: key, IfMisconfigured: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = v.text }}
 	}
 	listSetting := func(key, doc string, field func(*Certificates) *[]string) Setting {
 		return Setting{
-			Key: key, IfWrong: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = splitList(v.text) },
+			Key: key, IfMisconfigured: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *field(&c.Certificates) = splitList(v.text) },
 		}
 	}
 	programSettings := func(name, doc string, field func(*Certificates) *subprocess.Program) []Setting {
@@ -73,7 +73,7 @@ func certificateSettings() []Setting {
 			textSetting(prefix+"KeyPath", "PEM file with the key, if that file has only PEM certificates. Reloaded when it changes.",
 				func(c *Certificates) *string { return &c.KeyPath }),
 			{
-				Key: prefix + "Password", IfWrong: Loud, Type: Secret, Doc: "Password of the PFX file.",
+				Key: prefix + "Password", IfMisconfigured: Loud, Type: Secret, Doc: "Password of the PFX file.",
 				store: func(c *Config, v value) { c.Certificates.Password = v.text },
 			},
 		},
@@ -89,7 +89,7 @@ func certificateSettings() []Setting {
 			func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
-				Key: prefix + "Exec.TimeoutInSec", IfWrong: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+				Key: prefix + "Exec.TimeoutInSec", IfMisconfigured: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1,
 				Max: 86_400, Doc: "Timeout for each of these programs.",
 				store: func(c *Config, v value) {
 					certs := &c.Certificates
@@ -105,12 +105,12 @@ func certificateSettings() []Setting {
 					"separated by `;`. Default: the system's resolver.",
 				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
 			{
-				Key: prefix + "Dns.TimeoutInSec", IfWrong: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1,
+				Key: prefix + "Dns.TimeoutInSec", IfMisconfigured: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1,
 				Max: 600, Doc: "How long one attempt waits for these records.",
 				store: func(c *Config, v value) { c.Certificates.ACME.DNSTimeout = v.duration() },
 			},
 			{
-				Key: "AcmeUrl", IfWrong: Loud, Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
+				Key: "AcmeUrl", IfMisconfigured: Loud, Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
 				store: func(c *Config, v value) { c.Certificates.ACME.Directory = v.text },
 			},
 			listSetting(prefix+"LetsEncrypt.Names",
@@ -134,28 +134,28 @@ func certificateSettings() []Setting {
 					"base64, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminIssuers }),
 			{
-				Key: "Security.TlsCipherSuites", IfWrong: Loud, Type: Text,
+				Key: "Security.TlsCipherSuites", IfMisconfigured: Loud, Type: Text,
 				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and " +
 					"AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
 			},
 			{
-				Key: "Security.DisableHsts", IfWrong: Local, Type: Bool, Default: "false",
+				Key: "Security.DisableHsts", IfMisconfigured: Local, Type: Bool, Default: "false",
 				Doc:   "Do not send the Strict-Transport-Security header.",
 				store: func(c *Config, v value) { c.Certificates.NoHSTS = v.flag },
 			},
 			{
-				Key: "Security.SecretsDirectory", IfWrong: Local, Type: Text,
+				Key: "Security.SecretsDirectory", IfMisconfigured: Local, Type: Text,
 				Doc: "Directory with one file for each secret, such as `/run/secrets`. Used for names that are " +
 					"not in the secret store, also on an unsecured server.",
 				store: func(c *Config, v value) { c.SecretsDir = v.text },
 			},
 			{
-				Key: "Outgoing.AllowLoopback", IfWrong: Loud, Type: Bool, Default: "false",
+				Key: "Outgoing.AllowLoopback", IfMisconfigured: Loud, Type: Bool, Default: "false",
 				Doc:   "Allow outgoing connections, such as those to a webhook or an ACME server, to loopback addresses.",
 				store: func(c *Config, v value) { c.EgressPolicy.AllowLoopback = v.flag },
 			},
 			{
-				Key: "Outgoing.AllowedHosts", IfWrong: Loud, Type: Text,
+				Key: "Outgoing.AllowedHosts", IfMisconfigured: Loud, Type: Text,
 				Doc: "Limit outgoing connections to these names (`*.example.com`), addresses and networks " +
 					"(`10.0.0.0/8`), separated by `;`. Link-local and cloud metadata addresses are always " +
 					"refused.",

@@ -6,7 +6,7 @@ import (
 )
 
 // Class describes what happens when a setting is wrong on one node of a cluster. Each row of the
-// settings table states it in Setting.IfWrong.
+// settings table states it in Setting.IfMisconfigured.
 type Class uint8
 
 // The classes. Every Active setting must have one; a test rejects the zero value.
@@ -27,7 +27,7 @@ func (s *Setting) class() Class {
 	if s.Effect != Active {
 		return Local
 	}
-	return s.IfWrong
+	return s.IfMisconfigured
 }
 
 // ComparedSettings returns the values of the Silent settings by key, and the keys whose values must

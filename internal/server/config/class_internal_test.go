@@ -10,7 +10,7 @@ func TestTable_EveryKeyHasAValidClass(t *testing.T) {
 	for _, s := range settings() {
 		switch {
 		case s.class() == 0:
-			t.Errorf("%s has no class: add IfWrong: Local, Loud or Silent to its row (timeouts and limits are Silent)", s.Key)
+			t.Errorf("%s has no class: add IfMisconfigured: Local, Loud or Silent to its row (timeouts and limits are Silent)", s.Key)
 		case s.class() == Silent && !slices.Contains([]Type{Int, Bool, Choice}, s.Type):
 			t.Errorf("%s is Silent but has a text type: its value is sent to other nodes, and could hold a secret", s.Key)
 		case s.mustMatchOnJoin && s.class() != Silent:

@@ -12,7 +12,7 @@ var developmentOnly = []struct{ key, reason string }{
 
 func productionSettings() []Setting {
 	return []Setting{{
-		Key: "Security.Production", IfWrong: Silent, Type: Bool, Default: "false",
+		Key: "Security.Production", IfMisconfigured: Silent, Type: Bool, Default: "false",
 		Doc: "Refuse to start with settings that are only for development: addresses without TLS and " +
 			"authentication, `RunInMemory` and `Storage.Dangerous.*`.",
 		store: func(c *Config, v value) { c.Production = v.flag },

@@ -65,13 +65,13 @@ func (e Effect) String() string {
 
 // Setting is one row of the settings table.
 type Setting struct {
-	Key     string // dotted name in its canonical spelling; matched case-insensitively
-	Type    Type
-	Unit    Unit
-	Default string // as it would be written in a file; empty if there is none
-	Doc     string // one-line description
-	Effect  Effect
-	IfWrong Class // effect of a wrong value on one node; required if Effect is Active
+	Key             string // dotted name in its canonical spelling; matched case-insensitively
+	Type            Type
+	Unit            Unit
+	Default         string // as it would be written in a file; empty if there is none
+	Doc             string // one-line description
+	Effect          Effect
+	IfMisconfigured Class // effect of a wrong value on one node; required if Effect is Active
 
 	Choices  []string // valid values of a Choice
 	Min, Max int64    // range of an Int, in Unit
@@ -80,7 +80,7 @@ type Setting struct {
 	PerDatabase bool
 
 	// mustMatchOnJoin means that differing values are so dangerous that a node with another value
-	// cannot join the cluster. IfWrong must be Silent.
+	// cannot join the cluster. IfMisconfigured must be Silent.
 	mustMatchOnJoin bool
 
 	// lenient means that an invalid value causes a warning instead of an error, because earlier

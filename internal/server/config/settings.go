@@ -22,40 +22,40 @@ func settings() []Setting {
 func serverSettings() []Setting {
 	return []Setting{
 		{
-			Key: "ServerUrl", IfWrong: Loud, Type: Endpoints, Default: "http://127.0.0.1:8080",
+			Key: "ServerUrl", IfMisconfigured: Loud, Type: Endpoints, Default: "http://127.0.0.1:8080",
 			Doc: "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. " +
 				"Port 0 takes a free port. `localhost` and the default listen on both 127.0.0.1 and ::1.",
 			store: func(c *Config, v value) { c.ServerURLs = v.endpoints },
 		},
 		{
-			Key: "ServerUrl.Tcp", IfWrong: Loud, Type: Endpoints,
+			Key: "ServerUrl.Tcp", IfMisconfigured: Loud, Type: Endpoints,
 			Doc: "Address for connections of other nodes and of TCP subscription workers. Default: the host of " +
 				"`ServerUrl` with a free port, which is kept as long as it stays free. A secured node " +
 				"uses its https port. A plain number sets only the port.",
 			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
 		{
-			Key: "PublicServerUrl", IfWrong: Loud, Type: Endpoints,
+			Key: "PublicServerUrl", IfMisconfigured: Loud, Type: Endpoints,
 			Doc:   "The public HTTP address for clients and other nodes, if it differs from `ServerUrl`.",
 			store: func(c *Config, v value) { c.PublicURL = firstURL(v.endpoints) },
 		},
 		{
-			Key: "PublicServerUrl.Tcp", IfWrong: Loud, Type: Endpoints,
+			Key: "PublicServerUrl.Tcp", IfMisconfigured: Loud, Type: Endpoints,
 			Doc:   "The public TCP address for other nodes and TCP subscription workers, if it differs from `ServerUrl.Tcp`.",
 			store: func(c *Config, v value) { c.PublicTCPURL = firstURL(v.endpoints) },
 		},
 		{
-			Key: "DataDir", IfWrong: Local, Type: Text, Default: "rookery-data",
+			Key: "DataDir", IfMisconfigured: Local, Type: Text, Default: "rookery-data",
 			Doc:   "Data directory. Contains `System/` and `Databases/<name>/`.",
 			store: func(c *Config, v value) { c.DataDir = v.text },
 		},
 		{
-			Key: "RunInMemory", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "RunInMemory", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc:   "Keep all data in memory. It is lost when the process exits.",
 			store: func(c *Config, v value) { c.RunInMemory = v.flag },
 		},
 		{
-			Key: "Setup.Mode", IfWrong: Loud, Type: Choice, Default: "None",
+			Key: "Setup.Mode", IfMisconfigured: Loud, Type: Choice, Default: "None",
 			Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
 			Doc: "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the " +
 				"default address. `LetsEncrypt` also orders a [public certificate](../operate/network.md#server-certificates), and agrees " +
@@ -64,22 +64,22 @@ func serverSettings() []Setting {
 			store: func(c *Config, v value) { c.Security.TLSRequired = v.text == "Secured" },
 		},
 		{
-			Key: "Databases.MaxConcurrentLoads", IfWrong: Local, Type: Int, Default: "8", Min: 1, Max: 1024,
+			Key: "Databases.MaxConcurrentLoads", IfMisconfigured: Local, Type: Int, Default: "8", Min: 1, Max: 1024,
 			Doc:   "Maximum number of databases that load in parallel at startup.",
 			store: func(c *Config, v value) { c.ConcurrentLoads = int(v.number) },
 		},
 		{
-			Key: "Subscriptions.MaxNumberOfConcurrentConnections", IfWrong: Local, Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32,
+			Key: "Subscriptions.MaxNumberOfConcurrentConnections", IfMisconfigured: Local, Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32,
 			Doc:   "Maximum number of [subscription workers](../develop/subscriptions.md#workers) of one database on this node, including those that wait in line.",
 			store: func(c *Config, v value) { c.WorkersMax = int(v.number) },
 		},
 		{
-			Key: "Tombstones.CleanupIntervalInMin", IfWrong: Local, Type: Int, Unit: Minutes, Default: "5", Min: 1, Max: 525_600,
+			Key: "Tombstones.CleanupIntervalInMin", IfMisconfigured: Local, Type: Int, Unit: Minutes, Default: "5", Min: 1, Max: 525_600,
 			Doc:   "Interval of the tombstone cleanup. Tombstones are removed once all indexes and other consumers of the change feed have processed them.",
 			store: func(c *Config, v value) { c.TombstoneCleanupInterval = v.duration() },
 		},
 		{
-			Key: "Replication.MaxHeldTombstones", IfWrong: Silent, Type: Int, Default: "1000000", Min: 0, Max: math.MaxInt64,
+			Key: "Replication.MaxHeldTombstones", IfMisconfigured: Silent, Type: Int, Default: "1000000", Min: 0, Max: math.MaxInt64,
 			Doc: "Maximum number of tombstones that a replica keeps for another replica that is disconnected, " +
 				"and for a subscription that delivers deletes. A replica that is away longer is compared with " +
 				"the others when " +
@@ -87,14 +87,14 @@ func serverSettings() []Setting {
 			store: func(c *Config, v value) { c.HeldTombstonesMax = v.number },
 		},
 		{
-			Key: "Http.StalledClientTimeoutInSec", IfWrong: Silent, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 86_400,
+			Key: "Http.StalledClientTimeoutInSec", IfMisconfigured: Silent, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 86_400,
 			Doc: "Disconnect a client that accepts nothing of a response, or sends nothing of a request body, " +
 				"for this long. Slow clients that make progress are not " +
 				"affected, nor are bulk inserts, imports and the changes feed.",
 			store: func(c *Config, v value) { c.StalledClientTimeout = v.duration() },
 		},
 		{
-			Key: "Testing.ParentProcessId", IfWrong: Local, Type: Int, Default: "0", Min: 0, Max: math.MaxInt32,
+			Key: "Testing.ParentProcessId", IfMisconfigured: Local, Type: Int, Default: "0", Min: 0, Max: math.MaxInt32,
 			Doc:   "Shut down when the process with this ID exits. 0 disables this.",
 			store: func(c *Config, v value) { c.ParentProcessID = int(v.number) },
 		},
@@ -104,30 +104,30 @@ func serverSettings() []Setting {
 func storageSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Storage.CompressTxAboveSizeInKb", IfWrong: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1,
+			Key: "Storage.CompressTxAboveSizeInKb", IfMisconfigured: Local, Type: Int, Unit: Kibibytes, Default: "4", Min: 1,
 			Max: 1 << 20, PerDatabase: true,
 			Doc:   "Transactions larger than this are compressed in the journal. Higher values use more disk space, lower values more CPU.",
 			store: func(c *Config, v value) { c.Storage.CompressAboveBytes = int(v.scaled) },
 		},
 		{
-			Key: "Storage.TimeToSyncAfterFlushInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+			Key: "Storage.TimeToSyncAfterFlushInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
 			Max: 3600, PerDatabase: true,
 			Doc:   "Maximum time between a flush to the data file and its sync. Higher values keep more journals and slow down recovery.",
 			store: func(c *Config, v value) { c.Storage.SyncInterval = v.duration() },
 		},
 		{
-			Key: "Storage.ForceUsing32BitsPager", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Storage.ForceUsing32BitsPager", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc:   "Read data files without memory mapping, as required on 32-bit systems. Saves address space, but is slower.",
 			store: func(c *Config, v value) { c.Storage.NoMmap = v.flag },
 		},
 		{
-			Key: "Storage.SlowIoInMs", IfWrong: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1,
+			Key: "Storage.SlowIoInMs", IfMisconfigured: Local, Type: Int, Unit: Milliseconds, Default: "1000", Min: 1,
 			Max: 3_600_000, PerDatabase: true,
 			Doc:   "Disk writes and syncs that take longer are logged, counted and reported as a performance hint.",
 			store: func(c *Config, v value) { c.Storage.SlowIOThreshold = v.duration() },
 		},
 		{
-			Key: "Storage.MaxHeldBackInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16,
+			Key: "Storage.MaxHeldBackInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16,
 			Max: 1 << 20, PerDatabase: true,
 			Doc: "While a client reads a long response or an open snapshot, the journals of newer writes stay on " +
 				"the disk. A reader that holds back more than this " +
@@ -135,7 +135,7 @@ func storageSettings() []Setting {
 			store: func(c *Config, v value) { c.Storage.RetainedBytesMax = v.scaled },
 		},
 		{
-			Key: "Storage.Dangerous.IgnoreInvalidJournalErrors", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Storage.Dangerous.IgnoreInvalidJournalErrors", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc:   "Open databases with damaged journals. Data after the damage is lost.",
 			store: func(c *Config, v value) { c.Storage.IgnoreInvalidJournal = v.flag },
 		},
@@ -148,37 +148,37 @@ func clusterSettings() []Setting {
 	}
 	return []Setting{
 		{
-			Key: "Cluster.ElectionTimeoutInMs", IfWrong: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10,
+			Key: "Cluster.ElectionTimeoutInMs", IfMisconfigured: Silent, Type: Int, Unit: Milliseconds, Default: "300", Min: 10,
 			Max: 600_000, mustMatchOnJoin: true,
 			Doc:   "How long a node waits for the leader before it starts an election. A node with another value cannot join. Use 3000 to 5000 across regions.",
 			store: func(c *Config, v value) { c.Cluster.ElectionTimeout = v.duration() },
 		},
 		{
-			Key: "Cluster.Join", IfWrong: Loud, Type: Endpoints,
+			Key: "Cluster.Join", IfMisconfigured: Loud, Type: Endpoints,
 			Doc: "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored " +
 				"once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
 			store: func(c *Config, v value) { c.Cluster.JoinURL = firstURL(v.endpoints) },
 		},
 		{
-			Key: "Cluster.Token", IfWrong: Loud, Type: Secret,
+			Key: "Cluster.Token", IfMisconfigured: Loud, Type: Secret,
 			Doc: "Join token of the secured cluster at `Cluster.Join`. Ignored once the node is a member. " +
 				"`rookery serve --token TOKEN` sets it, and `--token -` reads it from standard input.",
 			store: func(c *Config, v value) { c.Cluster.JoinToken = v.text },
 		},
 		{
-			Key: "Cluster.OperationTimeoutInSec", IfWrong: Silent, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 3600,
+			Key: "Cluster.OperationTimeoutInSec", IfMisconfigured: Silent, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 3600,
 			Doc:   "Timeout for cluster commands.",
 			store: func(c *Config, v value) { c.Cluster.OperationTimeout = v.duration() },
 		},
 		{
-			Key: "Cluster.MaxSizeOfSingleRaftCommandInMb", IfWrong: Silent, Type: Int, Unit: Mebibytes, Default: "128", Min: 1, Max: 256,
+			Key: "Cluster.MaxSizeOfSingleRaftCommandInMb", IfMisconfigured: Silent, Type: Int, Unit: Mebibytes, Default: "128", Min: 1, Max: 256,
 			Doc:   "Maximum size of a cluster command.",
 			store: func(c *Config, v value) { c.Cluster.CommandBytesMax = int(v.scaled) },
 		},
 		unusedMillis("Cluster.OnErrorDelayTimeInMs", "5000", "Delay before reconnecting to a failed node."),
 		unusedMillis("Cluster.TcpTimeoutInMs", "15000", "Idle timeout for connections between nodes."),
 		{
-			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", IfWrong: Silent, Type: Int, Unit: Seconds,
+			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", IfMisconfigured: Silent, Type: Int, Unit: Seconds,
 			Default: "60", Min: 0, Max: 31_536_000,
 			Doc:   "How often expired compare-exchange values are removed; 0 never removes them.",
 			store: func(c *Config, v value) { c.Cluster.ValueExpirationInterval = v.duration() },
@@ -204,7 +204,7 @@ func clusterSettings() []Setting {
 			Doc: "Cluster-wide transactions without atomic guards.", Effect: NotImplemented,
 		},
 		{
-			Key: "Cluster.MaximalAllowedClusterVersion", IfWrong: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
+			Key: "Cluster.MaximalAllowedClusterVersion", IfMisconfigured: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
 			Doc: "Highest [cluster version](../operate/upgrading.md#cluster-version) that this node agrees to switch to. " +
 				"Set it to keep a downgrade possible. Default: no limit.",
 			store: func(c *Config, v value) { c.Cluster.VersionMax = int(v.number) },
@@ -215,12 +215,12 @@ func clusterSettings() []Setting {
 func logSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Logs.Mode", IfWrong: Local, Type: Choice, Default: "Operations", Choices: []string{"None", "Operations", "Information"},
+			Key: "Logs.Mode", IfMisconfigured: Local, Type: Choice, Default: "Operations", Choices: []string{"None", "Operations", "Information"},
 			Doc:   "Log level: none, operational messages, or everything.",
 			store: func(c *Config, v value) { c.Logs.Mode = LogMode(v.text) },
 		},
 		{
-			Key: "Logs.Format", IfWrong: Local, Type: Choice, Default: "text", Choices: []string{"text", "json"},
+			Key: "Logs.Format", IfMisconfigured: Local, Type: Choice, Default: "text", Choices: []string{"text", "json"},
 			Doc:   "Format of the lines that the server writes to standard error and standard output.",
 			store: func(c *Config, v value) { c.Logs.JSON = v.text == "json" },
 		},

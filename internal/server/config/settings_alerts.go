@@ -27,24 +27,24 @@ func alertSettings() []Setting {
 	return []Setting{
 		{
 			// This row only documents the keys that table.addHold accepts.
-			Key: holdPrefix + "NAME" + holdSuffix, IfWrong: Local, Type: Text,
+			Key: holdPrefix + "NAME" + holdSuffix, IfMisconfigured: Local, Type: Text,
 			Doc: "Seconds, up to a year, for which the condition of the [alert](../operate/alerts.md) NAME must " +
 				"last before it is raised. Each alert has its own default.",
 		},
 		{
-			Key: "PerformanceHints.MaxNumberOfResults", IfWrong: Local, Type: Int, Default: "2048",
+			Key: "PerformanceHints.MaxNumberOfResults", IfMisconfigured: Local, Type: Int, Default: "2048",
 			Min: 1, Max: math.MaxInt32, PerDatabase: true, lenient: true,
 			Doc:   "A response with more query results raises the hint `LargeResult`.",
 			store: func(c *Config, v value) { c.Alerts.ResultsMax = v.number },
 		},
 		{
-			Key: "PerformanceHints.Documents.HugeDocumentSizeInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "5",
+			Key: "PerformanceHints.Documents.HugeDocumentSizeInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Default: "5",
 			Min: 1, Max: math.MaxInt32, PerDatabase: true, lenient: true,
 			Doc:   "Writing a larger document raises the hint `LargeDocument`.",
 			store: func(c *Config, v value) { c.Alerts.DocumentBytesMax = v.scaled },
 		},
 		{
-			Key: "PerformanceHints.Indexing.MaxIndexOutputsPerDocument", IfWrong: Local, Type: Int, Default: "1024",
+			Key: "PerformanceHints.Indexing.MaxIndexOutputsPerDocument", IfMisconfigured: Local, Type: Int, Default: "1024",
 			Min: 1, Max: math.MaxInt32, PerDatabase: true, lenient: true,
 			Doc:   "More index entries for one document raise the hint `IndexFanout`.",
 			store: func(c *Config, v value) { c.Alerts.FanoutMax = int(v.number) },
@@ -77,7 +77,7 @@ func (t *table) addHold(raw rawSetting) error {
 
 func holdSetting(rule alert.Rule) Setting {
 	return Setting{
-		Key: holdPrefix + string(rule.Name) + holdSuffix, IfWrong: Local, Type: Int, Unit: Seconds,
+		Key: holdPrefix + string(rule.Name) + holdSuffix, IfMisconfigured: Local, Type: Int, Unit: Seconds,
 		Default: strconv.Itoa(int(rule.Hold.Seconds())), Max: 365 * 24 * 60 * 60,
 		Doc: "How long the condition of this alert must last before it is raised.",
 		store: func(c *Config, v value) {

@@ -11,14 +11,14 @@ type Consistency struct {
 func consistencySettings() []Setting {
 	return []Setting{
 		{
-			Key: "Consistency.WriteConcern", IfWrong: Silent, Type: Choice, PerDatabase: true,
+			Key: "Consistency.WriteConcern", IfMisconfigured: Silent, Type: Choice, PerDatabase: true,
 			Default: "Local", Choices: []string{"Local", "Majority"},
 			Doc: "When a write is acknowledged: with `Local` once it is durable on the node that received it, with " +
 				"`Majority` once it is durable on a majority of the replicas. See [Write concern](../operate/write-concern.md).",
 			store: func(c *Config, v value) { c.Consistency.WaitForMajority = v.text == "Majority" },
 		},
 		{
-			Key: "Consistency.WriteTimeoutInSec", IfWrong: Silent, Type: Int, Unit: Seconds, PerDatabase: true,
+			Key: "Consistency.WriteTimeoutInSec", IfMisconfigured: Silent, Type: Int, Unit: Seconds, PerDatabase: true,
 			Default: "15", Min: 1, Max: 3600,
 			Doc: "How long a write with the write concern `Majority` waits for other replicas. " +
 				"After that it fails, and its outcome is unknown.",

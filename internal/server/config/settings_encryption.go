@@ -5,13 +5,13 @@ import "time"
 func encryptionSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Security.MasterKey.Path", IfWrong: Local, Type: Text,
+			Key: "Security.MasterKey.Path", IfMisconfigured: Local, Type: Text,
 			Doc: "File with the master key, which encrypts the keys of encrypted databases: 32 bytes, or 44 characters of base64. Only its owner may " +
 				"have access. Default: `master.key` in `DataDir`, created at the first secured start or with the first encrypted database.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyPath = v.text },
 		},
 		{
-			Key: "Security.MasterKey.Exec", IfWrong: Local, Type: Text,
+			Key: "Security.MasterKey.Exec", IfMisconfigured: Local, Type: Text,
 			Doc: "Program that prints the master key in one of these formats and exits with 0. It receives a JSON request on standard input, " +
 				"and runs when the key is first needed.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyProgram = v.text },
@@ -20,17 +20,17 @@ func encryptionSettings() []Setting {
 			},
 		},
 		{
-			Key: "Security.MasterKey.Exec.Arguments", IfWrong: Local, Type: Text,
+			Key: "Security.MasterKey.Exec.Arguments", IfMisconfigured: Local, Type: Text,
 			Doc:   "Arguments for that program, separated by spaces. Use quotes for arguments that contain spaces.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyArguments = v.text },
 		},
 		{
-			Key: "Security.MasterKey.Exec.TimeoutInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 3600,
+			Key: "Security.MasterKey.Exec.TimeoutInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 3600,
 			Doc:   "Timeout for that program, including its child processes.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyTimeout = v.duration() },
 		},
 		{
-			Key: "Security.MasterKey.ExecTimeoutInSec", IfWrong: Local, Type: Int, Unit: Seconds, Min: 1, Max: 3600,
+			Key: "Security.MasterKey.ExecTimeoutInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Min: 1, Max: 3600,
 			Doc: "Deprecated name of the same setting. Takes precedence if both are set.",
 			store: func(c *Config, v value) {
 				if v.number > 0 {
@@ -39,7 +39,7 @@ func encryptionSettings() []Setting {
 			},
 		},
 		{
-			Key: "Master.Key", IfWrong: Local, Type: Secret, environmentOnly: true,
+			Key: "Master.Key", IfMisconfigured: Local, Type: Secret, environmentOnly: true,
 			Doc: "The master key as base64. Can only be set in the environment, as `ROOKERY_MASTER_KEY`. Prefer a file or a program: " +
 				"other processes of the same user, and anyone who can inspect the container, can read the environment.",
 			store: func(c *Config, v value) { c.Encryption.MasterKeyText = v.text },
@@ -51,13 +51,13 @@ func encryptionSettings() []Setting {
 			},
 		},
 		{
-			Key: "Security.UnsecuredEncryption.Allowed", IfWrong: Loud, Type: Bool, Default: "false",
+			Key: "Security.UnsecuredEncryption.Allowed", IfMisconfigured: Loud, Type: Bool, Default: "false",
 			Doc: "Allow encrypted databases on a server without TLS. Data is encrypted on disk, but not on the network. For " +
 				"development, and for servers that only accept local connections.",
 			store: func(c *Config, v value) { c.Encryption.AllowWithoutTLS = v.flag },
 		},
 		{
-			Key: "Security.DoNotConsiderMemoryLockFailureAsCatastrophicError", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Security.DoNotConsiderMemoryLockFailureAsCatastrophicError", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc: "Open encrypted databases even if their keys cannot be locked in memory and might be swapped to disk.",
 			store: func(c *Config, v value) {
 				c.Encryption.MustLock = !v.flag

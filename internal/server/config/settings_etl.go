@@ -20,46 +20,46 @@ func etlSettings() []Setting {
 	const day = 24 * 60 * 60
 	return []Setting{
 		{
-			Key: "Etl.MaxNumberOfExtractedDocuments", IfWrong: Local, Type: Int, Default: "8192", Min: 1, Max: 1 << 20, lenient: true,
+			Key: "Etl.MaxNumberOfExtractedDocuments", IfMisconfigured: Local, Type: Int, Default: "8192", Min: 1, Max: 1 << 20, lenient: true,
 			Doc:   "Maximum number of documents in a batch of an [ETL task](../integrate/etl.md#batches).",
 			store: func(c *Config, v value) { c.ETL.DocumentsMax = int(v.number) },
 		},
 		{
-			Key: "Etl.OLAP.MaxNumberOfExtractedDocuments", IfWrong: Local, Type: Int, Default: "65536", Min: 1, Max: 1 << 24, lenient: true,
+			Key: "Etl.OLAP.MaxNumberOfExtractedDocuments", IfMisconfigured: Local, Type: Int, Default: "65536", Min: 1, Max: 1 << 24, lenient: true,
 			Doc:   "Maximum number of documents in a batch of Parquet files.",
 			store: func(c *Config, v value) { c.ETL.FileDocumentsMax = int(v.number) },
 		},
 		{
-			Key: "Etl.MaxBatchSizeInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "64", Min: 1, Max: 512, lenient: true,
+			Key: "Etl.MaxBatchSizeInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Default: "64", Min: 1, Max: 512, lenient: true,
 			Doc:   "Maximum size of the output of the scripts for one batch. Batches are smaller while the node's memory for them is short.",
 			store: func(c *Config, v value) { c.ETL.BatchBytesMax = int(v.scaled) },
 		},
 		{
-			Key: "Etl.ExtractAndTransformTimeoutInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
+			Key: "Etl.ExtractAndTransformTimeoutInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "30", Min: 1,
 			Max: day, lenient: true,
 			Doc:   "Maximum time to read and transform one batch. Then it is sent as it is.",
 			store: func(c *Config, v value) { c.ETL.TransformTimeMax = time.Duration(v.scaled) },
 		},
 		{
-			Key: "Etl.MaxFallbackTimeInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "900", Min: 1,
+			Key: "Etl.MaxFallbackTimeInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "900", Min: 1,
 			Max: math.MaxInt32, lenient: true,
 			Doc:   "Maximum wait before the next try while a destination fails. The wait starts at 1 second and doubles.",
 			store: func(c *Config, v value) { c.ETL.BackoffMax = time.Duration(v.scaled) },
 		},
 		{
-			Key: "Etl.ProcessHealthStatusFailedThreshold", IfWrong: Local, Type: Text, Default: "0.9",
+			Key: "Etl.ProcessHealthStatusFailedThreshold", IfMisconfigured: Local, Type: Text, Default: "0.9",
 			Doc: "An ETL task [pauses](../integrate/etl.md#failed-documents) when more than this share of its last 500 " +
 				"documents has failed. A value that is not above 0 and at most 1 means 0.9.",
 			store: func(c *Config, v value) { c.ETL.FailedThreshold = parseFraction(v.text, 0.9) },
 		},
 		{
-			Key: "Etl.Raven.LoadRequestTimeoutInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "300", Min: 1,
+			Key: "Etl.Raven.LoadRequestTimeoutInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "300", Min: 1,
 			Max: day, lenient: true,
 			Doc:   "Timeout of a request to another database, for tasks without `LoadRequestTimeoutInSec`.",
 			store: func(c *Config, v value) { c.ETL.LoadTimeoutSeconds = int(v.number) },
 		},
 		{
-			Key: "Etl.SQL.CommandTimeoutInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "0", Max: day, lenient: true,
+			Key: "Etl.SQL.CommandTimeoutInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "0", Max: day, lenient: true,
 			Doc:   "Timeout of SQL statements, for tasks without `CommandTimeout`. 0 leaves it to the connection string.",
 			store: func(c *Config, v value) { c.ETL.CommandTimeoutSeconds = int(v.number) },
 		},

@@ -36,73 +36,73 @@ const snmpDefaultCredential = "ravendb"
 func exportSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Monitoring.TokenFile", IfWrong: Local, Type: Text,
+			Key: "Monitoring.TokenFile", IfMisconfigured: Local, Type: Text,
 			Doc: "File with bearer tokens, one on each line, that give access to the metrics and health of a " +
 				"secured server. Changes to the file need no restart.",
 			store: func(c *Config, v value) { c.Export.TokenFile = v.text },
 		},
 		{
-			Key: "Monitoring.MaxSeries", IfWrong: Local, Type: Int, Default: "20000", Min: 1, Max: math.MaxInt32,
+			Key: "Monitoring.MaxSeries", IfMisconfigured: Local, Type: Int, Default: "20000", Min: 1, Max: math.MaxInt32,
 			Doc:   "Number of exported series above which the series of indexes, and then of tasks, are omitted.",
 			store: func(c *Config, v value) { c.Export.SeriesMax = int(v.number) },
 		},
 		{
-			Key: "Monitoring.Snmp.Enabled", IfWrong: Local, Type: Bool, Default: "false", lenient: true,
+			Key: "Monitoring.Snmp.Enabled", IfMisconfigured: Local, Type: Bool, Default: "false", lenient: true,
 			Doc:   "Run a read-only SNMP agent.",
 			store: func(c *Config, v value) { c.SNMP.Enabled = v.flag },
 		},
 		{
-			Key: "Monitoring.Snmp.Address", IfWrong: Local, Type: Text, Default: "127.0.0.1",
+			Key: "Monitoring.Snmp.Address", IfMisconfigured: Local, Type: Text, Default: "127.0.0.1",
 			Doc:   "IP address of the SNMP agent. If it is set, a wrong SNMP setting or a busy port stops the server.",
 			store: func(c *Config, v value) { c.SNMP.Address = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.Port", IfWrong: Local, Type: Int, Default: "161", Max: math.MaxUint16, lenient: true,
+			Key: "Monitoring.Snmp.Port", IfMisconfigured: Local, Type: Int, Default: "161", Max: math.MaxUint16, lenient: true,
 			Doc:   "UDP port of the SNMP agent. Port 0 takes a free port.",
 			store: func(c *Config, v value) { c.SNMP.Port = uint16(v.number) },
 		},
 		{
-			Key: "Monitoring.Snmp.Root", IfWrong: Local, Type: Text, Default: "1.3.6.1.4.1.8072.9999.9999",
+			Key: "Monitoring.Snmp.Root", IfMisconfigured: Local, Type: Text, Default: "1.3.6.1.4.1.8072.9999.9999",
 			Doc:   "OID below which the agent lists alerts.",
 			store: func(c *Config, v value) { c.SNMP.Root = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.SupportedVersions", IfWrong: Local, Type: Text, Default: "V2C;V3",
+			Key: "Monitoring.Snmp.SupportedVersions", IfMisconfigured: Local, Type: Text, Default: "V2C;V3",
 			Doc:   "SNMP versions, separated by `;`: `V2C`, `V3`.",
 			store: func(c *Config, v value) { c.SNMP.Versions = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.Community", IfWrong: Local, Type: Secret, Default: snmpDefaultCredential,
+			Key: "Monitoring.Snmp.Community", IfMisconfigured: Local, Type: Secret, Default: snmpDefaultCredential,
 			Doc:   "Community for SNMPv2c.",
 			store: func(c *Config, v value) { c.SNMP.Community = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.AuthenticationUser", IfWrong: Local, Type: Text, Default: snmpDefaultCredential,
+			Key: "Monitoring.Snmp.AuthenticationUser", IfMisconfigured: Local, Type: Text, Default: snmpDefaultCredential,
 			Doc:   "User for SNMPv3.",
 			store: func(c *Config, v value) { c.SNMP.User = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.AuthenticationProtocol", IfWrong: Local, Type: Text, Default: "SHA1",
+			Key: "Monitoring.Snmp.AuthenticationProtocol", IfMisconfigured: Local, Type: Text, Default: "SHA1",
 			Doc:   "Authentication for SNMPv3: `MD5`, `SHA1`, `SHA224`, `SHA256`, `SHA384` or `SHA512`.",
 			store: func(c *Config, v value) { c.SNMP.AuthProtocol = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.AuthenticationPassword", IfWrong: Local, Type: Secret,
+			Key: "Monitoring.Snmp.AuthenticationPassword", IfMisconfigured: Local, Type: Secret,
 			Doc:   "Authentication password for SNMPv3. Default: the community.",
 			store: func(c *Config, v value) { c.SNMP.AuthPassword = cmp.Or(v.text, c.SNMP.Community) },
 		},
 		{
-			Key: "Monitoring.Snmp.PrivacyProtocol", IfWrong: Local, Type: Text, Default: "None",
+			Key: "Monitoring.Snmp.PrivacyProtocol", IfMisconfigured: Local, Type: Text, Default: "None",
 			Doc:   "Encryption that SNMPv3 requires: `None`, `DES`, `AES`, `AES192` or `AES256`.",
 			store: func(c *Config, v value) { c.SNMP.PrivacyProtocol = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.PrivacyPassword", IfWrong: Local, Type: Secret, Default: snmpDefaultCredential,
+			Key: "Monitoring.Snmp.PrivacyPassword", IfMisconfigured: Local, Type: Secret, Default: snmpDefaultCredential,
 			Doc:   "Encryption password for SNMPv3.",
 			store: func(c *Config, v value) { c.SNMP.PrivacyPassword = v.text },
 		},
 		{
-			Key: "Monitoring.Snmp.DisableTimeWindowChecks", IfWrong: Local, Type: Bool, Default: "false", lenient: true,
+			Key: "Monitoring.Snmp.DisableTimeWindowChecks", IfMisconfigured: Local, Type: Bool, Default: "false", lenient: true,
 			Doc:   "Accept SNMPv3 requests of any age. A recorded request can then be replayed at any time.",
 			store: func(c *Config, v value) { c.SNMP.SkipTimeWindow = v.flag },
 		},

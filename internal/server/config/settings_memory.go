@@ -14,19 +14,19 @@ type Memory struct {
 func memorySettings() []Setting {
 	return []Setting{
 		{
-			Key: "Memory.LimitInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Min: 16, Max: 1 << 24,
+			Key: "Memory.LimitInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Min: 16, Max: 1 << 24,
 			Doc: "Memory limit of the server. Default: the cgroup limit or the physical memory. Caches scale " +
 				"with it, and the garbage collector keeps the heap " +
 				"below 85% of it unless `GOMEMLIMIT` is set.",
 			store: func(c *Config, v value) { c.Memory.LimitBytes = v.scaled },
 		},
 		{
-			Key: "Memory.LowMemoryLimitInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Min: 1, Max: 1 << 24,
+			Key: "Memory.LowMemoryLimitInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Min: 1, Max: 1 << 24,
 			Doc:   "When available memory drops below this, the server frees its caches and logs a warning. Default: 10% of the limit, up to 2048.",
 			store: func(c *Config, v value) { c.Memory.LowThresholdBytes = v.scaled },
 		},
 		{
-			Key: "Memory.GiveBackAfterIdleInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 86_400,
+			Key: "Memory.GiveBackAfterIdleInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 86_400,
 			Doc:   "Idle time before unused memory is returned to the operating system. Lower values cause more garbage collections.",
 			store: func(c *Config, v value) { c.Memory.ScavengeAfterIdle = v.duration() },
 		},

@@ -18,7 +18,7 @@ type Observer struct {
 func observerSettings() []Setting {
 	millisSetting := func(key, defaultValue, doc string, field func(*Observer) *time.Duration) Setting {
 		return Setting{
-			Key: key, IfWrong: Silent, Type: Int, Unit: Milliseconds, Default: defaultValue, Min: 1, Max: 3_600_000, Doc: doc,
+			Key: key, IfMisconfigured: Silent, Type: Int, Unit: Milliseconds, Default: defaultValue, Min: 1, Max: 3_600_000, Doc: doc,
 			store: func(c *Config, v value) { *field(&c.Cluster.Observer) = v.duration() },
 		}
 	}
@@ -48,12 +48,12 @@ func observerSettings() []Setting {
 			"Downtime after which another node takes over a replica, if the database has dynamic node distribution.",
 			func(o *Observer) *time.Duration { return &o.ReplaceAfter }),
 		{
-			Key: "Cluster.MaxChangeVectorDistance", IfWrong: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt64,
+			Key: "Cluster.MaxChangeVectorDistance", IfMisconfigured: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt64,
 			Doc:   "A member that stays more changes behind than this moves to rehab.",
 			store: func(c *Config, v value) { c.Cluster.Observer.DistanceMax = v.scaled },
 		},
 		{
-			Key: "Cluster.HardDeleteOnReplacement", IfWrong: Silent, Type: Bool, Default: "true",
+			Key: "Cluster.HardDeleteOnReplacement", IfMisconfigured: Silent, Type: Bool, Default: "true",
 			Doc:   "Erase the files of a replica that was replaced. If false, they move to the directory `Former`.",
 			store: func(c *Config, v value) { c.Cluster.Observer.HardDelete = v.flag },
 		},

@@ -87,7 +87,7 @@ func openTelemetrySettings() []Setting {
 	for i := range list {
 		s := &list[i]
 		s.Key = otelPrefix + s.Key
-		s.IfWrong = Local
+		s.IfMisconfigured = Local
 		if s.otelVariable != "" {
 			s.Doc += " Also read from `" + s.otelVariable + "`."
 		}

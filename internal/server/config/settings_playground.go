@@ -23,45 +23,45 @@ const trustedProxiesKey = "Playground.TrustedProxies"
 func playgroundSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Playground.Enabled", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Playground.Enabled", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc: "Run a public [playground](../operate/deploy.md#playground), which erases its data regularly. " +
 				"`rookery serve --playground` sets it.",
 			store: func(c *Config, v value) { c.Playground.Enabled = v.flag },
 		},
 		{
-			Key: "Playground.ResetInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "3600", Min: 1, Max: 604_800,
+			Key: "Playground.ResetInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "3600", Min: 1, Max: 604_800,
 			Doc:   "Time between two resets of a playground.",
 			store: func(c *Config, v value) { c.Playground.ResetInterval = v.duration() },
 		},
 		{
-			Key: "Playground.MaxDatabases", IfWrong: Local, Type: Int, Default: "20", Min: 1, Max: 1000,
+			Key: "Playground.MaxDatabases", IfMisconfigured: Local, Type: Int, Default: "20", Min: 1, Max: 1000,
 			Doc:   "Maximum number of databases in a playground, including Northwind.",
 			store: func(c *Config, v value) { c.Playground.DatabasesMax = int(v.number) },
 		},
 		{
-			Key: "Playground.MaxDatabaseSizeInMb", IfWrong: Local, Type: Int, Unit: Mebibytes, Default: "50",
+			Key: "Playground.MaxDatabaseSizeInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Default: "50",
 			Min: 16, Max: 1 << 16,
 			Doc:   "Maximum size of a database in a playground, with its indexes and journals.",
 			store: func(c *Config, v value) { c.Playground.DatabaseBytesMax = v.scaled },
 		},
 		{
-			Key: "Playground.MaxBodySizeInKb", IfWrong: Local, Type: Int, Unit: Kibibytes, Default: "1024",
+			Key: "Playground.MaxBodySizeInKb", IfMisconfigured: Local, Type: Int, Unit: Kibibytes, Default: "1024",
 			Min: 1, Max: 16 << 10,
 			Doc:   "Maximum size of a request body in a playground, before and after decompression.",
 			store: func(c *Config, v value) { c.Playground.BodyBytesMax = v.scaled },
 		},
 		{
-			Key: "Playground.MaxRequestsPerSec", IfWrong: Local, Type: Int, Default: "20", Min: 1, Max: 100_000,
+			Key: "Playground.MaxRequestsPerSec", IfMisconfigured: Local, Type: Int, Default: "20", Min: 1, Max: 100_000,
 			Doc:   "Requests per second that a playground accepts from one address. A burst may have five times as many.",
 			store: func(c *Config, v value) { c.Playground.RequestsPerSecond = int(v.number) },
 		},
 		{
-			Key: "Playground.MaxQueryTimeInSec", IfWrong: Local, Type: Int, Unit: Seconds, Default: "5", Min: 1, Max: 600,
+			Key: "Playground.MaxQueryTimeInSec", IfMisconfigured: Local, Type: Int, Unit: Seconds, Default: "5", Min: 1, Max: 600,
 			Doc:   "Maximum run time of a query, or of any other request or operation, in a playground.",
 			store: func(c *Config, v value) { c.Playground.QueryTimeMax = v.duration() },
 		},
 		{
-			Key: trustedProxiesKey, IfWrong: Local, Type: Text,
+			Key: trustedProxiesKey, IfMisconfigured: Local, Type: Text,
 			Doc: "IP addresses and networks of the reverse proxies in front of a playground, separated by `;`. " +
 				"Only they may name the client in `X-Forwarded-For`.",
 			store: func(*Config, value) {}, // parsed by completePlayground, which can return an error

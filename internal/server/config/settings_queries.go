@@ -9,7 +9,7 @@ type Queries struct {
 
 func querySettings() []Setting {
 	return []Setting{{
-		Key: "Monitoring.SlowQueryInMs", IfWrong: Local, Type: Int, Unit: Milliseconds, PerDatabase: true,
+		Key: "Monitoring.SlowQueryInMs", IfMisconfigured: Local, Type: Int, Unit: Milliseconds, PerDatabase: true,
 		Default: "100", Min: 0, Max: 86_400_000,
 		Doc:   "A query that takes at least this long enters the [slow-query log](../operate/slow-queries.md). 0 logs every query.",
 		store: func(c *Config, v value) { c.Queries.SlowAfter = v.duration() },

@@ -5,13 +5,13 @@ package config
 func securitySettings() []Setting {
 	return []Setting{
 		{
-			Key: "Security.UnsecuredAccessAllowed", IfWrong: Loud, Type: Choice, Default: "Local",
+			Key: "Security.UnsecuredAccessAllowed", IfMisconfigured: Loud, Type: Choice, Default: "Local",
 			Choices: []string{"None", "Local", "PrivateNetwork", "PublicNetwork"},
 			Doc:     "Who may access the server without authentication: nobody, the local machine, private networks, or everyone.",
 			store:   func(c *Config, v value) { c.UnsecuredAccess = parseAccess(v.text) },
 		},
 		{
-			Key: "Security.AllowedHosts", IfWrong: Loud, Type: Hosts,
+			Key: "Security.AllowedHosts", IfMisconfigured: Loud, Type: Hosts,
 			Doc: "Host names by which clients and browsers may address the server, separated by `;`, for proxies and DNS names. " +
 				"Always allowed: `localhost`, IP addresses, the machine's name, and the names in `ServerUrl` and `PublicServerUrl`. `*` allows every name, " +
 				"so that a malicious web page could reach the server through its visitor's browser (DNS rebinding).",
@@ -19,7 +19,7 @@ func securitySettings() []Setting {
 		},
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: NotImplemented},
 		{
-			Key: "Security.DisableHttpsRedirection", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Security.DisableHttpsRedirection", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc:   "Do not redirect browsers that use http on an https port.",
 			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
 		},

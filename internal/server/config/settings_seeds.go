@@ -12,7 +12,7 @@ const seedsMax = 64
 func seedSettings() []Setting {
 	return []Setting{
 		{
-			Key: "Cluster.Seeds", IfWrong: Loud, Type: Endpoints,
+			Key: "Cluster.Seeds", IfMisconfigured: Loud, Type: Endpoints,
 			Doc: "The https URLs of the nodes that [form a secured cluster](../operate/kubernetes.md#how-the-cluster-forms), " +
 				"separated by `;`, in the same order on all nodes. Needs `Cluster.SecretFile`.",
 			store: func(c *Config, v value) {
@@ -22,13 +22,13 @@ func seedSettings() []Setting {
 			},
 		},
 		{
-			Key: "Cluster.SecretFile", IfWrong: Loud, Type: Text,
+			Key: "Cluster.SecretFile", IfMisconfigured: Loud, Type: Text,
 			Doc: "File with the secret that admits a node to the cluster of `Cluster.Seeds`: 32 random bytes or more, " +
 				"read at startup. `rookery cluster secret FILE` creates it.",
 			store: func(c *Config, v value) { c.Cluster.SecretFile = v.text },
 		},
 		{
-			Key: "Security.AllowGroupAccess", IfWrong: Local, Type: Bool, Default: "false",
+			Key: "Security.AllowGroupAccess", IfMisconfigured: Local, Type: Bool, Default: "false",
 			Doc:   "Accept key files that their group can access, as on a Kubernetes volume with `fsGroup`.",
 			store: func(c *Config, v value) { c.Security.AllowGroupAccess = v.flag },
 		},

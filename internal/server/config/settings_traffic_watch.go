@@ -18,7 +18,7 @@ type TrafficWatch struct {
 func trafficWatchSettings() []Setting {
 	list := func(name, doc string, field func(*TrafficWatch) *[]string) Setting {
 		return Setting{
-			Key: "TrafficWatch." + name, IfWrong: Local, Type: Text, Doc: "Log only requests " + doc + ", separated by `;`.",
+			Key: "TrafficWatch." + name, IfMisconfigured: Local, Type: Text, Doc: "Log only requests " + doc + ", separated by `;`.",
 			store: func(c *Config, v value) {
 				if v.text != "" {
 					*field(&c.TrafficWatch) = strings.FieldsFunc(v.text, func(r rune) bool { return strings.ContainsRune(";, ", r) })
@@ -28,14 +28,14 @@ func trafficWatchSettings() []Setting {
 	}
 	minimum := func(name, doc string, field func(*TrafficWatch) *int64) Setting {
 		return Setting{
-			Key: "TrafficWatch." + name, IfWrong: Local, Type: Int, Default: "0", Max: math.MaxInt32, lenient: true,
+			Key: "TrafficWatch." + name, IfMisconfigured: Local, Type: Int, Default: "0", Max: math.MaxInt32, lenient: true,
 			Doc:   "Log only requests " + doc + ".",
 			store: func(c *Config, v value) { *field(&c.TrafficWatch) = v.number },
 		}
 	}
 	return []Setting{
 		{
-			Key: "TrafficWatch.Mode", IfWrong: Local, Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},
+			Key: "TrafficWatch.Mode", IfMisconfigured: Local, Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},
 			Doc:   "Write a line to the log for each HTTP request, regardless of `Logs.Mode`.",
 			store: func(c *Config, v value) { c.TrafficWatch.Mode = v.text },
 		},

@@ -235,7 +235,7 @@ var errFenced = errors.New("fenced")
 func (o *fakeOwnership) Position() (p string)                 { o.node.withLock(func() { p = o.position }); return p }
 func (o *fakeOwnership) Advance(p string)                     { o.node.withLock(func() { o.position = p }) }
 func (o *fakeOwnership) Report(err error)                     { o.node.withLock(func() { o.reportedErr = err }) }
-func (o *fakeOwnership) Count(int64)                          {}
+func (o *fakeOwnership) AddProcessed(int64)                   {}
 func (o *fakeOwnership) Term(context.Context) (uint64, error) { return o.term, nil }
 func (o *fakeOwnership) pauseReason() (reason error) {
 	o.node.withLock(func() { reason = o.pauseErr })

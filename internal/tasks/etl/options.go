@@ -78,7 +78,7 @@ type Task struct {
 type Ownership interface {
 	Position() string
 	Advance(position string)
-	Count(n int64)
+	AddProcessed(n int64)
 	Report(err error)
 	Confirm(ctx context.Context) error
 	Term(ctx context.Context) (uint64, error)

@@ -178,7 +178,7 @@ func (r *taskRun) updateProgress(name string, update func(*TransformProgress)) {
 	}
 	r.ownership.Advance(r.progress.String())
 	if s.Processed > before.Processed {
-		r.ownership.Count(s.Processed - before.Processed)
+		r.ownership.AddProcessed(s.Processed - before.Processed)
 	}
 	r.ownership.Report(r.currentError())
 }

@@ -7,9 +7,9 @@
 //     necessary, and waits for it (choose_index.go). It then returns the rows one at a time, from a
 //     snapshot of the index and a newer snapshot of the documents (index_snapshot.go). Fields that
 //     no document has are left out of an auto-index (absent_fields.go).
-//   - Executor.Update and Executor.Delete (change.go) prepare a Change: an operation that patches
+//   - Executor.Update and Executor.Delete (bulk_operation.go) prepare a BulkOperation: an operation that patches
 //     or deletes all documents that a query matches, and reports its progress.
-//   - Query.observe (observe.go) measures each query and Change, and records it in the shape.Table
+//   - Query.observe (observe.go) measures each query and BulkOperation, and records it in the shape.Table
 //     of its database.
 //   - Executor.Do (ids.go) completes IDs such as "users|" with the next value of an identity, which
 //     is a cluster-wide counter, and then runs a database command.
@@ -18,6 +18,6 @@
 //
 // Everything that the cluster has to agree on goes through Node. The package is independent of how
 // requests arrive and how responses are encoded. Between calls it keeps only the list of running
-// queries and the tables of shapes. Its only goroutines belong to a Change, and end before
-// Change.Run returns.
+// queries and the tables of shapes. Its only goroutines belong to a BulkOperation, and end before
+// BulkOperation.Run returns.
 package executor

@@ -13,19 +13,19 @@ const (
 	// absenceProofTimeout is how long a query searches for a document with a field before it
 	// indexes the field anyway. It is enough for about ten million documents.
 	absenceProofTimeout = 5 * time.Second
-	// changeBatchSize is the number of documents that a Change writes in one transaction.
+	// bulkBatchSize is the number of documents that a BulkOperation writes in one transaction.
 	// changeBatchBytes limits their size, which the last document may exceed. A batch is large
 	// enough to amortize the cost of the transaction, and small enough to fit in memory and let
 	// other writes run.
 	//
-	// changeWorkers is the number of goroutines that write the batches of a Change, and so the
+	// bulkWorkers is the number of goroutines that write the batches of a BulkOperation, and so the
 	// number of batches in flight: one being synced, one in the database's write transaction, one
 	// waiting for that transaction, and one running its scripts.
-	changeBatchSize  = 256
+	bulkBatchSize    = 256
 	changeBatchBytes = 2 << 20
-	changeWorkers    = 4
-	// matchBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
-	// about five million.
+	bulkWorkers      = 4
+	// matchBytesMax limits the memory for the IDs and sizes of one BulkOperation's matches. 128 MiB
+	// holds about five million.
 	matchBytesMax = 128 << 20
 	// sharedMatchBytesMax limits that memory for all running Changes together. Up to a thousand may
 	// run at once.

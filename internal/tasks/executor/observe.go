@@ -48,7 +48,7 @@ func (q *Query) observe(ctx context.Context, kind shape.Kind, run func(context.C
 	} else {
 		x.Shape = shape.New(q.Source.DB.Name(), kind, q.parsed)
 	}
-	if kind == shape.Query || kind == shape.Stream { // a Change has the labels of its operation
+	if kind == shape.Query || kind == shape.Stream { // a BulkOperation has the labels of its operation
 		x.Shape.Labels.Apply()
 		defer cpulabel.Restore(ctx)
 	}

@@ -44,7 +44,7 @@ func planPromptRefresh(o Options) (Plan, error) {
 	plan.Pass = func(ctx context.Context) (int64, error) {
 		for {
 			if err := refreshPromptly(ctx, o); err != nil {
-				return 0, err // progress was reported through Task.Count
+				return 0, err // progress was reported through Task.AddProcessed
 			}
 		}
 	}
@@ -56,7 +56,7 @@ func refreshPromptly(ctx context.Context, o Options) error {
 	written, now := o.DB.NextWrite(""), o.Now()
 	done, err := expiry.Apply(ctx, o.ownedDB(), docstore.Refresh, now, 0)
 	if done > 0 {
-		o.Task.Count(done)
+		o.Task.AddProcessed(done)
 		o.Task.Advance(timePosition(now))
 	}
 	if err != nil {

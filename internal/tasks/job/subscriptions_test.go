@@ -101,7 +101,7 @@ func (s *subscriptionFixture) wantEvents(want ...string) {
 // acknowledge does what a subscription does when a worker acknowledges a batch: it counts an item,
 // advances to position, and waits for the save.
 func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position string) error {
-	s.tasks[name].Count(1)
+	s.tasks[name].AddProcessed(1)
 	s.tasks[name].Advance(position)
 	return s.tasks[name].Save(ctx)
 }

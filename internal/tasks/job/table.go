@@ -197,8 +197,8 @@ type Cluster interface {
 }
 
 // LongPass returns the plan of a task that stays in one pass until it fails. run reports its own
-// progress with Task.Count. The pause before the next pass doubles while the task keeps failing,
-// and returns to its minimum after a pass that lasted longer than RestartPauseMax.
+// progress with Task.AddProcessed. The pause before the next pass doubles while the task keeps
+// failing, and returns to its minimum after a pass that lasted longer than RestartPauseMax.
 func LongPass(run func(ctx context.Context) error) Plan {
 	var pause time.Duration // before the next pass
 	pass := func(ctx context.Context) (int64, error) {

@@ -66,9 +66,9 @@ func (t *Task) Advance(position string) {
 	})
 }
 
-// Count adds n to the number of processed items. It is for long-running passes, which cannot return
-// that number. The count is saved with the position.
-func (t *Task) Count(n int64) {
+// AddProcessed adds n to the number of processed items. It is for long-running passes, which cannot
+// return that number. The count is saved with the position.
+func (t *Task) AddProcessed(n int64) {
 	now := t.options.Now().UTC()
 	t.update(func(p Progress) Progress {
 		p.Processed, p.At, p.Failing = p.Processed+n, now, false

@@ -316,7 +316,7 @@ func (f *fixture) Position() (position string) {
 }
 
 func (f *fixture) Advance(position string) { f.withLock(func() { f.position = position }) }
-func (f *fixture) Count(int64)             {}
+func (f *fixture) AddProcessed(int64)      {}
 func (f *fixture) Report(err error)        { f.withLock(func() { f.reportedErr = err }) }
 
 func (f *fixture) Save(context.Context) error {

@@ -49,7 +49,7 @@ type Task interface {
 	Position() string
 	Advance(position string)
 	Save(ctx context.Context) error
-	Count(n int64)
+	AddProcessed(n int64)
 	Report(err error)
 	Pause(ctx context.Context, reason error) error
 }

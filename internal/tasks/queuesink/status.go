@@ -97,7 +97,7 @@ func (s *statusTracker) recordCommit(c *commitCommand) {
 		s.current.Written = changevector.Vector{{Tag: tag, Etag: c.etag, DatabaseID: id}}.String()
 		s.current.Duplicates += int64(c.duplicates)
 		if n := len(c.failed) + c.duplicates; n > 0 {
-			s.task.Count(int64(n))
+			s.task.AddProcessed(int64(n))
 		}
 	})
 }

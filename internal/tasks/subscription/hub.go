@@ -50,7 +50,7 @@ type Cluster interface {
 type Task interface {
 	Position() string
 	Advance(position string)
-	Count(acknowledged int64)
+	AddProcessed(acknowledged int64)
 	Connected()
 	Report(err error)
 	Save(ctx context.Context) error

@@ -149,7 +149,7 @@ func (ft *fakeTask) withLock(f func()) {
 
 func (ft *fakeTask) Position() (p string)                 { ft.withLock(func() { p = ft.position }); return p }
 func (ft *fakeTask) Advance(p string)                     { ft.withLock(func() { ft.position = p }) }
-func (ft *fakeTask) Count(n int64)                        { ft.withLock(func() { ft.handled += n }) }
+func (ft *fakeTask) AddProcessed(n int64)                 { ft.withLock(func() { ft.handled += n }) }
 func (ft *fakeTask) Report(error)                         {}
 func (ft *fakeTask) Connected()                           {}
 func (ft *fakeTask) Term(context.Context) (uint64, error) { return 7, nil }

@@ -94,6 +94,6 @@ func (s *saver) save(ctx context.Context, acks []ackedBatch) error {
 	for _, a := range acks {
 		handled += a.handled
 	}
-	s.run.task.Count(handled)
+	s.run.task.AddProcessed(handled)
 	return s.run.task.Save(ctx)
 }

@@ -129,20 +129,20 @@ type exporter struct {
 	// ownerFilter is a copy of exporter.filter that allows all kinds of items. It selects the
 	// documents that are visited as the owners of extensions, so that their extensions can be
 	// exported even if the documents themselves are not.
-	ownerFilter      *dump.Filter
-	transform        *transform
-	longRead         *database.LongRead
-	out              output
-	dumpWriter       *dump.Writer // the writer behind out, if the output is a dump
-	batch            exportBatch
-	pendingContents  []attachment.Attachment // contents to write after the current batch
-	exportedContents map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
-	tally            tally
-	textBytes        int64
-	changedSnapshot  bool  // the export has left its initial snapshot, and the report has a note about it
-	lastEtag         int64 // the database's last etag at the start, so that the export does not chase later writes
-	report           func(Report)
-	backup           *backupState // nil unless this is a backup
+	ownerFilter     *dump.Filter
+	transform       *transform
+	longRead        *database.LongRead
+	out             output
+	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump
+	batch           exportBatch
+	pendingBlobs    []attachment.Attachment // contents to write after the current batch
+	exportedBlobs   map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
+	tally           tally
+	textBytes       int64
+	changedSnapshot bool  // the export has left its initial snapshot, and the report has a note about it
+	lastEtag        int64 // the database's last etag at the start, so that the export does not chase later writes
+	report          func(Report)
+	backup          *backupState // nil unless this is a backup
 }
 
 // exportBatch holds the encoded items from one read of the database, in order.
@@ -198,10 +198,10 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 }
 
 // writeBatch writes the items of the current batch, after passing documents through the transform
-// script. For attachments, it writes e.pendingContents instead.
+// script. For attachments, it writes e.pendingBlobs instead.
 func (e *exporter) writeBatch(kind dump.Kind) error {
 	if kind == dump.Attachments {
-		return e.writeContents()
+		return e.writeBlobs()
 	}
 	start := 0
 	for _, end := range e.batch.ends {

@@ -20,24 +20,24 @@ import (
 // exportAttachments writes each distinct attachment content of the documents once. It includes the
 // contents of revisions if revisions are exported.
 func (e *exporter) exportAttachments(walk documentWalker) error {
-	e.exportedContents = map[blob.Hash]struct{}{}
+	e.exportedBlobs = map[blob.Hash]struct{}{}
 	if err := walk(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
-		return true, e.queueContents(tx, d)
+		return true, e.queueBlobs(tx, d)
 	}); err != nil || !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		return err
 	}
-	return e.eachRevision(dump.Attachments, e.queueContents)
+	return e.eachRevision(dump.Attachments, e.queueBlobs)
 }
 
-// queueContents queues the attachment contents of a document, to be written after the current
+// queueBlobs queues the attachment contents of a document, to be written after the current
 // batch. It skips blobs already written to this file or an earlier backup of the chain.
-func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error {
+func (e *exporter) queueBlobs(tx *storage.ReadTx, d *docstore.Document) error {
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
 		return err
 	}
 	for _, a := range list {
-		if _, exported := e.exportedContents[a.Hash]; exported {
+		if _, exported := e.exportedBlobs[a.Hash]; exported {
 			continue
 		}
 		if backedUp, err := e.isBackedUp(tx, d.ID, &a); err != nil {
@@ -51,19 +51,19 @@ func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error
 		}
 		// to save memory, remember only the contents that may occur again because they are shared
 		if !ok || b.References > 1 {
-			if len(e.exportedContents) >= contentsMax && e.backup == nil {
+			if len(e.exportedBlobs) >= contentsMax && e.backup == nil {
 				return &dump.TooLargeError{What: "different attachments in one file (export some collections at a time)", Max: contentsMax}
 			}
-			e.exportedContents[a.Hash] = struct{}{}
+			e.exportedBlobs[a.Hash] = struct{}{}
 		}
-		e.pendingContents = append(e.pendingContents, a)
+		e.pendingBlobs = append(e.pendingBlobs, a)
 	}
 	return nil
 }
 
-// writeContents writes the contents that the last batch has queued.
-func (e *exporter) writeContents() error {
-	for _, a := range e.pendingContents {
+// writeBlobs writes the contents that the last batch has queued.
+func (e *exporter) writeBlobs() error {
+	for _, a := range e.pendingBlobs {
 		if err := e.ctx.Err(); err != nil {
 			return err
 		}
@@ -92,7 +92,7 @@ func (e *exporter) writeContents() error {
 		e.textBytes += a.Length
 		e.tally.counts[dump.Attachments].WrittenCount++
 	}
-	e.pendingContents = e.pendingContents[:0]
+	e.pendingBlobs = e.pendingBlobs[:0]
 	return nil
 }
 

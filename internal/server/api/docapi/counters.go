@@ -72,7 +72,7 @@ func (h *handler) postCounters(r *web.Request) error {
 		r.Str(`{"Counters":[`)
 		for _, cmd := range batch.Commands {
 			if c, ok := cmd.(*database.ChangeCounters); ok {
-				list.appendOutcomes(c)
+				list.appendResults(c)
 			}
 		}
 		r.Str(`]}`)
@@ -197,8 +197,8 @@ func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string
 	return err
 }
 
-// appendOutcomes appends the result of each operation of c, in order. Deletes have no result.
-func (l *counterList) appendOutcomes(c *database.ChangeCounters) {
+// appendResults appends the result of each operation of c, in order. Deletes have no result.
+func (l *counterList) appendResults(c *database.ChangeCounters) {
 	for i, op := range c.Ops {
 		out := &c.Out.Outcomes[i]
 		switch {

@@ -59,7 +59,7 @@ func (h *handler) patchByQuery(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.startByQuery(r, &update.Change, "UpdateByQuery")
+	return h.startByQuery(r, &update.BulkOperation, "UpdateByQuery")
 }
 
 // dryRunPatchByQuery is a dry run of patchByQuery. It returns the number of documents that would be
@@ -106,10 +106,10 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 	return h.startByQuery(r, change, "DeleteByQuery")
 }
 
-// startByQuery starts a background operation that runs the given executor.Change, which is a patch
-// or a delete by query. It first configures the Change from the URL parameters that both have in
-// common. kind is the kind under which the operation is listed.
-func (h *handler) startByQuery(r *web.Request, change *executor.Change, kind string) (err error) {
+// startByQuery starts a background operation that runs the given executor.BulkOperation, which is a
+// patch or a delete by query. It first configures the Change from the URL parameters that both have
+// in common. kind is the kind under which the operation is listed.
+func (h *handler) startByQuery(r *web.Request, change *executor.BulkOperation, kind string) (err error) {
 	if change.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (h *handler) startByQuery(r *web.Request, change *executor.Change, kind str
 	return h.env.StartOperation(r, kind, r.QueryText, func(ctx context.Context, report func(any)) (any, error) {
 		var result byQueryResult
 		if details {
-			change.OnChanged = func(d executor.ChangeResult) { result.Details = append(result.Details, documentResult(d)) }
+			change.OnChanged = func(d executor.BulkResult) { result.Details = append(result.Details, documentResult(d)) }
 		}
 		total, err := change.Run(ctx, func(p executor.Progress) { report(p) })
 		if stale, ok := errors.AsType[*executor.StaleError](err); ok {

@@ -14,11 +14,11 @@ import (
 func (s Status) Resume(b state.Backup, now time.Time) Status {
 	if s.Etag != b.Etag {
 		s.Etag, s.Failures = b.Etag, 0
-		if s.Owed != "" {
+		if s.RetryKind != "" {
 			s.RetryAt = now
 		}
 	}
-	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil} {
+	for _, t := range []*time.Time{&s.FullCoveredUntil, &s.IncrementalCoveredUntil} {
 		if t.IsZero() {
 			*t = b.CreatedAt
 		}
@@ -27,11 +27,11 @@ func (s Status) Resume(b state.Backup, now time.Time) Status {
 	return s
 }
 
-// resetFutureTimes replaces FullUntil, IncrementalUntil and RetryAt with the current time if they
-// are more than clockSkewMax in the future. Otherwise a clock that was once years ahead would stop
-// all backups until that date.
+// resetFutureTimes replaces FullCoveredUntil, IncrementalCoveredUntil and RetryAt with the current
+// time if they are more than clockSkewMax in the future. Otherwise a clock that was once years
+// ahead would stop all backups until that date.
 func (s *Status) resetFutureTimes(now time.Time) {
-	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
+	for _, t := range []*time.Time{&s.FullCoveredUntil, &s.IncrementalCoveredUntil, &s.RetryAt} {
 		if t.Sub(now) > clockSkewMax {
 			*t = now
 		}
@@ -41,11 +41,11 @@ func (s *Status) resetFutureTimes(now time.Time) {
 // Due returns when the next scheduled backup of a kind is due, or zero if there is none. The time
 // is in the past if a backup was missed.
 func (s *Status) Due(timetable backupdef.Timetable, kind Kind) time.Time {
-	at := timetable.Full.Next(s.FullUntil)
+	at := timetable.Full.Next(s.FullCoveredUntil)
 	if kind == Incremental {
-		at = timetable.Incremental.Next(s.IncrementalUntil)
+		at = timetable.Incremental.Next(s.IncrementalCoveredUntil)
 	}
-	if s.Owed == kind && (at.IsZero() || s.RetryAt.Before(at)) {
+	if s.RetryKind == kind && (at.IsZero() || s.RetryAt.Before(at)) {
 		at = s.RetryAt
 	}
 	if at.IsZero() {
@@ -66,16 +66,17 @@ func (s *Status) Next(timetable backupdef.Timetable, now time.Time) (kind Kind, 
 
 // markDone records a backup that started at startedAt, and so covers all backups of its kind that
 // were due until then. A full backup also covers the incremental backups. If the backup covers the
-// one that awaits a retry (Owed), that retry is dropped. Once nothing is owed, any delay ends.
+// one that awaits a retry (RetryKind), that retry is dropped. Once no retry is pending, any delay
+// ends.
 func (s *Status) markDone(kind Kind, startedAt time.Time) {
-	s.IncrementalUntil = maxTime(s.IncrementalUntil, startedAt)
+	s.IncrementalCoveredUntil = maxTime(s.IncrementalCoveredUntil, startedAt)
 	if kind == Full {
-		s.FullUntil = maxTime(s.FullUntil, startedAt)
+		s.FullCoveredUntil = maxTime(s.FullCoveredUntil, startedAt)
 	}
-	if kind == Full || s.Owed == Incremental {
-		s.Owed, s.RetryAt = "", time.Time{}
+	if kind == Full || s.RetryKind == Incremental {
+		s.RetryKind, s.RetryAt = "", time.Time{}
 	}
-	if s.Owed == "" {
+	if s.RetryKind == "" {
 		s.DelayUntil, s.DelayedFrom = time.Time{}, time.Time{}
 	}
 }
@@ -83,8 +84,8 @@ func (s *Status) markDone(kind Kind, startedAt time.Time) {
 // scheduleRetry records that a backup must be retried at the given time. A pending full backup is
 // not downgraded.
 func (s *Status) scheduleRetry(kind Kind, at time.Time) {
-	if s.Owed != Full {
-		s.Owed = kind
+	if s.RetryKind != Full {
+		s.RetryKind = kind
 	}
 	s.RetryAt = at
 }

@@ -52,7 +52,7 @@ type Operations interface {
 type Ownership interface {
 	Position() string
 	Advance(position string)
-	Count(n int64)
+	AddProcessed(n int64)
 	Report(err error)
 	Confirm(ctx context.Context) error
 	Save(ctx context.Context) error

@@ -113,7 +113,7 @@ func (f *fixture) Position() (p string) { f.withLock(func() { p = f.savedStatus 
 func (f *fixture) Advance(p string) {
 	f.withLock(func() { f.savedStatus, f.saveCount = p, f.saveCount+1 })
 }
-func (*fixture) Count(int64)                {}
+func (*fixture) AddProcessed(int64)         {}
 func (*fixture) Report(error)               {}
 func (*fixture) Save(context.Context) error { return nil }
 
@@ -349,7 +349,7 @@ func TestStatus_RecoversFromClockThatWasAhead(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 30, 0, 0, time.UTC)
 	task, _ := backupdef.Parse([]byte("{" + twoHourly + "}"))
 	times, _ := task.Timetable()
-	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Resume(state.Backup{CreatedAt: now}, now)
+	s := Status{FullCoveredUntil: now.AddDate(9, 0, 0)}.Resume(state.Backup{CreatedAt: now}, now)
 	if _, at := s.Next(times, now); at.Sub(now) != 90*time.Minute {
 		t.Errorf("Next() = %v, want 90 minutes from now", at)
 	}

@@ -29,12 +29,13 @@ type Status struct {
 	ID, Etag uint64 // ID and etag of the definition under which the task last ran
 	Node     string `json:",omitempty"` // the node that last ran the task
 
-	// All backups scheduled up to FullUntil and IncrementalUntil are done.
-	FullUntil, IncrementalUntil time.Time
-	// Owed is the kind of the backup that awaits a retry because it failed or was delayed; empty if
-	// there is none. The backup is retried at RetryAt, or at the next scheduled time if that is
-	// earlier.
-	Owed       Kind      `json:",omitempty"`
+	// All backups scheduled up to FullCoveredUntil and IncrementalCoveredUntil are done.
+	FullCoveredUntil        time.Time `json:"FullUntil"`
+	IncrementalCoveredUntil time.Time `json:"IncrementalUntil"`
+	// RetryKind is the kind of the backup that awaits a retry because it failed or was delayed;
+	// empty if there is none. The backup is retried at RetryAt, or at the next scheduled time if
+	// that is earlier.
+	RetryKind  Kind      `json:"Owed,omitempty"`
 	RetryAt    time.Time `json:",omitzero"`
 	Failures   int       `json:",omitempty"` // consecutive failures
 	DelayUntil time.Time `json:",omitzero"`  // no scheduled backup starts before this time

@@ -248,7 +248,7 @@ func targetSucceeded(t backup.TargetResult) bool { return t.Error == "" && t.Met
 
 // recordBackup updates s for a finished backup, and schedules a retry if a scheduled backup failed.
 // Even a failed scheduled backup is marked as done for its scheduled time, because otherwise it
-// would be due again immediately; Status.Owed and RetryAt then govern the retry.
+// would be due again immediately; Status.RetryKind and RetryAt then govern the retry.
 func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.Result, err error) {
 	startedAt, outcome := maxTime(run.Started, backupResult.Started), classifyBackup(backupResult, err)
 	if run.Duration = backupResult.Duration; backupResult.Full {
@@ -258,7 +258,7 @@ func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.R
 	if outcome == outcomeComplete {
 		s.markDone(r.kind, startedAt)
 		s.Error, s.Failures = nil, 0
-		t.ownership.Count(1)
+		t.ownership.AddProcessed(1)
 		return
 	}
 	if t.recordFailure(s, err); !r.scheduled { // the requester gets the error, and there is no retry

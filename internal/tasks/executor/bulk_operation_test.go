@@ -28,7 +28,7 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 		t.Errorf("DryRun() = %+v, want 2 matches and a modified shops/1", dryRun)
 	}
 	var ids []string
-	u.OnChanged = func(c executor.ChangeResult) { ids = append(ids, c.ID+" "+c.Status) }
+	u.OnChanged = func(c executor.BulkResult) { ids = append(ids, c.ID+" "+c.Status) }
 	var last executor.Progress
 	total, err := u.Run(t.Context(), func(p executor.Progress) { last = p })
 	n.must(err)
@@ -72,7 +72,7 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 
 // One operation may match millions of documents and a thousand may run at once, so they share a
 // memory limit.
-func TestChange_SharesMemoryLimit(t *testing.T) {
+func TestBulkOperation_SharesMemoryLimit(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
 	c, err := n.Delete(n.source(), executor.NewRequest("from Shops", nil))

@@ -16,16 +16,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Change is a bulk operation on all documents that a query matches. The query runs once, on one
-// snapshot. The documents are then changed in batches, with one transaction for each batch.
+// BulkOperation is a bulk operation on all documents that a query matches. The query runs once, on
+// one snapshot. The documents are then changed in batches, with one transaction for each batch.
 // Documents that are deleted in the meantime are skipped.
-type Change struct {
+type BulkOperation struct {
 	AllowStale         bool          // use the index even if it is stale
 	StaleTimeout       time.Duration // how long to wait for a stale index; WaitMax unless the caller changes it
 	DocumentsPerSecond int           // rate limit; 0 means unlimited
 	// OnChanged, if not nil, is called with the result for each document after its batch is
 	// written. Calls are serialized.
-	OnChanged func(ChangeResult)
+	OnChanged func(BulkResult)
 	// Hints is set by Run. It warns of nonexistent collections and fields in the query.
 	Hints []schema.Hint
 
@@ -36,30 +36,30 @@ type Change struct {
 	locateError func(error) error // adds the position in the query text to an error
 }
 
-// ChangeResult is the result of a Change for one document. Status is the patch.Status of an update,
-// such as "Patched" or "NotModified", or "Deleted" for a delete.
-type ChangeResult struct{ ID, ChangeVector, Status string }
+// BulkResult is the result of a BulkOperation for one document. Status is the patch.Status of an
+// update, such as "Patched" or "NotModified", or "Deleted" for a delete.
+type BulkResult struct{ ID, ChangeVector, Status string }
 
 // Progress reports how many of the matched documents have been processed.
 type Progress struct{ Processed, Total int64 }
 
-// Delete returns a Change that deletes all documents that a query matches. It returns the errors of
-// Executor.Query.
-func (e *Executor) Delete(source Source, req Request) (*Change, error) {
+// Delete returns a BulkOperation that deletes all documents that a query matches. It returns the
+// errors of Executor.Query.
+func (e *Executor) Delete(source Source, req Request) (*BulkOperation, error) {
 	q, err := e.Query(source, req)
 	if err != nil {
 		return nil, err
 	}
-	return &Change{
+	return &BulkOperation{
 		StaleTimeout: WaitMax, query: q, kind: shape.Delete,
 		command:     func(id string) database.Command { return &database.Delete{ID: id} },
 		locateError: func(err error) error { return err },
 	}, nil
 }
 
-// Update is a Change that runs the script in the query's update clause.
+// Update is a BulkOperation that runs the script in the query's update clause.
 type Update struct {
-	Change
+	BulkOperation
 	IgnoreStepLimit bool // lift the limit on the script's steps
 
 	patchTemplate patch.Request // the patch for each document, without the ID
@@ -79,7 +79,7 @@ func (e *Executor) Update(source Source, req Request) (*Update, error) {
 	}
 	q.Plan = planned.Plan
 	u := &Update{patchTemplate: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
-	u.Change = Change{
+	u.BulkOperation = BulkOperation{
 		StaleTimeout: WaitMax, query: q, kind: shape.Patch,
 		command: func(id string) database.Command { return u.newPatch(id) }, locateError: planned.RelocateError,
 	}
@@ -143,15 +143,15 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 //
 // Run returns *StaleError, *MapReduceError, *TooManyMatchesError, *SharedMemoryLimitError, and the
 // errors of Query.Run and of the commands.
-func (c *Change) Run(ctx context.Context, report func(Progress)) (processed int64, err error) {
-	r := &changeRun{Change: c, report: report}
+func (c *BulkOperation) Run(ctx context.Context, report func(Progress)) (processed int64, err error) {
+	r := &bulkRun{BulkOperation: c, report: report}
 	err = c.query.observe(ctx, c.kind, r.run)
 	return r.processedCount, c.locateError(err)
 }
 
-// changeRun holds the state of one call of Change.Run.
-type changeRun struct {
-	*Change
+// bulkRun holds the state of one call of BulkOperation.Run.
+type bulkRun struct {
+	*BulkOperation
 	report     func(Progress)
 	matches    idList
 	writeStart time.Time // when writing started
@@ -160,7 +160,7 @@ type changeRun struct {
 	processedCount int64
 }
 
-func (r *changeRun) run(ctx context.Context) error {
+func (r *bulkRun) run(ctx context.Context) error {
 	r.matches.sharedBytes = &r.query.executor.matchBytes
 	defer r.matches.release()
 	if err := r.collectMatches(ctx); err != nil {
@@ -178,7 +178,7 @@ func (r *changeRun) run(ctx context.Context) error {
 			stop(err)
 		}
 	})
-	for range changeWorkers {
+	for range bulkWorkers {
 		workers.Go(func() {
 			for ids := range batches {
 				if err := r.write(ctx, ids); err != nil {
@@ -193,7 +193,7 @@ func (r *changeRun) run(ctx context.Context) error {
 }
 
 // collectMatches runs the query, and records the matching documents in r.matches.
-func (r *changeRun) collectMatches(ctx context.Context) error {
+func (r *bulkRun) collectMatches(ctx context.Context) error {
 	q := r.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
@@ -228,8 +228,8 @@ func (r *changeRun) collectMatches(ctx context.Context) error {
 // dispatch sends the matches to the worker goroutines in batches, within the rate limit. With a
 // rate limit, a batch holds at most a quarter second's worth of documents, so that the writes are
 // spread evenly.
-func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error {
-	batchSize := changeBatchSize
+func (r *bulkRun) dispatch(ctx context.Context, batches chan<- []string) error {
+	batchSize := bulkBatchSize
 	if r.DocumentsPerSecond > 0 {
 		batchSize = min(batchSize, max(r.DocumentsPerSecond/4, 1))
 	}
@@ -254,7 +254,7 @@ func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error
 }
 
 // throttle waits until the rate limit allows for the documents dispatched so far.
-func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
+func (r *bulkRun) throttle(ctx context.Context, dispatched int) error {
 	if r.DocumentsPerSecond == 0 {
 		return nil
 	}
@@ -271,7 +271,7 @@ func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
 
 // write changes a batch of documents in one transaction, and reports the progress. It reports
 // under the lock, so that the count never decreases.
-func (r *changeRun) write(ctx context.Context, ids []string) error {
+func (r *bulkRun) write(ctx context.Context, ids []string) error {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}
 	for i, id := range ids {
 		batch.Commands[i] = r.command(id)
@@ -284,19 +284,19 @@ func (r *changeRun) write(ctx context.Context, ids []string) error {
 	r.processedCount += int64(len(ids))
 	if r.OnChanged != nil {
 		for _, c := range batch.Commands {
-			r.OnChanged(newChangeResult(c))
+			r.OnChanged(newBulkResult(c))
 		}
 	}
 	r.report(Progress{Processed: r.processedCount, Total: r.matches.count})
 	return nil
 }
 
-func newChangeResult(c database.Command) ChangeResult {
+func newBulkResult(c database.Command) BulkResult {
 	switch c := c.(type) {
 	case *database.Patch:
-		return ChangeResult{ID: c.Out.ID, ChangeVector: c.Out.ChangeVector, Status: string(c.Out.Status)}
+		return BulkResult{ID: c.Out.ID, ChangeVector: c.Out.ChangeVector, Status: string(c.Out.Status)}
 	case *database.Delete:
-		return ChangeResult{ID: c.ID, ChangeVector: c.Out.ChangeVector, Status: "Deleted"}
+		return BulkResult{ID: c.ID, ChangeVector: c.Out.ChangeVector, Status: "Deleted"}
 	}
-	return ChangeResult{}
+	return BulkResult{}
 }
