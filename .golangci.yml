@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [invariants]
+  build-tags: [invariants, operations]
   timeout: 10m
 
 linters:

@@ -125,7 +125,7 @@ fmt: ## format every Go file
 # modules, test data, and files for other systems.
 .PHONY: fmt-check
 fmt-check:
-	$(LINT) fmt --diff bench/peers packaging test/released/program/testdata $$(go list $(TAGS) -f '{{range .IgnoredGoFiles}}{{$$.Dir}}/{{.}} {{end}}' ./...)
+	$(LINT) fmt --diff bench/peers packaging test/operations test/released/program/testdata $$(go list $(TAGS) -f '{{range .IgnoredGoFiles}}{{$$.Dir}}/{{.}} {{end}}' ./...)
 
 .PHONY: vet
 vet: ## go vet

@@ -11,6 +11,10 @@ permissions:
 jobs:
   part:
     runs-on: ubuntu-latest
+    # The tests of operations need Debian's packages, and root for network namespaces.
+    container:
+      image: ${{ matrix.part == 'operations' && 'buildpack-deps:bookworm' || '' }}
+      options: --privileged
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -30,6 +34,7 @@ jobs:
           - released
           - acme
           - targets
+          - operations
           - etl
           - whole
           - race

@@ -146,6 +146,12 @@ etl: $(BUILT) ## ETL to real servers, with repeated batches, refused documents, 
 external: $(BUILT) ## replication between real clusters: both ways, hubs, failover, an SSH tunnel, and as root a firewall
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -parallel 4 ./test/replication
 
+.PHONY: operations
+operations: $(BUILT) ## monitoring and deployment with Prometheus, Zabbix, SNMP, OpenTelemetry, Helm and Compose; as root on Debian
+	tools/operations.sh
+	go test -C test/operations/grafana -count=1 -vet=off .
+	PATH="$(CURDIR)/bin/operations:$$PATH" ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants operations' -timeout 15m -parallel 4 ./test/operations
+
 .PHONY: acme
 acme: $(BUILT) ## order and renew certificates from Pebble, a test authority
 	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool

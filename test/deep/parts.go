@@ -132,6 +132,15 @@ var parts = []part{
 		needsInstall: true,
 	},
 	{
+		name:         "operations",
+		description:  "real monitoring systems read the metrics and traces, and the Helm chart and Compose file form a cluster",
+		packages:     []string{binaryPackage},
+		paths:        []string{"tools/operations.sh", "test/operations", "deploy"},
+		targets:      []string{"operations"},
+		duration:     6 * time.Minute,
+		needsInstall: true,
+	},
+	{
 		name:         "etl",
 		description:  "ETL keeps its guarantees with real servers, through lost commits, outages and a killed owner",
 		packages:     []string{binaryPackage, "./test/etl"},

@@ -4,7 +4,6 @@ package operations_test
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -136,7 +135,7 @@ func (h *containerHost) addContainer(name string) *container {
 	h.run("sh", "-ec", `ip link add $0 type veth peer name eth0 netns $1; ip link set $0 master br0 up
 		ip -n $1 addr add $2/24 dev eth0; ip -n $1 link set eth0 up`, fmt.Sprint("veth", number), c.netns, c.ip)
 	h.must(os.Chmod(c.root, 0o755))
-	c.copyFile(cmp.Or(os.Getenv("ROOKERY_BIN"), "../../bin/rookery"), "/usr/bin/rookery")
+	c.copyFile(rookeryBinary(), "/usr/bin/rookery")
 	h.containers = append(h.containers, c)
 	hosts := "127.0.0.1 localhost\n"
 	for _, other := range h.containers {

@@ -3,7 +3,6 @@
 package operations_test
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,12 +16,10 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-func diagnosisBinary() string { return cmp.Or(os.Getenv("ROOKERY_BIN"), "../../bin/rookery") }
-
 // matchCommand runs rookery, and returns an error unless its output matches the pattern.
 func matchCommand(t *testing.T, pattern string, args ...string) error {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), diagnosisBinary(), args...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), rookeryBinary(), args...).CombinedOutput()
 	if !regexp.MustCompile(pattern).Match(out) {
 		return fmt.Errorf("rookery %s printed %s(%s), want %s", args, out, fmt.Sprint(err), pattern)
 	}
@@ -31,7 +28,7 @@ func matchCommand(t *testing.T, pattern string, args ...string) error {
 }
 
 func TestDoctor_ExaminesFrozenDeadAndRestartedNode(t *testing.T) {
-	c := nodes.Start(t, nodes.Options{Binary: diagnosisBinary()})
+	c := nodes.Start(t, nodes.Options{Binary: rookeryBinary()})
 	for i := range 9 {
 		record := nodes.Object{"DatabaseName": fmt.Sprint("db", i)}
 		if err := c.Do(t.Context(), 0, fmt.Sprint("PUT /admin/databases?replicationFactor=3&name=db", i), record, nil); err != nil {
@@ -86,7 +83,7 @@ func TestDoctor_ExaminesNodeWhoseDiskHangs(t *testing.T) {
 }
 
 func TestNodeTop_ShowsRunningWork(t *testing.T) {
-	c := nodes.Start(t, nodes.Options{Binary: diagnosisBinary(), Replicas: 1, Settings: []string{
+	c := nodes.Start(t, nodes.Options{Binary: rookeryBinary(), Replicas: 1, Settings: []string{
 		"--Patching.MaxStepsForScript=1000000000", "--Patching.MaxTimeForScriptInMs=30000",
 	}})
 	send := func(request string, body nodes.Object) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/textproto"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -24,7 +23,7 @@ import (
 // The test configures Prometheus and Alertmanager with the files that the manual shows.
 func TestPrometheus_MailsFaultsAndFillsDashboard(t *testing.T) {
 	t.Parallel()
-	c := nodes.Start(t, nodes.Options{Binary: os.Getenv("ROOKERY_BIN")})
+	c := nodes.Start(t, nodes.Options{Binary: rookeryBinary()})
 	useEveryChartedFeature(t, c)
 	mail := startMailSink(t)
 	dir := t.TempDir()
@@ -135,50 +134,6 @@ func writeManualFile(t *testing.T, dir, name string, replacements ...string) {
 		t.Fatalf("%s is missing, or still has an example address:\n%s", name, block)
 	}
 	writeText(t, filepath.Join(dir, name), block)
-}
-
-// startMonitoringProgram runs a server until the test ends, and returns its address.
-func startMonitoringProgram(t *testing.T, command func(port string) *exec.Cmd) string {
-	t.Helper()
-	address, stop := thirdparty.Start(t, command)
-	t.Cleanup(func() {
-		if output := stop(); t.Failed() {
-			t.Log(output[max(len(output)-2000, 0):])
-		}
-	})
-	return address
-}
-
-func deployPath(t *testing.T, name string) string {
-	t.Helper()
-	path, err := filepath.Abs("../../deploy/" + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-func readText(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
-func writeText(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func runToSuccess(t *testing.T, cmd *exec.Cmd) {
-	t.Helper()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", cmd, err, out)
-	}
 }
 
 // mailSink is an SMTP server that records the subject of each message.

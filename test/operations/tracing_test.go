@@ -27,8 +27,6 @@ import (
 
 const sampledTraceID = "4bf92f3577b34da6a3ce929d0e0e4736"
 
-func tracingBinary() string { return cmp.Or(os.Getenv("ROOKERY_BIN"), "../../bin/rookery") }
-
 // startCollector runs the OpenTelemetry collector. output returns what its debug exporter has
 // printed so far.
 func startCollector(t *testing.T) (url string, output func() string) {
@@ -116,7 +114,7 @@ func TestCollector_ReceivesTraceOfPutAndMetrics(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip")
 	t.Setenv("OTEL_METRIC_EXPORT_INTERVAL", "1000")
 	t.Setenv("OTEL_SERVICE_NAME", "shop-db")
-	c := nodes.Start(t, nodes.Options{Binary: tracingBinary(), Settings: []string{
+	c := nodes.Start(t, nodes.Options{Binary: rookeryBinary(), Settings: []string{
 		"--Monitoring.OpenTelemetry.Enabled=true", "--Monitoring.OpenTelemetry.SampleRatio=0", "--Outgoing.AllowLoopback=true",
 	}})
 	webhookHeaders := make(chan string, 100)
@@ -143,7 +141,7 @@ func TestCollector_ReceivesTraceOfPutAndMetrics(t *testing.T) {
 		{"etl", "put", db, "out", "--to", "events", "--collection", "Orders", "--script", "loadTo('orders', this)"},
 		{"replication", "add", db, url + "/copy"},
 	} {
-		if out, err := exec.Command(tracingBinary(), args...).CombinedOutput(); err != nil {
+		if out, err := exec.Command(rookeryBinary(), args...).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v: %s", args, err, out)
 		}
 	}
@@ -195,9 +193,9 @@ func TestJSONLogs_CoverEveryLine(t *testing.T) {
 		"--Logs.Compress=true":            `"msg":"Server available on: http://`,
 		"--ServerUrl=https://127.0.0.1:0": `"msg":"To add a node`,
 		"--Unknown=1":                     `"level":"ERROR"`,
-		"--DataDir=" + tracingBinary():    `"level":"ERROR"`,
+		"--DataDir=" + rookeryBinary():    `"level":"ERROR"`,
 	} {
-		cmd := exec.Command(tracingBinary(), "serve", "--Logs.Format=json", "--Logs.Mode=Information",
+		cmd := exec.Command(rookeryBinary(), "serve", "--Logs.Format=json", "--Logs.Mode=Information",
 			"--ServerUrl=http://127.0.0.1:0", "--DataDir="+t.TempDir(), setting)
 		if strings.Contains(setting, "https") {
 			cmd.Args = append(cmd.Args, "--secure")

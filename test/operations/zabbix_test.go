@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ func TestZabbix_TemplateDiscoversDatabasesAndFiresTriggers(t *testing.T) {
 	t.Cleanup(thirdparty.StopAll) // no other test of this package uses thirdparty.Server
 	dbPort := startZabbixDatabase(t)
 	api := startZabbixFrontend(t, dbPort)
-	c := nodes.Start(t, nodes.Options{Binary: os.Getenv("ROOKERY_BIN")})
+	c := nodes.Start(t, nodes.Options{Binary: rookeryBinary()})
 
 	create := nodes.Object{"createMissing": true}
 	api.call("configuration.import", nodes.Object{

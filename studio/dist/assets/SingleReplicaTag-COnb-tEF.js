@@ -1,1 +1,0 @@
-import{Bn as e,Dn as t,Jt as n,Vn as r,gn as i,mn as a}from"./index-BzRSeZJw.js";var o=i(`<span class="tag warning">One replica</span>`);function s(i,s){r(s,!0);var c=o();t(e=>n(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),a(i,c),e()}export{s as t};

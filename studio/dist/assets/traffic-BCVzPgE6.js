@@ -1,1 +1,0 @@
-import{ft as e}from"./index-BzRSeZJw.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,1 +1,0 @@
-import{p as e,u as t}from"./index-BzRSeZJw.js";var n=e=>e.replace(/^./,e=>e.toUpperCase()),r=r=>n(t[r]?.[1]??e(r)),i=Object.keys(t).map(e=>({name:e,title:r(e)}));export{r as n,i as t};
