@@ -174,6 +174,19 @@ chaos: checked ## kill, pause and partition three nodes under load for MINUTES, 
 	$(LONG_TEST) -timeout 0 -v -run TestChaos ./test/chaos \
 		-binary $(CURDIR)/bin/checked/rookery -out $(CURDIR)/bin/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED))
 
+# The build tag faults adds the hooks for a slow disk, a wrong clock and a leak.
+FAULTS_TEST := go test -count=1 -vet=off -tags 'invariants operations' -v ./test/faults
+
+.PHONY: faults
+faults: ## plant 26 faults in real processes, and check alerts and the doctor; FAULT names one, HOLDS=default shortens no wait
+	go build -tags 'invariants faults' -o bin/faults/ ./cmd/rookery
+	$(FAULTS_TEST) -timeout 70m -parallel 10 $(if $(FAULT),-run TestFaults,-skip TestHealthy) \
+		-binary $(CURDIR)/bin/faults/rookery -out $(CURDIR)/bin/faults -holds $(or $(HOLDS),short) -fault '$(FAULT)' | $(QUIET)
+
+.PHONY: healthy
+healthy: $(BUILT) ## load three nodes for MINUTES at half of their peak rate, or at RATE requests a second; fails on any warning
+	$(FAULTS_TEST) -timeout 0 -run TestHealthy -binary $(BIN) -out $(CURDIR)/bin/healthy -minutes $(MINUTES) -rate $(or $(RATE),0)
+
 .PHONY: subscription-kills
 subscription-kills: $(BUILT) ## kill the owner of a subscription KILLS times; prints gaps, and missed and repeated documents
 	$(LONG_TEST) -timeout 20m -v -run TestSubscriptionKills ./test/chaos -binary $(BIN) -kills $(or $(KILLS),30)

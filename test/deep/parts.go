@@ -94,6 +94,13 @@ var parts = []part{
 		duration:    100 * time.Second,
 	},
 	{
+		name:        "faults",
+		description: "each of 26 faults raises its alert once, and the doctor names it; a healthy cluster under load raises no warning",
+		packages:    []string{binaryPackage, "./test/faults", "./test/nodes"},
+		targets:     []string{"faults", "healthy", "MINUTES=1"},
+		duration:    6 * time.Minute,
+	},
+	{
 		name:        "subscriptions",
 		description: "workers miss no document and repeat no confirmed one in 2,000 simulated failovers and 30 real ones",
 		packages:    []string{binaryPackage, "./test/simulation/...", "./test/chaos"},

@@ -33,3 +33,6 @@ func (c *Cluster) RestartWithBinary(node int, binary string) {
 
 // Settings returns the command-line settings of a node.
 func (c *Cluster) Settings(node int) []string { return slices.Clone(c.nodes[node].settings) }
+
+// PID returns the process ID of a node, which must be running as a process.
+func (c *Cluster) PID(node int) int { return c.nodes[node].running.Load().process.Pid }

@@ -80,6 +80,7 @@ func Start(opts Options) (*Node, error) {
 	if opts.Customize != nil {
 		opts.Customize(&options)
 	}
+	injectFaults(&options)
 	n, err := node.Start(options)
 	if err != nil {
 		return nil, err
