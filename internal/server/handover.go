@@ -38,7 +38,7 @@ func (r *localReplica) isLeaving(s *Server) bool {
 //
 // It does nothing if the replica has no files or is not leaving. If the database cannot be opened
 // because of a permanent error, handOver sets r.unreadable and returns nil, so that the deletion
-// continues.
+// continues. If damaged data stops the replication, it sets r.damaged and returns nil.
 func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	if _, err := s.fs.Stat(s.layout.database(r.Record.Name)); errors.Is(err, fs.ErrNotExist) || !r.isLeaving(s) {
 		return nil
@@ -79,6 +79,11 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		if slices.ContainsFunc(links.States(), func(l replication.LinkState) bool { return l.CaughtUpTo >= lastEtag }) {
 			return nil
 		}
+		if fault.Of(db.Failed()) == fault.Corrupt && isBlockedByDamage(links.States()) {
+			r.damaged = true
+			s.log.Warn("damaged replica cannot hand over its writes, moving its files aside", "db", r.Record.Name, "err", db.Failed())
+			return nil
+		}
 		select {
 		case <-poll.C:
 		case <-ctx.Done():
@@ -86,6 +91,12 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		}
 	}
 	return nil
+}
+
+// isBlockedByDamage reports whether a link has failed on damaged data, and no other link works.
+func isBlockedByDamage(links []replication.LinkState) bool {
+	return slices.ContainsFunc(links, func(l replication.LinkState) bool { return fault.Of(l.Err) == fault.Corrupt }) &&
+		!slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Err == nil })
 }
 
 // linkedDB is an open database with its replication links.

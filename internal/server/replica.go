@@ -79,6 +79,7 @@ type localReplica struct {
 	marker        shutdownMarker
 
 	unreadable bool // the replica could not be opened to hand over its writes
+	damaged    bool // damaged data ended the handover; the files are kept for salvage
 
 	// dropped is true if the database is closed or being closed because it is no longer in the
 	// cluster state. Only the goroutine that publishes replicaMaps uses it.
@@ -356,6 +357,8 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	}
 	var err error
 	switch leaving, _ := r.Record.Topology.LeavingReplica(s.NodeTag()); {
+	case r.damaged && r.isLeaving(s):
+		err = s.moveReplicaAside(r.Record.Name)
 	case r.Record.Deletion == state.HardDelete && !(r.unreadable && leaving.Replaced):
 		// The condition excludes one kind of hard delete: the observer has removed the replica
 		// (leaving.Replaced), and its files could not be read for the handover. Only an operator

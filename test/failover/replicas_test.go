@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -48,5 +49,23 @@ func TestReplica_AddedAgainLosesNothing(t *testing.T) {
 			}
 		}
 		c.wantEverywhere("/collections/stats", `"CountOfDocuments":28`)
+	})
+}
+
+// The replica opens, but cannot read a document that it has to hand over.
+func TestReplica_WithDamagedPageIsRemovedAndKeepsItsFiles(t *testing.T) {
+	runObserverTest(t, nil, func(c *testCluster) {
+		c.network.Cut("c")
+		c.mustDo("c", "PUT", "/databases/shop/docs?id=large", `{"Text":"`+strings.Repeat("x", 20_000)+`intact"}`)
+		c.stopWithUnreplicatedWrite("c")
+		c.nodes["c"].disk.Corrupt("data/Databases/shop/data", func(data []byte) []byte {
+			return bytes.ReplaceAll(data, []byte("intact"), []byte("broken"))
+		})
+		c.restartAndHeal("c")
+		c.mustDo("a", "DELETE", "/admin/databases", deleteFromC)
+		c.awaitGroup("B")
+		if _, err := c.nodes["c"].disk.Stat("data/Former"); err != nil {
+			c.t.Errorf("the files of C were not moved to data/Former: %v", err)
+		}
 	})
 }
