@@ -2,7 +2,10 @@ package monitor
 
 import (
 	"io/fs"
+	"math"
 	"os"
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -65,4 +68,35 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	t.Idle = parseTicks(fields[idleField]) + parseTicks(fields[ioWaitField])
 	t.Process = parseTicks(processFields[userTimeField]) + parseTicks(processFields[systemTimeField])
 	return t, ok
+}
+
+// readCPUQuota returns the lowest CPU limit, in processors, of the process's cgroup and its
+// ancestors. It returns +Inf if there is none.
+func readCPUQuota(root fs.FS) float64 {
+	read := func(elements ...string) string {
+		text, _ := fs.ReadFile(root, path.Join(elements...)) // a missing file sets no limit
+		return strings.TrimSpace(string(text))
+	}
+	lowest := math.Inf(1)
+	for line := range strings.SplitSeq(read("proc/self/cgroup"), "\n") {
+		_, rest, _ := strings.Cut(line, ":")
+		controllers, group, _ := strings.Cut(rest, ":")
+		for dir := path.Join("/", group); ; dir = path.Dir(dir) {
+			var quotaText, periodText string
+			if controllers == "" { // cgroup v2
+				quotaText, periodText, _ = strings.Cut(read("sys/fs/cgroup", dir, "cpu.max"), " ")
+			} else if slices.Contains(strings.Split(controllers, ","), "cpu") {
+				quotaText = read("sys/fs/cgroup/cpu", dir, "cpu.cfs_quota_us")
+				periodText = read("sys/fs/cgroup/cpu", dir, "cpu.cfs_period_us")
+			}
+			quota, _ := strconv.Atoi(quotaText) // "max" and -1 mean no limit
+			if period, _ := strconv.Atoi(periodText); quota > 0 && period > 0 {
+				lowest = min(lowest, float64(quota)/float64(period))
+			}
+			if dir == "/" {
+				break
+			}
+		}
+	}
+	return lowest
 }

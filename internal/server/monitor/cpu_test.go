@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"math"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -26,4 +27,22 @@ func TestReadCPUTimes(t *testing.T) {
 	if _, ok := readCPUTimes(fstest.MapFS{}); ok {
 		t.Error("readCPUTimes succeeded on an empty file system, want failure")
 	}
+}
+
+func TestReadCPUQuota_FindsLowestLimit(t *testing.T) {
+	f := func(groups string, files map[string]string, want float64) {
+		t.Helper()
+		root := fstest.MapFS{"proc/self/cgroup": {Data: []byte(groups + "\n")}}
+		for name, text := range files {
+			root["sys/fs/cgroup/"+name] = &fstest.MapFile{Data: []byte(text + "\n")}
+		}
+		if got := readCPUQuota(root); got != want {
+			t.Errorf("%q with %v: got %v, want %v", groups, files, got, want)
+		}
+	}
+	f("", nil, math.Inf(1))
+	f("0::/", map[string]string{"cpu.max": "max 100000"}, math.Inf(1))
+	f("0::/a/b", map[string]string{"a/cpu.max": "50000 100000", "a/b/cpu.max": "200000 100000"}, 0.5)
+	f("1:cpu:/\n0::/", map[string]string{"cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"}, math.Inf(1))
+	f("2:cpu,cpuacct:/docker/1", map[string]string{"cpu/cpu.cfs_quota_us": "150000", "cpu/cpu.cfs_period_us": "100000"}, 1.5)
 }

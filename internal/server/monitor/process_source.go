@@ -19,7 +19,8 @@ import (
 
 // processSource measures the memory, CPU use and request rate of the process.
 type processSource struct {
-	service *Service
+	service  *Service
+	cpuQuota float64 // in processors; 0 until it has been read
 
 	// The rates that were last computed, and the counters at that time.
 	rates    metrics.Snapshot
@@ -48,8 +49,11 @@ func (p *processSource) updateRates(now time.Time, cpu CPUTimes) {
 	if seconds := now.Sub(since).Seconds(); !since.IsZero() && seconds > 0 {
 		p.rates.AddValue(metrics.RequestsPerSecond, metrics.Labels{}, float64(requests-p.requests)/seconds)
 		if process, machine := cpu.UsageSince(p.cpu); process != nil {
-			// GOMAXPROCS follows the CPU limit of a container.
-			available := seconds * float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
+			// GOMAXPROCS does not show the limit of a container, because the server raises it.
+			if p.cpuQuota == 0 {
+				p.cpuQuota = readCPUQuota(os.DirFS("/"))
+			}
+			available := seconds * min(p.cpuQuota, float64(min(runtime.GOMAXPROCS(0), runtime.NumCPU())))
 			used := (cpu.Process - p.cpu.Process).Seconds()
 			p.rates.AddValue(metrics.CPUUsedRatio, metrics.Labels{}, min(1, used/available))
 			p.rates.AddValue(metrics.CPUMachineRatio, metrics.Labels{"process"}, *process)
