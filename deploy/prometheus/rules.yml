@@ -53,7 +53,7 @@ groups:
         expr: rookery_alert_active{alert="DatabaseFailed",severity!="hint"}
         annotations:
           summary: "An enabled database did not open, or has failed."
-          description: "Its key is wrong, its files are missing or damaged, or a write to the disk failed. Correct what the error names, then run `rookery database reload URL/DATABASE`."
+          description: "Its key is wrong, its files are missing or damaged, or a write to the disk failed. Correct what the error names, then run `rookery database reload URL/DATABASE`. After correcting the master key, restart the node instead."
       - alert: RookeryMemoryGrowing
         expr: rookery_alert_active{alert="MemoryGrowing",severity!="hint"}
         annotations:
@@ -63,7 +63,7 @@ groups:
         expr: rookery_alert_active{alert="LowMemory",severity!="hint"}
         annotations:
           summary: "Available memory is low."
-          description: "The memory limit is too small for the load, or other programs use the memory. Raise `Memory.LimitInMb` or the container's limit, or add memory. `rookery node memory URL` shows what uses it."
+          description: "The memory limit is too small for the load, or other programs use the memory. Raise the limit of the container or service, or add memory. `rookery node memory URL` shows what uses it."
       - alert: RookeryCrashLoop
         expr: rookery_alert_active{alert="CrashLoop",severity!="hint"}
         annotations:

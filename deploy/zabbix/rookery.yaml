@@ -376,7 +376,7 @@ zabbix_export:
               name: RookeryDatabaseFailed
               expression: 'last(/Rookery/rookery.alerts[DatabaseFailed])>0'
               priority: HIGH
-              description: "An enabled database did not open, or has failed. Its key is wrong, its files are missing or damaged, or a write to the disk failed. Correct what the error names, then run `rookery database reload URL/DATABASE`."
+              description: "An enabled database did not open, or has failed. Its key is wrong, its files are missing or damaged, or a write to the disk failed. Correct what the error names, then run `rookery database reload URL/DATABASE`. After correcting the master key, restart the node instead."
         - uuid: a5c90468d4744e18a11ed19a2bea06d5
           name: Alerts MemoryGrowing
           type: DEPENDENT
@@ -406,7 +406,7 @@ zabbix_export:
               name: RookeryLowMemory
               expression: 'last(/Rookery/rookery.alerts[LowMemory])>0'
               priority: WARNING
-              description: "Available memory is low. The memory limit is too small for the load, or other programs use the memory. Raise `Memory.LimitInMb` or the container's limit, or add memory. `rookery node memory URL` shows what uses it."
+              description: "Available memory is low. The memory limit is too small for the load, or other programs use the memory. Raise the limit of the container or service, or add memory. `rookery node memory URL` shows what uses it."
         - uuid: 68513764c24a490f9971654110bdf758
           name: Alerts CrashLoop
           type: DEPENDENT

@@ -11,12 +11,15 @@ import (
 func Merge(alerts []Alert) []Alert {
 	list := deduplicate(alerts)
 	roots := findRoots(list)
+	blameLinkForLostLeader(list, roots)
 	groups := make([][]Alert, len(list)) // by the index of the root, which precedes its effects
 	for i, a := range list {
-		a.CausedBy = ""
-		if roots[i] != i {
-			a.CausedBy = list[roots[i]].ID
+		if roots[i] == i {
+			a.CausedBy = ""
+			groups[i] = slices.Insert(groups[i], 0, a)
+			continue
 		}
+		a.CausedBy = list[roots[i]].ID
 		groups[roots[i]] = append(groups[roots[i]], a)
 	}
 	ranks := make([]int, len(list))
@@ -94,6 +97,25 @@ func findRoots(list []Alert) []int {
 		}
 	}
 	return roots
+}
+
+// blameLinkForLostLeader makes a broken link the cause of NoMajority if all nodes run: a node that
+// is cut off from only the leader knows no leader. The table of rules cannot express this, because
+// NoMajority explains NodeDown, which explains LinkDown.
+func blameLinkForLostLeader(list []Alert, roots []int) {
+	lost := slices.IndexFunc(list, func(a Alert) bool { return a.Name == NoMajority })
+	if lost < 0 || slices.ContainsFunc(list, func(a Alert) bool { return a.Name == NodeDown }) {
+		return
+	}
+	reporters := list[lost].ReportedBy
+	link := slices.IndexFunc(list, func(a Alert) bool {
+		return a.Name == LinkDown && (slices.Contains(reporters, a.Node) || slices.Contains(reporters, a.Subject))
+	})
+	for i := range roots {
+		if link >= 0 && roots[i] == lost {
+			roots[i] = roots[link]
+		}
+	}
 }
 
 // Explains reports whether cause is a likely reason for effect: its rule says so, and both concern

@@ -113,8 +113,9 @@ var rules = []Rule{
 		Name: DatabaseFailed, Severity: Critical, Hold: 2 * time.Second, scope: nodeScope, check: checkDatabaseFailed,
 		Condition: "An enabled database did not open, or has failed.",
 		Cause:     "Its key is wrong, its files are missing or damaged, or a write to the disk failed.",
-		Cure:      "Correct what the error names, then run `rookery database reload URL/DATABASE`.",
-		Explains:  []Name{BackupFailed, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing, TaskBehind},
+		Cure: "Correct what the error names, then run `rookery database reload URL/DATABASE`. After " +
+			"correcting the master key, restart the node instead.",
+		Explains: []Name{BackupFailed, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing, TaskBehind},
 	},
 	{
 		Name: MemoryGrowing, Severity: Warning, scope: nodeScope, check: checkMemoryGrowing,
@@ -129,7 +130,7 @@ var rules = []Rule{
 		Name: LowMemory, Severity: Warning, Hold: 5 * time.Second, scope: nodeScope, check: checkLowMemory,
 		Condition: "Available memory is low.",
 		Cause:     "The memory limit is too small for the load, or other programs use the memory.",
-		Cure: "Raise `Memory.LimitInMb` or the container's limit, or add memory. `rookery node memory URL` shows " +
+		Cure: "Raise the limit of the container or service, or add memory. `rookery node memory URL` shows " +
 			"what uses it.",
 		Explains: []Name{CrashLoop, IndexStale, WriteStall},
 	},
