@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -113,9 +115,14 @@ func (x *fault) run(f *fixture, times *timing) {
 	f.wait("the alert is raised", delay+times.hold, isListed)
 	times.raise = time.Since(planted)
 	f.wait("the alert is exported", 0, func() bool { return f.shows(x.reporter, active) })
+	f.must(os.WriteFile(filepath.Join(f.out, "metrics.txt"), []byte(f.get(x.reporter, "/metrics")), 0o600))
 	f.wait(x.metric.series+" shows the fault", 0, func() bool { return f.shows(x.reporter, x.metric) })
 	f.wait("the raising is logged", 0, func() bool { return len(x.logLines(f, x.reporter, "raised")) > 0 })
 	x.checkDoctor(f, rule.Severity)
+	<-time.After(time.Until(planted.Add(times.raise + alert.ClearAfter + 3*time.Second)))
+	if !isListed() || len(x.logLines(f, x.reporter, "cleared")) > 0 {
+		f.t.Error("the alert cleared before the cure")
+	}
 
 	cure()
 	cured := time.Now()

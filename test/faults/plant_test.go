@@ -172,8 +172,9 @@ func delayDisk(delay time.Duration) func(*fixture) func() {
 	}
 }
 
+// limitMemory raises the threshold above the available memory. A real limit would need a cgroup.
 func limitMemory(f *fixture) func() {
-	f.restartWith(`exec "$@" --Memory.LimitInMb=64 --Memory.LowMemoryLimitInMb=60`)
+	f.restartWith(`exec "$@" --Memory.LowMemoryLimitInMb=16777216`)
 	return f.restart
 }
 
@@ -184,7 +185,7 @@ func leakMemory(f *fixture) func() {
 		speed = 20
 	}
 	f.setHooks(nodes.Object{"ClockGain": speed - 1, "LeakBytesPerSecond": speed * 200_000})
-	// An idle node would not collect the freed memory for minutes of real time.
+	// Frequent collections keep the heap profile current, also on the fast clock.
 	f.startSingle("A", f.urls[nodeA], []string{f.hooksVariable(), "GOGC=10"})
 	return func() { f.setHooks(nodes.Object{"ClockGain": speed - 1}) }
 }
@@ -227,16 +228,18 @@ func addCostlyIndex(f *fixture) func() {
 
 func useWrongKey(f *fixture) func() {
 	key := strings.Repeat("right-key", 4)[:32]
-	setting := "--Security.MasterKey.Path=" + f.write("master.key", key)
-	stop := f.startSingle("A", f.urls[nodeA], nil, setting)
+	f.settings = append(f.settings, "--Security.UnsecuredEncryption.Allowed=true", "--Security.MasterKey.Path="+f.write("master.key", key))
+	stop := f.startSingle("A", f.urls[nodeA], nil)
 	f.run("database", "create", f.db(nodeA), "--encrypted")
 	f.putOrder(nodeA, "orders/1", "")
 	stop()
 	f.write("master.key", strings.ToUpper(key))
-	f.startSingle("A", f.urls[nodeA], nil, setting)
+	stop = f.startSingle("A", f.urls[nodeA], nil)
 	return func() {
+		stop()
 		f.write("master.key", key)
-		f.run("database", "reload", f.db(nodeA))
+		f.startSingle("A", f.urls[nodeA], nil)
+		f.putOrder(nodeA, "orders/2", "")
 	}
 }
 

@@ -99,9 +99,10 @@ var faults = []fault{
 	},
 	{
 		name: alert.DatabaseFailed, plant: useWrongKey, reporter: nodeA,
-		metric:  below(`database_up{database="db"}`, 1),
-		finding: `database=db .*key`,
-		single:  true,
+		metric:   below(`database_up{database="db"}`, 1),
+		finding:  `database=db .*key`,
+		restarts: true,
+		single:   true,
 	},
 	{
 		name: alert.DataDamaged, plant: flipPage, reporter: nodeC,
@@ -126,7 +127,7 @@ var faults = []fault{
 	},
 	{
 		name: alert.TaskFailing, plant: stopETLTarget, reporter: nodeA,
-		metric:  above(`task_state{database="db",kind="RavenEtl",state="Failing"`, 0),
+		metric:  above(`task_state{database="db",kind="RavenEtl",task="copy",state="Failing"`, 0),
 		finding: `"copy".*refused`,
 		single:  true,
 	},
@@ -142,7 +143,7 @@ var faults = []fault{
 	},
 	{
 		name: alert.BackupFailed, plant: blockBackupTarget, reporter: nodeA,
-		metric:  above(`task_state{database="db",kind="Backup",state="Failing"`, 0),
+		metric:  above(`task_state{database="db",kind="Backup",task="nightly",state="Failing"`, 0),
 		finding: `the last success was .*not a directory`,
 		single:  true,
 	},
