@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -85,13 +86,15 @@ func TestMetrics_ContinueWhileDiskHangs(t *testing.T) {
 		db := mustCreate(t, s, "db")
 		advanceSeconds(1)
 		gate := disk.BlockNext(func(op errorfs.Op) bool { return op.Kind == errorfs.WriteAt })
-		go putDocuments(t, db, "Orders", 1)
+		var writing sync.WaitGroup
+		writing.Go(func() { putDocuments(t, db, "Orders", 1) })
 		advanceSeconds(3)
 		if note := wantMetric(t, s, 3, metrics.DiskOldestWriteSeconds); !strings.Contains(note, "journal") {
 			t.Errorf("note = %q, want the name of the journal", note)
 		}
 		wantMetric(t, s, 0, metrics.DatabaseDocuments, "db")
 		gate.Release <- nil
+		writing.Wait()
 		advanceSeconds(1)
 		wantMetric(t, s, 0, metrics.DiskOldestWriteSeconds)
 		wantMetric(t, s, 3, metrics.DatabaseStallSecondsTotal, "db", "Disk")

@@ -68,10 +68,12 @@ func startZabbixDatabase(t *testing.T) (port string) {
 	postgres := &thirdparty.Server{
 		Name: "postgres", Signal: syscall.SIGQUIT,
 		Prepare: func(t *testing.T, dir string) {
+			t.Helper()
 			runToSuccess(t, thirdparty.Unprivileged(t, dir,
 				exec.Command("initdb", "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
 		},
 		Command: func(t *testing.T, dir, port string) *exec.Cmd {
+			t.Helper()
 			return thirdparty.Unprivileged(t, dir, exec.Command("postgres", "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F"))
 		},
 	}
@@ -85,6 +87,7 @@ func startZabbixDatabase(t *testing.T) (port string) {
 func startZabbixServer(t *testing.T, dbPort string) {
 	t.Helper()
 	server := &thirdparty.Server{Name: "zabbix", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
+		t.Helper()
 		writeText(t, dir+"/zabbix.conf", strings.Join([]string{
 			"ListenIP=127.0.0.1", "ListenPort=" + port, "LogType=console", "AllowRoot=1", "CacheUpdateFrequency=3",
 			"PidFile=" + dir + "/pid", "SocketDir=" + dir, "TmpDir=" + dir,

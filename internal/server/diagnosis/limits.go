@@ -21,9 +21,10 @@ const (
 	// crashesNotedMax is the number of crashes that the note of unclean_starts_total describes.
 	crashesNotedMax = 3
 
-	// ProfileDefault and ProfileMax are the usual and the longest duration of a CPU profile.
+	// ProfileDefault is the default duration of a CPU profile.
 	ProfileDefault = 2 * time.Second
-	ProfileMax     = time.Minute
+	// ProfileMax is the longest duration of a CPU profile.
+	ProfileMax = time.Minute
 	// segmentMin and segmentMax bound the time for which the runtime's profiler is held at once.
 	segmentMin = 250 * time.Millisecond
 	segmentMax = 2 * time.Second

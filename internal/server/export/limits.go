@@ -5,7 +5,9 @@ import "time"
 const (
 	// ClassicExponentMin and ClassicExponentMax give the buckets of a classic histogram: one ends at
 	// each power of two seconds in this range. Every bucket costs a series in the scraper.
-	ClassicExponentMin, ClassicExponentMax = -12, 4
+	ClassicExponentMin = -12
+	// ClassicExponentMax is the exponent of the last finite bucket.
+	ClassicExponentMax = 4
 	// histogramSeries is the number of series of a classic histogram: its finite buckets, the
 	// infinite bucket, the sum and the count.
 	histogramSeries = ClassicExponentMax - ClassicExponentMin + 1 + 3

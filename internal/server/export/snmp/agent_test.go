@@ -110,7 +110,7 @@ func TestRespond_ChecksAccess(t *testing.T) {
 	f("v3", granted, unchanged)
 	f("v2c", granted, version2c)
 	f("v1", dropped, func(p *packet, _ *parameters) { p.Version = gosnmp.Version1 })
-	f("community", dropped, func(p *packet, _ *parameters) { p.Version, p.Community = gosnmp.Version2c, "communit" })
+	f("community", dropped, func(p *packet, _ *parameters) { p.Version, p.Community = gosnmp.Version2c, "comm" })
 	f("user", dropped, func(_ *packet, u *parameters) { u.UserName = "other" })
 	f("password", dropped, func(_ *packet, u *parameters) { u.AuthenticationPassphrase = "wrong-password" })
 	f("privacy password", dropped, func(_ *packet, u *parameters) { u.PrivacyPassphrase = "wrong-password" })
