@@ -98,7 +98,7 @@ var parts = []part{
 		description: "each of 26 faults raises its alert once, and the doctor names it; a healthy cluster under load raises no warning",
 		packages:    []string{binaryPackage, "./test/faults", "./test/nodes"},
 		targets:     []string{"faults", "healthy", "MINUTES=1"},
-		duration:    6 * time.Minute,
+		duration:    8 * time.Minute,
 	},
 	{
 		name:        "subscriptions",
