@@ -84,18 +84,23 @@ func startZabbixDatabase(t *testing.T) (port string) {
 	return port
 }
 
+// startZabbixServer starts a server without trappers, which therefore listens on no port.
 func startZabbixServer(t *testing.T, dbPort string) {
 	t.Helper()
-	server := &thirdparty.Server{Name: "zabbix", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
-		t.Helper()
-		writeText(t, dir+"/zabbix.conf", strings.Join([]string{
-			"ListenIP=127.0.0.1", "ListenPort=" + port, "LogType=console", "AllowRoot=1", "CacheUpdateFrequency=3",
-			"PidFile=" + dir + "/pid", "SocketDir=" + dir, "TmpDir=" + dir,
-			"DBHost=127.0.0.1", "DBPort=" + dbPort, "DBName=postgres", "DBUser=postgres",
-		}, "\n"))
-		return exec.Command("zabbix_server", "--foreground", "--config", dir+"/zabbix.conf")
-	}}
-	server.Address(t)
+	dir := t.TempDir()
+	writeText(t, dir+"/zabbix.conf", strings.Join([]string{
+		"StartTrappers=0", "LogType=console", "DebugLevel=2", "AllowRoot=1", "CacheUpdateFrequency=3",
+		"PidFile=pid", "SocketDir=.", "TmpDir=.", // the full path would be too long for a socket
+		"DBHost=127.0.0.1", "DBPort=" + dbPort, "DBName=postgres", "DBUser=postgres",
+	}, "\n"))
+	cmd := exec.CommandContext(t.Context(), "zabbix_server", "--foreground", "--config", dir+"/zabbix.conf")
+	cmd.Dir = dir
+	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() })
 }
 
 // zabbixAPI is a session of the JSON-RPC API of Zabbix's frontend.

@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"reflect"
+	"reflect" //nolint:depguard // documents have the types of the application
 	"slices"
 	"strings"
 
