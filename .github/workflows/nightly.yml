@@ -29,6 +29,7 @@ jobs:
           - external
           - upgrade
           - chaos
+          - faults
           - subscriptions
           - clients
           - released
