@@ -46,6 +46,9 @@ func (e *ExcludedError) Error() string {
 // A node that merely cannot reach the others is not excluded. The method never blocks, and is cheap
 // enough to call for each write.
 func (c *Cluster) ExclusionError() error {
+	if err := c.refusals.external.Load(); err != nil {
+		return err
+	}
 	refusals := c.refusals.current.Load()
 	if len(refusals.Peers) == 0 {
 		return nil
@@ -55,6 +58,10 @@ func (c *Cluster) ExclusionError() error {
 	}
 	return nil
 }
+
+// SetExclusion excludes this node for a cause that handshakes do not reveal. The exclusion lasts
+// until a call with nil, and is not stored.
+func (c *Cluster) SetExclusion(err *ExcludedError) { c.refusals.external.Store(err) }
 
 // excludingRefusal returns the refusal that excludes this node, whose Raft ID is ownRaftID, if
 // there is one. Refusals that were recorded under another Raft ID, or before the latest recovery,
@@ -87,6 +94,8 @@ func excludingRefusal(refusals *raftstore.Refusals, st *state.State, ownRaftID u
 type refusalTracker struct {
 	current atomic.Pointer[raftstore.Refusals] // immutable; never nil once refusalTracker.load has run
 	changed chan struct{}                      // wakes saveRefusals when current has changed; capacity 1
+
+	external atomic.Pointer[ExcludedError] // see Cluster.SetExclusion
 
 	mu            sync.Mutex           // guards refusingSince, and serializes changes of current
 	refusingSince map[uint64]time.Time // when each member's inconclusive refusals began, by Raft ID

@@ -281,6 +281,9 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	if node, ok := st.NodeByID(peer.RaftID); ok && peer.ClusterID == st.ClusterID {
 		return MemberResult{Index: st.Index, Tag: node.Tag}, nil
 	}
+	if err := c.completeRemoval(ctx, peer, newNode.Address); err != nil {
+		return MemberResult{}, err
+	}
 	// If this node is still alone, first raise the cluster to the highest version that both nodes
 	// support.
 	if err := c.raiseVersionIfSingleNode(ctx, newNodeBuild(peer).SupportedVersion()); err != nil {
@@ -315,6 +318,27 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	}
 	node, _ := c.State().Node(tag)
 	return MemberResult{Index: result.Index, Tag: tag}, c.adoptWithRetry(ctx, node)
+}
+
+// completeRemoval makes the peer at address leave if it was removed but has not learned that yet.
+// Such a node would refuse its adoption and be removed again, which would give up the tag and the
+// replicas that were reserved for it.
+func (c *Cluster) completeRemoval(ctx context.Context, peer transport.Identity, address string) error {
+	st := c.State()
+	if peer.ClusterID != st.ClusterID || !slices.ContainsFunc(st.Removed, func(n state.Node) bool { return n.ID() == peer.RaftID }) {
+		return nil
+	}
+	req := c.newJoinRequest()
+	req.RaftID, req.Removed = peer.RaftID, true
+	err := c.sendJoinRequest(ctx, state.Node{RaftID: peer.RaftID, Instance: peer.Instance, Address: address}, req)
+	if err == nil {
+		return nil
+	}
+	// A node that leaves closes its connections, so only the response may have been lost.
+	if current, probeErr := c.probeNode(ctx, address); probeErr != nil || current.RaftID != peer.RaftID {
+		return probeErr
+	}
+	return &JoinError{Node: address, Reason: fmt.Sprintf("it has not learned of its removal: %v", err), Remedy: "try again"}
 }
 
 // adoptAgain is addNode for a node that was added earlier but not adopted. The node may have

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
 // A node that joins a cluster may still have database files, either of databases that were deleted
@@ -79,5 +80,10 @@ func (s *Server) moveAllDatabasesAside() error {
 		}
 	}
 	s.log.Warn("moved aside database files from before the join", "dir", to)
+	s.events.Add(eventlog.Event{
+		Kind: eventlog.NodeEvent, Severity: eventlog.Warning,
+		Text: fmt.Sprintf("The database files from before the join were moved to %s. "+
+			"Writes that only this node had are not merged: 'rookery salvage' reads them", to),
+	})
 	return nil
 }

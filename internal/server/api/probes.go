@@ -81,7 +81,7 @@ func (h *Handler) getReadiness(r *web.Request) error {
 // requests of client libraries. It may have the URL of a member that has lost its volume, and does
 // not know that member's users. The check precedes authentication, so that those users fail over.
 func (h *Handler) checkJoined(r *web.Request, database string) error {
-	if sec := h.server.Security(); sec == nil || !h.joinsCluster || !sec.NeedsToJoin() {
+	if sec := h.server.Security(); sec == nil || !h.joinsCluster || !sec.NeedsToJoin() && !sec.AwaitsSecondNode() {
 		return nil
 	}
 	needsCluster := database != "" || r.Route.Method != http.MethodGet || strings.HasSuffix(r.Route.Path, "/topology")

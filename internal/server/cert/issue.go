@@ -66,10 +66,13 @@ func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) 
 	return p.Sign(&template, next.PublicKey)
 }
 
+// JoiningName is the common name of the certificates of NewForJoin.
+const JoiningName = "Rookery node that is joining"
+
 // NewForJoin returns a new key with a self-signed certificate, which a node presents until it has
 // joined a cluster.
 func NewForJoin(now time.Time) (*Pair, error) {
-	return NewSelfSigned("Rookery node that is joining", now, now.Add(NodeLifetime))
+	return NewSelfSigned(JoiningName, now, now.Add(NodeLifetime))
 }
 
 // NewSelfSigned returns a new key with a self-signed certificate.

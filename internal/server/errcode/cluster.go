@@ -87,7 +87,11 @@ var (
 	NodeAuthorityRetired = &Descriptor{
 		"node-authority-retired", fault.Forbidden, "The node was away when the cluster's authority was rotated with --now.", fixJoinAgain,
 	}
+	NodeNotJoined = &Descriptor{
+		"node-not-joined", fault.Forbidden, "A member has started with an empty data directory.",
+		"check that node's volume, or run rookery node replace if its data is lost",
+	}
 	NodeRemoved = &Descriptor{"node-removed", fault.Forbidden, "The node was removed from the cluster.", fixJoinAgain}
 )
 
-var nodeCodes = []*Descriptor{NotANode, OtherCluster, NodeCertificateExpired, NodeAuthorityRetired, NodeRemoved}
+var nodeCodes = []*Descriptor{NotANode, OtherCluster, NodeCertificateExpired, NodeAuthorityRetired, NodeNotJoined, NodeRemoved}

@@ -257,6 +257,11 @@ func (s *Service) RecordFailedJoin(seed string, cause error) {
 	})
 }
 
+// RecordSeedConflict adds an event about a seed that is in another cluster.
+func (s *Service) RecordSeedConflict(reason string) {
+	s.addJoinRefusal(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: "A seed cannot join, because " + reason})
+}
+
 func (s *Service) recordRefusedJoin(from, reason string) {
 	s.addJoinRefusal(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -173,6 +174,10 @@ func (n *Node) startJoin(settings config.Cluster, ownURL string) {
 			n.join(ctx, settings.JoinURL, ownURL)
 			return
 		}
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		monitor := seedMonitor{node: n}
+		wg.Go(func() { monitor.run(ctx, settings.Seeds) })
 		joiner := seedJoiner{node: n, seeds: settings.Seeds, ownURL: ownURL}
 		joiner.run(ctx)
 	}()

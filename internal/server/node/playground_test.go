@@ -118,6 +118,7 @@ func TestPlayground_DeniesRoutesAndConfiguration(t *testing.T) {
 				p.want(rt.Method, strings.Replace(rt.Path, "{db}", "Northwind", 1), "", 403, denied)
 			}
 		}
+		p.want("GET", "/info/tcp?tcp=health-check", "", 200, "")
 		p.want("GET", "/Admin/Logs/Download/", "", 403, denied)
 		p.want("POST", northwind+"/multi_get", `{"Requests":[{"Url":"/debug/storage/report"}]}`, 200, denied)
 		p.want("POST", northwind+"/multi_get", `{"Requests":[{"Url":"/stats"}]}`, 200, `"StatusCode":200`)

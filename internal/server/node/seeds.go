@@ -23,8 +23,9 @@ type seedJoiner struct {
 	seeds  []string
 	ownURL string
 
-	nextMember int           // selects the member through which to join
-	delay      time.Duration // time from the start of this poll to the next
+	nextMember     int           // selects the member through which to join
+	delay          time.Duration // time from the start of this poll to the next
+	reachableSince time.Time     // when the only seed first reached itself at its URL
 }
 
 // run polls the seeds and acts on their reports, until the node is a member that knows its leader,
@@ -32,6 +33,9 @@ type seedJoiner struct {
 func (j *seedJoiner) run(ctx context.Context) {
 	var previous []seed.Report
 	var lastLogged string
+	if j.isDone() && j.node.Server.Security().AwaitsSecondNode() {
+		j.node.log.Warn("this node has its own cluster, and serves no clients until a second node joins it")
+	}
 	for !j.isDone() {
 		j.delay = joinRetryInterval
 		start := time.Now()
@@ -71,14 +75,7 @@ func (j *seedJoiner) poll(ctx context.Context) []seed.Report {
 	reports := make([]seed.Report, len(j.seeds))
 	var wg sync.WaitGroup
 	for i, url := range j.seeds {
-		wg.Go(func() {
-			var status seed.Status
-			address, err := membership.TLSAddress(url)
-			if err == nil {
-				status, err = j.node.Server.Security().FetchSeedStatus(ctx, address)
-			}
-			reports[i] = seed.Report{Status: status, URL: url, Err: err}
-		})
+		wg.Go(func() { reports[i] = j.node.pollSeed(ctx, url) })
 	}
 	wg.Wait()
 	for _, r := range reports {
@@ -89,16 +86,29 @@ func (j *seedJoiner) poll(ctx context.Context) []seed.Report {
 	return reports
 }
 
+func (n *Node) pollSeed(ctx context.Context, url string) seed.Report {
+	var status seed.Status
+	address, err := membership.TLSAddress(url)
+	if err == nil {
+		status, err = n.Server.Security().FetchSeedStatus(ctx, address)
+	}
+	return seed.Report{Status: status, URL: url, Err: err}
+}
+
 // decide returns the next step. A node that is already in a cluster uses the seeds to find the
-// current addresses of the other nodes, and joins again only if they require it.
+// current addresses of the other nodes, and joins again only to renew a retired certificate.
 func (j *seedJoiner) decide(ctx context.Context, previous, current []seed.Report) seed.Decision {
 	sec := j.node.Server.Security()
 	self := sec.SeedStatus()
 	if sec.NeedsToJoin() {
-		return seed.Decide(self, previous, current)
+		decision := seed.Decide(self, previous, current)
+		if decision.Action == seed.Found && len(j.seeds) == 1 {
+			return j.decideAsSoleSeed(self)
+		}
+		return decision
 	}
 	for _, r := range current {
-		if r.State != seed.Member || r.Instance == self.Instance || j.isDone() {
+		if r.State != seed.Member || r.Instance == self.Instance || self.MissedRecovery(r.Status) || j.isDone() {
 			continue
 		}
 		if mustRejoin(j.node.Server.Membership().DiscoverAddresses(ctx, r.URL)) {
@@ -106,6 +116,22 @@ func (j *seedJoiner) decide(ctx context.Context, previous, current []seed.Report
 		}
 	}
 	return seed.Decision{Action: seed.Wait}
+}
+
+// decideAsSoleSeed founds a cluster unless a member polls this node within soleSeedDelay.
+func (j *seedJoiner) decideAsSoleSeed(self seed.Status) seed.Decision {
+	if conflict := j.node.Server.Security().SeedConflict(self); conflict.Excludes {
+		err := fmt.Errorf("%s: %s", conflict.Reason, conflict.Remedy)
+		j.recordRefusal(j.seeds[0], err)
+		return seed.Decision{Action: seed.Wait, Reason: err}
+	}
+	if j.reachableSince.IsZero() {
+		j.reachableSince = time.Now()
+	}
+	if time.Since(j.reachableSince) < soleSeedDelay {
+		return seed.Decision{Action: seed.Wait}
+	}
+	return seed.Decision{Action: seed.Found}
 }
 
 // join makes one attempt to join through one of the members.

@@ -80,6 +80,13 @@ func (f *seedFixture) startSeed(i int, disk vfs.FS, settings ...string) *nodetes
 	return n
 }
 
+// startFounded starts a seed that already has a cluster of its own.
+func (f *seedFixture) startFounded(i int, settings ...string) *nodetest.Node {
+	f.t.Helper()
+	f.startSeed(i, nil, "--Cluster.Seeds=", "--Cluster.SecretFile=").Close()
+	return f.startSeed(i, nil, settings...)
+}
+
 // send sends a request such as "GET /livez" as a kubelet does: to the IP address, and without
 // verifying the server. It returns the status and the body.
 func (f *seedFixture) send(n *nodetest.Node, client *cert.Pair, request, body string) string {
@@ -149,8 +156,7 @@ func TestSeeds_WaitingNodeIsLiveAndJoinsOnlyWithTheSecret(t *testing.T) {
 
 func TestSeeds_BothSidesRejectAWrongProof(t *testing.T) {
 	f := newSeedFixture(t, 1)
-	a := f.startSeed(0, nil)
-	a.Log.Await(t, "founded a cluster")
+	a := f.startFounded(0)
 	config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{seed.Protocol}, Certificates: []tls.Certificate{*f.admin.TLS()}}
 	conn, err := tls.Dial("tcp", strings.TrimPrefix(a.URL, "https://"), config)
 	f.must(err)
@@ -199,8 +205,7 @@ func TestAllowGroupAccess_AcceptsOnlyTheGroup(t *testing.T) {
 		t.Skip("needs file modes")
 	}
 	f := newSeedFixture(t, 1)
-	a := f.startSeed(0, nil)
-	a.Log.Await(t, "founded a cluster")
+	a := f.startFounded(0)
 	a.Close()
 	const allow = "--Security.AllowGroupAccess=true"
 	for _, file := range []string{a.Dir + "/master.key", a.Dir + "/certificates/node.pem", f.dir + "/secret"} {

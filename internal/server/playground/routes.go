@@ -30,6 +30,7 @@ var serverRoutes = map[string]string{
 	"/build/version":        "GET",
 	"/debug/routes":         "GET",
 	"/openapi.json":         "GET",
+	"/info/tcp":             "GET", // for health checks; a playground has no TCP address
 	"/livez":                "GET",
 	"/readyz":               "GET",
 	"/setup/alive":          "GET",

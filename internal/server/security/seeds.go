@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/server/audit"
@@ -50,10 +51,19 @@ func (s *Service) prepareForSeeds() error {
 
 // SeedStatus returns the status that this node reports to nodes that know the cluster secret.
 func (s *Service) SeedStatus() seed.Status {
-	status := seed.Status{Instance: s.opts.Cluster.NodeID(), Seeds: s.opts.Config.Cluster.Seeds}
+	st := s.state()
+	status := seed.Status{
+		Instance:     s.opts.Cluster.NodeID(),
+		Seeds:        s.opts.Config.Cluster.Seeds,
+		Address:      s.opts.Cluster.NodeAddress(),
+		Tag:          s.opts.Cluster.Tag(),
+		Nodes:        len(st.Nodes),
+		HasDatabases: st.DatabaseCount() > 0,
+		Recoveries:   st.Recoveries,
+	}
 	self, hasNodeCert := cert.NodeIdentity(s.nodeCert.Load().Leaf)
 	switch {
-	case hasNodeCert && s.canSign():
+	case hasNodeCert && HasAuthority(st) && s.canSign():
 		status.State, status.ClusterID = seed.Member, self.ClusterID
 	case hasNodeCert:
 		status.State, status.ClusterID = seed.Enrolled, self.ClusterID
@@ -63,6 +73,19 @@ func (s *Service) SeedStatus() seed.Status {
 		status.State, status.ClusterID = seed.Enrolled, s.state().ClusterID
 	}
 	return status
+}
+
+// SeedConflict compares self, a result of SeedStatus, with the nodes that have proved the cluster secret.
+func (s *Service) SeedConflict(self seed.Status) seed.Conflict {
+	return s.seedPeers.Conflict(self, s.opts.Now())
+}
+
+// AwaitsSecondNode reports whether this node has several seeds, and is alone in an unused cluster.
+// It must not accept data yet, because no other seed knows that the cluster exists.
+func (s *Service) AwaitsSecondNode() bool {
+	st := s.state()
+	return len(s.opts.Config.Cluster.Seeds) > 1 &&
+		len(st.Nodes) == 1 && len(st.Removed) == 0 && len(st.Recoveries) == 0 && st.DatabaseCount() == 0
 }
 
 // FoundCluster makes this empty node the first member of a new secured cluster.
@@ -98,6 +121,10 @@ func (s *Service) JoinSeed(ctx context.Context, address, url string) error {
 	if own := s.state().ClusterID; !s.NeedsToJoin() && status.ClusterID != own {
 		return errcode.OtherCluster.Errorf("the joining node belongs to cluster %s, and %s to cluster %s", own, address, status.ClusterID)
 	}
+	// Joining would set this node's databases aside, which only an operator may decide.
+	if !s.NeedsToJoin() && s.SeedStatus().MissedRecovery(status) {
+		return fault.Errorf(fault.Unavailable, "the cluster of %s was recovered without this node", address)
+	}
 	return s.requestAdmission(ctx, conn, "", url)
 }
 
@@ -113,13 +140,16 @@ func (s *Service) dialSeed(ctx context.Context, address string) (net.Conn, seed.
 	if err != nil {
 		return nil, seed.Status{}, err
 	}
+	request := seed.Request{Proof: clientProof, Status: s.SeedStatus()}
+	request.Status.Seeds = nil
 	var response seed.Response
-	if err := roundTrip(conn, seed.Request{Proof: clientProof}, &response); err != nil {
+	if err := roundTrip(conn, request, &response); err != nil {
 		return nil, seed.Status{}, err
 	}
 	if !hmac.Equal(response.Proof, serverProof) {
 		return nil, seed.Status{}, errcode.ClusterSecretMismatch.Errorf("%s does not know the cluster secret", address)
 	}
+	s.seedPeers.Record(response.Status, s.opts.Now())
 	if skew := s.opts.Now().Sub(response.Now); skew.Abs() > clockSkewMax {
 		return nil, seed.Status{}, errcode.ClockSkew.Errorf("the clocks of this node and %s differ by %s", address, skew.Round(time.Minute))
 	}
@@ -166,6 +196,7 @@ func (s *Service) receiveSeedRequest(conn net.Conn) (request join.Request, err e
 	if !hmac.Equal(first.Proof, clientProof) {
 		return request, errcode.ClusterSecretMismatch.Errorf("the two nodes have different cluster secrets")
 	}
+	s.seedPeers.Record(first.Status, s.opts.Now())
 	response := seed.Response{Proof: serverProof, Status: s.SeedStatus(), Now: s.opts.Now()}
 	if err := roundTrip(conn, response, &request); err != nil {
 		return request, err

@@ -57,6 +57,7 @@ type Service struct {
 	joinTokens       table[JoinToken] // by token hash
 	createdAuthority bool             // see CreatedAuthority
 	clusterSecret    *seed.Secret     // nil without Cluster.SecretFile
+	seedPeers        seed.Peers
 
 	filesMu          sync.Mutex // held while the node's credentials are replaced
 	nodeCert         atomic.Pointer[cert.Pair]

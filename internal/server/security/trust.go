@@ -74,6 +74,8 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	switch {
 	case !selfIsNode:
 		return peer, errNoAuthority()
+	case !peerIsNode && leaf.Subject.CommonName == cert.JoiningName:
+		return peer, errcode.NodeNotJoined.Errorf("the node at a member's address has not joined the cluster")
 	case !peerIsNode:
 		return peer, errcode.NotANode.Errorf("certificate %.64q is not a node certificate", leaf.Subject.CommonName)
 	case peer.ClusterID != self.ClusterID:

@@ -27,6 +27,13 @@ type Status struct {
 	State     State
 	ClusterID string   // empty in the state Empty
 	Seeds     []string // the node's setting Cluster.Seeds
+	Address   string   // where the node listens for other nodes
+
+	// The remaining fields are meaningful only in the state Member.
+	Tag          string
+	Nodes        int // the size of the cluster
+	HasDatabases bool
+	Recoveries   []string // the IDs of the cluster's recoveries
 }
 
 // Report is the result of requesting the status of one seed. Status is zero if Err is set.

@@ -26,7 +26,10 @@ const (
 )
 
 // Request is the first message, from the node that has connected to a seed.
-type Request struct{ Proof []byte }
+type Request struct {
+	Proof  []byte
+	Status Status // without Seeds, because the receiver has not proved the secret yet
+}
 
 // Response is the seed's response to a Request with a valid proof.
 type Response struct {
