@@ -860,7 +860,7 @@ zabbix_export:
                   error_handler: DISCARD_VALUE
             - uuid: fa97d873b1154894b57db27fcf63b3de
               name: '{#DATABASE}: database_writes_total'
-              description: "Committed write commands."
+              description: "Committed write transactions."
               type: DEPENDENT
               key: 'rookery.database_writes_total["{#DATABASE}"]'
               delay: '0'
@@ -944,7 +944,7 @@ zabbix_export:
                   error_handler: DISCARD_VALUE
             - uuid: 6634a3839ea5444e9a9b579ba8e56858
               name: '{#DATABASE}: backup_last_success_timestamp_seconds'
-              description: "When a backup last succeeded."
+              description: "When a backup task last succeeded."
               type: DEPENDENT
               key: 'rookery.backup_last_success_timestamp_seconds["{#DATABASE}"]'
               delay: '0'
@@ -968,7 +968,7 @@ zabbix_export:
                   error_handler: DISCARD_VALUE
             - uuid: 285070d6c06541eba37289c2a598ffbe
               name: '{#DATABASE}: backup_unprotected_seconds'
-              description: "Age of the oldest write that is in no backup."
+              description: "Age of the oldest write that a continuous backup may lack."
               type: DEPENDENT
               key: 'rookery.backup_unprotected_seconds["{#DATABASE}"]'
               delay: '0'

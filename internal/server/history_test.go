@@ -100,3 +100,27 @@ func BenchmarkHistory_Sample(b *testing.B) {
 		s.Monitor().Sampler().Refresh(b.Context())
 	}
 }
+
+func TestHistory_RestartsWhenDatabaseIsReopened(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
+		s := mustOpen(t, o)
+		mustCreate(t, s, "db")
+		mustSubscribe(t, s, newSubscriptionChange("orders", "Orders"))
+		advanceSeconds(11)
+		for _, disabled := range []bool{true, false} {
+			if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"db"}, Disabled: disabled}); err != nil {
+				t.Fatal(err)
+			}
+			advanceSeconds(1)
+		}
+		s.Monitor().Sampler().SampleNow(t.Context()) // an additional sample, as for an alert
+		advanceSeconds(3)
+		activity := s.Monitor().ActivityHistory("db")
+		deliveries, _, err := s.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
+		if len(activity) != 1 || len(deliveries) != 1 || err != nil {
+			t.Errorf("histories = %v and %v, error %v; want one sample each", activity, deliveries, err)
+		}
+	})
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // wantMetric checks the latest value of a series, and returns its note.
@@ -127,5 +128,58 @@ func TestMetrics_FollowPeersAndReplication(t *testing.T) {
 		wantMetric(t, b.Server, 1, metrics.ClusterLeaderChangesTotal)
 		wantMetric(t, b.Server, 2, metrics.ReplicationLagItems, "db", "A")
 		wantMetric(t, b.Server, 0, metrics.ReplicationLagItems, "db", "C")
+
+		b.restart()
+		advanceSeconds(15)
+		wantMetric(t, b.Server, 2, metrics.ReplicationLagItems, "db", "A")
+		latest, toA := b.Monitor().Metrics().Latest(), metrics.Labels{"db", "A"}
+		age, _ := latest.Find(metrics.ReplicationLagSeconds, toA)
+		reported, _ := latest.Find(metrics.ReplicationLinkLagSeconds, toA)
+		if age.Value < 21 || reported.Value > 15 {
+			t.Errorf("lag after a restart = %v s, and %v s in health reports; want at least 21 and at most 15",
+				age.Value, reported.Value)
+		}
+	})
+}
+
+func TestMetrics_CountDeadLettersAndHeldBackBytes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o, _ := monitoredOptions(&fakeMeminfo{available: 400})
+		s := mustOpen(t, o)
+		db := mustCreate(t, s, "db")
+		change := newSubscriptionChange("orders", "Orders")
+		change.Define = func(def state.Subscription) (state.Subscription, error) {
+			def.Query, def.Retries = "from Orders", 2
+			return def, nil
+		}
+		mustSubscribe(t, s, change)
+		lease, err := db.BeginLease(time.Minute)
+		if err != nil {
+			t.Fatal(err)
+		}
+		putDocuments(t, db, "Orders", 1)
+		advanceSeconds(1)
+		held, _ := s.Monitor().Metrics().Latest().Find(metrics.DatabaseHeldBackBytes, metrics.Labels{"db"})
+		if held.Value == 0 || held.Note == "" {
+			t.Errorf("held back = %+v, want some bytes and their reader", held)
+		}
+		if err := db.EndLease(lease.Token); err != nil {
+			t.Fatal(err)
+		}
+
+		w := mustConnect(t, s, "orders", subscription.WorkerOptions{ID: "w", MaxDocs: 1})
+		for range 2 {
+			batch, err := w.Next(t.Context())
+			if err == nil {
+				err = w.Ack(t.Context(), batch.ID, []subscription.Failure{{ID: batch.Items[0].ID, Error: "refused"}})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		advanceSeconds(2)
+		wantMetric(t, s, 1, metrics.TaskDeadLetters, "db", state.SubscriptionKind, "orders")
+		wantMetric(t, s, 0, metrics.DatabaseHeldBackBytes, "db")
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
@@ -348,6 +349,17 @@ func TestSchedule_ReportsProblemsAndReleasesLogHolds(t *testing.T) {
 	awaitLogHolds(1)
 	n.mustRequest("POST", "/databases/shop/admin/tasks/pause?name=log", nil)
 	awaitLogHolds(0)
+	clockOffset.Add(int64(10 * time.Minute))
+	await(t, "the metrics show that the paused task was last active ten minutes ago", func() bool {
+		latest := n.Server.Monitor().Sampler().SampleNow(t.Context()).Latest()
+		now := metrics.Timestamp(latest.At)
+		ages := []float64{
+			latest.Sum(metrics.BackupUnprotectedSeconds),
+			now - latest.Sum(metrics.BackupLastSuccess),
+			now - latest.Sum(metrics.BackupLastProven),
+		}
+		return slices.Min(ages) >= 600 && slices.Max(ages) < 1200
+	})
 	n.mustRequest("POST", fmt.Sprint("/databases/shop/admin/tasks/state?type=Backup&disable=false&key=", id), nil)
 	awaitLogHolds(1)
 	n.mustRequest("DELETE", fmt.Sprint("/databases/shop/admin/tasks?type=Backup&id=", id), nil)

@@ -44,8 +44,10 @@ func (s *Service) readMetrics(r *replica.Replica, out *metrics.Snapshot) {
 	if !status.LastProven.IsZero() {
 		out.AddValue(metrics.BackupLastProven, labels, metrics.Timestamp(status.LastProven))
 	}
-	if unprotected, ok := status.UnprotectedDuration(); ok && !status.Unknown {
+	if unprotected, ok := status.unprotectedDuration(false); ok && !status.Unknown {
 		out.AddValue(metrics.BackupUnprotectedSeconds, labels, unprotected.Seconds())
+	} else if unprotected, ok = status.unprotectedDuration(true); ok && !status.Unknown {
+		out.Add(metrics.BackupUnprotectedSeconds, metrics.Series{Labels: labels, Value: unprotected.Seconds(), Note: "paused"})
 	}
 	// Only the owner of a task reports its warnings, because a saved status may be out of date.
 	for _, w := range status.Warnings {

@@ -161,12 +161,12 @@ func (s *Service) summarize(status *Status) {
 	schedule.SortWarnings(status.Warnings)
 }
 
-// UnprotectedDuration returns how long writes have been waiting to reach any target of a continuous
-// backup task. ok is false if the database has no such task.
-func (s *Status) UnprotectedDuration() (shortest time.Duration, ok bool) {
+// unprotectedDuration returns how long writes have been waiting to reach any target of a continuous
+// backup task, among the paused or among the enabled tasks. ok is false if there is no such task.
+func (s *Status) unprotectedDuration(paused bool) (shortest time.Duration, ok bool) {
 	for _, t := range s.Tasks {
 		for _, target := range t.Status.Targets {
-			if target.Continuous && !t.JobStatus.Task.Paused && (!ok || target.UnprotectedFor < shortest) {
+			if target.Continuous && t.JobStatus.Task.Paused == paused && (!ok || target.UnprotectedFor < shortest) {
 				shortest, ok = target.UnprotectedFor, true
 			}
 		}

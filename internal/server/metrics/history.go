@@ -18,6 +18,9 @@ type History struct {
 	latest Snapshot
 	times  []time.Time // of the samples, oldest first
 	tracks map[Name]map[Labels]track
+
+	// periodic is the subset of times at which a sample was due. It is not encoded.
+	periodic []time.Time
 }
 
 // track holds the samples of one series. It has a change only for a sample that differs from the
@@ -62,30 +65,39 @@ func (h *History) Times() []time.Time { return slices.Clip(h.times) }
 
 // Add returns a History whose latest snapshot is s. It also records s as a sample if one is due.
 func (h *History) Add(s *Snapshot) *History {
-	const jitter = HistoryInterval / 10
-	if n := len(h.times); n > 0 {
-		if age := s.At.Round(0).Sub(h.times[n-1]); age >= 0 && age < HistoryInterval-jitter {
-			return h.WithLatest(s)
-		}
+	if !h.isDue(s.At) {
+		return h.WithLatest(s)
 	}
 	return h.Record(s)
 }
 
+// isDue reports whether a periodic sample is due. Additional samples do not postpone it.
+func (h *History) isDue(at time.Time) bool {
+	const jitter = HistoryInterval / 10
+	if len(h.periodic) == 0 || at.Before(h.times[len(h.times)-1]) {
+		return true
+	}
+	return at.Sub(h.periodic[len(h.periodic)-1]) >= HistoryInterval-jitter
+}
+
 // WithLatest is like Add, but never records a sample.
 func (h *History) WithLatest(s *Snapshot) *History {
-	return &History{latest: *s, times: h.times, tracks: h.tracks}
+	return &History{latest: *s, times: h.times, tracks: h.tracks, periodic: h.periodic}
 }
 
 // Record is like Add, but always records a sample. It drops samples older than HistoryAgeMax. It
 // also drops samples that are not older than s, which exist after the clock was set back.
 func (h *History) Record(s *Snapshot) *History {
 	at := s.At.UTC()
-	times := h.times[h.firstSampleFrom(at.Add(-HistoryAgeMax)):h.firstSampleFrom(at)]
-	if h.firstSampleFrom(at) < len(h.times) {
-		times = slices.Clip(times)
+	next := &History{
+		latest:   *s,
+		times:    append(retainedTimes(h.times, at), at),
+		tracks:   make(map[Name]map[Labels]track, len(s.Series)),
+		periodic: retainedTimes(h.periodic, at),
 	}
-	next := &History{latest: *s, times: times, tracks: make(map[Name]map[Labels]track, len(s.Series))}
-	next.times = append(next.times, at)
+	if next.isDue(at) {
+		next.periodic = append(next.periodic, at)
+	}
 	oldest := next.times[0]
 	for name, list := range s.Series {
 		tracks := make(map[Labels]track, len(list))
@@ -99,6 +111,17 @@ func (h *History) Record(s *Snapshot) *History {
 	}
 	next.keepAbsentTracks(h)
 	return next
+}
+
+// retainedTimes returns the times that precede at by at most HistoryAgeMax. Appending to the result
+// does not overwrite an element of times.
+func retainedTimes(times []time.Time, at time.Time) []time.Time {
+	from, _ := slices.BinarySearchFunc(times, at.Add(-HistoryAgeMax), time.Time.Compare)
+	to, _ := slices.BinarySearchFunc(times, at, time.Time.Compare)
+	if to < len(times) {
+		return times[from:to:to]
+	}
+	return times[from:]
 }
 
 // keepAbsentTracks copies the tracks of previous whose series are missing from the last sample of h,
@@ -154,14 +177,34 @@ func (h *History) Labels(name Name) []Labels {
 // Points returns the samples of a series at or after since, oldest first. It skips samples in which
 // the series was absent.
 func (h *History) Points(name Name, labels Labels, since time.Time) iter.Seq[Point] {
+	return h.tracks[name][labels].points(h.times[h.firstSampleFrom(since):])
+}
+
+// PeriodicPoints is like Points, but returns one sample for each HistoryInterval. It skips the
+// samples that Record has added in between. Only the results of Add, Record and WithLatest have
+// periodic samples.
+func (h *History) PeriodicPoints(name Name, labels Labels, since time.Time) iter.Seq[Point] {
+	first, _ := slices.BinarySearchFunc(h.periodic, since, time.Time.Compare)
+	return h.tracks[name][labels].points(h.periodic[first:])
+}
+
+func (t track) points(times []time.Time) iter.Seq[Point] {
 	return func(yield func(Point) bool) {
-		t := h.tracks[name][labels]
-		for _, at := range h.times[h.firstSampleFrom(since):] {
+		for _, at := range times {
 			if p, ok := t.pointAt(at); ok && !yield(p) {
 				return
 			}
 		}
 	}
+}
+
+// RecentPoints returns the periodic samples of the last RecentPeriod that are not older than since.
+func (h *History) RecentPoints(name Name, labels Labels, since time.Time) iter.Seq[Point] {
+	const count = int(RecentPeriod / HistoryInterval)
+	if n := len(h.periodic); n > count && h.periodic[n-count].After(since) {
+		since = h.periodic[n-count]
+	}
+	return h.PeriodicPoints(name, labels, since)
 }
 
 // PointAt returns the sample of a series at one of Times, and reports whether it was present.

@@ -86,3 +86,26 @@ func TestHistory_PercentilesCoverOneInterval(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestHistory_RecentPointsSkipAdditionalSamples(t *testing.T) {
+	h := new(metrics.History)
+	for second := range 401 {
+		s := &metrics.Snapshot{At: historyStart.Add(time.Duration(second) * time.Second)}
+		s.AddValue(metrics.Goroutines, metrics.Labels{}, float64(second))
+		if second%3 == 0 {
+			h = h.Record(s)
+		} else {
+			h = h.Add(s)
+		}
+	}
+	var got, want []float64
+	for p := range h.RecentPoints(metrics.Goroutines, metrics.Labels{}, time.Time{}) {
+		got = append(got, p.Value)
+	}
+	for i := range 60 {
+		want = append(want, float64(105+5*i))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("samples at seconds %v, want %v", got, want)
+	}
+}

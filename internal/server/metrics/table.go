@@ -165,7 +165,7 @@ var mainDefinitions = []Definition{
 		Help: "Space that cannot be reused because a reader still needs it.",
 		Note: "the reader",
 	},
-	{Name: DatabaseWritesTotal, Type: Counter, Labels: []string{"database"}, Help: "Committed write commands."},
+	{Name: DatabaseWritesTotal, Type: Counter, Labels: []string{"database"}, Help: "Committed write transactions."},
 	{Name: DatabaseWritesQueued, Type: Gauge, Labels: []string{"database"}, Help: "Writes that wait for a commit."},
 	{
 		Name: DatabaseCommitDurationSeconds, Type: Histogram, Labels: []string{"database"},
@@ -253,11 +253,12 @@ var mainDefinitions = []Definition{
 		Help: "Items that the task has set aside as dead letters.",
 	},
 
-	{Name: BackupLastSuccess, Type: Gauge, Labels: []string{"database"}, Help: "When a backup last succeeded."},
+	{Name: BackupLastSuccess, Type: Gauge, Labels: []string{"database"}, Help: "When a backup task last succeeded."},
 	{Name: BackupLastProven, Type: Gauge, Labels: []string{"database"}, Help: "When a restore drill last succeeded."},
 	{
 		Name: BackupUnprotectedSeconds, Type: Gauge, Labels: []string{"database"},
-		Help: "Age of the oldest write that is in no backup.",
+		Help: "Age of the oldest write that a continuous backup may lack.",
+		Note: "\"paused\", if all continuous tasks are paused",
 	},
 
 	{

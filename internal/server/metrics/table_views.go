@@ -19,6 +19,7 @@ const (
 	DatabaseIndexedTotal      Name = "database_indexed_total"
 	DatabaseStoredIndexErrors Name = "database_stored_index_errors"
 	ReplicationLagBytes       Name = "replication_lag_bytes"
+	ReplicationLinkLagSeconds Name = "replication_link_lag_seconds"
 	ReplicationRelaying       Name = "replication_relaying"
 )
 
@@ -91,6 +92,10 @@ var viewDefinitions = []Definition{
 	{
 		Name: ReplicationLagBytes, Type: Gauge, Labels: []string{"database", "peer"}, Internal: true,
 		Help: "Approximate size of the changes that the peer lacks.",
+	},
+	{
+		Name: ReplicationLinkLagSeconds, Type: Gauge, Labels: []string{"database", "peer"}, Internal: true,
+		Help: "Like replication_lag_seconds, but at most the age of the link.",
 	},
 	{
 		Name: ReplicationRelaying, Type: Gauge, Labels: []string{"database", "peer"}, Internal: true,

@@ -166,7 +166,13 @@ func (d *databaseSource) readLinks(out *metrics.Snapshot) {
 		out.Add(metrics.ReplicationConnected, metrics.Series{
 			Labels: labels, Value: metrics.Bool(link.Connected), Note: errorText(link.Err),
 		})
-		out.AddValue(metrics.ReplicationLagSeconds, labels, link.Lag.Duration.Seconds())
+		age := link.Lag.Duration
+		// A link that has not tried to connect yet may not have loaded the position of its peer.
+		if link.AcknowledgedEtag > 0 || link.Connected || link.Err != nil {
+			age = d.Links.LagAge(link.AcknowledgedEtag, link.Lag)
+		}
+		out.AddValue(metrics.ReplicationLagSeconds, labels, age.Seconds())
+		out.AddValue(metrics.ReplicationLinkLagSeconds, labels, link.Lag.Duration.Seconds())
 		out.AddValue(metrics.ReplicationLagItems, labels, float64(link.Lag.Items))
 		out.AddValue(metrics.ReplicationLagBytes, labels, float64(link.Lag.Bytes))
 		out.AddValue(metrics.ReplicationRelaying, labels, metrics.Bool(link.IsRelaying))

@@ -154,7 +154,7 @@ func reportedDatabases(snapshot *metrics.Snapshot) (list []gossip.Database) {
 			Error:  connected.Note,
 			Items:  int64(series[metrics.ReplicationLagItems][i].Value),
 			Bytes:  int64(series[metrics.ReplicationLagBytes][i].Value),
-			Lag:    metrics.Duration(series[metrics.ReplicationLagSeconds][i].Value),
+			Lag:    metrics.Duration(series[metrics.ReplicationLinkLagSeconds][i].Value),
 			Relays: series[metrics.ReplicationRelaying][i].Value != 0,
 		})
 	}

@@ -16,14 +16,18 @@ type Activity struct {
 }
 
 // ActivityHistory returns the samples of the last five minutes of a database on this node, oldest
-// first.
+// first. The history starts when the database is opened.
 func (s *Service) ActivityHistory(database string) (list []Activity) {
 	d, ok := s.cluster.State().Database(database)
 	if !ok {
 		return nil
 	}
+	r := s.replicas.Find(d.Name, d.ID)
+	if r == nil {
+		return nil
+	}
 	h, labels := s.Metrics(), metrics.Labels{d.Name}
-	for etag := range h.Points(metrics.DatabaseLastEtag, labels, h.Latest().At.Add(-metrics.RecentPeriod)) {
+	for etag := range h.RecentPoints(metrics.DatabaseLastEtag, labels, r.OpenedAt) {
 		if etag.Note != d.ID {
 			continue // a deleted database had the same name
 		}
@@ -49,7 +53,7 @@ type ProcessSample struct {
 // ProcessSamples returns the samples of the last half hour, oldest first.
 func (s *Service) ProcessSamples() (list []ProcessSample) {
 	h := s.Metrics()
-	for sample := range h.Points(metrics.Goroutines, metrics.Labels{}, time.Time{}) {
+	for sample := range h.PeriodicPoints(metrics.Goroutines, metrics.Labels{}, time.Time{}) {
 		list = append(list, newProcessSample(sample.At, func(name metrics.Name, label string) float64 {
 			p, _ := h.PointAt(name, metrics.Labels{label}, sample.At)
 			return p.Value

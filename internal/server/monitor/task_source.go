@@ -110,6 +110,18 @@ func (s *taskSource) countDeadLetters(d *state.Database, t *job.TaskStatus) *int
 	return new(int64(counts.Dead))
 }
 
+// countProcessed returns the number of items that a task has processed. A replication task saves no
+// count in its progress, so the number comes from its link, which is named after the task's key.
+func (s *taskSource) countProcessed(d *state.Database, t *job.TaskStatus) int64 {
+	switch t.Task.Kind {
+	case state.ReplicationKind, state.HubKind, state.SinkKind:
+		if def, ok := d.OngoingTaskByName(t.Task.Name); ok {
+			return s.Links.Transferred(strconv.FormatUint(def.Key, 10))
+		}
+	}
+	return t.Progress.Processed
+}
+
 func (s *taskSource) addTask(out *metrics.Snapshot, d *state.Database, t *job.TaskStatus) {
 	labels := metrics.Labels{s.Record.Name, t.Task.Kind, t.Task.Name}
 	current := metrics.Series{Labels: metrics.Labels{s.Record.Name, t.Task.Kind, t.Task.Name, string(t.State)}, Value: 1}
@@ -120,7 +132,7 @@ func (s *taskSource) addTask(out *metrics.Snapshot, d *state.Database, t *job.Ta
 	}
 	out.Add(metrics.TaskState, current)
 
-	processed := metrics.Series{Labels: labels, Value: float64(t.Progress.Processed)}
+	processed := metrics.Series{Labels: labels, Value: float64(s.countProcessed(d, t))}
 	if def, ok := d.Subscription(t.Task.Name); ok && t.Task.Kind == state.SubscriptionKind {
 		processed.Note = strconv.FormatUint(def.ID, 10)
 	}

@@ -45,7 +45,8 @@ func linkLag(bound boundTask, _ string) (job.Lag, error) {
 	}
 	var worst replication.Lag
 	for _, p := range bound.peers() {
-		worst.Items, worst.Duration = max(worst.Items, p.Lag.Items), max(worst.Duration, p.Lag.Duration)
+		worst.Items = max(worst.Items, p.Lag.Items)
+		worst.Duration = max(worst.Duration, bound.replica.Links.LagAge(p.AcknowledgedEtag, p.Lag))
 	}
 	lag := job.Lag{Items: worst.Items}
 	if worst.Items > 0 {

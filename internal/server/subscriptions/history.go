@@ -26,7 +26,7 @@ func (v *subscriptionView) deliverySamples(def state.Subscription) (list []Deliv
 	h := v.service.metrics()
 	labels := metrics.Labels{v.record.Name, state.SubscriptionKind, def.Name}
 	id := strconv.FormatUint(def.ID, 10)
-	for processed := range h.Points(metrics.TaskProcessedTotal, labels, h.Latest().At.Add(-metrics.RecentPeriod)) {
+	for processed := range h.RecentPoints(metrics.TaskProcessedTotal, labels, v.replica.OpenedAt) {
 		if processed.Note != id {
 			continue // a deleted subscription had the same name
 		}

@@ -32,6 +32,12 @@ type Failure struct {
 	Message string
 }
 
+// cause returns the message without the time of the next attempt, which webhooks append.
+func (f Failure) cause() string {
+	cause, _, _ := strings.Cut(f.Message, "; next try at ")
+	return cause
+}
+
 // withRun returns p updated with the result of a pass on the given node. If the pass processed
 // nothing, and ended as the previous one did, without an error or with the same error, p is
 // unchanged and so costs no Raft entry.

@@ -113,10 +113,13 @@ func (t *Task) Report(err error) {
 func (t *Task) update(fn func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if next := fn(t.progress); next != t.progress {
-		if next.Failing && (!t.progress.Failing || next.LastError != t.progress.LastError) {
-			t.failures++
-		}
+	next := fn(t.progress)
+	// A failure that continues from before a restart is the first one of this process.
+	isCounted := t.failures > 0 && t.progress.Failing && next.LastError.cause() == t.progress.LastError.cause()
+	if next.Failing && !isCounted {
+		t.failures++
+	}
+	if next != t.progress {
 		t.progress = next
 		t.sequence++
 		t.notifyDirty()

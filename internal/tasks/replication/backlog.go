@@ -18,7 +18,10 @@ type Lag struct {
 // backlog holds samples of the database's last etag and bytes written, taken over time. It holds no
 // changes itself. Given the last etag that another database has received, the samples estimate the
 // size and age of the changes that it lacks.
-type backlog struct{ samples []backlogSample }
+type backlog struct {
+	samples     []backlogSample
+	initialEtag int64 // the last etag when sampling began; the samples cannot date changes up to it
+}
 
 // backlogSample records how much had been written to the database at one time. The first sample of
 // a backlog represents the empty database, with etag 0, and is never removed.
@@ -95,6 +98,29 @@ func (s *Set) lagAfterLocked(etag int64) Lag {
 	return lag
 }
 
+// LagAge returns the age of the oldest change after etag, given the lag at that etag. Lag.Duration
+// counts only from when the database was opened, which gives a replica time to catch up after a
+// restart. LagAge dates earlier changes by the first document or tombstone among them.
+func (s *Set) LagAge(etag int64, lag Lag) time.Duration {
+	s.mu.Lock()
+	initialEtag := s.backlog.initialEtag
+	s.mu.Unlock()
+	age := lag.Duration
+	if lag.Items == 0 || etag >= initialEtag {
+		return age
+	}
+	_ = s.opts.DB.View(func(tx *storage.ReadTx) error { // on failure, age remains a lower bound
+		for step, err := range s.opts.DB.Store().ChangeFeed().Steps(tx, "", true, etag) {
+			if err == nil && !step.Time().IsZero() {
+				age = max(age, s.opts.Now().Sub(step.Time()))
+			}
+			return err
+		}
+		return nil
+	})
+	return age
+}
+
 // isRelaying reports whether a link is connected, sends as a regular source rather than as a mentor
 // or on standby, and is less than relayLagMax behind in relaying the changes of other replicas.
 func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
@@ -124,6 +150,7 @@ func (s *Set) SampleBacklog() error {
 			initialBytes -= int64(db.StorageStats().UsedPages) * pageBytes
 		}
 		s.backlog.samples = []backlogSample{{at: s.opts.Now(), bytes: initialBytes}}
+		s.backlog.initialEtag = last
 	}
 	if newest := s.backlog.samples[len(s.backlog.samples)-1]; last > newest.etag {
 		s.backlog.add(s.opts.Now(), last, db.BatchTotals().Bytes)

@@ -146,6 +146,17 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	return list
 }
 
+// Transferred returns how many changes this node has delivered to the peers of a link, or received
+// from them, since it opened the database.
+func (s *Set) Transferred(link string) (changes int64) {
+	s.external.mu.Lock()
+	defer s.external.mu.Unlock()
+	for _, p := range s.external.linkPeersLocked(link) {
+		changes += p.ackedRows + p.received.Rows
+	}
+	return changes
+}
+
 // neverConnectedStatus returns the status of a destination that has never been reached.
 func (s *Set) neverConnectedStatus() (status PeerStatus) {
 	_ = s.opts.DB.View(func(tx *storage.ReadTx) (err error) { // fails only if the database is closing

@@ -25,6 +25,7 @@ type exporter struct {
 	// that its items refer to. The receiver may request only the blobs in the first entry, so that
 	// it cannot obtain the attachments of documents outside its paths.
 	allowedContents []map[blob.Hash]bool
+	unackedRows     []int64 // the number of changes for each entry of allowedContents
 }
 
 func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
@@ -117,6 +118,7 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	}
 	b.Furthest = e.furthestReceived
 	e.spans.add(&b)
+	e.unackedRows = append(e.unackedRows, int64(b.Items))
 	text := appendBatch(nil, &b)
 	e.set.epochs.recordSentExternally(b.To.Own)
 	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.readUpTo, append(e.allowedContents, r.contents)
@@ -186,6 +188,10 @@ func (e *exporter) handleAck(a externalAck) error {
 		e.recordMark(a.Mark)
 	}
 	e.spans.acknowledge(a.Answered - e.lastAck.Answered)
+	for _, rows := range e.unackedRows[:a.Answered-e.lastAck.Answered] {
+		e.updatePeer(func(p *peer) { p.ackedRows += rows })
+	}
+	e.unackedRows = slices.Delete(e.unackedRows, 0, a.Answered-e.lastAck.Answered)
 	e.allowedContents = slices.Delete(e.allowedContents, 0, a.Answered-e.lastAck.Answered)
 	e.lastAck.Answered, e.lastAck.Stored, e.lastAck.Safe = a.Answered, min(a.Stored, e.sentUpTo), min(a.Safe, e.sentUpTo)
 	if a.Has != nil {
@@ -225,6 +231,7 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 	}
 	e.requestsSent, e.allowedContents, e.lastAck.Has = e.requestsSent+1, append(e.allowedContents, nil), nil
 	e.spans.add(&batch{}) // an offer is acknowledged like a batch
+	e.unackedRows = append(e.unackedRows, 0)
 	if err := e.sendJSON(offerKind, nextOffer); err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ type peer struct {
 	sends, receives bool
 	err             error
 	sent, received  TransferStats
+	ackedRows       int64 // the part of sent.Rows that the peer has acknowledged
 	lastReceived    time.Time
 	// storedEtag is the local etag up to which the peer has stored all changes, possibly on only
 	// one of its replicas (see externalAck.Stored).

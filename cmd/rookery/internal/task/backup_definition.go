@@ -65,7 +65,8 @@ func newBackupScheduleCommand() *cobra.Command {
 	var f scheduleFlags
 	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule",
 		cobra.MinimumNArgs(3), f.createOrReplaceSchedule)
-	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
+	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing." +
+		" With --no-continuous or --logical, the first backup waits for its scheduled time."
 	f.register(cmd)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/periodic-backup", cmd)
 }

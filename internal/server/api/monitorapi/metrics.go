@@ -298,7 +298,11 @@ func (h *handler) databaseMetrics(snapshot *metrics.Snapshot) []databaseMetrics 
 	each(metrics.IndexState, func(d *databaseMetrics, _ float64) { d.Indexes++ })
 	each(metrics.IndexLagSeconds, func(d *databaseMetrics, lag float64) { d.StaleIndexes += int(metrics.Bool(lag > 0)) })
 	each(metrics.DatabaseStoredIndexErrors, func(d *databaseMetrics, n float64) { d.IndexErrors = int(n) })
-	each(metrics.BackupUnprotectedSeconds, func(d *databaseMetrics, age float64) { d.UnprotectedSec = &age })
+	for _, age := range snapshot.Series[metrics.BackupUnprotectedSeconds] {
+		if d := byName[age.Labels[0]]; d != nil && age.Note == "" { // this route omits paused tasks
+			d.UnprotectedSec = new(age.Value)
+		}
+	}
 	each(metrics.BackupLastProven, func(d *databaseMetrics, at float64) {
 		d.LastProvenRestore = new(time.Unix(0, 0).Add(metrics.Duration(at)).Round(time.Microsecond).UTC())
 	})

@@ -44,6 +44,7 @@ func TestExternalReplication_WaitsForItsDestination(t *testing.T) {
 	resp := awaitResponse(n, infoPath, `"TaskConnectionStatus":"Active"`)
 	resp.WantField(t, n.URL, "DestinationUrl")
 	resp.WantField(t, "00:00:00", "DelayReplicationFor")
+	awaitResponse(n, "/metrics", `rookery_task_processed_total{database="db1",kind="Replication",task="ext"} 1`)
 }
 
 // The hub is in db1 and its sink in db2 of the same node. The sink asks for both directions, but
@@ -69,4 +70,26 @@ func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/databases/db2/docs?id=a", "")
 	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"h"}`)
 	awaitResponse(n, "/databases/db2/docs?id=a", `"@id":"a"`)
+}
+
+func TestMetrics_DropDeletedIndexAndTask(t *testing.T) {
+	t.Parallel()
+	n := startWithLoopback(t)
+	wantSeries := func(want bool) {
+		t.Helper()
+		n.Server.Monitor().Sampler().SampleNow(t.Context())
+		body := n.Want(http.StatusOK, "GET", "/metrics", "").Body
+		for _, label := range []string{`index="Names"`, `task="mail"`} {
+			if got := strings.Contains(body, label); got != want {
+				t.Errorf("series with %s exist = %v, want %v", label, got, want)
+			}
+		}
+	}
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes",
+		`{"Indexes":[{"Name":"Names","Maps":["from o in docs.Orders select new { o.Name }"]}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"mail","Query":"from Orders"}`)
+	wantSeries(true)
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes?name=Names", "")
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/subscriptions?taskName=mail", "")
+	wantSeries(false)
 }

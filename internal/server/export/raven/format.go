@@ -79,6 +79,9 @@ func (f format) toJSON(v value) any {
 		return f.names[min(int(f.toPrometheus(v)), len(f.names)-1)]
 	case numberKind, durationKind:
 	}
+	if f.maximum > 0 && f.kind == numberKind {
+		return int64(min(math.Round(v.number/f.unit), f.maximum)) // rounded as in SNMP
+	}
 	if f.maximum > 0 {
 		return int64(min(v.number/f.unit, f.maximum))
 	}

@@ -58,8 +58,19 @@ func stat(s statistic) readFunc {
 	return func(o object) value { return o.view.find(o.metric, o.labels(string(s))) }
 }
 
+// statRate reads the increase of a counter per second. The counters of an index that was created
+// within the window began at zero, even if its first build ended before its first sample.
 func statRate(s statistic) readFunc {
-	return func(o object) value { return o.view.rate(o.metric, o.labels(string(s)), rateWindow) }
+	return func(o object) value {
+		v := o.view
+		if created, count := stat(statCreatedAt)(o), stat(s)(o); created.valid && count.valid {
+			first, ok := v.firstPoint(metrics.RavenNode, nodeID.labels(string(statStartedAt)), rateWindow)
+			if ok && created.number >= unixSeconds(first.At) {
+				return number(count.number / v.latest.At.Sub(first.At).Seconds())
+			}
+		}
+		return v.rate(o.metric, o.labels(string(s)), rateWindow)
+	}
 }
 
 // metric reads the series whose labels are the names of the object.

@@ -193,6 +193,7 @@ func (r recorder) addIndexProgress(stats *index.Stats) {
 	r.addInt(statErrors, int64(stats.StoredFailures))
 	r.addInt(statMapped, stats.Attempts)
 	r.addInt(statReduced, stats.ReduceAttempts)
+	r.addTime(statCreatedAt, stats.CreatedAt)
 	r.addTime(statIndexedAt, stats.IndexedAt)
 }
 

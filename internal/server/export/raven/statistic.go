@@ -72,6 +72,7 @@ const (
 	statErrors    statistic = "errors"
 	statMapped    statistic = "mapped"
 	statReduced   statistic = "reduced"
+	statCreatedAt statistic = "created_at"
 	statQueriedAt statistic = "queried_at"
 	statIndexedAt statistic = "indexed_at"
 

@@ -103,3 +103,25 @@ func TestFields_HaveUniqueNames(t *testing.T) {
 		}
 	}
 }
+
+func TestStatRate_IncludesFirstBuildOfIndex(t *testing.T) {
+	f := func(age time.Duration, want value) {
+		t.Helper()
+		h := newTestView(0, 5).history
+		s := &metrics.Snapshot{At: h.Latest().At.Add(5 * time.Second)}
+		index := recorder{s, objectID{metrics.RavenIndex, "Shop", "New"}}
+		index.addTime(statCreatedAt, s.At.Add(-age))
+		index.addInt(statMapped, 300)
+		if got := statRate(statMapped)(object{objectID: index.id, view: NewView(h.Record(s))}); got != want {
+			t.Errorf("rate of an index of age %v = %v, want %v", age, got, want)
+		}
+	}
+	f(time.Second, number(30))
+	f(time.Hour, value{}) // the index was only opened
+}
+
+func TestFormat_RoundsJSONLikeSNMP(t *testing.T) {
+	if got := asMebibytes.toJSON(number(900 << 10)); got != int64(1) {
+		t.Errorf("900 KiB = %v MiB, want 1", got)
+	}
+}
