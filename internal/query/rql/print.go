@@ -171,7 +171,7 @@ func (p *printer) load(items []LoadItem) {
 		if item.ID != nil {
 			p.value(item.ID)
 		} else {
-			p.path(item.Path)
+			p.ambiguousPath(item.Path)
 		}
 		p.alias(item.Alias)
 		if item.Array {

@@ -77,7 +77,7 @@ func (p *printer) includes(items []Include) {
 func (p *printer) include(item Include) {
 	switch x := item.(type) {
 	case *IncludePath:
-		p.path(x.Path)
+		p.ambiguousPath(x.Path)
 		return
 	case *IncludeCounters:
 		p.text("counters(")
@@ -92,7 +92,7 @@ func (p *printer) include(item Include) {
 		p.includeTimeSeries(x)
 	case *IncludeCompareExchange:
 		p.text("cmpxchg(")
-		p.path(x.Path)
+		p.ambiguousPath(x.Path)
 	case *IncludeRevisions:
 		p.text("revisions(")
 		p.list(x.Args)

@@ -51,6 +51,16 @@ func (p *printer) compare(c *Compare) {
 	p.value(right)
 }
 
+// ambiguousPath prints a path of load or include. In "include 'users/1'", the string parses as a
+// field but was probably meant as an ID, so a shape hides it.
+func (p *printer) ambiguousPath(path *Path) {
+	if p.hideValues && path.Segments[0].Quoted {
+		p.text("<field>")
+		return
+	}
+	p.path(path)
+}
+
 // list prints values whose number is not part of a shape.
 func (p *printer) list(values []Value) {
 	if p.hideValues && len(values) > 1 && !slices.ContainsFunc(values, func(v Value) bool { return !isConstant(v) }) {

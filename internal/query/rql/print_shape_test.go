@@ -30,6 +30,8 @@ func TestAppendShape_FoldsValues(t *testing.T) {
 	f("from A where B in (1, $x, 'y') include counters('a', 'b')", "from A where B in (?) include counters(?)")
 	f("from A where B = 1 or B = 2 or B = 3 or C = 1 or C = 2 or D = 1", "from A where B = ? or ... or C = ? or ... or D = ?")
 	f("from A as a filter B = x and 'y' = a.B", "from A as a filter B = <field> and <field> = a.B")
+	f("from A as a load 'u/1' as b select b include 'u/2', cmpxchg('k'), C",
+		"from A as a load <field> as b select b include <field>, cmpxchg(<field>), C")
 	f("from A select facet(B < 5), facet(id('x'))", "from A select facet(B < ?), facet(id(?))")
 	f("from A select timeseries(from B last 1 day)", "from A select timeseries(from B last ? days)")
 }

@@ -93,14 +93,18 @@ func adviseWhere(q *rql.Query) string {
 	}
 	q.Where = conjunction(slices.Concat(conjuncts(q.Where), moved))
 	q.Filter = conjunction(remaining)
+	var caveat string
+	if q.FilterLimit != nil {
+		caveat = " The query may then find more, because filter_limit does not apply to where."
+	}
 	if q.Filter == nil {
 		q.FilterLimit = nil
 	}
 	const problem = "The filter reads more than 100 documents for each result. "
 	if q.From.Kind == rql.Index {
-		return problem + "Add its fields to the index if they are missing, and move the conditions into where."
+		return problem + "Add its fields to the index if they are missing, and move the conditions into where." + caveat
 	}
-	return problem + "Move its conditions into where, which uses an index."
+	return problem + "Move its conditions into where, which uses an index." + caveat
 }
 
 // canExtendWhere reports whether more conditions in the where clause can replace a filter. The
