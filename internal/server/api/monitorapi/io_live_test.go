@@ -10,10 +10,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -244,7 +246,11 @@ func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 // clients are accepted again after others have disconnected.
 func TestLive_LimitsOpenSockets(t *testing.T) {
 	t.Parallel()
-	n := apitest.StartWithFastFeeds(t)
+	// These clients do not read, so they answer no pings. The server must not drop the first one
+	// before the last has connected.
+	n := apitest.StartWith(t, memfs.New(), func(o apitest.Options) *apitest.Handler {
+		return apitest.NewWithFeedTiming(o, 50*time.Millisecond, time.Hour, time.Hour)
+	})
 	clients := make([]*liveClient, web.SocketsMax)
 	for i := range clients {
 		clients[i] = dialLive(n)
@@ -255,7 +261,9 @@ func TestLive_LimitsOpenSockets(t *testing.T) {
 		_ = client.conn.CloseNow()
 	}
 	n.WantSockets(0)
-	if err := dialLive(n).readMessage(t.Context()); err != nil {
+	client := dialLive(n)
+	n.Put("users/1", "Users")
+	if err := client.readMessage(t.Context()); err != nil {
 		t.Error(err)
 	}
 }
