@@ -28,7 +28,7 @@ With DATABASE, the commands cover only the alerts about that database, and need 
 		cli.Requires(access.Operate, "POST /admin/alerts/dismiss", newAlertDismissCommand()),
 		cli.Requires(access.Operate, "POST /admin/alerts/postpone", cli.WithLongHelp(
 			cli.ServerCommand("postpone URL[/DATABASE] ID DURATION", "Silence an alert for some time", cli.NonEmptyArgs(3, 3), postponeAlert),
-			"DURATION is, for example, 30m or 48h. 0 ends a dismissal or postponement.")),
+			"DURATION is, for example, 8h or 2d. 0 ends a dismissal or postponement.")),
 	)
 	return cmd
 }
@@ -107,9 +107,11 @@ func newAlertDismissCommand() *cobra.Command {
 }
 
 func postponeAlert(cmd *cobra.Command, target cli.Remote, args []string) error {
-	d, err := time.ParseDuration(args[1])
-	if err != nil || d < 0 || d%time.Second != 0 {
-		return cli.Usagef("%q is not a duration in whole seconds, such as 90s, 30m or 48h", args[1])
+	var flag cli.DurationFlag
+	err := flag.Set(args[1])
+	d := time.Duration(flag)
+	if err != nil || d%time.Second != 0 {
+		return cli.Usagef("%q is not a duration in whole seconds, such as 90s, 8h or 2d", args[1])
 	}
 	params := cli.Params("id", args[0], "seconds", strconv.FormatInt(int64(d/time.Second), 10))
 	err = target.SendJSON(cmd.Context(), http.MethodPost, target.ScopedPath("/alerts/postpone"), params, nil, nil)

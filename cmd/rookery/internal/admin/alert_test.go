@@ -19,7 +19,7 @@ func TestAlert_ListsChecksAndSilences(t *testing.T) {
 			_ = json.NewEncoder(w).Encode(alert.List{Results: []alert.Alert{down, missing}})
 		case "GET /databases/Shop/alerts?":
 			_ = json.NewEncoder(w).Encode(alert.List{Results: []alert.Alert{missing, {Severity: alert.Hint}}})
-		case "POST /admin/alerts/dismiss?forever=true&id=down", "POST /databases/Shop/alerts/postpone?id=missing&seconds=7200":
+		case "POST /admin/alerts/dismiss?forever=true&id=down", "POST /databases/Shop/alerts/postpone?id=missing&seconds=172800":
 			w.WriteHeader(http.StatusNoContent)
 		default:
 			http.NotFound(w, r)
@@ -31,6 +31,6 @@ func TestAlert_ListsChecksAndSilences(t *testing.T) {
 	cluster(1, "the status is Warning", "alert list", "--check")
 	database(0, `"Dismissed":true`, "alert list", "--check")
 	cluster(0, "Alert down dismissed.", "alert dismiss", "down", "--forever")
-	database(0, "postponed for 2h", "alert postpone", "missing", "2h")
+	database(0, "postponed for 2d", "alert postpone", "missing", "2d")
 	database(2, "not a duration", "alert postpone", "missing", "500ms")
 }

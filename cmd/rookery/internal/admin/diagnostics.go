@@ -34,7 +34,8 @@ func newDebugPackageCommand() *cobra.Command {
 	cmd.Example = "  rookery debug-package http://127.0.0.1:8080 debug.zip"
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/debug/info-package",
 		cli.WithLongHelp(cmd, `Send the file to whoever is helping you troubleshoot. It has settings, metrics, the log, and the statistics and index definitions of
-databases. It has no documents or secrets, but may contain document IDs. Use "-" for standard output.`))
+databases. It has no documents or secrets, but errors can quote IDs, values and scripts of unencrypted databases.
+With --cluster, the log, events, alerts and metrics cover all databases, even if the URL names one. Use "-" for standard output.`))
 }
 
 func newDatabaseDebugCommand() *cobra.Command {

@@ -93,9 +93,16 @@ func readEvidence(ctx context.Context, source string) (*doctor.Evidence, error) 
 }
 
 func downloadEvidence(ctx context.Context, serverURL string) (*doctor.Evidence, error) {
+	target, err := cli.ParseServerOrDatabase(serverURL)
+	if err != nil {
+		return nil, err
+	}
+	if target.Name != "" {
+		return nil, cli.Usagef("the doctor examines the whole cluster: use %s, without a database", target.BaseURL)
+	}
 	ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
-	resp, err := cli.Remote{BaseURL: serverURL}.Send(ctx, http.MethodGet, clusterPackagePath, nil, nil, "")
+	resp, err := target.Send(ctx, http.MethodGet, clusterPackagePath, nil, nil, "")
 	if err != nil {
 		return nil, err
 	}
