@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -55,7 +56,8 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		return err
 	}
 	links := replication.New(replication.Options{
-		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		DB: db, Tag: s.NodeTag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
 		HandsOver: true,
 	})

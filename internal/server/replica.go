@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -269,7 +270,8 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.OpenedAt = s.now()
 	r.trackQueries(s)
 	r.Links = replication.New(replication.Options{
-		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		DB: db, Tag: s.cluster.Tag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
+		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
 		OnCaughtUp: func(from replication.Member) { r.initialSync.add(from.Tag); r.promoteWithoutObserver(s, from) },
 		Pacer:      s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
@@ -319,13 +321,14 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 	return database.Options{
 		Name: record.Name, Dir: s.layout.database(record.Name), FS: s.fs, NodeTag: s.cluster.Tag(),
 		DatabaseID: record.ReplicaID(node), GroupID: record.ID,
-		Now: s.now, Rand: s.newRand(), Logger: s.log, Encryption: encryption, BatchBytesMax: int(s.memoryProfile.BatchBytesMax),
+		Now: s.now, Rand: s.newRand(), Logger: withhold.For(record).Logger(s.log),
+		Encryption: encryption, BatchBytesMax: int(s.memoryProfile.BatchBytesMax),
 		PlannedBytesMax: s.plannedBytesMax,
 		Values:          executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
 		WriteGuard: s.cluster.WriteGuard(),
-		Hints:      s.alerts.HintOptions(record.Name, c.Alerts),
+		Hints:      s.alerts.HintOptions(record, c.Alerts),
 		Tracer:     s.tracer,
 		Storage: database.StorageOptions{
 			CompressAboveBytes:    c.Storage.CompressAboveBytes,

@@ -43,6 +43,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -197,7 +198,10 @@ func Open(o Options) (*Server, error) {
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
-	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger, FS: s.fs, Path: s.layout.operations()})
+	s.operations = operation.New(operation.Options{
+		Now: o.Now, Logger: o.Logger, FS: s.fs, Path: s.layout.operations(),
+		ErrorText: func(db string, err error) string { return withhold.ForName(s.cluster.State(), db).ErrorText(err) },
+	})
 	if s.cryptoRand = o.CryptoRand; s.cryptoRand == nil {
 		s.cryptoRand = rand.Reader
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -25,7 +26,7 @@ func (r *localReplica) newJobs(s *Server) *job.Set {
 		ElectionTimeout:          s.config.Cluster.ElectionTimeout,
 		TombstoneCleanupInterval: s.config.TombstoneCleanupInterval,
 		Now:                      s.now,
-		Logger:                   s.log,
+		Logger:                   withhold.For(r.Record).Logger(s.log),
 	}, serviceJobs(r.subscriptions, r.backups, r.ongoing.Load())...)
 }
 

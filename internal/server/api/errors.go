@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 
@@ -40,6 +41,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/playground"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/throttle"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
@@ -230,7 +232,7 @@ func (h *Handler) writeError(r *web.Request, err error) {
 	}
 	message := err.Error()
 	if kind := fault.Of(err); kind == fault.Internal || kind == fault.Corrupt {
-		log := h.log
+		log := h.errorLogger(r)
 		if stack := panicStack(err); stack != "" {
 			log = log.With("stack", stack)
 		}
@@ -350,4 +352,12 @@ func maskSecrets(r *web.Request, err error) {
 		r.Route.Permission >= access.AdminDatabase && config.Redact(invalid.JSON, invalid.JSON) != invalid.JSON {
 		invalid.JSON = redact.Mask
 	}
+}
+
+// errorLogger returns the logger for the errors of r, which may quote documents.
+func (h *Handler) errorLogger(r *web.Request) *slog.Logger {
+	if r.DBName == "" {
+		return h.log
+	}
+	return withhold.ForName(h.env.Server.Cluster().State(), r.DBName).Logger(h.log)
 }

@@ -168,7 +168,7 @@ func (h *Handler) serve(r *web.Request) {
 	if r.HeadersSent || r.Hijacked {
 		// Part of the response was already sent with a success status, so closing the connection is
 		// the only way left to signal the failure.
-		h.log.ErrorContext(r.HTTP.Context(), "response interrupted", "url", r.Path, "err", err)
+		h.errorLogger(r).ErrorContext(r.HTTP.Context(), "response interrupted", "url", r.Path, "err", err)
 		panic(http.ErrAbortHandler)
 	}
 	maskSecrets(r, err)

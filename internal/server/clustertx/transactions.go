@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -186,7 +187,8 @@ func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*d
 func (rep *Replica) CatchUp(ctx context.Context) {
 	s := rep.service
 	if err := rep.ApplyUpTo(ctx, s.cluster.State().Index); err != nil && ctx.Err() == nil {
-		s.log.Error("failed to apply cluster-wide transactions", "db", rep.Record.Name, "err", err)
+		s.log.Error("failed to apply cluster-wide transactions", "db", rep.Record.Name,
+			"err", withhold.For(rep.Record).ErrorText(err))
 	}
 }
 
@@ -301,7 +303,7 @@ func (s *Service) ApplyPending(ctx context.Context) {
 			continue
 		}
 		if err := s.applyAndConfirm(ctx, d, index); err != nil && ctx.Err() == nil {
-			s.log.Warn("cluster-wide transactions are pending", "db", d.Name, "err", err)
+			s.log.Warn("cluster-wide transactions are pending", "db", d.Name, "err", withhold.For(d).ErrorText(err))
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -130,7 +131,8 @@ func (d *databaseSource) readFiles(out *metrics.Snapshot, stats *storage.Stats) 
 
 	held := metrics.Series{Labels: d.labels}
 	if holders := d.DB.SnapshotHolders(); len(holders) > 0 {
-		held.Value, held.Note = float64(holders[0].HeldBytes), holders[0].Description
+		held.Value = float64(holders[0].HeldBytes)
+		held.Note = withhold.For(d.Record).Text(holders[0].Description)
 	}
 	out.Add(metrics.DatabaseHeldBackBytes, held)
 }
@@ -164,7 +166,7 @@ func (d *databaseSource) readLinks(out *metrics.Snapshot) {
 	for _, link := range d.Links.States() {
 		labels := metrics.Labels{d.Record.Name, link.Tag}
 		out.Add(metrics.ReplicationConnected, metrics.Series{
-			Labels: labels, Value: metrics.Bool(link.Connected), Note: errorText(link.Err),
+			Labels: labels, Value: metrics.Bool(link.Connected), Note: withhold.For(d.Record).ErrorText(link.Err),
 		})
 		age := link.Lag.Duration
 		// A link that has not tried to connect yet may not have loaded the position of its peer.

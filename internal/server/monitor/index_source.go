@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -48,7 +49,7 @@ func (s *indexSource) read(out *metrics.Snapshot) {
 		}
 		reading.lastRead = s.reads
 		reading.update(x, documentsTx, out.At)
-		reading.addTo(out, s.Record.Name, x)
+		reading.addTo(out, s.Record.Name, x, withhold.For(s.Record))
 		storedErrors += reading.storedErrors
 	}
 	out.AddValue(metrics.DatabaseStoredIndexErrors, metrics.Labels{s.Record.Name}, float64(storedErrors))
@@ -83,21 +84,21 @@ func (r *indexReading) update(x index.ListedIndex, documentsTx storage.TxID, now
 	}
 }
 
-func (r *indexReading) addTo(out *metrics.Snapshot, database string, x index.ListedIndex) {
+func (r *indexReading) addTo(out *metrics.Snapshot, database string, x index.ListedIndex, policy withhold.Policy) {
 	name, _, _ := x.Environment()
 	labels := metrics.Labels{database, name}
 	activity := x.Activity()
 	state := string(activity.State)
-	if activity.State == index.StateNormal || activity.State == index.StateIdle {
-		if status := x.Status(); status != "Running" {
-			state = status
-		}
+	isHealthy := activity.State == index.StateNormal || activity.State == index.StateIdle
+	if status := x.Status(); status == "Disabled" || isHealthy && status != "Running" {
+		state = status
 	}
 	out.AddValue(metrics.IndexState, metrics.Labels{database, name, state}, 1)
 	out.AddValue(metrics.IndexBusySecondsTotal, labels, activity.Busy.Seconds())
 	out.AddValue(metrics.IndexPosition, labels, float64(activity.Committed))
 	out.Add(metrics.IndexErrorsTotal, metrics.Series{
-		Labels: labels, Value: float64(activity.Failures), Note: cmp.Or(r.lastError, errorText(activity.Err)),
+		Labels: labels, Value: float64(activity.Failures),
+		Note: cmp.Or(policy.Text(r.lastError), policy.ErrorText(activity.Err)),
 	})
 	if !r.valid {
 		return

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -128,7 +129,7 @@ func (s *taskSource) addTask(out *metrics.Snapshot, d *state.Database, t *job.Ta
 	if t.State == job.Stopped {
 		current.Note = t.Owner.Why
 	} else if t.Progress.Failing {
-		current.Note = t.Progress.LastError.Message
+		current.Note = withhold.For(d).Text(t.Progress.LastError.Message)
 	}
 	out.Add(metrics.TaskState, current)
 

@@ -5,25 +5,28 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 )
 
 // HintOptions returns the options with which a database reports to this service. c holds the
 // settings of that database.
-func (s *Service) HintOptions(db string, c config.Alerts) database.HintOptions {
+func (s *Service) HintOptions(d *state.Database, c config.Alerts) database.HintOptions {
+	db, policy := d.Name, withhold.For(d)
 	o := database.HintOptions{ResultsMax: c.ResultsMax}
 	o.LargeDocument.AboveBytes = c.DocumentBytesMax
 	o.LargeDocument.Notify = func(id, collection string, sizeBytes int) {
 		text := fmt.Sprintf("A document of %.1f MiB was written to collection %s of database %s.",
 			float64(sizeBytes)/(1<<20), collection, db)
-		s.record(alert.LargeDocument, db, id, text)
+		s.record(alert.LargeDocument, db, policy.Text(id), text)
 	}
 	o.Fanout.AboveEntries = c.FanoutMax
 	o.Fanout.Notify = func(index, id string, entries int) {
 		text := fmt.Sprintf("Index %s of database %s made %d entries for one document.", index, db, entries)
-		s.record(alert.IndexFanout, db, index+": "+id, text)
+		s.record(alert.IndexFanout, db, index+": "+policy.Text(id), text)
 	}
 	return o
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
@@ -79,7 +80,8 @@ func (s *Service) nodeResources(d *state.Database, c connection.String) connecti
 // node's certificate is included only if an operator has approved c.
 func (s *Service) newNodeResources(d *state.Database, c connection.String, approved bool) connection.Node {
 	resources := connection.Node{
-		Policy: s.config.EgressPolicy, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name),
+		Policy: s.config.EgressPolicy, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now,
+		Logger: withhold.For(d).Logger(s.log).With("db", d.Name),
 	}
 	if s.security != nil {
 		if resources.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {

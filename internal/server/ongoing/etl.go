@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
@@ -31,7 +32,8 @@ func etlHooks() kindHooks {
 func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	settings := s.config.ETL
 	return etl.New(etl.Options{
-		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now, Logger: s.log,
+		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now,
+		Logger: withhold.For(rep.Record).Logger(s.log),
 		Settings: etl.Settings{
 			DocumentsMax: settings.DocumentsMax, FileDocumentsMax: settings.FileDocumentsMax, BatchBytesMax: settings.BatchBytesMax,
 			TransformTimeMax: settings.TransformTimeMax, BackoffMax: settings.BackoffMax,

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
@@ -251,9 +252,11 @@ func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
 		err = rep.external.run(ctx, s, a.recheck, func(ctx context.Context) error { return rep.Links.Exchange(ctx, conn, session) })
 	}
 	if _, refused := errors.AsType[*replication.RefusedError](err); refused {
-		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.peer.Address, "err", err)
+		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.peer.Address,
+			"err", withhold.For(rep.Record).ErrorText(err))
 	} else {
-		s.log.Debug("replication with another cluster ended", "db", rep.Record.Name, "from", a.peer.Address, "err", err)
+		s.log.Debug("replication with another cluster ended", "db", rep.Record.Name, "from", a.peer.Address,
+			"err", withhold.For(rep.Record).ErrorText(err))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -113,7 +114,8 @@ func (l *outgoingLink) reconnectLoop(ctx context.Context, certificate string) er
 		if err = l.target.Redact(err); !errors.Is(err, errTermsChanged) {
 			if l.handle.Report(err); err.Error() != lastLogged {
 				lastLogged = err.Error()
-				l.service.log.Warn("replication with another cluster failed, retrying", "db", l.record.Name, "task", l.def.Name, "err", err)
+				l.service.log.Warn("replication with another cluster failed, retrying", "db", l.record.Name, "task", l.def.Name,
+					"err", withhold.For(l.record).ErrorText(err))
 				l.publishStatus(ctx)
 			}
 		}

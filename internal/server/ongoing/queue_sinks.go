@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -101,7 +102,8 @@ func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error 
 	if err := definition.Check(bound.service.scripts); err != nil {
 		return err
 	}
-	resources.Logger = bound.service.log.With("db", bound.record.Name, "task", bound.def.Name)
+	log := withhold.For(bound.record).Logger(bound.service.log)
+	resources.Logger = log.With("db", bound.record.Name, "task", bound.def.Name)
 	return queuesink.Run(ctx, queuesink.Options{
 		DB: bound.replica.DB, Values: executor.NewValues(bound.service.cluster, bound.record.Name, bound.record.ID), Now: bound.service.now, Key: bound.def.Key,
 		Definition: definition, Task: handle, Replicas: bound.replica.Links,

@@ -28,10 +28,15 @@ type Options struct {
 	Logger *slog.Logger
 	FS     vfs.FS
 	Path   string // the file for the upper bound of the issued IDs
+	// ErrorText returns the text to log for a failed operation. It must not block. If it is nil, the
+	// whole message is logged.
+	ErrorText func(database string, err error) string
 }
 
 // Registry tracks the operations of one node. It is safe for concurrent use.
 type Registry struct {
+	errorText func(database string, err error) string // may be nil
+
 	now     func() time.Time
 	log     *slog.Logger
 	ids     *idSequence
@@ -60,7 +65,8 @@ type activeOperation struct {
 // New returns an empty registry.
 func New(o Options) *Registry {
 	return &Registry{
-		now: o.Now, log: o.Logger, active: map[ID]*activeOperation{},
+		errorText: o.ErrorText,
+		now:       o.Now, log: o.Logger, active: map[ID]*activeOperation{},
 		ids:         &idSequence{opts: o, position: o.Now().UnixMilli()},
 		subscribers: map[string]*changes.Hub{},
 	}
@@ -246,8 +252,12 @@ func (r *Registry) logFailureLocked(s *Status) {
 	if p, ok := errors.AsType[*PanicError](s.Err); ok {
 		log = log.With("stack", string(p.Stack))
 	}
+	text := s.Err.Error()
+	if r.errorText != nil {
+		text = r.errorText(s.Database, s.Err)
+	}
 	log.Log(context.Background(), level, "operation failed", "operation", int64(s.ID), "operation_kind", s.Kind, "db",
-		s.Database, "err", s.Err)
+		s.Database, "err", text)
 }
 
 // pruneLocked drops the finished operations that exceed finishedRetention or finishedMax.

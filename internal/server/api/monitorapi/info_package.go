@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/diagnosis"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/withhold"
 )
 
 // debugFile describes a file in a debug package: its name, a description of its contents, and the
@@ -45,7 +46,7 @@ var databaseDebugFiles = []debugFile{
 	{"settings.json", "database settings, without secrets", "/admin/configuration/settings"},
 	{"indexes.json", "index definitions", "/indexes"},
 	{"index-stats.json", "index statistics", "/indexes/stats"},
-	{"index-errors.json", "indexing errors, which may include document IDs", "/indexes/errors"},
+	{"index-errors.json", "indexing errors, which may quote documents", "/indexes/errors"},
 	{"operations.json", "database operations", "/operations"},
 	{"io.ndjson", "recent disk operations", "/debug/io-metrics?format=file"},
 	{"writes.json", "write and commit statistics", "/debug/perf-metrics"},
@@ -74,6 +75,21 @@ var omittedProperties = map[string][]string{
 	"operations.json":    {"Description"},
 	"subscriptions.json": {"Query", "Webhook"},
 	"backups.json":       {"Definition"},
+}
+
+// withheldProperties lists, by file, the JSON properties whose strings may quote documents or
+// scripts. They are withheld for an encrypted database. The position of a task can include its
+// last error.
+var withheldProperties = map[string][]string{
+	"index-stats.json":   {"Error"},
+	"index-errors.json":  {"Document", "Error"},
+	"operations.json":    {"Result", "Progress"},
+	"transactions.json":  {"Request"},
+	"jobs.json":          {"Error"},
+	"replication.json":   {"Error"},
+	"tasks.json":         {"Message", "Reason", "Note", "Position"},
+	"subscriptions.json": {"Message", "Reason", "Id"},
+	"etl.json":           {"Message", "Reason", "Note"},
 }
 
 // getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting, which the
@@ -149,7 +165,7 @@ func (h *handler) databaseParts(caller access.Caller, database, dir string) (par
 func (h *handler) routePart(dir string, file debugFile, request web.ReportRequest) diagnosis.Part {
 	read := func(ctx context.Context) ([]byte, error) {
 		body, err := h.env.Dispatcher.Report(ctx, request)
-		if err != nil || omittedProperties[file.name] == nil {
+		if err != nil || omittedProperties[file.name] == nil && withheldProperties[file.name] == nil {
 			return body, err
 		}
 		var value any
@@ -158,25 +174,50 @@ func (h *handler) routePart(dir string, file debugFile, request web.ReportReques
 		if err := decoder.Decode(&value); err != nil {
 			return nil, err
 		}
-		deleteProperties(value, omittedProperties[file.name])
+		visitProperties(value, omittedProperties[file.name], func(object map[string]any, name string) {
+			delete(object, name)
+		})
+		policy := withhold.ForName(h.server.Cluster().State(), request.Database)
+		visitProperties(value, withheldProperties[file.name], func(object map[string]any, name string) {
+			object[name] = filterStrings(object[name], policy)
+		})
 		return json.Marshal(value)
 	}
 	return diagnosis.Part{Name: dir + file.name, Description: file.description, Read: read}
 }
 
-// deleteProperties deletes the named properties from decoded JSON, at every depth.
-func deleteProperties(value any, names []string) {
+// filterStrings applies policy to all strings in decoded JSON, in place, and returns the result.
+func filterStrings(value any, policy withhold.Policy) any {
+	switch value := value.(type) {
+	case string:
+		return policy.Text(value)
+	case map[string]any:
+		for name, child := range value {
+			value[name] = filterStrings(child, policy)
+		}
+	case []any:
+		for i, child := range value {
+			value[i] = filterStrings(child, policy)
+		}
+	}
+	return value
+}
+
+// visitProperties calls visit for the named properties of decoded JSON, at every depth.
+func visitProperties(value any, names []string, visit func(object map[string]any, name string)) {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, name := range names {
-			delete(value, name)
+			if _, ok := value[name]; ok {
+				visit(value, name)
+			}
 		}
 		for _, child := range value {
-			deleteProperties(child, names)
+			visitProperties(child, names, visit)
 		}
 	case []any:
 		for _, child := range value {
-			deleteProperties(child, names)
+			visitProperties(child, names, visit)
 		}
 	}
 }
