@@ -60,7 +60,7 @@ func newDoctorCommand() *cobra.Command {
 	cmd.Flags().DurationVar(&since, "since", 0, "omit faults that ended longer than this before the last measurement")
 	cli.WithLongHelp(cmd, `Current faults come first, and what they explain is indented. Faults that have passed follow, with "until=".
 The exit code is 0 if there are at most hints, 1 if there are current or past faults, and 2 if nothing could be examined.`)
-	return cli.UsesFiles(cli.Requires(access.Operate, "GET "+clusterPackagePath, cmd))
+	return cli.RejectsDatabase(cli.UsesFiles(cli.Requires(access.Operate, "GET "+clusterPackagePath, cmd)))
 }
 
 // examinationError reports that the doctor could not run. Exit code 1 is reserved for findings.
@@ -93,16 +93,9 @@ func readEvidence(ctx context.Context, source string) (*doctor.Evidence, error) 
 }
 
 func downloadEvidence(ctx context.Context, serverURL string) (*doctor.Evidence, error) {
-	target, err := cli.ParseServerOrDatabase(serverURL)
-	if err != nil {
-		return nil, err
-	}
-	if target.Name != "" {
-		return nil, cli.Usagef("the doctor examines the whole cluster: use %s, without a database", target.BaseURL)
-	}
 	ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
-	resp, err := target.Send(ctx, http.MethodGet, clusterPackagePath, nil, nil, "")
+	resp, err := cli.Remote{BaseURL: serverURL}.Send(ctx, http.MethodGet, clusterPackagePath, nil, nil, "")
 	if err != nil {
 		return nil, err
 	}

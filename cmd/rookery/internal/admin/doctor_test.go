@@ -29,7 +29,7 @@ func TestDoctor_ExitCodes(t *testing.T) {
 	program.Expect(t, 2, "not a debug package", "doctor", clitest.TempFile(t, "text"))
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
-	program.Expect(t, 2, "without a database", "doctor", server.URL+"/Shop")
+	program.Expect(t, 2, "for the whole server", "doctor", server.URL+"/Shop")
 	program.Expect(t, 2, "not a data directory", "doctor", dir)
 	start(1)
 	program.Expect(t, 0, "No faults found", "doctor", dir)

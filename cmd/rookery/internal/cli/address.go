@@ -130,7 +130,7 @@ func checkURLArgument(cmd *cobra.Command, args []string) (err error) {
 //   - A command that accepts a database gets the API URL of the database, if the URL names one.
 //   - A path of one segment is kept if the API responds under it.
 //   - A database name is an error if the command changes the server, that is, if its route is not
-//     GET.
+//     GET, or if it is marked with [RejectsDatabase].
 //   - Otherwise any database name is dropped.
 func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 	urlForm := URLArgument(cmd)
@@ -148,7 +148,7 @@ func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 		args[0] = a.Remote().BaseURL
 	case a.Path != "" && ServesAPI(cmd, a.Server+"/"+a.Path):
 		args[0] = a.Server + "/" + a.Path
-	case a.Database != "" && !strings.HasPrefix(route, http.MethodGet):
+	case a.Database != "" && (!strings.HasPrefix(route, http.MethodGet) || cmd.Annotations[noDatabaseAnnotation] != ""):
 		// Reject the database name: the user could believe that "cluster remove URL/shop B" affects
 		// only shop.
 		return Usagef("this command is for the whole server, not for the database %q: use %s", a.Database, a.Server)
@@ -156,6 +156,18 @@ func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 		args[0] = a.Server
 	}
 	return nil
+}
+
+const noDatabaseAnnotation = "no-database"
+
+// RejectsDatabase makes a database in the URL a usage error, for a command whose result could be
+// mistaken for the result of one database. It returns cmd.
+func RejectsDatabase(cmd *cobra.Command) *cobra.Command {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[noDatabaseAnnotation] = "true"
+	return cmd
 }
 
 // DefaultScheme returns the scheme for a URL that has none: https if the user gave credentials, and

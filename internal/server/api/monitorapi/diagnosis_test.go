@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,8 +12,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
-	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
@@ -50,10 +47,8 @@ func TestClusterInfoPackage_OmitsQueryValues(t *testing.T) {
 // quote the word Confidential, and a function that sends a request to that node.
 func startWithFailures(t *testing.T, record string) (*nodetest.Node, func(status int, method, path, body string) string) {
 	t.Helper()
-	n, err := nodetest.TryStart(t, t.TempDir(), func(o *node.Options) {
-		o.Logs = logbuffer.New(slog.DiscardHandler, slog.LevelWarn)
-		o.Logger = slog.New(o.Logs)
-	}, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true", "--Monitoring.SlowQueryInMs=0",
+	n, err := nodetest.TryStart(t, t.TempDir(), nodetest.RetainLog,
+		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true", "--Monitoring.SlowQueryInMs=0",
 		"--PerformanceHints.Documents.HugeDocumentSizeInMb=1", "--Monitoring.Alerts.TaskFailing.HoldInSec=0",
 		"--Outgoing.AllowLoopback=true")
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
@@ -74,6 +75,12 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 		must(tb, err)
 	}
 	return n, nil
+}
+
+// RetainLog is a change for TryStart that makes the log available to the API and debug packages.
+func RetainLog(o *node.Options) {
+	o.Logs = logbuffer.New(o.Logger.Handler(), slog.LevelInfo)
+	o.Logger = slog.New(o.Logs)
 }
 
 // ForeignCertificate returns a client certificate from an unrelated CA, valid for one hour starting
