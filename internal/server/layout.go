@@ -13,6 +13,7 @@ const (
 	lockName       = "lock"
 	systemName     = "System"    // storage environment of the Raft log and cluster state
 	databasesName  = "Databases" // contains one directory for each database
+	replicasName   = "Replicas"  // IDs of the replicas whose files this node has created
 	formerName     = "Former"    // files of deleted replicas, and from before a join
 	masterKeyName  = "master.key"
 	probeName      = "probe"         // written to check that the disk responds
@@ -36,6 +37,11 @@ func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 
 // database returns the directory of the named database.
 func (l layout) database(name string) string { return path.Join(l.databases(), replica.DirName(name)) }
+
+// replicaID returns the file that holds the ID of this node's replica of the named database.
+func (l layout) replicaID(name string) string {
+	return path.Join(l.root, replicasName, replica.DirName(name)+".id")
+}
 
 // DatabaseDir returns the directory of the named database under dataDir.
 func DatabaseDir(dataDir, name string) string { return layout{root: dataDir}.database(name) }

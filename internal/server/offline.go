@@ -97,6 +97,10 @@ func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWor
 
 // runOfflineWork runs r.offline and sends the result to its done channel.
 func (r *localReplica) runOfflineWork(ctx context.Context, s *Server) {
+	if _, err := r.checkFiles(s); err != nil {
+		r.offline.done <- err
+		return
+	}
 	o, err := s.databaseOptions(ctx, r.Record)
 	if err == nil {
 		defer o.DestroyKey()

@@ -257,7 +257,11 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	defer func() { <-s.loadSlots }()
 	r.marker = readShutdownMarker(s.fs, s.layout.database(r.Record.Name))
-	db, err := r.openDatabase(ctx, s)
+	var db *database.DB
+	missing, err := r.checkFiles(s)
+	if err == nil {
+		db, err = r.openDatabase(ctx, s)
+	}
 	if err != nil {
 		r.err = &replica.LoadError{Name: r.Record.Name, Cause: err}
 		if !r.isRetry {
@@ -265,6 +269,10 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		}
 		return
 	}
+	if missing {
+		r.reportRefill(s)
+	}
+	r.saveID(s)
 	r.prepareEpoch(ctx, s, db)
 	r.DB = db
 	r.OpenedAt = s.now()
@@ -373,6 +381,7 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	if err != nil {
 		return err
 	}
+	_ = s.fs.Remove(s.layout.replicaID(r.Record.Name)) // a leftover ID matches no later replica
 	retry := time.NewTicker(retryInterval)
 	defer retry.Stop()
 	for {

@@ -107,6 +107,21 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 	}
 }
 
+func TestMissingReplica_IsRefilledWithWarning(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.mustDo("c", "PUT", "/databases/shop/docs?id=doc", `{}`)
+		c.healAndSettle()
+		c.nodes["c"].stop()
+		must(t, c.nodes["c"].disk.RemoveAll("data/Databases/shop"))
+		c.start("c")
+		c.healAndSettle()
+		c.mustDo("c", "GET", "/databases/shop/docs?id=doc", "")
+		c.wantContains("c", "/admin/cluster/events", "The files of shop are missing on node C")
+	})
+}
+
 // An ordinary restart does not start a new epoch: the replica keeps writing under the same ID, so
 // change vectors do not grow.
 func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
@@ -151,6 +166,7 @@ func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
 		c.healAndSettle()
 		c.nodes["c"].stop()
 		must(t, c.nodes["c"].disk.RemoveAll("data/Databases/solo"))
+		must(t, c.nodes["c"].disk.Remove("data/Replicas/solo.id")) // start empty
 		c.start("c")
 		c.healAndSettle()
 		if got := writeAndConsume("new/", 15); got != 15 {

@@ -38,6 +38,22 @@ func (e *LoadError) Error() string {
 	return fmt.Sprintf("database %q could not be opened: %v%s", e.Name, e.Cause, RecoveryHint(e.Cause))
 }
 
+// FilesMissingError is the cause of a LoadError if the files of a database are gone, and no other
+// replica can refill them.
+type FilesMissingError struct {
+	Dir    string
+	IDFile string // the file that shows that the database has had files
+}
+
+// Kind returns NotFound. With Unavailable the server would retry, and could open files that are
+// still being copied back.
+func (e *FilesMissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *FilesMissingError) Error() string {
+	return fmt.Sprintf("its files are missing from %s, and no other replica can refill it: put them back and reload "+
+		"the database, or restore a backup; to start empty, delete %s and reload", e.Dir, e.IDFile)
+}
+
 // RecoveryHint returns a suffix for the message of err, naming the setting that lets a damaged
 // environment open. It is empty if no setting helps.
 func RecoveryHint(err error) string {

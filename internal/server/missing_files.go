@@ -1,0 +1,91 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// The cluster state does not say whether a node has already created the files of a replica. So the
+// node saves the replica's ID outside the Databases directory once the files exist. A replica
+// without files is new unless its ID was saved. See ADR 0134.
+
+// checkFiles reports whether the replica's files have existed and are now missing. It returns a
+// *replica.FilesMissingError if no other replica can refill them. It must run before anything,
+// including an encryption key, is written to the database's directory.
+func (r *localReplica) checkFiles(s *Server) (missing bool, err error) {
+	dir := s.layout.database(r.Record.Name)
+	names, err := s.fs.List(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("list the database's files: %w", err)
+	}
+	if slices.ContainsFunc(names, isStorageFile) {
+		return false, nil
+	}
+	if saved, err := r.isIDSaved(s); !saved {
+		return false, err
+	}
+	// A promotable does not count, because it has never had all the data.
+	topology := &r.LatestRecord().Topology
+	for _, tag := range slices.Concat(topology.Members, topology.Rehabs) {
+		if tag != s.NodeTag() {
+			return true, nil
+		}
+	}
+	return true, &replica.FilesMissingError{Dir: dir, IDFile: s.layout.replicaID(r.Record.Name)}
+}
+
+// isStorageFile reports whether name is the data file, a header, or the marker of a compaction that
+// is replacing them. If one of them exists, package storage decides whether the files are complete.
+// Other entries prove nothing: an empty volume may have a lost+found directory.
+func isStorageFile(name string) bool {
+	return name == storage.DataFileName || name == "header.one" || name == "header.two" || name == "swap"
+}
+
+// reportRefill warns that the replica was created again because its files were missing.
+func (r *localReplica) reportRefill(s *Server) {
+	name, tag := r.Record.Name, s.NodeTag()
+	s.log.Warn("database files are missing, refilling from other replicas", "db", name, "dir", s.layout.database(name))
+	s.events.Add(eventlog.Event{
+		Kind: eventlog.ReplicaEvent, Severity: eventlog.Warning, Node: tag, Database: name,
+		Text: fmt.Sprintf("The files of %s are missing on node %s: it starts empty, and the other replicas refill it", name, tag),
+	})
+}
+
+func (r *localReplica) replicaID(s *Server) string {
+	node, _ := s.cluster.State().Node(s.NodeTag())
+	return r.Record.ReplicaID(node)
+}
+
+// isIDSaved reports whether saveID has run for this replica, as opposed to an earlier replica with
+// the same name.
+func (r *localReplica) isIDSaved(s *Server) (bool, error) {
+	id, err := vfs.ReadFile(s.fs, s.layout.replicaID(r.Record.Name))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("read the replica's ID: %w", err)
+	}
+	return string(id) == r.replicaID(s), nil
+}
+
+// saveID records that the replica's files exist. It only logs a failure, because the database must
+// open even on a full disk.
+func (r *localReplica) saveID(s *Server) {
+	if saved, _ := r.isIDSaved(s); saved { // an unreadable file is replaced
+		return
+	}
+	file := s.layout.replicaID(r.Record.Name)
+	err := s.fs.MkdirAll(path.Dir(file))
+	if err == nil {
+		err = vfs.WriteFileDurable(s.fs, file, []byte(r.replicaID(s)))
+	}
+	if err != nil {
+		s.log.Warn("failed to save replica id, missing files will not be detected", "db", r.Record.Name, "err", err)
+	}
+}
