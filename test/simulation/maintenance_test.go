@@ -16,7 +16,7 @@ func maintain(c *client) (err error) {
 	switch choice := c.rand.IntN(4); {
 	case len(nodes) == 1:
 		return errSkipped
-	case choice == 0 && spareTag != "" && !spareStays:
+	case choice%2 == 0 && spareTag != "" && !spareStays:
 		c.traceDetail = " reserve " + spareTag
 		_, err = c.proc.Propose(c.ctx, "", state.ReserveTag{Tag: spareTag})
 	case choice == 1, choice == 0 && spareStays:

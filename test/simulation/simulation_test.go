@@ -150,8 +150,18 @@ func TestSimulation(t *testing.T) {
 	covered := map[string]bool{}
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var wg sync.WaitGroup
-	for i := range uint64(seeds) {
-		seed := *firstSeedFlag + i
+	uncovered := func() []string {
+		if seeds < coverageSeedsMin || t.Failed() {
+			return nil
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.DeleteFunc(wantedCoverage(), func(part string) bool { return covered[part] })
+	}
+	// A rare command can be missing by chance, so further seeds run until everything is covered.
+	started := 0
+	for ; started < seeds || started < seeds+2*coverageSeedsMin && len(uncovered()) > 0; started++ {
+		seed := *firstSeedFlag + uint64(started)
 		slots <- struct{}{}
 		if t.Failed() && flag.Lookup("test.failfast").Value.String() == "true" {
 			break
@@ -169,14 +179,10 @@ func TestSimulation(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if seeds >= coverageSeedsMin && !t.Failed() {
-		for _, part := range wantedCoverage() {
-			if !covered[part] {
-				t.Errorf("no seed covers %s: add a client action that causes it", part)
-			}
-		}
+	for _, part := range uncovered() {
+		t.Errorf("no seed covers %s: add a client action that causes it", part)
 	}
-	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as real time on one processor", seeds, virtual, virtual.Seconds()/cpuTime.Seconds())
+	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as real time on one processor", started, virtual, virtual.Seconds()/cpuTime.Seconds())
 }
 
 // Running a seed twice produces the same trace. The test checks every 40th seed.
