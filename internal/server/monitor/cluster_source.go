@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/sampler"
 )
 
 // clusterSource measures the cluster and the other nodes, as this node sees them.
@@ -63,10 +64,12 @@ func (c *clusterSource) readPeers(out *metrics.Snapshot, overview *ClusterOvervi
 			continue
 		}
 		labels := metrics.Labels{peer.Tag}
-		out.AddValue(metrics.PeerUp, labels, metrics.Bool(peer.Responsive))
+		// A value lasts until the next snapshot, so it must not outlast the timeout.
+		isUp := c.service.now().Add(sampler.Interval).Sub(peer.LastReport) < overview.silenceMax()
+		out.AddValue(metrics.PeerUp, labels, metrics.Bool(isUp))
 		out.Add(metrics.PeerLinkUp, metrics.Series{
 			Labels: labels,
-			Value:  metrics.Bool(peer.Responsive && unreachable[peer.Tag] == nil),
+			Value:  metrics.Bool(isUp && unreachable[peer.Tag] == nil),
 			Note:   overview.State.Nodes[i].Address,
 		})
 		if !peer.Responsive {

@@ -54,11 +54,16 @@ func (s *Service) overviewWithoutRecords() (ClusterOverview, []cluster.PeerStatu
 		if i := slices.IndexFunc(statuses, func(status cluster.PeerStatus) bool { return status.Tag == n.Tag }); i >= 0 {
 			status := statuses[i]
 			node.LastReport, node.generation = status.At, status.Generation
-			node.Responsive = s.now().Sub(status.At) < time.Duration(missedReportsBase+bits.Len(uint(len(o.State.Nodes))))*reportInterval
+			node.Responsive = s.now().Sub(status.At) < o.silenceMax()
 		}
 		o.Nodes = append(o.Nodes, node)
 	}
 	return o, statuses
+}
+
+// silenceMax returns the age of its last report at which a node counts as unresponsive.
+func (o *ClusterOverview) silenceMax() time.Duration {
+	return time.Duration(missedReportsBase+bits.Len(uint(len(o.State.Nodes)))) * reportInterval
 }
 
 // Node returns the overview of the node with this tag, and reports whether there is one.
