@@ -171,7 +171,7 @@ func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 		}
 		_, err := leader.Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if errors.As(err, new(*cluster.UncertainError)) || !errors.Is(err, context.Canceled) {
-			t.Errorf("a command that was withdrawn: %v, want only the context's error", err)
+			t.Errorf("a command canceled before it reached the log: %v, want only the context's error", err)
 		}
 		tc.network.Heal(leader.address)
 		tc.mustPropose(leader, state.CreateDatabase{Name: "later"})

@@ -54,7 +54,7 @@ func (e *MissingFieldError) Error() string {
 	if e.Source == FromIndexStrict {
 		where = "the stored fields of the index"
 	}
-	return fmt.Sprintf("select %s for %s: the field is not in %s, as the projection behavior requires (%s)", e.Field, e.ID, where, e.Source)
+	return fmt.Sprintf("select %s for %s: the field is not in %s, but the projection behavior %s requires it to be there", e.Field, e.ID, where, e.Source)
 }
 
 // keepDuplicatesIfStored makes the query return every matching index entry, rather than one per
@@ -95,7 +95,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 			dst = p.r.appendStored(dst, f.text(), v)
 		}
 	}
-	if fromIndex := p.row.FoundByIndex && (source == FromIndex || source == FromIndexStrict); !ok && !fromIndex {
+	if indexOnly := p.row.FoundByIndex && (source == FromIndex || source == FromIndexStrict); !ok && !indexOnly {
 		dst, ok = f.appendFromDocument(dst, &p.row.Document)
 	}
 	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.isMetadata() {

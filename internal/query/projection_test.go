@@ -194,7 +194,7 @@ func TestSelect_ProjectsFieldsAndRelatedDocuments(t *testing.T) {
 	wantRows("from Orders as o load o.Company as c filter c.City = 'london' or c = null select id() as i", "", `{"i":"orders/1"}`, `{"i":"orders/3"}`)
 }
 
-func TestSelect_Metadata(t *testing.T) {
+func TestSelect_IncludesDocumentMetadata(t *testing.T) {
 	d := newShopDatabase(t)
 	rows, err := d.queryJSON(t, "from Orders where id() = 'orders/2' select Freight", "")
 	if err != nil {

@@ -72,8 +72,8 @@ func (s *Server) awaitReopen(ctx context.Context, w *offlineWork) {
 	}
 }
 
-// check returns an error if w cannot run on the database of record. r is the current localReplica
-// of the database, or nil.
+// check returns an error if w cannot run on the database that record describes. r is the current
+// localReplica of the database, or nil.
 func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
@@ -86,8 +86,8 @@ func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 	return nil
 }
 
-// newOfflineReplica returns a localReplica that runs w after prev has ended. It is settled from the
-// start, so that callers get w.busyErr immediately.
+// newOfflineReplica returns a localReplica that runs w after prev has ended. Its settled channel is
+// closed from the start, so that callers get w.busyErr immediately.
 func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWork) *localReplica {
 	r := newLocalReplica(record, prev)
 	r.offline, r.err = w, w.busyErr

@@ -52,7 +52,7 @@ func TestLogin_MatchesTestVectors(t *testing.T) {
 	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
 	content := must(hpke.Open(mustPrivateKey(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
 	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.requestPlaintext(fresh.ephemeral, v.ServerPublic, v.Origin)) {
-		t.Errorf("decrypted request = %x, want requestPlaintext, encrypted after 8 bytes of the hash of the server's key", content)
+		t.Errorf("decrypted request = %x, want requestPlaintext; the ciphertext must follow an 8-byte prefix of the server key's hash", content)
 	}
 }
 

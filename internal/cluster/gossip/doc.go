@@ -11,7 +11,7 @@
 // defines its contents.
 //
 // A Table does no I/O, reads no clock and starts no goroutines. It returns messages, and package
-// cluster posts them: it sends them on a separate connection, without a guarantee of delivery. The
+// cluster sends them on a separate connection, without a guarantee of delivery. The
 // tests drive a hundred tables through message loss, crashes and partitions in virtual time. Each
 // call of mutation.Is guards a deliberate bug that these tests must detect; in normal builds it
 // returns false, so the bug is off.

@@ -62,9 +62,10 @@ func (s *Store) SettledSegments(
 // RemoveMissing removes the entries of a settled segment that another replica lacks. bitmap is the
 // SegmentProbe.Missing of that replica's response; see timeseries.Series.RemoveMissing.
 //
-// RemoveMissing adds no write to change vectors. It stores no deleted range either, because a range
-// would also delete concurrent entries. Rollups are not computed again: the other replica may have
-// removed the entries for their age, and the segments of rollups are probed like any others.
+// RemoveMissing does not advance the segments' change vectors. It stores no deleted range either,
+// because a range would also delete concurrent entries. Rollups are not computed again: the other
+// replica may have removed the entries under a retention policy, and the segments of rollups are
+// probed like any others.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeseries.Segment, bitmap []byte) (WriteResult, error) {
 	if _, exists, err := s.Record(tx, id.Document, id.Name); err != nil || !exists {
 		return WriteResult{Name: id.Name}, err

@@ -80,7 +80,7 @@ func (p *parser) clauses(q *Query) {
 			return
 		}
 		if p.subscription {
-			p.rejectClause(c)
+			p.checkSubscriptionClause(c)
 		}
 		p.checkClause(c, &seen)
 		seen[c] = p.tok.pos

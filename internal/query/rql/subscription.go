@@ -44,8 +44,9 @@ func (p *parser) rejectParameter(pos Pos) {
 	p.reject(pos, "parameters", "write the value in the query")
 }
 
-// rejectClause fails if subscriptions do not support clause c, which begins at the current token.
-func (p *parser) rejectClause(c clauseKind) {
+// checkSubscriptionClause fails if subscriptions do not support clause c, which begins at the
+// current token.
+func (p *parser) checkSubscriptionClause(c clauseKind) {
 	pos := p.tok.pos
 	switch c {
 	case clauseGroupBy:

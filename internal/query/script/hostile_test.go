@@ -22,11 +22,11 @@ var hostileLimits = script.Limits{Time: time.Second, ResultBytes: 4 << 20}
 // even a heavily loaded machine needs, so that they always hit the expected limit first.
 const generousTimeLimit = time.Minute
 
-// TestRun_ContainsHostileScripts checks that a hostile script does no harm beyond its own run. It
+// TestRun_IsolatesHostileScripts checks that a hostile script does no harm beyond its own run. It
 // runs each script in testdata/hostile. The first line of a script lists the acceptable outcomes
 // after "expect: ", in the terms of classifyOutcome; "any" accepts all except a failure of the
 // engine. The next run on the same pool must be correct and unaffected.
-func TestRun_ContainsHostileScripts(t *testing.T) {
+func TestRun_IsolatesHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	files, err := filepath.Glob("testdata/hostile/*.js")
 	if err != nil || len(files) < 60 {

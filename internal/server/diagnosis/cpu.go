@@ -162,8 +162,8 @@ type loadTracker struct {
 	profiledAt time.Time
 }
 
-// takeTurn reports whether a profile is due, and if so counts it.
-func (t *loadTracker) takeTurn(now time.Time, usedRatio float64) bool {
+// claimSaveIfDue reports whether a profile is due, and if so counts it.
+func (t *loadTracker) claimSaveIfDue(now time.Time, usedRatio float64) bool {
 	if usedRatio < highLoadRatio {
 		t.highSince = time.Time{}
 		return false

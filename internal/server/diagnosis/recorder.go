@@ -22,7 +22,7 @@ type recorder struct {
 
 	// The fields below describe the last attempt to save, whether or not it succeeded.
 	periodStart time.Time
-	earlySaves  int // since periodStart
+	earlySaves  int // extra saves since periodStart, triggered by alerts or memory growth
 	alerts      map[metrics.Labels]metrics.Series
 	memoryBytes float64
 }
@@ -50,7 +50,7 @@ func (s *Service) record(ctx context.Context) {
 	for running := true; running; {
 		running = wait(ctx, pollInterval)
 		h := s.opts.Metrics()
-		if h.Latest().At.IsZero() || running && !s.recorder.takeTurn(h.Latest()) {
+		if h.Latest().At.IsZero() || running && !s.recorder.claimSaveIfDue(h.Latest()) {
 			continue
 		}
 		err := s.recorder.save(h)
@@ -61,9 +61,10 @@ func (s *Service) record(ctx context.Context) {
 	}
 }
 
-// takeTurn reports whether a record is due, and if so counts it. A record is due each minute, when
-// an alert is raised or cleared, and when memory has grown by a quarter, which may precede a kill.
-func (r *recorder) takeTurn(latest *metrics.Snapshot) bool {
+// claimSaveIfDue reports whether a record is due, and if so counts it. A record is due each minute,
+// when an alert is raised or cleared, and when memory has grown by a quarter, which may precede an
+// OOM kill.
+func (r *recorder) claimSaveIfDue(latest *metrics.Snapshot) bool {
 	alerts := latest.ByLabels(metrics.AlertActive)
 	sameAlerts := maps.EqualFunc(alerts, r.alerts, func(_, _ metrics.Series) bool { return true })
 	memoryBytes := latest.Sum(metrics.MemoryBytes)
@@ -160,7 +161,7 @@ func (r ring) describeCrashes(headers []recordHeader, crashes []crash) string {
 	if len(texts) == 0 {
 		return ""
 	}
-	return "memory before the end: " + strings.Join(texts, "; ")
+	return "memory before each crash: " + strings.Join(texts, "; ")
 }
 
 // DescribeMemory returns a phrase with the memory use in s, or "" if s has none.

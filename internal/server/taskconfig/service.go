@@ -30,8 +30,8 @@ type Options struct {
 	Random   io.Reader         // source of keys and nonces
 }
 
-// Service checks and seals the definitions of tasks for one node. Its methods are safe for
-// concurrent use.
+// Service validates task definitions and encrypts their secrets for one node. Its methods are safe
+// for concurrent use.
 type Service struct {
 	node     Node
 	config   config.Config

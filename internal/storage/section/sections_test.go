@@ -382,7 +382,7 @@ func TestCheck_DetectsCorruptMetadata(t *testing.T) {
 		encoded[8*i]++
 		state, _, err := section.DecodeState(encoded)
 		if err == nil && len(collectProblems(section.NewView(f.pages, state))) == 0 {
-			t.Errorf("number %d of the state changed: Check found nothing", i)
+			t.Errorf("field %d of the encoded state changed: Check found nothing", i)
 		}
 	}
 }
@@ -393,8 +393,8 @@ func collectProblems(v section.View) []error {
 
 // metadataOffsets returns the offsets of the bytes in p that describe structure rather than row
 // contents; see the layouts in format.go. In a data page, these include the slots. In a header
-// page, they are all fields except the padding at offsets 69 to 71, up to the end of the 511 levels
-// at offset 104.
+// page, they are all fields except the padding at offsets 69 to 71, up to the end of the 511
+// free-space levels at offset 104.
 func metadataOffsets(p []byte) []int {
 	var offs []int
 	add := func(from, to int) {

@@ -33,7 +33,7 @@ type group struct {
 	t        testing.TB
 	replicas []*replica
 	created  int          // number of replicas created so far
-	elapsed  atomic.Int64 // time since baseTime; atomic because followers read the clock too
+	elapsed  atomic.Int64 // time since baseTime; atomic because feed.Follower goroutines read the clock too
 }
 
 func (g *group) now() time.Time { return baseTime.Add(time.Duration(g.elapsed.Load())) }

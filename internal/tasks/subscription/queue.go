@@ -70,7 +70,7 @@ type entry struct {
 	// it has none
 	groups [2]*orderGroup
 
-	open          bool // the row is open in the cursor, and holds the position back
+	open          bool // the row was read from the cursor and is not yet done or dropped, so the saved position cannot advance past it
 	storedAsRetry bool // stored as a retry in the database, so it need not hold the position back
 	inFlight      bool
 	stale         bool // in flight, but a newer version has been read
@@ -80,7 +80,8 @@ type entry struct {
 	failedTries  int       // failed deliveries, which count against queueOptions.triesMax
 	sends        int       // number of times it was sent to a worker
 	unackedSends int       // number of those sends that were never acknowledged
-	// limit on the size of its batch while it is suspected of causing lost batches; 0 means none
+	// limit on the size of its batch while it is suspected of causing batches to go unacknowledged;
+	// 0 means none
 	batchSizeMax int
 }
 
@@ -150,9 +151,10 @@ func (q *queue) add(r row) *entry {
 // addUnmatched processes a feed row that will not be delivered. The row still supersedes an older
 // version of its document.
 //
-// The position has to list each row that is done while an earlier entry is still open. That space
-// is limited, and better spent on rows that workers have handled. If an entry is open, the row is
-// therefore dropped rather than marked done, which only makes the next owner read it again.
+// The saved position includes a list of the rows that are done while an earlier entry is still
+// open. The size of that list is limited, and better spent on rows that workers have handled. If an
+// entry is open, the row is therefore dropped rather than marked done, which only makes the next
+// owner read it again.
 func (q *queue) addUnmatched(etag int64, id string) {
 	if q.supersedeDocument(id); q.oldestOpenSeq < q.nextSeq {
 		q.skip(etag)

@@ -37,7 +37,7 @@ type demoClient struct {
 // clientStats summarizes the client's writes so far.
 type clientStats struct {
 	written, errors int
-	longestWait     time.Duration // the highest latency of a write
+	highestLatency  time.Duration // the highest latency of a write
 	lastNode        string        // tag of the node that accepted the last successful write
 	failing         bool          // whether the last write failed
 }
@@ -45,7 +45,7 @@ type clientStats struct {
 func (s clientStats) String() string {
 	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", s.written,
 		cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[s.errors], fmt.Sprint(s.errors, " errors")),
-		s.longestWait.Milliseconds())
+		s.highestLatency.Milliseconds())
 }
 
 func (c *demoClient) snapshot() clientStats {
@@ -82,7 +82,7 @@ func (c *demoClient) recordWrite(latency time.Duration, err error) (message stri
 	case latency > slowWriteThreshold:
 		message = fmt.Sprintf("the client waited for node %s for %d ms", c.lastResponder, latency.Milliseconds())
 	}
-	if stats.failing, stats.longestWait = err != nil, max(stats.longestWait, latency); stats.failing {
+	if stats.failing, stats.highestLatency = err != nil, max(stats.highestLatency, latency); stats.failing {
 		stats.errors++
 	} else {
 		stats.written, stats.lastNode = stats.written+1, c.lastResponder

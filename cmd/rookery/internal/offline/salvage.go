@@ -43,7 +43,7 @@ missing. For a whole server data directory, each database gets its own directory
 can't be salvaged. OUT needs free space for twice the recovered data. Indexes, settings and cluster data are not recovered.
 
 OUT is not encrypted. For an encrypted database, pass its key with --key-file; "rookery key print" prints it as long as
-the key file is intact. In a whole data directory, the key serves the databases that it fits, and unencrypted ones need none.
+the file named 'key' in the database directory is intact. In a whole data directory, the key is used for every database that was encrypted with it; unencrypted databases need no key.
 Files that someone has tampered with can yield documents that were never stored.
 
 Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command failed or a database was not salvaged.`,

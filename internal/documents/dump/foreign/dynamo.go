@@ -44,7 +44,7 @@ func (c *Converter) setDynamoID(item jsondoc.Value, d *Document) {
 	}
 	c.Log.Count(Finding{
 		"items that got a generated ID because the file does not name the table's key",
-		"to keep their keys, set the key to the partition key and the sort key",
+		"to derive IDs from the table's key, set the import's key option to the partition key and sort key attributes",
 	})
 }
 

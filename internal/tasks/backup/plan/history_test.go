@@ -130,9 +130,9 @@ func (h *history) ship(overlap storage.TxID) {
 	}
 }
 
-// shipCluster adds a file of cluster data to the log. The file is a delta if delta is set and the
-// timeline already has such a file.
-func (h *history) shipCluster(delta bool) {
+// shipClusterData adds a file of cluster data to the log. The file is a delta if delta is set and
+// the timeline already has such a file.
+func (h *history) shipClusterData(delta bool) {
 	log := h.currentLog()
 	h.advanceClock(time.Second)
 	f := archive.ClusterFile{Object: h.newObject(log.Folder, ""), Index: uint64(h.fileCount), Previous: h.clusterIndex, Delta: delta && h.clusterIndex > 0, Time: h.now, Tx: h.lastTx()}
@@ -193,7 +193,7 @@ func (h *history) randomStep(faulty bool) {
 	case n < 30:
 		h.addBackup(archive.Logical, n < 29, 0)
 	case n < 33:
-		h.shipCluster(n > 30)
+		h.shipClusterData(n > 30)
 	case n == 33:
 		h.startTimeline()
 	case n == 34: // the target was unreachable for too long, so these commits are never shipped

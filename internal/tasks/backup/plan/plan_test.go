@@ -69,8 +69,8 @@ func TestFind_OmitsADamagedIndexButRefusesDamagedClusterData(t *testing.T) {
 	b := h.addBackup(archive.Snapshot, true, 0)
 	b.Indexes = []archive.Environment{{Name: "a", Parts: []archive.Part{{Object: h.newObject(b.Folder, b.ID)}}}, {Name: "b"}}
 	h.deleteFiles(b.Indexes[0].Parts[0].Name)
-	h.shipCluster(false)
-	h.shipCluster(true)
+	h.shipClusterData(false)
+	h.shipClusterData(true)
 	if p, err := plan.Find(&h.Catalog, plan.Request{}); err != nil || len(p.Indexes) != 1 || len(p.Notes) != 1 || len(p.Cluster) != 2 {
 		t.Errorf("Find() = %+v, %v; want 1 index, 1 note and 2 files of cluster data", p, err)
 	}
@@ -102,7 +102,7 @@ func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	h := newHistory(1)
 	for i := range 30 { // a full backup each week, an incremental one each day
 		h.addBackup(archive.Snapshot, i%7 == 0, 0)
-		h.shipCluster(false)
+		h.shipClusterData(false)
 		h.commit(1)
 		h.ship(0)
 		h.advanceClock(day)

@@ -9,7 +9,7 @@ import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 //	func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
 type includedDrivers struct{}
 
-// All returns the destinations of this build.
+// All returns the destination drivers included in this build.
 func All() load.Drivers {
 	all, included := load.Drivers{}, any(includedDrivers{})
 	if provider, ok := included.(interface{ rookery() load.Driver }); ok {

@@ -171,7 +171,7 @@ export function summarizeCluster(status: ClusterStatus): HealthSummary {
   if (brokenLinks.length)
     return warn("Some nodes can't reach each other", `${joinWithAnd(brokenLinks.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
-  if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
+  if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The connection to the leader is unstable. Tasks run on the other nodes.");
   // No node is unhealthy at this point, so the remaining problems are all settings that differ.
   const settingProblems = nodes.flatMap((n) => n.Problems);
   if (settingProblems.length)
@@ -188,8 +188,8 @@ export function summarizeCluster(status: ClusterStatus): HealthSummary {
     good: true,
     title: nodes.length === 2 ? "Both nodes are up" : `All ${nodes.length} nodes are up`,
     text: tolerableFailures
-      ? `${tolerableFailures === 1 ? "One member" : `${tolerableFailures} members`} can fail, and the others still have a majority of ${voters.length} votes.`
-      : `If a member fails, databases, indexes and members can't be changed until it is back. A cluster of three can do without one.`,
+      ? `${tolerableFailures === 1 ? "One member" : `${tolerableFailures} members`} can fail, and the others still have a majority of the ${voters.length} votes.`
+      : `If a member fails, databases, indexes and members can't be changed until it is back. A cluster of three members tolerates one failure.`,
   };
 }
 
@@ -200,11 +200,11 @@ function describeOutage({ Databases }: ClusterStatus, down: ClusterNode[]): { ba
   if (unavailable.length)
     return {
       bad: true,
-      text: `${joinWithAnd(unavailable)} ${unavailable.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
+      text: `${joinWithAnd(unavailable)} ${unavailable.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until a node with an up-to-date replica is back.`,
     };
   const replaced = Databases.filter((d) => d.CatchingUp.some((c) => isDown(c.Replaces))).map((d) => d.Name);
   const outlook = replaced.length
     ? `Other nodes get new replicas of ${joinWithAnd(replaced)}.`
     : "The other nodes continue, and send the changes when the connection is back.";
-  return { bad: false, text: `${outlook} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until then.` };
+  return { bad: false, text: `${outlook} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until the connection is back.` };
 }

@@ -30,7 +30,8 @@ export interface Index {
 
 // STEPS lists the steps of a batch in order, each with its label and the CSS variable of its color.
 // Remove processes deleted documents. Refer finds changes to the documents and compare-exchange
-// values that the maps have loaded. Store writes the output documents of a map-reduce index.
+// values that the index's map functions have loaded. Store writes the output documents of a
+// map-reduce index.
 export const STEPS = {
   Remove: ["Remove", "--error"],
   Refer: ["Follow references", "--muted"],
