@@ -171,7 +171,8 @@ export function summarizeCluster(status: ClusterStatus): HealthSummary {
   if (brokenLinks.length)
     return warn("Some nodes can't reach each other", `${joinWithAnd(brokenLinks.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
-  if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The connection to the leader is unstable. Tasks run on the other nodes.");
+  if (away.length)
+    return warn(`${withVerb(away, "is", "are")} away`, "The connection to the leader is unstable. Tasks run on the other nodes.");
   // No node is unhealthy at this point, so the remaining problems are all settings that differ.
   const settingProblems = nodes.flatMap((n) => n.Problems);
   if (settingProblems.length)
@@ -206,5 +207,8 @@ function describeOutage({ Databases }: ClusterStatus, down: ClusterNode[]): { ba
   const outlook = replaced.length
     ? `Other nodes get new replicas of ${joinWithAnd(replaced)}.`
     : "The other nodes continue, and send the changes when the connection is back.";
-  return { bad: false, text: `${outlook} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until the connection is back.` };
+  return {
+    bad: false,
+    text: `${outlook} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until the connection is back.`,
+  };
 }
