@@ -12,6 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -181,5 +184,33 @@ func TestMetrics_CountDeadLettersAndHeldBackBytes(t *testing.T) {
 		advanceSeconds(2)
 		wantMetric(t, s, 1, metrics.TaskDeadLetters, "db", state.SubscriptionKind, "orders")
 		wantMetric(t, s, 0, metrics.DatabaseHeldBackBytes, "db")
+	})
+}
+
+func TestMetrics_RunningReadDoesNotFailReopening(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o := testOptions(memfs.New(memfs.WithoutCrashTracking()))
+		o.Now = time.Now
+		s := mustOpen(t, o)
+		mustCreate(t, s, "db")
+		s.Monitor().Sampler().AddDatabaseSource(sampler.DatabaseSource{Open: func(r *replica.Replica) sampler.ReadFunc {
+			return func(*metrics.Snapshot) {
+				_ = r.DB.View(func(*storage.ReadTx) error {
+					time.Sleep(5 * time.Second)
+					return nil
+				})
+			}
+		}})
+		advanceSeconds(2)
+		for _, disabled := range []bool{true, false} {
+			if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"db"}, Disabled: disabled}); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+		}
+		if _, err := s.Database(t.Context(), "db"); err != nil {
+			t.Error(err)
+		}
 	})
 }

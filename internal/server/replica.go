@@ -219,6 +219,7 @@ func (r *localReplica) closeOnce() error {
 	r.Jobs.Close()
 	r.backups.Close()
 	r.untrackQueries()
+	r.Readers.Close()
 	if err := r.DB.Close(); err != nil {
 		return err
 	}

@@ -29,6 +29,7 @@ type Replica struct {
 	Links    *replication.Set
 	Jobs     *job.Set
 	Failures FailureCounters
+	Readers  Readers
 	OpenedAt time.Time
 	Queries  *shape.Table // statistics of the queries since the database was opened
 

@@ -175,8 +175,10 @@ func (s *Sampler) listReaders(registered *registry) []*reader {
 		readers := s.databases[r]
 		for _, source := range registered.databaseSources[len(readers):] {
 			name := source.Name + " of database " + r.Record.Name
+			read := source.Open(r)
+			readWhileOpen := func(out *metrics.Snapshot) { r.Readers.Do(func() { read(out) }) }
 			readers = append(readers, &reader{
-				Source:    Source{Name: name, Interval: source.Interval, Read: source.Open(r)},
+				Source:    Source{Name: name, Interval: source.Interval, Read: readWhileOpen},
 				forHealth: source.ForHealth,
 			})
 		}

@@ -27,8 +27,8 @@ type DatabaseSource struct {
 	Interval time.Duration
 	// ForHealth marks a source of health reports. If it hangs, the node counts as stalled.
 	ForHealth bool
-	// Open is called once for each replica, and must not block. The replica may be closed while the
-	// returned function runs.
+	// Open is called once for each replica, and must not block. The server waits for a running read
+	// before it closes the database, but may already have closed the links and jobs.
 	Open func(*replica.Replica) ReadFunc
 }
 
