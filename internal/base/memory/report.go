@@ -113,6 +113,7 @@ func NewRuntimeReport(offHeap int64) Report {
 
 // mapping is one entry of smaps (see proc(5)). Its sizes are in bytes.
 type mapping struct {
+	start                     uint64 // the first address
 	path                      string // empty or in brackets if not backed by a file
 	size, resident, anonymous int64
 	executable                bool
@@ -122,7 +123,7 @@ type mapping struct {
 func (r *Report) readMappings(text, dataDir string) {
 	programs := map[string]bool{} // files with at least one executable mapping
 	var files []mapping
-	for m := range mappings(text) {
+	for _, m := range mappings(text) {
 		r.ResidentBytes += m.resident
 		r.AnonymousBytes += m.anonymous
 		if m.path == "" || m.path[0] != '/' {
@@ -161,34 +162,36 @@ func (r *Report) addFile(m mapping) {
 	r.Files[i].ResidentBytes += m.resident
 }
 
-// mappings yields the entries of smaps. Each is a line with the address range, permissions and
+// mappings returns the entries of smaps. Each is a line with the address range, permissions and
 // path, followed by lines of the form "Name: number kB".
-func mappings(text string) func(yield func(mapping) bool) {
-	return func(yield func(mapping) bool) {
-		var m mapping
-		started := false
-		for line := range strings.Lines(text) {
-			name, rest, _ := strings.Cut(strings.TrimRight(line, "\n"), " ")
-			if !strings.HasSuffix(name, ":") {
-				if started && !yield(m) {
-					return
-				}
-				m, started = parseMapping(rest), true
-				continue
+//
+// The kernel produces the text in pieces, in the order of addresses. A mapping that grows between
+// two pieces, as the heap does, is listed again. The later entry replaces the entries that it
+// covers.
+func mappings(text string) []mapping {
+	var list []mapping
+	m := new(mapping) // the entry that is being read
+	for line := range strings.Lines(text) {
+		name, rest, _ := strings.Cut(strings.TrimRight(line, "\n"), " ")
+		switch {
+		case name == "Size:":
+			m.size = parseKiB(rest)
+		case name == "Rss:":
+			m.resident = parseKiB(rest)
+		case name == "Anonymous:":
+			m.anonymous = parseKiB(rest)
+		case !strings.HasSuffix(name, ":") && name != "":
+			next := parseMapping(rest)
+			start, _, _ := strings.Cut(name, "-")
+			next.start, _ = strconv.ParseUint(start, 16, 64)
+			for len(list) > 0 && list[len(list)-1].start >= next.start {
+				list = list[:len(list)-1]
 			}
-			switch name {
-			case "Size:":
-				m.size = parseKiB(rest)
-			case "Rss:":
-				m.resident = parseKiB(rest)
-			case "Anonymous:":
-				m.anonymous = parseKiB(rest)
-			}
-		}
-		if started {
-			yield(m)
+			list = append(list, next)
+			m = &list[len(list)-1]
 		}
 	}
+	return list
 }
 
 // parseMapping parses the fields after the address range: permissions, offset, device, inode, and a

@@ -85,3 +85,12 @@ func FuzzReport_ReadsAnyText(f *testing.F) {
 		}
 	})
 }
+
+func TestReport_CountsGrowingMappingOnce(t *testing.T) {
+	const smaps = "1000-2000 rw-p 00000000 00:00 0\nAnonymous: 4 kB\n" +
+		"4000-6000 rw-p 00000000 00:00 0\nAnonymous: 8 kB\n" +
+		"4000-8000 rw-p 00000000 00:00 0\nAnonymous: 16 kB\n"
+	if got := memory.ParseReport(smaps, "/data").AnonymousBytes; got != 20<<10 {
+		t.Errorf("got %d anonymous bytes, want 20 KiB", got)
+	}
+}
