@@ -3,6 +3,10 @@ package server
 import "time"
 
 const (
+	// filesRequestTimeout limits how long a replica without files waits for each other node before
+	// it opens.
+	filesRequestTimeout = time.Second
+
 	// ticksPerElection is the number of Raft ticks in an election timeout.
 	ticksPerElection = 10
 

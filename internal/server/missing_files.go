@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,7 +9,9 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -20,7 +23,7 @@ import (
 // checkFiles reports whether the replica's files have existed and are now missing. It returns a
 // *replica.FilesMissingError if no other replica can refill them. It must run before anything,
 // including an encryption key, is written to the database's directory.
-func (r *localReplica) checkFiles(s *Server) (missing bool, err error) {
+func (r *localReplica) checkFiles(ctx context.Context, s *Server) (missing bool, err error) {
 	dir := s.layout.database(r.Record.Name)
 	names, err := s.fs.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -32,14 +35,58 @@ func (r *localReplica) checkFiles(s *Server) (missing bool, err error) {
 	if saved, err := r.isIDSaved(s); !saved {
 		return false, err
 	}
+	if r.mayBeRefilled(ctx, s) {
+		return true, nil
+	}
+	return true, &replica.FilesMissingError{Dir: dir, IDFile: s.layout.replicaID(r.Record.Name)}
+}
+
+// filesService is the peer service through which a node asks whether another node still has the
+// files of a database. The request is the database's name, and the response is a boolean.
+const filesService = "replica-files"
+
+// mayBeRefilled reports whether another replica has its files. If there are others but none
+// responds, it assumes so, because an isolated node must accept writes. If all have lost their
+// files, the next node that starts therefore notices it.
+func (r *localReplica) mayBeRefilled(ctx context.Context, s *Server) bool {
+	var silent, lost int
 	// A promotable does not count, because it has never had all the data.
 	topology := &r.LatestRecord().Topology
 	for _, tag := range slices.Concat(topology.Members, topology.Rehabs) {
-		if tag != s.NodeTag() {
-			return true, nil
+		if tag == s.NodeTag() {
+			continue
+		}
+		var hasFiles bool
+		callCtx, cancel := context.WithTimeout(ctx, filesRequestTimeout)
+		err := noderpc.Call(callCtx, s.cluster, noderpc.Endpoint{Tag: tag, Service: filesService}, r.Record.Name, &hasFiles)
+		cancel()
+		switch {
+		case err != nil:
+			silent++
+		case hasFiles:
+			return true
+		default:
+			lost++
 		}
 	}
-	return true, &replica.FilesMissingError{Dir: dir, IDFile: s.layout.replicaID(r.Record.Name)}
+	return silent > 0 && lost == 0
+}
+
+// serveFilesRequest handles a connection to filesService. It does not wait for the database to
+// open, because the replica may be waiting for the requester. Files that await a refill do not
+// count.
+func (s *Server) serveFilesRequest(_ context.Context, conn *transport.Conn) {
+	noderpc.Serve(conn, func(name string) (hasFiles, ok bool) {
+		d, ok := s.cluster.State().Database(name)
+		if !ok {
+			return false, false
+		}
+		if r := s.findOpenReplica(d.Name, d.ID); r != nil {
+			return !r.awaitsRefill.Load(), true
+		}
+		names, err := s.fs.List(s.layout.database(d.Name))
+		return slices.ContainsFunc(names, isStorageFile), err == nil || errors.Is(err, fs.ErrNotExist)
+	})
 }
 
 // isStorageFile reports whether name is the data file, a header, or the marker of a compaction that

@@ -97,7 +97,7 @@ func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWor
 
 // runOfflineWork runs r.offline and sends the result to its done channel.
 func (r *localReplica) runOfflineWork(ctx context.Context, s *Server) {
-	if _, err := r.checkFiles(s); err != nil {
+	if _, err := r.checkFiles(ctx, s); err != nil {
 		r.offline.done <- err
 		return
 	}

@@ -68,6 +68,9 @@ type localReplica struct {
 	handover atomic.Pointer[linkedDB] // set while a leaving replica hands over its writes
 
 	initialSync initialSync
+	// awaitsRefill is set if the files were missing, until another replica has sent all its
+	// changes.
+	awaitsRefill atomic.Bool
 
 	// consumedEtag is the highest etag of this replica that a subscription had saved as processed
 	// when the database was opened; see loadConsumedEtag.
@@ -259,7 +262,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	defer func() { <-s.loadSlots }()
 	r.marker = readShutdownMarker(s.fs, s.layout.database(r.Record.Name))
 	var db *database.DB
-	missing, err := r.checkFiles(s)
+	missing, err := r.checkFiles(ctx, s)
 	if err == nil {
 		db, err = r.openDatabase(ctx, s)
 	}
@@ -271,6 +274,8 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		return
 	}
 	if missing {
+		r.marker.wasClean = false // start an epoch, because the files may have writes that no peer knows
+		r.awaitsRefill.Store(true)
 		r.reportRefill(s)
 	}
 	r.saveID(s)
@@ -282,8 +287,12 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
-		OnCaughtUp: func(from replication.Member) { r.initialSync.add(from.Tag); r.promoteWithoutObserver(s, from) },
-		Pacer:      s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
+		OnCaughtUp: func(from replication.Member) {
+			r.awaitsRefill.Store(false)
+			r.initialSync.add(from.Tag)
+			r.promoteWithoutObserver(s, from)
+		},
+		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
 		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.ExclusionError() != nil },
 	})
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)

@@ -164,6 +164,7 @@ func (s *Server) peerServices() map[string]transport.Service {
 		positionService:            {Run: s.sendPosition},
 		keyService:                 {Run: s.sendKey},
 
+		filesService: whenReady(s.serveFilesRequest),
 		membership.DrainService: whenReady(func(ctx context.Context, conn *transport.Conn) {
 			s.membership.ServeDrainProgress(ctx, conn)
 		}),

@@ -122,6 +122,37 @@ func TestMissingReplica_IsRefilledWithWarning(t *testing.T) {
 	})
 }
 
+// The first node to start cannot ask the others, and accepts writes. The others refuse to load, and
+// the files that one of them gets back merge with those writes.
+func TestMissingReplicas_AreReportedAndKeepAllWrites(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=old", `{}`)
+		c.healAndSettle()
+		hosts := []string{"a", "b", "c"}
+		for _, host := range hosts {
+			c.nodes[host].stop()
+			must(t, c.nodes[host].disk.Rename("data/Databases/shop", "data/unmounted"))
+		}
+		for _, host := range hosts {
+			c.start(host)
+			time.Sleep(5 * time.Second)
+		}
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=new", `{}`)
+		c.wantContains("a", "/admin/alerts", "DatabaseFailed", "its files are missing")
+
+		c.nodes["b"].stop()
+		must(t, c.nodes["b"].disk.Rename("data/unmounted", "data/Databases/shop"))
+		c.start("b")
+		c.restartOn("c", c.nodes["c"].disk)
+		c.healAndSettle()
+		for _, host := range hosts {
+			c.wantContains(host, "/databases/shop/docs", `"old"`, `"new"`)
+		}
+	})
+}
+
 // An ordinary restart does not start a new epoch: the replica keeps writing under the same ID, so
 // change vectors do not grow.
 func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
