@@ -197,7 +197,7 @@ func TestMetrics_RunningReadDoesNotFailReopening(t *testing.T) {
 		s.Monitor().Sampler().AddDatabaseSource(sampler.DatabaseSource{Open: func(r *replica.Replica) sampler.ReadFunc {
 			return func(*metrics.Snapshot) {
 				_ = r.DB.View(func(*storage.ReadTx) error {
-					time.Sleep(5 * time.Second)
+					<-time.After(5 * time.Second)
 					return nil
 				})
 			}

@@ -137,7 +137,7 @@ func TestMissingReplicas_AreReportedAndKeepAllWrites(t *testing.T) {
 		}
 		for _, host := range hosts {
 			c.start(host)
-			time.Sleep(5 * time.Second)
+			<-time.After(5 * time.Second)
 		}
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=new", `{}`)
 		c.wantContains("a", "/admin/alerts", "DatabaseFailed", "its files are missing")

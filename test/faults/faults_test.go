@@ -184,10 +184,10 @@ func printTimings(selected []fault, timings []timing) {
 		return fmt.Sprintf("%.1f", d.Seconds())
 	}
 	const row = "%-20s %5v %7s %10s %8s  %s\n"
-	fmt.Println("\nSeconds from the fault until node A lists the alert, and from the cure until it does not:")
-	fmt.Printf(row, "alert", "hold", "raised", "over hold", "cleared", "result")
+	fmt.Fprintln(os.Stdout, "\nSeconds from the fault until node A lists the alert, and from the cure until it does not:")
+	fmt.Fprintf(os.Stdout, row, "alert", "hold", "raised", "over hold", "cleared", "result")
 	for i, t := range timings {
-		fmt.Printf(row, selected[i].name, t.hold.Seconds(), seconds(t.raise), seconds(max(t.raise-t.hold, 0)),
+		fmt.Fprintf(os.Stdout, row, selected[i].name, t.hold.Seconds(), seconds(t.raise), seconds(max(t.raise-t.hold, 0)),
 			seconds(t.clear), cmp.Or(t.result, "skipped"))
 	}
 }
