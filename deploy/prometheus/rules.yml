@@ -57,7 +57,7 @@ groups:
       - alert: RookeryMemoryGrowing
         expr: rookery_alert_active{alert="MemoryGrowing",severity!="hint"}
         annotations:
-          summary: "The lowest memory use rose steadily over six periods of 5 min, in all by half and by at least 64 MiB."
+          summary: "The lowest memory use rose steadily over six periods of 5 min, in all by half and by at least 64 to 256 MiB, depending on the available memory."
           description: "The load keeps growing, or the server leaks memory. Look at `rookery node memory URL`. If the load has not grown, report a bug with the output of `rookery debug-package URL FILE`."
       - alert: RookeryLowMemory
         expr: rookery_alert_active{alert="LowMemory",severity!="hint"}

@@ -391,7 +391,7 @@ zabbix_export:
               name: RookeryMemoryGrowing
               expression: 'last(/Rookery/rookery.alerts[MemoryGrowing])>0'
               priority: WARNING
-              description: "The lowest memory use rose steadily over six periods of 5 min, in all by half and by at least 64 MiB. The load keeps growing, or the server leaks memory. Look at `rookery node memory URL`. If the load has not grown, report a bug with the output of `rookery debug-package URL FILE`."
+              description: "The lowest memory use rose steadily over six periods of 5 min, in all by half and by at least 64 to 256 MiB, depending on the available memory. The load keeps growing, or the server leaks memory. Look at `rookery node memory URL`. If the load has not grown, report a bug with the output of `rookery debug-package URL FILE`."
         - uuid: ceb7d8c396ef447388e32ad055ce092a
           name: Alerts LowMemory
           type: DEPENDENT

@@ -184,7 +184,7 @@ func leakMemory(f *fixture) func() {
 	if isShortened() {
 		speed = 20
 	}
-	f.setHooks(nodes.Object{"ClockGain": speed - 1, "LeakBytesPerSecond": speed * 200_000})
+	f.setHooks(nodes.Object{"ClockGain": speed - 1, "LeakBytesPerSecond": speed * 300_000})
 	// Frequent collections keep the heap profile current, also on the fast clock.
 	f.startSingle("A", f.urls[nodeA], []string{f.hooksVariable(), "GOGC=10"})
 	return func() { f.setHooks(nodes.Object{"ClockGain": speed - 1}) }

@@ -104,9 +104,8 @@ func checkLowMemory(e *evaluation) {
 // and then hardly at all.
 func checkMemoryGrowing(e *evaluation) {
 	const (
-		periods        = 6
-		period         = 5 * time.Minute
-		growthBytesMin = 64 << 20
+		periods = 6
+		period  = 5 * time.Minute
 	)
 	var minimums [periods]float64 // newest first
 	for i := range minimums {
@@ -117,6 +116,9 @@ func checkMemoryGrowing(e *evaluation) {
 		}
 	}
 	oldest, newest := minimums[periods-1], minimums[0]
+	// Under a light load, the buffers for unflushed pages fill slowly and steadily. Their size
+	// depends on the machine's memory (see memory.Profile), so the threshold does too.
+	growthBytesMin := min(max(e.get(metrics.MemoryAvailableBytes).Value/32, 64<<20), 256<<20)
 	if newest-oldest < max(oldest/2, growthBytesMin) {
 		return
 	}

@@ -120,7 +120,7 @@ var rules = []Rule{
 	{
 		Name: MemoryGrowing, Severity: Warning, scope: nodeScope, check: checkMemoryGrowing,
 		Condition: "The lowest memory use rose steadily over six periods of 5 min, in all by half and by at least 64 " +
-			"MiB.",
+			"to 256 MiB, depending on the available memory.",
 		Cause: "The load keeps growing, or the server leaks memory.",
 		Cure: "Look at `rookery node memory URL`. If the load has not grown, report a bug with the output of " +
 			"`rookery debug-package URL FILE`.",

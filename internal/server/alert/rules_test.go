@@ -266,7 +266,10 @@ func TestMemoryGrowing_NeedsSteadyGrowth(t *testing.T) {
 		t.Helper()
 		n := newNode()
 		n.interval = time.Minute
-		n.run(3600, func(s *sample) { s.set(metrics.MemoryBytes, mebibytes(s.second/60)*mib, "heap").Note = "in main.leak" })
+		n.run(3600, func(s *sample) {
+			s.set(metrics.MemoryAvailableBytes, 4*gib)
+			s.set(metrics.MemoryBytes, mebibytes(s.second/60)*mib, "heap").Note = "in main.leak"
+		})
 		var got string
 		for _, a := range n.raised {
 			got += a.Text
@@ -278,6 +281,7 @@ func TestMemoryGrowing_NeedsSteadyGrowth(t *testing.T) {
 	f("a leak", "The memory of node A grew from 100.0 MiB to 320.0 MiB in 30 minutes: in main.leak.",
 		func(m float64) float64 { return 100 + 10*m })
 	f("caches that fill", "", func(m float64) float64 { return 50 + min(100*m, 500) + m })
+	f("buffers that fill slowly", "", func(m float64) float64 { return 12 + min(3.6*m, 100) })
 	f("a small process", "", func(m float64) float64 { return 10 + m })
 	f("growing garbage", "", func(m float64) float64 { return 100 + float64(int(m)%2)*50*m })
 }
