@@ -66,6 +66,9 @@ type Options struct {
 	// from it. If it is nil, the server uses the sizes for a large machine and does not monitor
 	// memory.
 	Machine *memory.Machine
+	// OmitProcessMetrics turns off the sampling of the process's memory, CPU use and request rate.
+	// A simulation sets it, because its execution must not depend on the host.
+	OmitProcessMetrics bool
 	// URL is the address at which clients reach this node, with the port that was actually bound.
 	// The node announces it to the cluster. Empty means that the node is not reachable from
 	// outside; the cluster then keeps the URL that it already has.

@@ -133,6 +133,7 @@ func (s *Server) newServices(o Options) {
 		ReportAgeMax: s.membership.ObserverOptions().ReportAgeMax(),
 		Version:      s.version,
 		StartedAt:    s.startedAt,
+		OmitProcess:  o.OmitProcessMetrics,
 	})
 	s.alerts = s.newAlerts(o)
 	close(s.servicesReady)

@@ -207,6 +207,8 @@ func (n *node) start() {
 		URL: "http://" + n.address, Network: proc.port, OnApplied: func(applied cluster.AppliedCommand) { sim.log.record(sim, proc, applied) },
 		Drivers: load.Drivers{load.Rookery: sim.etlDestination.Driver},
 		Sizes:   server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
+
+		OmitProcessMetrics: true,
 	})
 	if err != nil {
 		close(proc.closed)

@@ -53,5 +53,6 @@
 //
 // Each seed runs in its own process, on one CPU. A seed is repeatable only if the Go runtime is
 // deterministic too, so "make simulation" builds the tests with a patched runtime, from the overlay
-// written by ./repeatable. Without the overlay, a seed fixes the plan but not the execution.
+// written by ./repeatable. Without the overlay, a seed fixes the plan but not the execution. The
+// overlay also panics if a simulated node opens a file of the host.
 package simulation

@@ -14,14 +14,13 @@ func (s *Service) Sampler() *sampler.Sampler { return s.sampler }
 // CountAuthRefusal records that a caller was refused for its credentials or permissions.
 func (s *Service) CountAuthRefusal() { s.authRefusals.Add(1) }
 
-// addSources adds the sources of this package to the sampler.
+// addSources adds the sources for the node and its databases to the sampler.
 func (s *Service) addSources() {
 	uncleanStarts := countUncleanStarts(s.events)
 	s.sampler.AddSource(sampler.Source{Name: "node", Read: func(out *metrics.Snapshot) {
 		out.AddValue(metrics.UncleanStartsTotal, metrics.Labels{}, float64(uncleanStarts))
 		out.AddValue(metrics.AuthRefusalsTotal, metrics.Labels{}, float64(s.authRefusals.Load()))
 	}})
-	s.sampler.AddSource(sampler.Source{Name: "process", Read: (&processSource{service: s}).read})
 	s.sampler.AddSource(sampler.Source{Name: "cluster", Read: (&clusterSource{service: s}).read})
 	s.sampler.AddSource(sampler.Source{Name: "disk operations", Read: (&ioSource{service: s}).read})
 	s.sampler.AddSource(sampler.Source{Name: "database states", Read: s.readDatabaseStates})

@@ -31,7 +31,8 @@ type Node interface {
 	Requests() uint64
 }
 
-// Options holds the dependencies of a Service. All are required, except for Machine.
+// Options holds the dependencies of a Service. All are required, except for Machine and
+// OmitProcess.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*replica.Replica]
@@ -43,6 +44,7 @@ type Options struct {
 	SystemDir    string // the directory of the Raft log
 	Sampler      *sampler.Sampler
 	Machine      *memory.Machine // nil means that memory is not monitored
+	OmitProcess  bool            // turns off the metrics of the process
 	Profile      memory.Profile  // sizes of caches and budgets
 	PageMemory   *secret.Arena   // holds decrypted pages
 	ReportAgeMax time.Duration   // age beyond which the observer ignores the report of a node
@@ -101,6 +103,9 @@ func New(opts Options) *Service {
 		reportNow:    make(chan struct{}, 1),
 	}
 	s.addSources()
+	if !opts.OmitProcess {
+		s.sampler.AddSource(sampler.Source{Name: "process", Read: (&processSource{service: s}).read})
+	}
 	return s
 }
 

@@ -110,6 +110,25 @@ func (b *synctestBubble) draw() uint64 {
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
 	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1 << 60"},
+	// Panic if a bubble reads a file of the host, or the statistics of the runtime. Such values
+	// differ between runs, but change the trace too rarely for a comparison of two runs to notice.
+	{"os/file.go", "\t\"internal/testlog\"\n", "\t\"internal/synctest\"\n\t\"internal/testlog\"\n"},
+	{
+		"os/file.go", "func OpenFile(name string, flag int, perm FileMode) (*File, error) {\n",
+		`func OpenFile(name string, flag int, perm FileMode) (*File, error) {
+	if synctest.IsInBubble() {
+		panic("the simulation opens a file of the host: " + name)
+	}
+`,
+	},
+	{
+		"runtime/metrics.go", "func readMetrics(samplesp unsafe.Pointer, len int, cap int) {\n",
+		`func readMetrics(samplesp unsafe.Pointer, len int, cap int) {
+	if drawing() != nil {
+		panic("the simulation reads the statistics of the runtime")
+	}
+`,
+	},
 	// Ask for huge pages for the heap. This edit is only for speed. A seed runs without garbage
 	// collection, so all its memory is new, and faults on small pages would take a third of its
 	// time.
