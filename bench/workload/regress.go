@@ -78,11 +78,15 @@ func comparePairs(budget time.Duration, now func() time.Time, run func(isBase bo
 			ratios.add(r.Name, "x", r.Value/pairResults[1][i].Value)
 		}
 	}
+	return estimateChanges(ratios), nil
+}
+
+func estimateChanges(ratios results) []Change {
 	changes := make([]Change, len(ratios.list))
 	for i, r := range ratios.list {
 		changes[i] = estimateChange(r.Name, r.Rounds)
 	}
-	return changes, nil
+	return changes
 }
 
 // estimateChange runs a paired t-test on the logarithms of ratios, of which there must be at least
@@ -118,7 +122,7 @@ func PrintChanges(w io.Writer, changes []Change) error {
 		case c.Low > 1 && c.Ratio > 1+changeMin:
 			verdict = "faster"
 		}
-		fmt.Fprintf(table, "%s\t%.2f\t%.2f to %.2f\t%d\t%s\t\n", c.Name, c.Ratio, c.Low, c.High, c.Pairs, verdict)
+		fmt.Fprintf(table, "%s\t%.3f\t%.3f to %.3f\t%d\t%s\t\n", c.Name, c.Ratio, c.Low, c.High, c.Pairs, verdict)
 	}
 	if err := table.Flush(); err != nil || len(slower) == 0 {
 		return err

@@ -35,3 +35,16 @@ func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 		t.Errorf("PrintChanges() error = %v, want only \"slower\" to be reported as slower, and only \"faster\" to have an interval above 1; table:\n%s", err, &table)
 	}
 }
+
+func TestCompareBursts_FindsOnePercentDespiteDrift(t *testing.T) {
+	var now time.Time
+	cost := float64(20 * time.Millisecond)
+	got, err := compareBursts(func() time.Time { return now }, func(side int) error {
+		cost *= 1.02 // the machine gets slower with each burst
+		now = now.Add(time.Duration(cost / []float64{0.99, 1}[side]))
+		return nil
+	})
+	if err != nil || got < 0.9899 || got > 0.9901 {
+		t.Errorf("compareBursts = %v, %v; want 0.99", got, err)
+	}
+}

@@ -11,7 +11,7 @@
 //	rookery-bench backups [same flags]
 //	rookery-bench etl    [same flags]
 //	rookery-bench growth [same flags] [-from 100000] [-to 10000000]
-//	rookery-bench regress [same flags] -bin path/to/rookery -base path/to/another [-time 5m]
+//	rookery-bench regress [same flags] -bin path/to/rookery -base path/to/another [-time 5m] [-interleaved]
 //
 // The subcommand growth repeats the same requests on a growing database. For each kind of request,
 // it reports what share of the throughput at the first size remains at the last size.
@@ -155,6 +155,8 @@ func runRegress(args []string) error {
 	bin := flags.String("bin", "", "the server binary to measure")
 	base := flags.String("base", "", "the server binary to compare it with")
 	duration := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
+	binArgs := flags.String("args", "", "additional arguments for -bin, separated by spaces")
+	interleaved := flags.Bool("interleaved", false, "alternate short bursts of gets, queries and puts; shows changes of 1%")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -162,7 +164,12 @@ func runRegress(args []string) error {
 		return errors.New("-bin and -base must name the two programs to compare")
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
-	changes, err := workload.RunRegress(config, workload.Server{Bin: *bin}, workload.Server{Bin: *base}, *duration)
+	compare := workload.RunRegress
+	if *interleaved {
+		compare = workload.RunInterleaved
+	}
+	candidate := workload.Server{Bin: *bin, Args: strings.Fields(*binArgs)}
+	changes, err := compare(config, candidate, workload.Server{Bin: *base}, *duration)
 	if err != nil {
 		return err
 	}
