@@ -46,6 +46,8 @@ type EpochOptions struct {
 type epochGuard struct {
 	set        *Set
 	etagAtOpen int64 // the last etag when the database was opened
+	// the known vector when the database was opened
+	knownAtOpen changevector.Vector
 	// EpochOptions.IsNew is set, and the files contain no write of this replica
 	isNew bool
 
@@ -92,6 +94,9 @@ func newEpochGuard(s *Set) *epochGuard {
 	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
 		if g.etagAtOpen, err = store.LastEtag(tx); err == nil {
 			written, err = store.AuthoredVector(tx)
+		}
+		if err == nil {
+			g.knownAtOpen, err = store.KnownVector(tx)
 		}
 		return err
 	})
@@ -212,19 +217,38 @@ func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 // rolled back. verify then records the loss, and returns a position no later than etagAtOpen, so
 // that everything written since is sent. If etags were already reused, it also plans a fork, which
 // reissues those writes in a new epoch (see fork.go).
+//
+// A position that refers to other files of this replica does not show which rows of the present
+// files the peer has. If it lacks any, verify returns the start of the feed.
 func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown changevector.Vector) (bundle.Position, error) {
-	last, err := readLastEtag(g.set.opts.DB)
+	db := g.set.opts.DB
+	var last int64
+	var written changevector.Vector
+	err := db.View(func(tx *storage.ReadTx) (err error) {
+		if last, err = db.Store().LastEtag(tx); err == nil {
+			written, err = db.Store().WrittenVector(tx)
+		}
+		return err
+	})
 	if err != nil {
 		return bundle.Position{}, err
 	}
 	from := response.Position
 	received := max(from.Own, from.Relayed)
-	known := peerKnown.Latest(g.set.opts.Tag, g.set.opts.DB.ID()).Etag
+	known := peerKnown.Latest(g.set.opts.Tag, db.ID()).Etag
+	lacksRows := !docstore.ContainsLocalWrites(peerKnown, g.knownAtOpen)
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if received <= max(g.etagAtOpen, g.sentEtags[peer.ReplicaID]) && known <= last {
 		g.verifiedPeers[peer.ReplicaID] = !response.Busy
+		// The etags of a new epoch hide a rollback from the comparison above. The peer then knows
+		// a write that these files never made, and its position may not have moved since.
+		for _, e := range peerKnown.ReplicaEntries(g.set.opts.Tag, db.ID()) {
+			if lacksRows && !written.Includes(e) && e.Etag >= min(known, received) {
+				return bundle.Position{}, nil
+			}
+		}
 		return from, nil
 	}
 	g.recordLostLocked(peer.Tag, max(received, known))
@@ -234,6 +258,9 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 		received = max(received, known)
 	}
 	g.planForkLocked(peer, received, peerKnown)
+	if lacksRows {
+		return bundle.Position{}, nil
+	}
 	return bundle.Position{Own: min(from.Own, g.etagAtOpen), Relayed: min(from.Relayed, g.etagAtOpen)}, nil
 }
 
