@@ -82,10 +82,11 @@ func (s *Server) serveFilesRequest(_ context.Context, conn *transport.Conn) {
 			return false, false
 		}
 		if r := s.findOpenReplica(d.Name, d.ID); r != nil {
-			return !r.awaitsRefill.Load(), true
+			return r.Refill.Err() == nil, true
 		}
 		names, err := s.fs.List(s.layout.database(d.Name))
-		return slices.ContainsFunc(names, isStorageFile), err == nil || errors.Is(err, fs.ErrNotExist)
+		hasFiles = slices.ContainsFunc(names, isStorageFile) && !slices.Contains(names, replica.RefillMarkerName)
+		return hasFiles, err == nil || errors.Is(err, fs.ErrNotExist)
 	})
 }
 

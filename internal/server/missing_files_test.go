@@ -1,8 +1,12 @@
 package server_test
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -10,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 func TestServer_OnlyReplicaWithMissingFilesDoesNotLoad(t *testing.T) {
@@ -63,4 +68,48 @@ func TestServer_OnlyReplicaWithMissingFilesDoesNotLoad(t *testing.T) {
 		t.Fatalf("DeleteDatabases() = %v, want no error and no ID file", err)
 	}
 	mustCreate(t, s, "a")
+}
+
+func TestServer_ReplicaThatAwaitsRefillMakesNoBackup(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		nodes := startThreeNodes(t)
+		c := nodes[2]
+		if _, err := c.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
+			t.Fatal(err)
+		}
+		var def backupdef.Definition
+		if err := json.Unmarshal([]byte(`{"BackupType":"Backup","LocalSettings":{"FolderPath":"/backups"}}`), &def); err != nil {
+			t.Fatal(err)
+		}
+		wantBackup := func(want string) {
+			t.Helper()
+			id, err := c.Backups().StartOneTimeBackup(t.Context(), "db", def, true, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			advanceSeconds(2)
+			status, err := c.Operations().Status("db", id)
+			if got := fmt.Sprint(status.State, status.Err); err != nil || !strings.Contains(got, want) {
+				t.Fatalf("backup = %s, %v; want %q", got, err, want)
+			}
+		}
+		advanceSeconds(2)
+		c.stop()
+		if err := c.disk.RemoveAll("data/Databases"); err != nil {
+			t.Fatal(err)
+		}
+		c.network.Cut("c")
+		for range 2 { // The second start finds files, but they are still incomplete.
+			c.restart()
+			advanceSeconds(5)
+			wantBackup("has not been refilled")
+		}
+		c.network.Heal("c")
+		advanceSeconds(10)
+		wantBackup("Completed")
+		if pathExists(t, c.disk, "data/Databases/db/refill") {
+			t.Error("the marker of the refill still exists")
+		}
+	})
 }

@@ -68,9 +68,6 @@ type localReplica struct {
 	handover atomic.Pointer[linkedDB] // set while a leaving replica hands over its writes
 
 	initialSync initialSync
-	// awaitsRefill is set if the files were missing, until another replica has sent all its
-	// changes.
-	awaitsRefill atomic.Bool
 
 	// consumedEtag is the highest etag of this replica that a subscription had saved as processed
 	// when the database was opened; see loadConsumedEtag.
@@ -264,6 +261,12 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	var db *database.DB
 	missing, err := r.checkFiles(ctx, s)
 	if err == nil {
+		err = r.Refill.Load(s.fs, s.layout.database(r.Record.Name))
+	}
+	if err == nil && missing {
+		err = r.Refill.Begin()
+	}
+	if err == nil {
 		db, err = r.openDatabase(ctx, s)
 	}
 	if err != nil {
@@ -275,7 +278,6 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	if missing {
 		r.marker.wasClean = false // start an epoch, because the files may have writes that no peer knows
-		r.awaitsRefill.Store(true)
 		r.reportRefill(s)
 	}
 	r.saveID(s)
@@ -288,7 +290,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
 		OnCaughtUp: func(from replication.Member) {
-			r.awaitsRefill.Store(false)
+			r.Refill.End()
 			r.initialSync.add(from.Tag)
 			r.promoteWithoutObserver(s, from)
 		},

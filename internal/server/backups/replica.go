@@ -90,7 +90,14 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definiti
 		cfg.BytesPerSecond = min(cmp.Or(cfg.BytesPerSecond, limit), limit)
 	}
 	opts.DB, opts.Cluster, opts.NodeTag, opts.Open, opts.FS, opts.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
-	opts.Now, opts.Random, opts.Logger, opts.AcquireSlot = s.now, s.random, s.log, s.acquireBackupSlot
+	opts.Now, opts.Random, opts.Logger = s.now, s.random, s.log
+	opts.AcquireSlot = func(ctx context.Context) (release func(), err error) {
+		// A backup of an incomplete replica would let retention remove complete ones.
+		if err := rep.Refill.Err(); err != nil {
+			return nil, err
+		}
+		return s.acquireBackupSlot(ctx)
+	}
 	opts.PinnedBackups = s.pinnedBackups
 	opts.DatabaseKey, opts.Keys = rep.Key, rep.ExternalKeys()
 	opts.TempFS, opts.TempDir = s.backupTemp()

@@ -30,6 +30,7 @@ type Replica struct {
 	Jobs     *job.Set
 	Failures FailureCounters
 	Readers  Readers
+	Refill   Refill
 	OpenedAt time.Time
 	Queries  *shape.Table // statistics of the queries since the database was opened
 

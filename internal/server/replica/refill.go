@@ -1,0 +1,62 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"sync/atomic"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// RefillMarkerName is the file that exists in a database's directory while a refill is pending.
+const RefillMarkerName = "refill"
+
+// Refill records that a replica has lost its files, until another replica has sent it all changes.
+// The record survives restarts. In the zero value, no refill is pending.
+type Refill struct {
+	fs      vfs.FS
+	marker  string
+	pending atomic.Bool
+}
+
+// Load reads the state from the database's directory. It must return before other calls begin.
+func (r *Refill) Load(fsys vfs.FS, dir string) error {
+	r.fs, r.marker = fsys, path.Join(dir, RefillMarkerName)
+	_, err := vfs.ReadFile(fsys, r.marker)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read the refill marker: %w", err)
+	}
+	r.pending.Store(err == nil)
+	return nil
+}
+
+// Begin records that a refill is pending. It must run before the new files are created.
+func (r *Refill) Begin() error {
+	r.pending.Store(true)
+	if err := r.fs.MkdirAll(path.Dir(r.marker)); err != nil {
+		return fmt.Errorf("create the database's directory: %w", err)
+	}
+	if err := vfs.WriteFileDurable(r.fs, r.marker, nil); err != nil {
+		return fmt.Errorf("write the refill marker: %w", err)
+	}
+	return nil
+}
+
+// End records that the replica is complete.
+func (r *Refill) End() {
+	if r.pending.CompareAndSwap(true, false) {
+		_ = r.fs.Remove(r.marker) // a remaining marker is removed at the first catch-up after a restart
+	}
+}
+
+// Err returns an error if a refill is pending.
+func (r *Refill) Err() error {
+	if !r.pending.Load() {
+		return nil
+	}
+	return fault.Errorf(fault.Unavailable, "this replica has lost its files, and has not been refilled yet: "+
+		"start another replica, or, if none is left, delete %s and reload the database", r.marker)
+}
