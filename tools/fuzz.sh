@@ -2,6 +2,9 @@
 # Runs each fuzz target for FUZZTIME, one at a time, and stops at the first failure. The failing
 # input is saved in testdata/fuzz of its package. Fix the bug and commit that file, which then runs
 # as a regression test.
+#
+# The arguments are the directories of the packages to fuzz; the default is all packages. If
+# FUZZMINUTES is set, the targets share that time equally, and FUZZTIME is ignored.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -24,15 +27,30 @@ fuzz() {
 	exit 1
 }
 
-count=0
-while IFS=: read -r file declaration; do
-	echo "fuzz ${file%/*} ${declaration#func }"
-	fuzz "${file%/*}" "${declaration#func }"
-	count=$((count + 1))
-done < <(grep -roE --include='*_test.go' '^func Fuzz\w+' internal client test/salvage | sort)
+# list_targets [DIRECTORY...] prints a line "FILE:func TARGET" for each fuzz target.
+list_targets() {
+	if [ $# -eq 0 ]; then
+		grep -roE --include='*_test.go' '^func Fuzz\w+' internal client test/salvage
+	fi
+	for dir in "$@"; do
+		grep -HoE '^func Fuzz\w+' "$dir"/*_test.go || { echo "no fuzz targets in $dir" >&2; return 1; }
+	done
+}
 
-if [ "$count" -eq 0 ]; then
-	echo "no fuzz targets found" >&2
-	exit 1
+targets=$(list_targets "$@" | sort)
+count=$(grep -c . <<<"$targets")
+if [ -n "${FUZZMINUTES:-}" ]; then
+	[[ $FUZZMINUTES =~ ^[1-9][0-9]*$ ]] || { echo "the minutes must be a positive integer" >&2; exit 1; }
+	time=$(((FUZZMINUTES * 60 + count - 1) / count))s
 fi
+
+summary=$'inputs\ttarget'
+while IFS=: read -r file declaration; do
+	echo "fuzz ${file%/*} ${declaration#func } for $time"
+	fuzz "${file%/*}" "${declaration#func }"
+	inputs=$(sed -n 's/.* execs: \([0-9]*\).*/\1/p' "$out" | tail -n 1)
+	summary+=$'\n'"${inputs:-0}"$'\t'"${file%/*} ${declaration#func }"
+done <<<"$targets"
+
+echo "$summary"
 echo "$count fuzz targets, $time each, found nothing"
