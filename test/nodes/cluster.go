@@ -2,10 +2,13 @@ package nodes
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -31,13 +34,32 @@ type Options struct {
 	LogDir   string   // directory for one log file per node; if empty, a temporary one
 	Replicas int      // number of nodes that hold the database, starting with the first; 0 means all
 	Settings []string // command-line arguments
+
+	hosts []host // one for each node; nil if the nodes run on loopback, behind proxies
+}
+
+// host is a network namespace in which a node runs.
+type host interface {
+	Addr() netip.Addr
+	Start(*exec.Cmd) error
+}
+
+// T is the part of testing.T that a cluster uses. The command in test/lab also implements it.
+type T interface {
+	Cleanup(func())
+	Context() context.Context
+	Errorf(format string, args ...any)
+	Fatal(args ...any)
+	Fatalf(format string, args ...any)
+	Helper()
+	TempDir() string
 }
 
 // Cluster is a cluster of three nodes. Any goroutine may send requests and cut links; all other
 // methods must be called from the test's goroutine.
 type Cluster struct {
 	*network
-	t       *testing.T
+	t       T
 	options Options
 	http    *http.Client
 	nodes   []nodeState
@@ -46,6 +68,8 @@ type Cluster struct {
 // nodeState holds the state of a node that survives its restarts.
 type nodeState struct {
 	publicURL, publicTCP string // the node's proxies: the URL for clients, and the host and port for other nodes
+	host                 host   // if set, the public addresses are the node's own
+	dataDir              string
 	settings             []string
 	log                  *os.File
 	disk                 *errorfs.FS              // injects disk faults; used only by an in-process node
@@ -66,7 +90,7 @@ func Tag(node int) string { return string(rune('A' + node)) }
 
 // Start returns a cluster in which all nodes are voters and the database is loaded. The cluster is
 // stopped when the test ends.
-func Start(t *testing.T, options Options) *Cluster {
+func Start(t T, options Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &Cluster{
@@ -107,20 +131,30 @@ func (c *Cluster) prepare(node int, dir string) {
 	state := &c.nodes[node]
 	state.running.Store(&instance{})
 	state.disk = errorfs.New(vfs.OS())
-	clients, peers := c.listen(), c.listen()
-	c.serve(clients, node, Clients, func() string { return state.running.Load().http })
-	c.serve(peers, node, Everything, func() string { return state.running.Load().tcp })
-	state.publicURL, state.publicTCP = "http://"+clients.Addr().String(), peers.Addr().String()
+	state.dataDir = filepath.Join(dir, Tag(node))
+	var proxies []net.Listener
+	if c.options.hosts != nil {
+		state.host = c.options.hosts[node]
+		state.publicURL = fmt.Sprintf("http://%s:8080", state.host.Addr())
+		state.publicTCP = fmt.Sprintf("%s:38888", state.host.Addr())
+	} else {
+		clients, peers := c.listen(), c.listen()
+		c.serve(clients, node, Clients, func() string { return state.running.Load().http })
+		c.serve(peers, node, Everything, func() string { return state.running.Load().tcp })
+		state.publicURL, state.publicTCP = "http://"+clients.Addr().String(), peers.Addr().String()
+		proxies = []net.Listener{clients, peers}
+	}
 	state.settings = append([]string{
-		"--DataDir=" + filepath.Join(dir, Tag(node)), "--PublicServerUrl=" + state.publicURL, "--PublicServerUrl.Tcp=tcp://" + state.publicTCP,
+		"--DataDir=" + state.dataDir, "--PublicServerUrl=" + state.publicURL, "--PublicServerUrl.Tcp=tcp://" + state.publicTCP,
 	}, c.options.Settings...)
 	var err error
 	if state.log, err = os.Create(filepath.Join(cmp.Or(c.options.LogDir, dir), Tag(node)+".log")); err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() {
-		clients.Close()
-		peers.Close()
+		for _, proxy := range proxies {
+			proxy.Close()
+		}
 		c.Break(Everything) // otherwise the node would wait for handshakes that a cut is blocking
 		c.Kill(node)
 		state.log.Close()
@@ -190,6 +224,12 @@ func (c *Cluster) PublicURLs() (urls []string) {
 	}
 	return urls
 }
+
+// DataDir returns the data directory of a node.
+func (c *Cluster) DataDir(node int) string { return c.nodes[node].dataDir }
+
+// LogFile returns the path of a node's log, which continues across restarts.
+func (c *Cluster) LogFile(node int) string { return c.nodes[node].log.Name() }
 
 // Restart starts a node that is down, or has never run, and waits until it listens.
 func (c *Cluster) Restart(node int) {

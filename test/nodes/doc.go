@@ -5,5 +5,5 @@
 // proxy on the loopback interface as its public address (network.go). Tests send requests to one
 // node at a time, without failover (requests.go). faults_unix.go has ready-made faults for random
 // tests, and upgrade.go has the methods that test/upgrade needs to restart nodes with other
-// binaries.
+// binaries. StartInNamespaces replaces the proxies with a network that acts on single packets.
 package nodes

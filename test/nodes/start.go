@@ -32,7 +32,7 @@ func (c *Cluster) startInProcess(state *nodeState) *instance {
 	}
 	return &instance{http: clients.Addr().String(), tcp: peers.Addr().String(), kill: func() {
 		if err := n.Kill(); err != nil {
-			c.t.Error(err)
+			c.t.Errorf("kill a node: %v", err)
 		}
 	}}
 }
@@ -49,19 +49,29 @@ func (c *Cluster) startProcess(state *nodeState) *instance {
 	return nil
 }
 
-// tryStartProcess starts the binary on two ports that were free a moment ago. It returns nil if the
-// process exits or times out before it reports its address.
-func (c *Cluster) tryStartProcess(state *nodeState) *instance {
+// newInstance chooses the addresses of a process, and the function that starts it. On loopback, it
+// takes two ports that were free a moment ago.
+func (c *Cluster) newInstance(state *nodeState) (*instance, func(*exec.Cmd) error) {
+	if state.host != nil {
+		return &instance{http: strings.TrimPrefix(state.publicURL, "http://"), tcp: state.publicTCP}, state.host.Start
+	}
 	clients, peers := c.listen(), c.listen()
 	inst := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
 	clients.Close()
 	peers.Close()
+	return inst, (*exec.Cmd).Start
+}
+
+// tryStartProcess starts the binary. It returns nil if the process exits or times out before it
+// reports its address.
+func (c *Cluster) tryStartProcess(state *nodeState) *instance {
+	inst, start := c.newInstance(state)
 	cmd := exec.Command(c.options.Binary,
 		append([]string{"serve", "--ServerUrl=http://" + inst.http, "--ServerUrl.Tcp=tcp://" + inst.tcp}, state.settings...)...)
 	cmd.Stderr = state.log
 	out, err := cmd.StdoutPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = start(cmd)
 	}
 	if err != nil {
 		c.t.Fatal(err)
