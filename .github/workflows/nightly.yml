@@ -29,6 +29,7 @@ jobs:
           - external
           - upgrade
           - chaos
+          - soak
           - faults
           - subscriptions
           - clients
@@ -55,7 +56,7 @@ jobs:
       - name: Install the servers that the ETL tests start
         if: matrix.part == 'etl'
         run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server rabbitmq-server kcat
-      - if: matrix.part != 'packages'
+      - if: matrix.part != 'packages' && matrix.part != 'soak'
         run: make deep PARTS=${{ matrix.part }}
-      - if: matrix.part == 'packages'
-        run: sudo env "PATH=$PATH" make deep PARTS=packages
+      - if: matrix.part == 'packages' || matrix.part == 'soak'
+        run: sudo env "PATH=$PATH" make deep PARTS=${{ matrix.part }}

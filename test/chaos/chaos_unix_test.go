@@ -53,18 +53,7 @@ func TestChaos(t *testing.T) {
 	}
 	seed := cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))
 	t.Logf("seed %d; repeat the faults with: make chaos SEED=%d MINUTES=%v", seed, seed, *minutesFlag)
-	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", seed))
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("the logs of the nodes are in %s", dir)
-		} else {
-			os.RemoveAll(dir)
-		}
-	})
-	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Settings: shortTimeouts})
+	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: logDir(t, seed), Settings: shortTimeouts})
 	prepareDatabases(t, c)
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -74,7 +63,7 @@ func TestChaos(t *testing.T) {
 	writers := map[string][]*writer{}
 	for _, db := range databases {
 		for node := range nodes.Count {
-			w := &writer{cluster: c, db: db, node: node, documents: map[string]outcome{}}
+			w := &writer{cluster: c, db: db, node: node, interval: writeInterval, documents: map[string]outcome{}}
 			writers[db] = append(writers[db], w)
 			writing.Go(func() { w.run(ctx) })
 		}
@@ -88,6 +77,23 @@ func TestChaos(t *testing.T) {
 	}
 	c.WaitUntil("each task has exactly one owner", func() error { return checkOwners(t.Context(), c) })
 	logDecisions(t, c)
+}
+
+// logDir creates a directory for the logs of the nodes. It is kept only if the test fails.
+func logDir(t *testing.T, seed uint64) string {
+	t.Helper()
+	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", seed))
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the logs of the nodes are in %s", dir)
+		} else {
+			os.RemoveAll(dir)
+		}
+	})
+	return dir
 }
 
 // prepareDatabases creates movingDB on nodes A and B, and allows the observer to replace its

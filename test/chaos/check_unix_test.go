@@ -29,27 +29,11 @@ type replicaContents struct {
 // may have had no replica.
 func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
 	t.Helper()
-	var previous replicaContents
+	var contents replicaContents
 	var members []string
 	c.WaitUntil("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
-		if members, err = membersIfGroupIsComplete(t.Context(), c, 0, db); err != nil {
-			return err
-		}
-		for i, tag := range members {
-			contents, err := readReplica(t.Context(), c, db, int(tag[0]-'A'))
-			if err != nil {
-				return fmt.Errorf("node %s: %w", tag, err)
-			}
-			if err := contents.check(writers); err != nil {
-				return fmt.Errorf("node %s of %v: %w", tag, members, err)
-			}
-			if i > 0 && contents.digest != previous.digest {
-				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1],
-					len(previous.documents), previous.digest, tag, len(contents.documents), contents.digest)
-			}
-			previous = contents
-		}
-		return nil
+		members, contents, err = compareReplicas(t.Context(), c, db, writers)
+		return err
 	})
 	counts := map[outcome]int{}
 	for _, w := range writers {
@@ -60,11 +44,36 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 			t.Errorf("the run proves nothing: node %s has acknowledged no increment", nodes.Tag(w.node))
 		}
 	}
-	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, previous.digest,
-		members, counts[stored], counts[deleted], previous.counters)
+	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, contents.digest,
+		members, counts[stored], counts[deleted], contents.counters)
 	if counts[stored] == 0 || counts[deleted] == 0 {
 		t.Error("the run proves nothing: no write or no delete was acknowledged")
 	}
+}
+
+// compareReplicas returns the members of a complete group and their contents. It returns an error
+// if the replicas differ from each other, or from the acknowledged writes.
+func compareReplicas(ctx context.Context, c *nodes.Cluster, db string, writers []*writer) ([]string, replicaContents, error) {
+	var previous replicaContents
+	members, err := membersIfGroupIsComplete(ctx, c, 0, db)
+	if err != nil {
+		return nil, previous, err
+	}
+	for i, tag := range members {
+		contents, err := readReplica(ctx, c, db, int(tag[0]-'A'))
+		if err != nil {
+			return nil, previous, fmt.Errorf("node %s: %w", tag, err)
+		}
+		if err := contents.check(writers); err != nil {
+			return nil, previous, fmt.Errorf("node %s of %v: %w", tag, members, err)
+		}
+		if i > 0 && contents.digest != previous.digest {
+			return nil, previous, fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1],
+				len(previous.documents), previous.digest, tag, len(contents.documents), contents.digest)
+		}
+		previous = contents
+	}
+	return members, previous, nil
 }
 
 // membersIfGroupIsComplete returns the tags of the members of the database db, as the given node

@@ -7,5 +7,8 @@
 // long clients and elections take to give up on an unhealthy node. TestSubscriptionKills ("make
 // subscription-kills") kills the owner of a subscription while a worker is connected.
 //
+// TestSoak ("make soak") adds queries and tasks, and looks for leaks. Like the tests of "make
+// links", it runs the nodes in network namespaces, and needs the build tag operations.
+//
 // The tests address the three nodes by the numbers 0, 1 and 2, which have the tags A, B and C.
 package chaos

@@ -35,27 +35,30 @@ const (
 // writer writes to one database through one node, regardless of faults on that node. Every document
 // that it writes has a new ID.
 type writer struct {
-	cluster *nodes.Cluster
-	db      string
-	node    int
+	cluster  *nodes.Cluster
+	db       string
+	node     int
+	interval time.Duration // between commands
 
+	commands                           int // sent so far, in all calls of run
 	documents                          map[string]outcome
 	ackedIncrements, unackedIncrements int // increments of the writer's counter
 }
 
-// run sends one command per writeInterval until ctx is done, and records the outcomes. Of every ten
+// run sends one command per w.interval until ctx is done, and records the outcomes. Of every ten
 // commands, one deletes the latest document, one increments the writer's counter, one stores a
 // document that expires in 2 s, and the others store an ordinary document.
 func (w *writer) run(ctx context.Context) {
-	ticker := time.NewTicker(writeInterval)
+	ticker := time.NewTicker(w.interval)
 	defer ticker.Stop()
 	var last struct{ ID, ChangeVector string } // the latest acknowledged document, which the next delete removes
-	for n := 0; ; n++ {
+	for ; ; w.commands++ {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
+		n := w.commands
 		id := fmt.Sprintf("%s/%d", nodes.Tag(w.node), n)
 		switch {
 		case n%10 == 3 && last.ID != "":
@@ -87,11 +90,16 @@ func (w *writer) run(ctx context.Context) {
 				}
 			}
 			w.documents[id] = unknown
-			if w.send(ctx, nodes.Put(id, nodes.Object{"Written": id}), &response) {
+			if w.send(ctx, putOrder(id), &response) {
 				w.documents[id], last.ID, last.ChangeVector = stored, id, response.Results[0].ChangeVector
 			}
 		}
 	}
+}
+
+// putOrder returns a command that stores an ordinary document.
+func putOrder(id string) nodes.Object {
+	return nodes.Put(id, nodes.Object{"Written": id, "@metadata": nodes.Object{"@collection": "Orders"}})
 }
 
 // send sends a batch with one command, and reports whether it was acknowledged.

@@ -82,6 +82,18 @@ scorecard: ## plant each known fault of storage and documents, and report which 
 fuzz: ## run each fuzz target for FUZZTIME
 	FUZZTIME=$(FUZZTIME) tools/fuzz.sh
 
+# The packages of the login, and of the decoders that read from the network.
+WIRE ?= client client/internal/login \
+	$(addprefix internal/base/,changevector jsondoc trace) \
+	internal/cluster $(addprefix internal/cluster/,gossip raft state transport values) \
+	internal/documents/bundle \
+	$(addprefix internal/server/,api/docapi api/web bulkinsert export/snmp join login tcpapi tlsport) \
+	$(addprefix internal/tasks/,replication replication/dial webhook)
+
+.PHONY: fuzz-wire
+fuzz-wire: ## fuzz the login and the wire decoders for MINUTES in all
+	FUZZMINUTES=$(MINUTES) tools/fuzz.sh $(WIRE)
+
 .PHONY: small
 small: ## the storage suite, and a node under load, within SMALL_MIB of memory
 	for tests in TestSmall TestServer_WorksWithin; do \
@@ -173,6 +185,28 @@ upgrade: ## upgrade three nodes under load from each commit in OLD, and roll bac
 chaos: checked ## kill, pause and partition three nodes under load for MINUTES, then check the data; SEED repeats the faults
 	$(LONG_TEST) -timeout 0 -v -run TestChaos ./test/chaos \
 		-binary $(CURDIR)/bin/checked/rookery -out $(CURDIR)/bin/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED))
+
+# ISOLATED runs a program in a new network namespace, as test/netns requires.
+ISOLATED = unshare --net $(if $(filter 0,$(shell id -u)),,--map-root-user)
+ISOLATED_TEST = go test -count=1 -vet=off -tags 'invariants operations' -exec '$(ISOLATED)' -v ./test/chaos
+
+.PHONY: bin/lab
+bin/lab:
+	go build $(TAGS) -o $@ ./test/lab
+
+.PHONY: lab
+lab: $(BUILT) bin/lab ## start three nodes in network namespaces, and read commands that break links and kill nodes
+	$(ISOLATED) bin/lab -binary $(BIN)
+
+.PHONY: links
+links: $(BUILT) bin/lab ## check the lab's faults in packet captures, and measure replication with DELAY in each direction
+	$(ISOLATED_TEST) -run TestLinks -binary $(BIN) -lab $(CURDIR)/bin/lab $(if $(DELAY),-delay $(DELAY))
+
+.PHONY: soak
+soak: ## run a mixed load under faults for MINUTES, and fail on a lost write or a leak; takes RATE, FAULT, SEED and PLANTED
+	go build -tags 'invariants faults' -o bin/soak/ ./cmd/rookery
+	$(ISOLATED_TEST) -timeout 0 -run TestSoak -binary $(CURDIR)/bin/soak/rookery -out $(CURDIR)/bin/soak -minutes $(MINUTES) \
+		-fault '$(FAULT)' -planted '$(PLANTED)' $(if $(RATE),-rate $(RATE)) $(if $(SEED),-seed $(SEED))
 
 # The build tag faults adds the hooks for a slow disk, a wrong clock and a leak.
 FAULTS_TEST := go test -count=1 -vet=off -tags 'invariants operations' -v ./test/faults

@@ -94,6 +94,14 @@ var parts = []part{
 		duration:    100 * time.Second,
 	},
 	{
+		name:         "soak",
+		description:  "ten minutes of kills and packet faults lose no write, and leak no memory, descriptors or disk space",
+		packages:     []string{binaryPackage, "./test/chaos", "./test/lab"},
+		targets:      []string{"links", "soak", "MINUTES=10"},
+		duration:     13 * time.Minute,
+		needsInstall: true,
+	},
+	{
 		name:        "faults",
 		description: "each of 26 faults raises its alert once, and the doctor names it; a healthy cluster under load raises no warning",
 		packages:    []string{binaryPackage, "./test/faults", "./test/nodes"},
