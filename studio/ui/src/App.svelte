@@ -11,6 +11,7 @@
   import MenuIcon from "@lucide/svelte/icons/menu";
   import Moon from "@lucide/svelte/icons/moon";
   import Search from "@lucide/svelte/icons/search";
+  import ShieldCheck from "@lucide/svelte/icons/shield-check";
   import Sun from "@lucide/svelte/icons/sun";
   import User from "@lucide/svelte/icons/user";
 
@@ -262,6 +263,11 @@
       <a class="open warning" href={link("access", {}, "")} title="This node accepts requests without authentication">
         <LockOpen size={12} /> Not secured
       </a>
+    {/if}
+    {#if server.production}
+      <span class="open success" title="This node refuses settings that are only for development">
+        <ShieldCheck size={12} /> Production mode
+      </span>
     {/if}
     <span class="version">Node {server.node}</span>
     <span class="version">Rookery {server.version}</span>

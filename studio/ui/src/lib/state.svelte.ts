@@ -50,6 +50,7 @@ export const server = $state({
   reachable: true,
   node: "", // the tag of the node that serves the Studio, such as "A"
   version: "",
+  production: false, // the node runs with Security.Production
 });
 
 export const findDatabase = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
@@ -68,6 +69,8 @@ export async function refreshDatabases() {
 
 async function refreshServer() {
   const { NodeTag, Version } = await get("");
+  // A node in production mode has no address without authentication.
+  server.production = isAuthenticated() && (await get("cluster/node-info")).Production;
   [server.node, server.version] = [NodeTag, Version];
 }
 
