@@ -174,6 +174,11 @@ studio-test: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## test the Studio in a 
 	tools/browser.sh
 	cd studio/ui && ROOKERY_BIN=$(BIN) npm run test$(VIEWS)
 
+.PHONY: recording
+recording: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## record the failover demo for the manual; needs img2webp (Debian: webp)
+	tools/browser.sh
+	cd studio/ui && ROOKERY_BIN=$(BIN) node --test --test-force-exit test/record-failover.mjs
+
 ## --- building
 
 .PHONY: build
