@@ -31,6 +31,7 @@ override earlier ones. See docs/reference/settings.md for all settings. The most
   --ServerUrl=http://127.0.0.1:8080   address to listen on; port 0 picks a free port
   --DataDir=DIR                       data directory
   --RunInMemory=true                  keep all data in memory
+  --setup                             on a new server: choose the address, security and cluster in a browser
   --secure                            use TLS and authentication; creates the certificates on the first start
   --playground                        run a public demo server with limits, which erases its data every hour
   --join URL                          join the cluster of the node at URL; later starts do not need it
@@ -54,7 +55,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	if err := readToken(args, cmd.InOrStdin()); err != nil {
 		return err
 	}
-	cfg, warnings, err := config.Parse(args, os.Environ(), os.ReadFile)
+	cfg, warnings, err := launch.ParseSettings(args)
 	if err != nil {
 		if config.SelectsJSONLogs(args, os.Environ(), os.ReadFile) {
 			useJSONOutput(cmd)
@@ -73,8 +74,9 @@ func serve(cmd *cobra.Command, args []string) error {
 	// from standard output, so start listening for stop requests before the URL is printed.
 	stopper := launch.NewStopper(cfg, cmd.InOrStdin())
 	defer stopper.Close()
-	n, err := launch.Start(launch.Options{Config: cfg, Logs: logs, Version: buildVersion(), RequestStop: stopper.RequestStop})
-	if err != nil {
+	opts := launch.Options{Config: cfg, Logs: logs, Version: buildVersion(), RequestStop: stopper.RequestStop}
+	n, err := startNode(cmd.OutOrStdout(), opts, args, stopper)
+	if n == nil {
 		return err
 	}
 	// Print the whole line with one write. The test drivers of the RavenDB clients, which start
@@ -95,14 +97,28 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// expandFlagAliases rewrites the flags "--secure", "--playground", "--join URL" and "--token TOKEN"
-// as the equivalent settings.
+// startNode starts the node, through the setup page if the settings ask for that. It returns neither
+// a node nor an error if a stop is requested during the setup.
+func startNode(out io.Writer, opts launch.Options, args []string, stopper *launch.Stopper) (*launch.Node, error) {
+	if !launch.NeedsSetup(opts.Config) {
+		return launch.Start(opts)
+	}
+	return launch.StartWithSetup(opts, args, stopper, func(link string) {
+		fmt.Fprint(out, "Setup available on: "+link+"\nOpen this link on this machine, or forward its port with ssh -L.\n")
+		notifyReady(slog.New(opts.Logs)) // Otherwise systemd would time out while the page is open.
+	})
+}
+
+// expandFlagAliases rewrites the flags "--setup", "--secure", "--playground", "--join URL" and
+// "--token TOKEN" as the equivalent settings.
 func expandFlagAliases(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
 	for i := 0; i < len(args); i++ {
 		flag, value, hasValue := strings.Cut(args[i], "=")
 		switch setting := settings[flag]; {
+		case args[i] == "--setup":
+			out = append(out, "--Setup.Url=http://127.0.0.1:0")
 		case args[i] == "--secure":
 			out = append(out, "--Setup.Mode=Secured")
 		case args[i] == "--playground":

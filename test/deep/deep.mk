@@ -165,7 +165,8 @@ operations: $(BUILT) ## monitoring and deployment with Prometheus, Zabbix, SNMP,
 	PATH="$(CURDIR)/bin/operations:$$PATH" ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants operations' -timeout 15m -parallel 4 ./test/operations
 
 .PHONY: acme
-acme: $(BUILT) ## order and renew certificates from Pebble, a test authority
+acme: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## order and renew certificates from Pebble, a test authority
+	tools/browser.sh
 	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool
 	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
 

@@ -29,7 +29,8 @@ export function tempDir(t) {
 export class Server {
   // start runs the binary with the test drivers' arguments followed by args, and waits up to
   // startMs until it prints its URL. The server is killed when the test t ends, and it exits by
-  // itself when the process with the ID parent does.
+  // itself when the process with the ID parent does. If the server offers the setup page, its URL is
+  // the link to that page.
   //
   // If traffic is being recorded, the server announces the URL of a recording proxy as its own, so
   // that clients connect through the proxy (see recorder.mjs). A server whose args set a ServerUrl
@@ -69,7 +70,7 @@ export class Server {
   async #waitForUrl(startMs) {
     const found = new Promise((resolve) => {
       this.child.stdout.on("data", () => {
-        const match = /^Server available on: (\S+)$/m.exec(this.output);
+        const match = /^(?:Server|Setup) available on: (\S+)$/m.exec(this.output);
         if (match) resolve(match[1]);
       });
     });

@@ -62,7 +62,7 @@ var missingFeatures = map[string]string{
 	"{db}/debug/queries/cache":         "RavenDB's debug endpoints",
 	"{db}/debug/script-runners":        "RavenDB's debug endpoints",
 	"/eula":                            "license management",
-	"/setup":                           "the setup wizard",
+	"/setup":                           "RavenDB's setup wizard",
 }
 
 // missingFeature returns the unsupported feature that path belongs to, or "" if there is none. It

@@ -15,6 +15,7 @@ import (
 type Config struct {
 	ServerURLs      []Endpoint // never empty
 	TCPURLs         []Endpoint // never empty
+	SetupURLs       []Endpoint // empty unless the setup page is requested
 	PublicURL       string     // if empty, the bound address is used
 	PublicTCPURL    string     // if empty, the bound address is used
 	DataDir         string     // never empty

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -23,6 +24,15 @@ type rawSetting struct {
 // Parse calls readFile only if args names a file. It returns *UnknownSettingError,
 // *InvalidSettingError, *ArgumentError, *FileError, or another error of kind fault.Invalid.
 func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, []Warning, error) {
+	return ParseWithSetup(args, env, readFile, func(string) string { return "" })
+}
+
+// ParseWithSetup is like Parse, but takes the settings to which no source gives a value from the
+// file that the setup page has saved. The function findSaved returns the path of that file in a data
+// directory, or "" if there is none. A server that runs in memory does not use the file.
+func ParseWithSetup(
+	args, env []string, readFile func(string) ([]byte, error), findSaved func(dataDir string) string,
+) (Config, []Warning, error) {
 	t := newTable()
 	p := parser{table: t, values: map[string]rawSetting{}}
 
@@ -41,6 +51,13 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 		p.addAll(list)
 	}
 	p.addAll(fromArgs)
+	if saved := findSaved(p.value("DataDir").text); saved != "" && !p.value("RunInMemory").flag {
+		list, err := readSettingsFile(saved, readFile)
+		if err != nil {
+			return Config{}, nil, err
+		}
+		p.addAll(slices.DeleteFunc(list, func(raw rawSetting) bool { return p.values[strings.ToLower(raw.key)].text != "" }))
+	}
 	p.addOTelVariables(env)
 	p.warnSecretArguments(fromArgs)
 	if p.err != nil {
@@ -74,6 +91,14 @@ type parser struct {
 	prefixedKeys []string
 	warnings     []Warning
 	err          error
+}
+
+// value returns the value that a known setting has so far.
+func (p *parser) value(key string) value {
+	key = strings.ToLower(key)
+	s := p.table.byKey[key]
+	v, _ := s.parse(cmp.Or(p.values[key].text, s.Default)) // finish reports an invalid value.
+	return v
 }
 
 func (p *parser) addAll(list []rawSetting) {

@@ -59,9 +59,15 @@ func serverSettings() []Setting {
 			Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
 			Doc: "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the " +
 				"default address. `LetsEncrypt` also orders a [public certificate](../operate/network.md#server-certificates), and agrees " +
-				"to the authority's terms of service. There is no setup wizard: `None`, `Initial` and " +
+				"to the authority's terms of service. `None`, `Initial` and " +
 				"`Unsecured` all start the server directly.",
 			store: func(c *Config, v value) { c.Security.TLSRequired = v.text == "Secured" },
+		},
+		{
+			Key: "Setup.Url", IfMisconfigured: Local, Type: Endpoints,
+			Doc: "Loopback http address at which a new server offers the [setup page](../start/setup.md) before it starts. " +
+				"`rookery serve --setup` takes a free port. A server that the page has set up starts directly.",
+			store: func(c *Config, v value) { c.SetupURLs = v.endpoints },
 		},
 		{
 			Key: "Databases.MaxConcurrentLoads", IfMisconfigured: Local, Type: Int, Default: "8", Min: 1, Max: 1024,

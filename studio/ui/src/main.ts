@@ -1,6 +1,11 @@
 import { mount } from "svelte";
 
 import AuthGate from "./AuthGate.svelte";
+import { currentRoute } from "./lib/router.svelte";
 import "./app.css";
 
-mount(AuthGate, { target: document.getElementById("app")! });
+const target = document.getElementById("app")!;
+
+// The setup page is served before the node exists, so it has neither a user nor a menu.
+if (currentRoute.view === "setup") void import("./setup/Setup.svelte").then((page) => mount(page.default, { target }));
+else mount(AuthGate, { target });

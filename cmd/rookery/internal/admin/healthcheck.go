@@ -15,9 +15,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/setup"
 )
 
 // newHealthcheckCommand returns "healthcheck". It checks a database with the database's own route,
@@ -85,7 +87,8 @@ func newHealthcheckCommand() *cobra.Command {
 // a context that trusts the server's CA. It implements --local, which is meant for the health check
 // of a container: that check has only the environment to go by.
 func configuredServer(ctx context.Context) (context.Context, string, error) {
-	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
+	findSaved := func(dataDir string) string { return setup.SettingsFile(vfs.OS(), dataDir) }
+	cfg, _, err := config.ParseWithSetup(nil, os.Environ(), os.ReadFile, findSaved)
 	if err != nil {
 		return nil, "", err
 	}

@@ -52,6 +52,17 @@ func (s *Stopper) Close() { signal.Stop(s.signals) }
 // Wait blocks until the node should stop, and returns the reason. An error means that the node
 // itself failed.
 func (s *Stopper) Wait(n *Node) (reason string, err error) {
+	return s.wait(waitEvents{url: n.URL, serveErr: n.ServeErrors(), joinErr: n.JoinFailed()})
+}
+
+// waitEvents holds the events of a node or of the setup page that end a wait. Channels may be nil.
+type waitEvents struct {
+	url               string // where the node or page is served
+	serveErr, joinErr <-chan error
+	done              <-chan struct{} // ends the wait without a reason or an error
+}
+
+func (s *Stopper) wait(events waitEvents) (reason string, err error) {
 	var poll <-chan time.Time
 	if s.parentPID > 0 {
 		ticker := time.NewTicker(parentPollInterval)
@@ -66,9 +77,11 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 			return "standard input", nil
 		case <-s.stopRequests:
 			return "console script", nil
-		case err := <-n.ServeErrors():
-			return "", fmt.Errorf("serve %s: %w", n.URL, err)
-		case err := <-n.JoinFailed():
+		case <-events.done:
+			return "", nil
+		case err := <-events.serveErr:
+			return "", fmt.Errorf("serve %s: %w", events.url, err)
+		case err := <-events.joinErr:
 			return "", err
 		case <-poll:
 			if !cli.ProcessExists(s.parentPID) {

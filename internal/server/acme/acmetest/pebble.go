@@ -136,9 +136,12 @@ func (p *Pebble) HookCalls(text string) int { return p.count("hook.log", text) }
 // Roots returns the root CAs of the certificates issued by p.
 func (p *Pebble) Roots() *x509.CertPool {
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(p.send(http.MethodGet, p.admin+"/roots/0", nil))
+	roots.AppendCertsFromPEM(p.RootsPEM())
 	return roots
 }
+
+// RootsPEM returns the certificates of Roots in PEM format.
+func (p *Pebble) RootsPEM() []byte { return p.send(http.MethodGet, p.admin+"/roots/0", nil) }
 
 // SetTXT adds a TXT record to the DNS server.
 func (p *Pebble) SetTXT(name, value string) {
