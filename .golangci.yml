@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [invariants, operations]
+  build-tags: [invariants, operations, examples]
   timeout: 10m
 
 linters:

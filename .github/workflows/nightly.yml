@@ -34,6 +34,7 @@ jobs:
           - subscriptions
           - clients
           - released
+          - examples
           - acme
           - targets
           - operations

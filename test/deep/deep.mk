@@ -139,6 +139,11 @@ released-data: $(BUILT) ## check that the data of earlier releases opens intact
 released: $(BUILT) $(NODE_CLIENTS) ## check that data, programs, commands and settings of earlier releases still work
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 15m ./test/released
 
+# The build tag examples adds tests that link a server, and would make "make test" too slow.
+.PHONY: examples
+examples: $(BUILT) ## the sample applications, including the blog on three nodes while one is killed
+	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants examples' -timeout 10m ./examples/...
+
 .PHONY: backups
 backups: $(BUILT) ## back up and restore random databases, with power cuts and failing targets
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 20m ./internal/tasks/backup/... ./test/backup

@@ -130,6 +130,14 @@ var parts = []part{
 		duration:    150 * time.Second,
 	},
 	{
+		name:        "examples",
+		description: "the sample applications work, and the blog keeps serving while one of three nodes is killed",
+		packages:    []string{binaryPackage, "./examples/...", "./test/nodes"},
+		paths:       []string{"examples"},
+		targets:     []string{"examples"},
+		duration:    time.Minute,
+	},
+	{
 		name:        "acme",
 		description: "public certificates are ordered, resumed after a stop at each step, and renewed, against a test authority",
 		packages:    []string{binaryPackage, "./internal/server/acme/...", "./internal/server/security", "./test/e2e"},

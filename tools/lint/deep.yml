@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [invariants]
+  build-tags: [invariants, examples]
   timeout: 10m
   relative-path-mode: gomod
 
