@@ -220,7 +220,13 @@ func (s *Set) publishList(indexes []*Index) {
 			l.byCollection[source.Collection] = append(l.byCollection[source.Collection], x)
 		}
 	}
-	s.list.Store(l)
+	previous := s.list.Swap(l)
+	// The loop of a new index starts before Notify can find it, so it may have missed a write.
+	for _, x := range indexes {
+		if previous.byName[foldName(x.listedName())] != x {
+			x.wake()
+		}
+	}
 	wakeUp(s.builtCh) // Fire BuiltSignal, because an index may have finished building before it was listed.
 }
 
