@@ -117,6 +117,7 @@ type Cluster struct {
 	gossip           gossipState
 	contacts         contactTracker
 	incarnations     incarnationTracker
+	waitingReads     atomic.Int32 // calls of Barrier in progress
 	refusals         refusalTracker
 	// snapshotTransferID numbers the snapshots that this node receives, so that a transfer can
 	// detect that a later one has replaced it. It is owned by the Raft loop.

@@ -33,6 +33,9 @@ const (
 	// majorityTimeout is how long a request waits on a node that is partitioned from the majority.
 	// It is long enough to reconnect when the other nodes have just come back.
 	majorityTimeout = 3 * time.Second
+	// readsWithoutMajorityMax is how many linearizable reads wait on such a node. Further reads fail
+	// at once, except for background work, which has no deadline.
+	readsWithoutMajorityMax = 1024
 	// refusalGrace is how long an inconclusive refusal, which may be the refusing member's own
 	// fault, must last before it counts toward excluding this node (see exclusion.go). The delay is
 	// needed because a node that restarts after a power cut is refused until its old connections

@@ -181,6 +181,14 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.IsSingleNode() {
 		return nil // a single node publishes each command before it acknowledges it
 	}
+	waiting := c.waitingReads.Add(1)
+	defer c.waitingReads.Add(-1)
+	if _, hasDeadline := ctx.Deadline(); hasDeadline && waiting > readsWithoutMajorityMax {
+		if missing := c.missingMajority(); missing != nil && c.leadership.Load().Leader == 0 {
+			missing.Cause = &raft.NoLeaderError{}
+			return missing
+		}
+	}
 	ctx, stop := c.withMajorityCheck(ctx)
 	defer stop()
 	return wrapNoMajority(ctx, c.awaitReadIndex(ctx))
@@ -190,17 +198,17 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 // this node has applied it.
 func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 	start := c.published.Load()
-	readIndex := make(chan uint64, 1)
-	if err := c.runOnLoop(ctx, func() { c.log.ReadIndex(func(index uint64) { readIndex <- index }) }); err != nil {
+	var read *raft.PendingRead
+	if err := c.runOnLoop(ctx, func() { read = c.log.ReadIndex() }); err != nil {
 		return err
 	}
 	for current := start; current.epoch == start.epoch; current = c.published.Load() {
 		select {
-		case index := <-readIndex:
+		case <-read.Done:
 			if mutation.Is(mutation.ReadUnapplied) {
 				return nil
 			}
-			return c.waitIndexInEpoch(ctx, start.epoch, index)
+			return c.waitIndexInEpoch(ctx, start.epoch, read.Index)
 		case <-current.changed:
 		case <-c.done:
 			return c.stoppedError()

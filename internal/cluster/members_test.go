@@ -229,3 +229,28 @@ func TestChangeMembers_FindsJoiningNodeAtNewAddress(t *testing.T) {
 		tc.wantConverged()
 	})
 }
+
+func TestBarrier_LimitsWaitersWithoutMajority(t *testing.T) {
+	runThreeNodes(t, func(tc *testCluster) {
+		isolated := tc.nodes[0]
+		tc.network.Cut(isolated.address)
+		<-time.After(20 * time.Second)
+		ctx, cancel := context.WithTimeout(tc.t.Context(), time.Minute)
+		defer cancel()
+		const waitersMax, excess = 1024, 5
+		errs := make(chan error, waitersMax+excess)
+		for range cap(errs) {
+			go func() { errs <- isolated.Barrier(ctx) }()
+		}
+		synctest.Wait()
+		if len(errs) != excess {
+			tc.t.Errorf("%d reads failed at once, want %d", len(errs), excess)
+		}
+		for range cap(errs) {
+			err := <-errs
+			if _, ok := errors.AsType[*cluster.NoMajorityError](err); !ok {
+				tc.t.Fatalf("Barrier = %v, want a NoMajorityError", err)
+			}
+		}
+	})
+}

@@ -11,30 +11,44 @@ import (
 // leadership with a quorum, and returns its commit index. Only one request is in flight at a time,
 // and it serves all reads that were queued before it was sent.
 type readIndexTracker struct {
-	queued   []func(index uint64) // reads that arrived after the current request was sent
-	inFlight []func(index uint64) // reads that the current request serves
+	queued   *PendingRead // for reads that arrived after the current request was sent; may be nil
+	inFlight *PendingRead // for reads that the current request serves; nil without a request
 	// identifies the current request, as its ReadState.RequestCtx: session ID and attempt number
 	requestID [16]byte
 	attempts  uint64
 	ageTicks  int // ticks since the current request was sent
 }
 
-// ReadIndex calls done with an index for a linearizable read: the log up to that index contains
-// every entry that was committed before the call. done runs on the goroutine that owns the Log,
-// once a majority has responded. It is never called if no majority responds.
-func (l *Log) ReadIndex(done func(index uint64)) { l.reads.queued = append(l.reads.queued, done) }
+// A PendingRead is the future result of a ReadIndex request. All reads that the request serves share
+// it, so a read that gives up leaves nothing behind, however long the majority is missing.
+type PendingRead struct {
+	Done  chan struct{} // closed once a majority has responded, which may never happen
+	Index uint64        // valid after Done is closed
+}
+
+func (p *PendingRead) complete(index uint64) {
+	p.Index = index
+	close(p.Done)
+}
+
+// ReadIndex requests an index for a linearizable read: the log up to that index contains every
+// entry that was committed before the call. Any goroutine may wait for the result.
+func (l *Log) ReadIndex() *PendingRead {
+	if l.reads.queued == nil {
+		l.reads.queued = &PendingRead{Done: make(chan struct{})}
+	}
+	return l.reads.queued
+}
 
 // startRead sends a request for all queued reads, unless one is in flight. The only voter of a
 // cluster completes them at once.
 func (l *Log) startRead() {
 	r := &l.reads
-	if len(r.inFlight) > 0 || len(r.queued) == 0 {
+	if r.inFlight != nil || r.queued == nil {
 		return
 	}
 	if l.isSoleVoter() {
-		for _, done := range r.queued {
-			done(l.applied)
-		}
+		r.queued.complete(l.applied)
 		r.queued = nil
 		return
 	}
@@ -58,7 +72,7 @@ func (l *Log) sendReadIndex() {
 // retryRead sends a new request if the response is overdue, since requests and responses can be
 // lost.
 func (l *Log) retryRead() {
-	if r := &l.reads; len(r.inFlight) > 0 {
+	if r := &l.reads; r.inFlight != nil {
 		if r.ageTicks++; r.ageTicks >= electionTicks {
 			l.sendReadIndex()
 		}
@@ -70,13 +84,10 @@ func (l *Log) retryRead() {
 func (l *Log) completeReads(states []raft.ReadState) {
 	r := &l.reads
 	for _, s := range states {
-		if string(s.RequestCtx) != string(r.requestID[:]) {
+		if r.inFlight == nil || string(s.RequestCtx) != string(r.requestID[:]) {
 			continue
 		}
-		callbacks := r.inFlight
+		r.inFlight.complete(s.Index)
 		r.inFlight = nil
-		for _, done := range callbacks {
-			done(s.Index)
-		}
 	}
 }

@@ -73,3 +73,49 @@ func TestReadIndex_IgnoresLateAcks(t *testing.T) {
 		t.Errorf("the last read completed %d times, want 1", s.completedReads-before)
 	}
 }
+
+// read starts a ReadIndex request on m. The result must not be lower than any index that was
+// published before the request.
+func (s *sim) read(m *member) {
+	m.reads = append(m.reads, simRead{PendingRead: m.log.ReadIndex(), published: s.publishedIndex})
+}
+
+// simRead is a read in progress, with the highest index that was published before it.
+type simRead struct {
+	*raft.PendingRead
+	published uint64
+}
+
+// checkReads checks and removes the reads of m that have completed.
+func (s *sim) checkReads(m *member) {
+	m.reads = slices.DeleteFunc(m.reads, func(r simRead) bool {
+		select {
+		case <-r.Done:
+		default:
+			return false
+		}
+		s.completedReads++
+		if r.Index < r.published {
+			s.t.Errorf("ReadIndex on node %d = %d, want at least the published index %d", m.id, r.Index, r.published)
+		}
+		return true
+	})
+}
+
+func TestReadIndex_KeepsTwoRequestsWithoutMajority(t *testing.T) {
+	s := newSim(t, 1, 3, 0, nil)
+	m := s.members[0]
+	requests := map[*raft.PendingRead]bool{}
+	for i := range 100 { // No message is delivered.
+		s.read(m)
+		requests[m.reads[i].PendingRead] = true
+		s.processReady(m)
+	}
+	if len(requests) > 2 {
+		t.Errorf("100 reads keep %d requests, want at most 2", len(requests))
+	}
+	s.runWithoutFaults(100)
+	if s.completedReads != 100 {
+		t.Errorf("%d reads completed with a majority, want 100", s.completedReads)
+	}
+}

@@ -75,6 +75,7 @@ type member struct {
 	acked       []string // values that were proposed and published on this member
 	joined      bool     // the node was an initial member, or was added
 	removed     bool
+	reads       []simRead
 	pending     []string // values that the log has accepted but that are not published yet
 }
 
@@ -376,18 +377,6 @@ func (s *sim) changeMembers() {
 	}
 }
 
-// read starts a ReadIndex request on m. The result must not be lower than any index that was
-// published before the request.
-func (s *sim) read(m *member) {
-	published := s.publishedIndex
-	m.log.ReadIndex(func(index uint64) {
-		s.completedReads++
-		if index < published {
-			s.t.Errorf("ReadIndex on node %d = %d, want at least the published index %d", m.id, index, published)
-		}
-	})
-}
-
 // crash cuts m's power, and restarts it from what its disk has retained. The new disk loses power
 // by itself later, in the middle of a step.
 func (s *sim) crash(m *member) {
@@ -427,6 +416,7 @@ func (s *sim) processReady(m *member) {
 	s.t.Helper()
 	before := len(m.machine.Values)
 	err := m.log.ProcessReady()
+	s.checkReads(m)
 	if err == nil {
 		s.publishedIndex = max(s.publishedIndex, m.machine.applied)
 	}
