@@ -133,6 +133,8 @@ type Batch struct {
 	Reads       ReadSet // must be unchanged before the first command runs
 	Commands    []Command
 	Idempotency *Idempotency // if nil, the Batch is applied each time it is submitted
+	// PlannedBytesMax, if positive, lowers Options.PlannedBytesMax for this Batch.
+	PlannedBytesMax int64
 	// Failed is set to the position in Commands of a command that fails. It is left unchanged
 	// otherwise, so a caller that reads it must initialize it to -1.
 	Failed int

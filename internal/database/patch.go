@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -152,8 +153,12 @@ func (b *Batch) hasPlanners() bool {
 // the writer. Most planning errors are also left to the writer, because an earlier command may
 // change what the script reads, or be rejected first.
 func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
+	limit := cmp.Or(db.options.PlannedBytesMax, math.MaxInt64)
+	if b.PlannedBytesMax > 0 {
+		limit = min(limit, b.PlannedBytesMax)
+	}
 	var plannedBytes int64
-	for _, cmd := range b.Commands {
+	for i, cmd := range b.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
 			planningBudget.RecordWrite(cmd.In.ID, cmd.In.Data)
@@ -163,10 +168,9 @@ func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 			if err := cmd.makePlan(ctx, db, planningBudget, writerBudget); ctx.Err() != nil || isPermanentScriptError(err) {
 				return err
 			}
-			if limit := db.options.PlannedBytesMax; limit > 0 {
-				if plannedBytes += int64(cmd.SizeBytes()); plannedBytes > limit {
-					return fault.Errorf(fault.TooLarge, "the patches of one transaction write more than %d MiB", limit>>20)
-				}
+			plannedBytes += int64(cmd.SizeBytes())
+			if plannedBytes > limit {
+				return &PatchOutputError{LimitBytes: limit, Position: i}
 			}
 		}
 	}
@@ -179,6 +183,18 @@ func isPermanentScriptError(err error) bool {
 	_, isParse := errors.AsType[*script.ParseError](err)
 	_, isLimit := errors.AsType[*script.LimitError](err)
 	return isParse || isLimit
+}
+
+// PatchOutputError reports that the patches of a Batch would write too much. Nothing was written.
+type PatchOutputError struct {
+	LimitBytes int64
+	Position   int // in Batch.Commands, of the first patch that did not fit
+}
+
+func (e *PatchOutputError) Kind() fault.Kind { return fault.TooLarge }
+
+func (e *PatchOutputError) Error() string {
+	return fmt.Sprintf("the patches of one transaction write more than %d MiB: use smaller transactions", e.LimitBytes>>20)
 }
 
 // SlowPatchError reports a script that had to run again in the writer because its inputs had

@@ -39,3 +39,11 @@ const (
 	// it reports that the key is missing and retries later.
 	keyWaitMax = 5 * time.Second
 )
+
+// The patches of one transaction may write 1/plannedMemoryShare of the node's memory, within these
+// bounds. The output is in memory several times: as documents, pages and a journal record.
+const (
+	plannedMemoryShare  = 16
+	plannedBytesFloor   = 16 << 20
+	plannedBytesCeiling = 256 << 20 // the size of the largest document
+)

@@ -193,10 +193,10 @@ func Open(o Options) (*Server, error) {
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashTracking())
 	}
+	s.plannedBytesMax = plannedBytesMax(o)
 	if o.Playground != nil {
 		s.fs = o.Playground.LimitFS(s.fs, s.layout.databases())
 		s.sizes.JournalBytesMax = playground.JournalBytesMax
-		s.plannedBytesMax = playground.PlannedBytesMax
 	}
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
@@ -417,6 +417,17 @@ func (s *Server) removeDatabaseDir(name string) error {
 		return fmt.Errorf("erase %s: %w", dir, err)
 	}
 	return nil
+}
+
+// plannedBytesMax returns the value for database.Options.PlannedBytesMax.
+func plannedBytesMax(o Options) int64 {
+	switch {
+	case o.Playground != nil:
+		return playground.PlannedBytesMax
+	case o.Machine == nil || o.Machine.Limit().Bytes == 0:
+		return plannedBytesCeiling
+	}
+	return min(max(o.Machine.Limit().Bytes/plannedMemoryShare, plannedBytesFloor), plannedBytesCeiling)
 }
 
 // memoryProfile returns the memory profile for the machine, with the overrides from the settings.

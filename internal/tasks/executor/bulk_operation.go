@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -269,10 +270,31 @@ func (r *bulkRun) throttle(ctx context.Context, dispatched int) error {
 	}
 }
 
-// write changes a batch of documents in one transaction, and reports the progress. It reports
-// under the lock, so that the count never decreases.
+// write changes a batch of documents. The output of a patch is unknown until its script has run, so
+// write continues with smaller transactions if the output is too large for one.
 func (r *bulkRun) write(ctx context.Context, ids []string) error {
+	for count := len(ids); len(ids) > 0; {
+		count = min(count, len(ids))
+		err := r.commit(ctx, ids[:count])
+		if tooLarge, ok := errors.AsType[*database.PatchOutputError](err); ok && count > 1 {
+			count = max(tooLarge.Position, 1)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		ids = ids[count:]
+	}
+	return nil
+}
+
+// commit changes documents in one transaction, and reports the progress. It reports under the lock,
+// so that the count never decreases.
+func (r *bulkRun) commit(ctx context.Context, ids []string) error {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}
+	if len(ids) > 1 {
+		batch.PlannedBytesMax = bulkOutputBytesMax
+	}
 	for i, id := range ids {
 		batch.Commands[i] = r.command(id)
 	}

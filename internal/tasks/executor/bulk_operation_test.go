@@ -92,3 +92,16 @@ func TestBulkOperation_SharesMemoryLimit(t *testing.T) {
 		t.Errorf("MatchBytes() = %d after all operations have ended, want 0", left)
 	}
 }
+
+func TestUpdate_SplitsBatchWithLargeOutput(t *testing.T) {
+	n := startNode(t)
+	n.putShops()
+	u, err := n.Update(n.source(), executor.NewRequest("from Shops update { this.Text = 'x'.repeat(3e6) }", nil))
+	n.must(err)
+	var processed []int64
+	_, err = u.Run(t.Context(), func(p executor.Progress) { processed = append(processed, p.Processed) })
+	n.must(err)
+	if want := []int64{0, 2, 3}; !slices.Equal(processed, want) {
+		t.Errorf("progress = %v, want %v: two transactions", processed, want)
+	}
+}

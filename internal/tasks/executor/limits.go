@@ -24,6 +24,9 @@ const (
 	bulkBatchSize    = 256
 	changeBatchBytes = 2 << 20
 	bulkWorkers      = 4
+	// bulkOutputBytesMax limits what the patches of one such transaction write, unless it has only one
+	// patch. A batch is split only if its documents grow to several times their size.
+	bulkOutputBytesMax = 4 * changeBatchBytes
 	// matchBytesMax limits the memory for the IDs and sizes of one BulkOperation's matches. 128 MiB
 	// holds about five million.
 	matchBytesMax = 128 << 20
