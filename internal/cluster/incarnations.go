@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -62,7 +62,7 @@ type incarnationTracker struct {
 	// seen is an immutable map from the Raft ID of a peer to its last known incarnation.
 	seen atomic.Pointer[map[uint64]raftstore.Incarnation]
 
-	mu      sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
+	mu      ctxsync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
 	overlap struct {
 		incarnation raftstore.Incarnation // an incarnation that appeared while an earlier one was still connected
 		since       time.Time
@@ -76,7 +76,14 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 		return nil // the node does not track incarnations
 	}
 	current := raftstore.Incarnation{Starts: from.Starts, Number: from.Runs[len(from.Runs)-1]}
-	c.incarnations.mu.Lock()
+	if last, ok := (*c.incarnations.seen.Load())[from.RaftID]; ok && last == current {
+		return nil // a known peer does not wait while the incarnation of another peer is saved
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), contactInterval)
+	defer cancel()
+	if err := c.incarnations.mu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer c.incarnations.mu.Unlock()
 	last, ok := (*c.incarnations.seen.Load())[from.RaftID]
 	switch {
@@ -96,8 +103,6 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	case c.LoopError() != nil: // This node cannot store the incarnation, but still replicates its databases.
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), contactInterval)
-	defer cancel()
 	return c.runOnLoopErr(ctx, func() error {
 		if c.machine.state.ClusterID != from.ClusterID {
 			return &LogReplacedError{}

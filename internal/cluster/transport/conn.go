@@ -5,6 +5,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 )
 
 // Conn is a connection to another node that has completed its handshake. One goroutine may send
@@ -20,7 +22,7 @@ type Conn struct {
 	r    *bufio.Reader
 	buf  []byte // holds the last received message
 
-	writeMu sync.Mutex // guards the fields below
+	writeMu ctxsync.Mutex // guards the fields below
 	w       *bufio.Writer
 	wrote   bool // something was written since the last keepalive check
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -57,7 +58,7 @@ type Index struct {
 	irrelevantExtensions atomic.Pointer[etagRange]
 	lastChangeTx         atomic.Uint64 // the last transaction that changed entries, or is about to; see Index.etag
 
-	batchMu sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
+	batchMu ctxsync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
 	mu sync.Mutex // guards the following fields; held only briefly
 	indexStatus

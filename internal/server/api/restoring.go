@@ -36,7 +36,7 @@ func (h *Handler) serveFromBackup(r *web.Request, err error) error {
 			r.Str(`,`)
 		}
 		var found bool
-		if err := h.server.Backups().ViewRestoring(r.DBName, func(db *database.DB) (err error) {
+		if err := h.server.Backups().ViewRestoring(r.HTTP.Context(), r.DBName, func(db *database.DB) (err error) {
 			found, err = render.DocumentOrNull(r.Response, db, id, metadataOnly)
 			return err
 		}); err != nil {

@@ -6,6 +6,7 @@ import (
 	"path"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
@@ -14,9 +15,9 @@ type Log struct {
 	opts     Options
 	refusals refusalLimiter
 
-	maintainMu             sync.Mutex // held by Maintain; guards the next two fields
-	reportedMismatch       Anchor     // last anchor that did not match the files
-	deletionRecordedBefore uint64     // the deletion of entries before this number has been recorded
+	maintainMu             ctxsync.Mutex // held by Maintain; guards the next two fields
+	reportedMismatch       Anchor        // last anchor that did not match the files
+	deletionRecordedBefore uint64        // the deletion of entries before this number has been recorded
 
 	deleteMu sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
 

@@ -44,7 +44,9 @@ func (l *Log) Run(ctx context.Context) {
 // The anchor is stored before any file is deleted. Anchor.First names the oldest entry that will
 // remain, so that verification can distinguish retention from any other deletion of files.
 func (l *Log) Maintain(ctx context.Context) error {
-	l.maintainMu.Lock()
+	if err := l.maintainMu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer l.maintainMu.Unlock()
 	l.flush(false)
 	files, err := listFiles(l.opts.FS, l.opts.Dir)

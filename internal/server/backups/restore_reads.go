@@ -3,8 +3,8 @@ package backups
 import (
 	"context"
 	"errors"
-	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
@@ -15,7 +15,7 @@ import (
 type restoreReads struct {
 	// mu guards the fields below. It is held during a read, since requests to the target are sent
 	// one at a time anyway.
-	mu sync.Mutex
+	mu ctxsync.Mutex
 	// open opens the restore point. It is nil while reads are not enabled.
 	open    func() (*browse.Backup, func(), error)
 	backup  *browse.Backup
@@ -49,15 +49,17 @@ func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 // ViewRestoring calls fn with the documents that a database will have when its restore on this node
 // has finished. fn must not wait for a client, because it blocks other readers and the end of the
 // restore. The error is a *state.RestoringError if the backup cannot be read in this way, or if the
-// restore has ended.
-func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err error) {
+// restore has ended. ctx limits the wait for other readers.
+func (s *Service) ViewRestoring(ctx context.Context, name string, fn func(*database.DB) error) (err error) {
 	id, _ := s.cluster.State().DatabaseID(name)
 	running := s.restores.find(id)
 	if running == nil {
 		return &state.RestoringError{Name: name}
 	}
 	reads := &running.reads
-	reads.mu.Lock()
+	if err := reads.mu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer reads.mu.Unlock()
 	if reads.open == nil {
 		return &state.RestoringError{Name: name}

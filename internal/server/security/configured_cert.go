@@ -9,10 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/subprocess"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -32,7 +32,7 @@ type configuredCert struct {
 
 	// loadMu is held during a load, so that an older certificate cannot overwrite a newer one. It
 	// also guards the fields below.
-	loadMu   sync.Mutex
+	loadMu   ctxsync.Mutex
 	lastHash [sha256.Size]byte // hash of the content when it was last read
 	retryAt  time.Time         // when to retry the same content; zero unless the last load failed
 }
@@ -58,7 +58,9 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	if !settings.Configured() {
 		return nil
 	}
-	configured.loadMu.Lock()
+	if err := configured.loadMu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer configured.loadMu.Unlock()
 	data, source, worldReadable, err := s.fetchConfiguredCert(ctx)
 	if err != nil {

@@ -168,7 +168,9 @@ func (s *Service) installCredentials(ctx context.Context, admitted join.Admitted
 	if err := errors.Join(chainErr, authoritiesErr); err != nil || len(chain) == 0 || len(admitted.ClusterKey) != secret.KeyBytes {
 		return errors.Join(errors.New("the cluster sent incomplete credentials"), err)
 	}
-	s.filesMu.Lock()
+	if err := s.filesMu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer s.filesMu.Unlock()
 	nodeCert := s.nodeCert.Load()
 	if cert.KeyHash(nodeCert.Leaf) != cert.KeyHash(chain[0]) {

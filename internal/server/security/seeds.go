@@ -93,7 +93,9 @@ func (s *Service) AwaitsSecondNode() bool {
 // After an error, the node must restart before it tries again. The CA may still be committed, and a
 // second attempt would overwrite the cluster key that encrypts it.
 func (s *Service) FoundCluster(ctx context.Context) error {
-	s.filesMu.Lock()
+	if err := s.filesMu.LockContext(ctx); err != nil {
+		return err
+	}
 	err := s.bootstrap(ctx)
 	s.filesMu.Unlock()
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -59,7 +60,7 @@ type Service struct {
 	clusterSecret    *seed.Secret     // nil without Cluster.SecretFile
 	seedPeers        seed.Peers
 
-	filesMu          sync.Mutex // held while the node's credentials are replaced
+	filesMu          ctxsync.Mutex // held while the node's credentials are replaced
 	nodeCert         atomic.Pointer[cert.Pair]
 	savedAuthorities atomic.Pointer[[]*x509.Certificate] // the content of AuthoritiesFile
 	trust            atomic.Pointer[trustStore]

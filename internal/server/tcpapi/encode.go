@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -27,7 +28,7 @@ type encoder struct {
 	conn         net.Conn
 	writeTimeout time.Duration // timeout of one write
 
-	mu sync.Mutex // held while a message or batch is written; guards the fields below
+	mu ctxsync.Mutex // held while a message or batch is written; guards the fields below
 	// buf holds the unwritten bytes of a batch. It is nil except during sendBatch.
 	buf []byte
 	err error // first write error; nothing is written after it, because a message may be truncated

@@ -8,9 +8,9 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/measure"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
@@ -101,7 +101,7 @@ type databaseMetrics struct {
 // metricsCache holds the latest nodeMetrics, encoded as JSON. All clients share it, so the cost
 // does not grow with the number of clients.
 type metricsCache struct {
-	mu        sync.Mutex // guards the fields below, and is held while they are renewed
+	mu        ctxsync.Mutex // guards the fields below, and is held while they are renewed
 	encodedAt time.Time
 	encoded   []byte
 	seq       uint64           // number of encodings
@@ -133,7 +133,9 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 // on a WebSocket. The caller must not modify text.
 func (h *handler) readMetrics(ctx context.Context) (text []byte, seq uint64, err error) {
 	cache := &h.metrics
-	cache.mu.Lock()
+	if err := cache.mu.LockContext(ctx); err != nil {
+		return nil, 0, err
+	}
 	defer cache.mu.Unlock()
 	now := time.Now()
 	if cache.encoded != nil && now.Sub(cache.encodedAt) < h.env.FeedTiming.BatchInterval {

@@ -9,9 +9,9 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/egress"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
@@ -75,7 +75,7 @@ type exchange struct {
 	// responds before it has received the whole body, net/http may keep reading the body after
 	// RoundTrip has returned, although the body then belongs to the caller again. readRequestBody
 	// therefore returns io.EOF once that flag is set.
-	sendMu    sync.Mutex
+	sendMu    ctxsync.Mutex
 	responded bool
 }
 
