@@ -270,6 +270,10 @@ type Stats struct {
 // WritesQueued returns the number of commands waiting in the write queue.
 func (db *DB) WritesQueued() int { return db.queue.count() }
 
+// Congested reports whether enough writes are queued to fill the next batch. More writes would take
+// memory without raising the throughput.
+func (db *DB) Congested() bool { return db.queue.congested.Load() }
+
 // Stats reads the database's statistics from one snapshot.
 func (db *DB) Stats() (Stats, error) {
 	s := Stats{Storage: db.env.Stats(), WritesQueued: db.WritesQueued()}

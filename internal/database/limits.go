@@ -24,6 +24,8 @@ const (
 	queueCountMax = 65536    // queued commands; more means that the disk is far behind the callers
 	batchCountMax = 8192     // commands in one transaction; a larger batch only adds latency
 	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
+	// queued commands at which DB.Congested reports true, however small they are
+	congestedCount = 1024
 	// commands that a batch takes from the queue at once; it then decides again whether to take
 	// more
 	takeCountMax = 16

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -24,6 +25,8 @@ type pendingCommand struct {
 	tx   storage.TxID // the transaction that the command last ran in
 	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
+	sizeBytes int // of cmd, when it was queued
+
 	// tracked is set if the caller runs inside WithWriteConcern or RunBulkLoad. The committer then
 	// records the last etag before and after the command, for DB.describeWrites.
 	tracked               bool
@@ -42,8 +45,11 @@ type writeQueue struct {
 	// write ends. It has capacity 1, so that signals coalesce.
 	wakeup chan struct{}
 
+	congested atomic.Bool // see DB.Congested; written while mu is held
+
 	mu               sync.Mutex // guards the fields below
 	waiting          []*pendingCommand
+	waitingBytes     int64
 	hasCommitter     bool // a caller is the committer, or has been signaled to become it
 	growing          bool // the committer is waiting on wakeup
 	unwrittenBatches int  // the number of batches that have run and are not written yet
@@ -59,6 +65,7 @@ func newWriteQueue(name string, bytesMax int) *writeQueue {
 
 // add queues p. It returns true if the caller must commit the next batch.
 func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
+	p.sizeBytes = p.cmd.SizeBytes()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -69,6 +76,7 @@ func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
 			len(q.waiting))
 	}
 	q.waiting = append(q.waiting, p)
+	q.addBytesLocked(p.sizeBytes)
 	if q.growing {
 		q.growing = false
 		q.wakeCommitter()
@@ -78,6 +86,12 @@ func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
 	}
 	q.hasCommitter = true
 	return true, nil
+}
+
+// addBytesLocked accounts for a change of q.waiting.
+func (q *writeQueue) addBytesLocked(delta int) {
+	q.waitingBytes += int64(delta)
+	q.congested.Store(len(q.waiting) >= congestedCount || q.waitingBytes >= int64(q.bytesMax))
 }
 
 // wait blocks until p has completed (false) or its caller must commit the next batch (true). If ctx
@@ -106,6 +120,7 @@ func (q *writeQueue) withdraw(p *pendingCommand) bool {
 	for i, w := range q.waiting {
 		if w == p {
 			q.waiting = append(q.waiting[:i], q.waiting[i+1:]...)
+			q.addBytesLocked(-p.sizeBytes)
 			return true
 		}
 	}
@@ -118,20 +133,22 @@ func (q *writeQueue) withdraw(p *pendingCommand) bool {
 func (q *writeQueue) takeMore(b *batch, wakeOnArrival bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n := 0
+	var n, takenBytes int
 	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasCapacity()) {
-		size := q.waiting[n].cmd.SizeBytes()
+		size := q.waiting[n].sizeBytes
 		if len(b.commands) > 0 && b.sizeBytes+size > q.bytesMax {
 			b.sizeBytes = q.bytesMax // mark the batch as full
 			break
 		}
 		b.commands = append(b.commands, q.waiting[n])
 		b.sizeBytes += size
+		takenBytes += size
 		n++
 	}
 	rest := copy(q.waiting, q.waiting[n:])
 	clear(q.waiting[rest:])
 	q.waiting = q.waiting[:rest]
+	q.addBytesLocked(-takenBytes)
 	q.growing = n == 0 && wakeOnArrival
 	return n > 0
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	goruntime "runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,7 @@ type Options struct {
 type Engine struct {
 	now         func() time.Time
 	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
+	waiting     atomic.Int32  // runs that wait for a token in slots, except background runs
 	urgentSlots chan struct{} // a separate semaphore for runs with Input.Urgent
 	// backgroundSlots holds a token for each run with Input.Background that has a token in slots or
 	// is waiting for one, which limits such runs to half of the runtimes. slotFreed wakes the

@@ -131,3 +131,7 @@ func (l Limits) WithDefaults() Limits {
 	l.Depth = min(l.Depth, depthMax)
 	return l
 }
+
+// congestedRuns is the number of waiting runs at which Engine.Congested reports true. Each of them
+// holds its input and a snapshot.
+const congestedRuns = 128

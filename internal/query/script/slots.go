@@ -13,6 +13,8 @@ func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	case in.Urgent:
 		return acquireSlot(ctx, e.urgentSlots)
 	case !in.Background:
+		e.waiting.Add(1)
+		defer e.waiting.Add(-1)
 		return acquireSlot(ctx, e.slots)
 	}
 	if err := acquireSlot(ctx, e.backgroundSlots); err != nil {
@@ -24,6 +26,9 @@ func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	}
 	return err
 }
+
+// Congested reports whether many runs that clients have requested are waiting for a runtime.
+func (e *Engine) Congested() bool { return e.waiting.Load() >= congestedRuns }
 
 func acquireSlot(ctx context.Context, slots chan<- struct{}) error {
 	select {

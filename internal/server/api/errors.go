@@ -30,6 +30,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
 	"github.com/rookerydb/rookery/internal/server/api/docapi"
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
@@ -150,6 +151,7 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*running.KilledError](err):
 		status.Type = exceptionPrefix + "RavenException" // not a timeout, which clients may retry
 	case web.IsError[*database.TooManyLeasesError](err),
+		web.IsError[*admission.OverloadError](err),
 		web.IsError[*web.BodyMemoryError](err),
 		web.IsError[*operation.BusyError](err),
 		web.IsError[*playground.BusyError](err),
@@ -244,7 +246,7 @@ func (h *Handler) writeError(r *web.Request, err error) {
 	if web.IsError[*replica.CompactingError](err) || web.IsError[*state.RestoringError](err) {
 		r.SetHeader("Retry-After", retryAfterSeconds)
 	}
-	if web.IsError[*playground.BusyError](err) {
+	if r.Status == http.StatusTooManyRequests {
 		r.SetHeader("Retry-After", "1")
 	}
 	if redirect, ok := errors.AsType[*taskapi.RedirectError](err); ok {

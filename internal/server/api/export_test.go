@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -77,3 +78,12 @@ func ParseBudgetWaiters(h *Handler) int { return h.parseBudget.Waiting() }
 
 // MissingFeaturePaths returns the paths of the features that this version does not have.
 func MissingFeaturePaths() []string { return slices.Collect(maps.Keys(missingFeatures)) }
+
+// NewWithOneQueuedRequest is like New, but admission control has memory for one queued request, in
+// addition to one request at the front of each queue.
+func NewWithOneQueuedRequest(o Options) *Handler {
+	return newHandler(o, admission.Options{Burst: 1, Processors: 1, MemoryBytes: 1})
+}
+
+// RouteTable returns the routes of h.
+func RouteTable(h *Handler) []web.Route { return h.routeTable }

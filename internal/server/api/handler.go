@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -17,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/export/raven"
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/playground"
+	"github.com/rookerydb/rookery/internal/server/sampler"
 )
 
 // Options configures a Handler.
@@ -45,8 +47,9 @@ type Handler struct {
 	router     *web.Router
 	openAPI    func() (openAPIDocument, error) // returns the body of /openapi.json
 
-	hosts   *hostGuard
-	traffic *monitorapi.Traffic
+	admission *admission.Controller
+	hosts     *hostGuard
+	traffic   *monitorapi.Traffic
 
 	monitoringTokens *export.TokenFile // may be nil
 	raven            *raven.Exporter
@@ -63,6 +66,13 @@ type Handler struct {
 
 // New returns the HTTP API of o.Server.
 func New(o Options) *Handler {
+	return newHandler(o, admission.Options{
+		Burst:       o.Server.Config().RequestBurst,
+		MemoryBytes: o.Server.Monitor().MemoryLimit().Bytes,
+	})
+}
+
+func newHandler(o Options, limits admission.Options) *Handler {
 	if o.Logs == nil {
 		o.Logs = logbuffer.New(slog.DiscardHandler, slog.LevelError)
 	}
@@ -71,6 +81,7 @@ func New(o Options) *Handler {
 		env:            web.NewEnv(o.Server, o.Now, o.Logger),
 		server:         o.Server,
 		log:            o.Logger,
+		admission:      admission.New(limits),
 		hosts:          newHostGuard(o.Server.Config()),
 		traffic:        monitorapi.NewTraffic(o.Server.Config().TrafficWatch, o.Logs),
 		parseBudget:    web.NewParseBudget(memoryBytes),
@@ -88,9 +99,11 @@ func New(o Options) *Handler {
 		h.env.FeedTiming = o.FeedTiming
 	}
 	o.Server.Monitor().Sampler().AddSource(h.traffic.MetricsSource(h.env))
+	o.Server.Monitor().Sampler().AddSource(sampler.Source{Name: "admission", Read: h.readAdmissionMetrics})
 	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs})
 	for i := range h.routeTable {
 		h.routeTable[i].Class = web.Classify(&h.routeTable[i])
+		h.routeTable[i].Needs = routeNeeds(&h.routeTable[i])
 	}
 	h.router = web.NewRouter(h.routeTable)
 	o.Server.Diagnosis().SetPartSource(monitorapi.PeerParts(h.env, o.Logs))
@@ -173,6 +186,9 @@ func (h *Handler) serve(r *web.Request) {
 	}
 	maskSecrets(r, err)
 	h.writeError(r, err)
+	if web.IsError[*admission.OverloadError](err) {
+		drainRefusedBody(r)
+	}
 }
 
 // dispatch finds the route of r, runs the checks that all routes share, gets the database named in
@@ -239,5 +255,5 @@ func (h *Handler) dispatch(r *web.Request) error {
 	} else {
 		h.addClusterRefreshHeader(r)
 	}
-	return h.handleWithWriteConcern(r, rt)
+	return h.handleWithAdmission(r, rt)
 }

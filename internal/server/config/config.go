@@ -30,6 +30,7 @@ type Config struct {
 	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
 	ParentProcessID          int           // 0 means that no parent process is watched
 	WorkersMax               int           // maximum number of subscription workers per database
+	RequestBurst             int           // requests that may wait in an admission queue, however slow it is
 	StalledClientTimeout     time.Duration // positive
 	Storage                  Storage
 	Encryption               Encryption

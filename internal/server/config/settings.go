@@ -93,6 +93,12 @@ func serverSettings() []Setting {
 			store: func(c *Config, v value) { c.HeldTombstonesMax = v.number },
 		},
 		{
+			Key: "Http.RequestBurst", IfMisconfigured: Local, Type: Int, Default: "1024", Min: 1, Max: 1_000_000,
+			Doc: "Number of requests that may wait on an overloaded node before it refuses more with 429. " +
+				"Higher values take more memory, and lengthen the wait and the recovery.",
+			store: func(c *Config, v value) { c.RequestBurst = int(v.number) },
+		},
+		{
 			Key: "Http.StalledClientTimeoutInSec", IfMisconfigured: Silent, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 86_400,
 			Doc: "Disconnect a client that accepts nothing of a response, or sends nothing of a request body, " +
 				"for this long. Slow clients that make progress are not " +

@@ -24,6 +24,8 @@ const (
 
 	// Requests.
 	RequestsTotal          Name = "requests_total"
+	RequestsQueued         Name = "requests_queued"
+	RequestsRefusedTotal   Name = "requests_refused_total"
 	RequestDurationSeconds Name = "request_duration_seconds"
 	RequestsRunning        Name = "requests_running"
 

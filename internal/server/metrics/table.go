@@ -95,6 +95,8 @@ var mainDefinitions = []Definition{
 	},
 	{Name: RequestDurationSeconds, Type: Histogram, Labels: []string{"class"}, Help: "Time to serve a request."},
 	{Name: RequestsRunning, Type: Gauge, Labels: []string{"class"}, Help: "Requests that are being served."},
+	{Name: RequestsQueued, Type: Gauge, Help: "Requests that wait to start because the node is busy."},
+	{Name: RequestsRefusedTotal, Type: Counter, Help: "Requests refused because the node was overloaded."},
 
 	{Name: DiskFreeBytes, Type: Gauge, Help: "Free space on the file system of the data directory."},
 	{Name: DiskSizeBytes, Type: Gauge, Help: "Size of the file system of the data directory."},

@@ -15,6 +15,7 @@ type Route struct {
 	Permission access.Permission
 	Handler    func(*Request) error
 	Class      RequestClass // set by package api, with Classify
+	Needs      Needs        // set by package api
 
 	Group   string          // the OpenAPI tag; see InGroup
 	Summary string          // one sentence
@@ -24,6 +25,14 @@ type Route struct {
 	// ("text/plain string"), or a media type alone.
 	Bodies    []string
 	Responses []string // a status, then the body if there is one: "200 Results", "204"
+}
+
+// Needs lists the bottlenecks that a request waits for before it starts. The zero value exempts a
+// route from admission control.
+type Needs struct {
+	Processor bool
+	Scripts   bool // the request may run a script
+	Writer    bool // the request writes to its database
 }
 
 // InGroup sets the Group of each route and returns routes.

@@ -1,0 +1,29 @@
+package admission
+
+import "time"
+
+const (
+	// timeSlice is how long the Go scheduler lets a goroutine run. The processors count as saturated
+	// if a runnable request waits longer than this.
+	timeSlice = 10 * time.Millisecond
+	// samplePeriod is the number of requests of which one measures that wait on a node that is not
+	// saturated.
+	samplePeriod = 64
+	// pollInterval is how often the requests at the front of a queue check a congested Resource.
+	pollInterval = time.Millisecond
+	// runningMin is the number of requests that may run even if a Resource is congested. Work that
+	// needs no admission, such as replication and bulk inserts, could otherwise starve them.
+	runningMin = 32
+
+	// slowWait is the wait of its oldest request at which a queue counts as slow.
+	slowWait = time.Second
+	// overloadHold is how long a queue stays short after it has refused a request.
+	overloadHold = 2 * time.Second
+
+	// waiterBytes is the approximate memory of a waiting request: its stack and the buffers of its
+	// connection. All waiting requests may take 1/memoryShare of the node's memory.
+	waiterBytes = 32 << 10
+	memoryShare = 4
+	// memoryBytesDefault is assumed if the node's memory is unknown.
+	memoryBytesDefault = 4 << 30
+)
