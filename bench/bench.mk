@@ -47,6 +47,10 @@ bench-peers: build peers ## compare Rookery with its peers, ROUNDS times; about 
 bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare servers, also with TLS and followers, ROUNDS times; nine minutes per round, two with SHORT=-short
 	$(COMPARE) -kind http $(SHORT) $(BENCHFLAGS)
 
+.PHONY: overload
+overload: build ## offer a node five times its peak load for two minutes; fails unless it refuses quickly, keeps its throughput and recovers
+	bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 $(SHORT) $(BENCHFLAGS)
+
 .PHONY: bench-cluster
 bench-cluster: build peers ## compare three nodes with etcd and MongoDB, if they are on PATH, ROUNDS times; two minutes per round
 	$(COMPARE) -kind cluster $(SHORT) $(BENCHFLAGS)

@@ -32,6 +32,8 @@ type client struct {
 	ifNoneMatch string // sent as If-None-Match, unless empty
 	etag        []byte // from the last response that had an ETag header
 
+	hasRetryAfter bool // whether the last response had a Retry-After header
+
 	extraHeader []byte // an additional request header line, without CRLF
 	// position is the Rookery-Position header of the last response that had one. The response to a
 	// retryable write has this header, which identifies the write, so that a read on another node
@@ -175,6 +177,7 @@ func (c *client) readResponse() (int, error) {
 // there is no Content-Length.
 func (c *client) readHeaders() (length int, chunked bool, err error) {
 	length = -1
+	c.hasRetryAfter = false
 	for {
 		line, err := c.in.ReadSlice('\n')
 		if err != nil {
@@ -194,6 +197,8 @@ func (c *client) readHeaders() (length int, chunked bool, err error) {
 			c.etag = append(c.etag[:0], bytes.TrimSpace(value)...)
 		case bytes.EqualFold(name, []byte("Rookery-Position")):
 			c.position = append(c.position[:0], bytes.TrimSpace(value)...)
+		case bytes.EqualFold(name, []byte("Retry-After")):
+			c.hasRetryAfter = true
 		case bytes.EqualFold(name, []byte("Transfer-Encoding")):
 			chunked = true
 		}

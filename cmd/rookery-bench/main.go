@@ -5,6 +5,7 @@
 //	rookery-bench http   [same flags] (-url http://host:port | -bin path/to/rookery)
 //	rookery-bench text   [same flags]
 //	rookery-bench tls    [same flags]
+//	rookery-bench overload [same flags]
 //	rookery-bench cluster [same flags]
 //	rookery-bench catch-up [same flags]
 //	rookery-bench subscriptions [same flags]
@@ -37,6 +38,7 @@ import (
 const usage = `usage: rookery-bench engine [flags]   measure the storage engine in this process
        rookery-bench http [flags]     measure a server over HTTP
        rookery-bench text [flags]     measure the full-text search of a server
+       rookery-bench overload [flags] offer a server five times its peak load, and fail if it misses a goal
        rookery-bench cluster [flags]  measure three nodes: writes, replication and failover
        rookery-bench catch-up [flags] measure what filling a new replica costs the clients of its mentor
        rookery-bench subscriptions [flags] measure latency and throughput of workers
@@ -68,6 +70,8 @@ func run(args []string) error {
 		return runServerWorkload("http", workload.RunHTTP, args[1:])
 	case "text":
 		return runServerWorkload("text", workload.RunHTTPText, args[1:])
+	case "overload":
+		return runServerWorkload("overload", workload.RunOverload, args[1:])
 	case "cluster":
 		return runServerWorkload("cluster", workload.RunHTTPCluster, args[1:])
 	case "catch-up":
@@ -85,7 +89,7 @@ func run(args []string) error {
 	case "regress":
 		return runRegress(args[1:])
 	}
-	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
+	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, overload, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
 		args[0])
 }
 
@@ -124,10 +128,10 @@ func runServerWorkload(name string, measure func(*workload.Config, string, workl
 		return err
 	}
 	results, err := measure(config, subject, *server)
-	if err != nil {
+	if err != nil && len(results) == 0 {
 		return err
 	}
-	return workload.Print(os.Stdout, results, config.JSON)
+	return errors.Join(err, workload.Print(os.Stdout, results, config.JSON))
 }
 
 func runGrowth(args []string) error {
