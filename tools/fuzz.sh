@@ -30,7 +30,7 @@ fuzz() {
 # list_targets [DIRECTORY...] prints a line "FILE:func TARGET" for each fuzz target.
 list_targets() {
 	if [ $# -eq 0 ]; then
-		grep -roE --include='*_test.go' '^func Fuzz\w+' internal client test/salvage
+		grep -roE --include='*_test.go' '^func Fuzz\w+' internal client examples test/salvage
 	fi
 	for dir in "$@"; do
 		grep -HoE '^func Fuzz\w+' "$dir"/*_test.go || { echo "no fuzz targets in $dir" >&2; return 1; }
