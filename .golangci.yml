@@ -128,6 +128,8 @@ linters:
 
     revive: # rules that repeat type checking are in tools/lint/deep.yml
       rules:
+        - name: argument-limit # group further parameters in a struct
+          arguments: [6]
         - name: blank-imports
         - name: context-as-argument
         - name: dot-imports

@@ -319,12 +319,18 @@ func (w *write) merge(in IncomingVersion, decision *applyDecision) {
 		return
 	}
 	if saveLocal {
-		w.saveLoser(decision.localVector.String(), decision.local.ticks, w.newFlags, Extensions{Attachments: w.extensions.Attachments},
-			w.oldBody, w.oldCollectionKey, w.collection)
+		loser := revision{
+			vector: []byte(decision.localVector.String()), flags: w.newFlags, body: w.oldBody,
+			extensions: Extensions{Attachments: w.extensions.Attachments},
+		}
+		w.saveLoser(loser, decision.local.ticks, w.oldCollectionKey, w.collection)
 	}
 	if saveRemote {
-		w.saveLoser(in.ChangeVector, decision.remote.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.input.data,
-			decision.remote.collection, w.input.collectionName())
+		loser := revision{
+			vector: []byte(in.ChangeVector), flags: in.Flags, body: w.input.data,
+			extensions: Extensions{Attachments: in.Attachments},
+		}
+		w.saveLoser(loser, decision.remote.ticks, decision.remote.collection, w.input.collectionName())
 	}
 }
 
@@ -350,18 +356,16 @@ func hiLoMaxIssued(id string, body jsondoc.Doc) int64 {
 // saveLoser saves one side of a merge, usually the loser, as a revision, unless that revision
 // exists or was removed. The revision keeps only the attachments, which are the same on every
 // replica. Counters and time series need no saving, because they merge without loss.
-func (w *write) saveLoser(
-	vector string, ticks int64, flags Flags, extensions Extensions, body jsondoc.Doc, collectionKey, collection []byte,
-) {
+func (w *write) saveLoser(r revision, ticks int64, collectionKey, collection []byte) {
 	if w.err != nil {
 		return
 	}
 	w.importOptions.HasRevisions = true
-	if w.isSavedOrRemoved([]byte(vector), ticks) {
+	if w.isSavedOrRemoved(r.vector, ticks) {
 		return
 	}
 	w.idBytes = append(w.idBytes[:0], w.id...)
-	r := revision{vector: []byte(vector), flags: flags&^HasExtensions | Conflicted, extensions: extensions, body: body}
+	r.flags = r.flags&^HasExtensions | Conflicted
 	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticks))
 	savedCollection := bytes.Clone(w.collection)
 	w.collectionKey = append(w.collectionKey[:0], collectionKey...)

@@ -54,7 +54,11 @@ func (r *runtime) defineLazyClass() {
 	m.Fget_own_property = r.callback(r.getOwnProperty)
 	m.Fget_own_property_names = r.callback(r.getOwnPropertyNames)
 	m.Fdelete_property = r.callback(r.deleteProperty)
-	m.Fdefine_own_property = r.callback(r.defineOwnProperty)
+	m.Fdefine_own_property = r.callback(func(
+		_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32,
+	) int32 {
+		return r.defineOwnProperty(obj, prop, v, getter, setter, flags)
+	})
 	m.Fis_extensible = r.callback(r.isExtensible)
 	m.Fprevent_extensions = r.callback(r.preventExtensions)
 
@@ -227,9 +231,7 @@ func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop 
 	return lib.XJS_DeleteProperty(r.tls, r.ctx, obj, prop, 0)
 }
 
-func (r *runtime) defineOwnProperty(
-	_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32,
-) int32 {
+func (r *runtime) defineOwnProperty(obj lib.TJSValue, prop lib.TJSAtom, v, getter, setter lib.TJSValue, flags int32) int32 {
 	o := r.materialize(obj)
 	if o == nil {
 		return -1

@@ -43,7 +43,7 @@ func FuzzHandler(f *testing.F) {
 		if strings.HasPrefix(strings.ToLower(path), "/admin") && method != http.MethodGet {
 			t.Skip("the request could delete or disable db1")
 		}
-		fuzzOnce(t, n.Handler, method, path, query, condition, body)
+		fuzzOnce(t, n.Handler, method, &url.URL{Path: path, RawQuery: query}, condition, body)
 		if requests++; requests%100 == 0 {
 			n.T = t
 			n.CheckStorage()
@@ -53,10 +53,10 @@ func FuzzHandler(f *testing.F) {
 
 // fuzzOnce sends one request and checks its response. condition is the value of both If-Match and
 // If-None-Match.
-func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition, body string) {
+func fuzzOnce(t *testing.T, handler http.Handler, method string, target *url.URL, condition, body string) {
 	t.Helper()
 	r := &http.Request{
-		Method: method, URL: &url.URL{Path: path, RawQuery: query}, Host: "h", ContentLength: int64(len(body)),
+		Method: method, URL: target, Host: "h", ContentLength: int64(len(body)),
 		Header: http.Header{}, Body: http.NoBody, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 	}
 	if body != "" {

@@ -48,27 +48,34 @@ func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]secu
 	return s.security.HubAccesses(hubID(d, def)), nil
 }
 
+// HubGrant names a certificate, and lists the paths that it may replicate.
+type HubGrant struct {
+	Name        string
+	Certificate *x509.Certificate
+	Paths       repldef.Paths
+}
+
 // PutHubAccess allows a certificate to connect to a hub, or changes its name and paths.
-func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, certificate *x509.Certificate, paths repldef.Paths) error {
+func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub string, grant HubGrant) error {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil {
 		return err
 	}
 	hubDef, err := repldef.ParseHub(def.Definition)
-	switch err = cmp.Or(err, paths.Check()); {
+	switch err = cmp.Or(err, grant.Paths.Check()); {
 	case err != nil:
 		return err
 	case s.security == nil:
 		return errHubsUnsecured
-	case hubDef.WithFiltering && paths.Directions() == 0:
+	case hubDef.WithFiltering && grant.Paths.Directions() == 0:
 		return &kindError{
 			FaultKind: fault.Invalid,
 			Text: fmt.Sprintf(`hub %q has filtering enabled: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`,
 				def.Name),
 		}
 	}
-	hubAccess := security.HubAccess{Hub: hubID(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
-	return s.awaitAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, hubAccess, certificate))
+	hubAccess := security.HubAccess{Hub: hubID(d, def), Name: grant.Name, HubToSink: grant.Paths.HubToSink, SinkToHub: grant.Paths.SinkToHub}
+	return s.awaitAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, hubAccess, grant.Certificate))
 }
 
 // DeleteHubAccess revokes the access of a certificate to a hub.

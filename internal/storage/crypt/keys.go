@@ -107,16 +107,19 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 	copy(tag, s.sealed[len(plain):])
 }
 
-// open decrypts ciphertext into dst with the key that d derives for number. dst has the same length
-// as ciphertext, and may be the same memory. If authentication fails, open zeroes dst and returns
+// sealedMessage is an encrypted page or record.
+type sealedMessage struct{ ciphertext, tag, nonce []byte }
+
+// open decrypts m into dst with the key that d derives for number. dst has the same length as
+// m.ciphertext, and may be the same memory. If authentication fails, open zeroes dst and returns
 // false.
-func (k *Keys) open(d *deriver, number uint64, dst, ciphertext, tag, nonce, associated []byte) bool {
+func (k *Keys) open(d *deriver, number uint64, dst []byte, m sealedMessage, associated []byte) bool {
 	wipeStack()
 	defer wipeStack()
-	s := getScratch(len(ciphertext))
+	s := getScratch(len(m.ciphertext))
 	defer putScratch(s)
-	copy(s.nonce[:], nonce)
-	s.sealed = append(append(s.sealed[:0], ciphertext...), tag...)
+	copy(s.nonce[:], m.nonce)
+	s.sealed = append(append(s.sealed[:0], m.ciphertext...), m.tag...)
 	aead := k.deriveAEAD(s, d, number)
 	defer k.aeadEraser.erase(aead)
 	_, err := aead.Open(dst[:0], s.nonce[:], s.sealed, associated)

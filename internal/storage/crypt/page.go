@@ -30,7 +30,8 @@ func (k *Keys) OpenPage(dst, src []byte, no page.No) error {
 		return err
 	}
 	src, dst = src[:pages*page.SizeBytes], dst[:pages*page.SizeBytes]
-	if !k.open(&k.pages, uint64(no), page.Payload(dst), page.Payload(src), page.MAC(src), page.Nonce(src), src[:associatedBytes]) {
+	m := sealedMessage{ciphertext: page.Payload(src), tag: page.MAC(src), nonce: page.Nonce(src)}
+	if !k.open(&k.pages, uint64(no), page.Payload(dst), m, src[:associatedBytes]) {
 		return &TamperError{Part: PagePart, Number: uint64(no), Reason: BadTag}
 	}
 	copy(dst[:associatedBytes], src)

@@ -11,7 +11,8 @@ func (k *Keys) SealRecord(payload []byte, tag *[TagBytes]byte, nonce [NonceBytes
 // OpenRecord decrypts the payload of transaction tx's record in place. Unless SealRecord produced
 // it with the same keys and associated data, OpenRecord zeroes payload and returns a *TamperError.
 func (k *Keys) OpenRecord(payload []byte, tag [TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte) error {
-	if !k.open(&k.journal, tx, payload, payload, tag[:], nonce[:], associated) {
+	m := sealedMessage{ciphertext: payload, tag: tag[:], nonce: nonce[:]}
+	if !k.open(&k.journal, tx, payload, m, associated) {
 		return &TamperError{Part: RecordPart, Number: tx, Reason: BadTag}
 	}
 	return nil

@@ -77,7 +77,8 @@ func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 			f.t.Fatalf("the incremental backup has %d indexes, want 2 that contain only changed pages", len(indexes))
 		}
 		disk := memfs.New()
-		_, err = restore.Files(f.t.Context(), f.targets[0], p, nil, disk, dbName, nil)
+		files := restore.Copy{Target: f.targets[0], FS: disk, Dir: dbName}
+		_, err = files.Run(f.t.Context(), p)
 		must(f.t, err)
 		db := backuptest.Open(f.t, disk, dbName)
 		backuptest.AddIndexes(f.t, db)

@@ -215,7 +215,8 @@ func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r
 		return r, err
 	}
 	disk := memfs.New(memfs.WithoutCrashTracking())
-	result, err := restore.Files(f.t.Context(), target.Clone(), r.path, f.config.Key, disk, dbName, nil)
+	files := restore.Copy{Target: target.Clone(), Key: f.config.Key, FS: disk, Dir: dbName}
+	result, err := files.Run(f.t.Context(), r.path)
 	if err != nil {
 		return r, err
 	}

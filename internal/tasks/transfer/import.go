@@ -58,6 +58,8 @@ type ImportOptions struct {
 
 	seenIDs   map[uint64]seenID // the IDs of earlier files, for DuplicateFinder; may be nil
 	batchSize int               // items per transaction, for tests with small files; 0 means batchItemsMax
+
+	restore *restoreState // set only by Restore
 }
 
 // Import writes the items of a file into a database, overwriting existing data. It calls report
@@ -66,17 +68,10 @@ type ImportOptions struct {
 // Errors in the options or in the first bytes of the file are returned unwrapped. Later errors are
 // of type *StoppedError, and all items before the report's marker have been written.
 func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, report func(Report)) (Report, error) {
-	return importFile(ctx, db, c, file, o, nil, report)
-}
-
-// importFile implements Import and Restore. restore is nil for an import.
-func importFile(
-	ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, restore *restoreState, report func(Report),
-) (Report, error) {
 	if o.batchSize == 0 {
 		o.batchSize = batchItemsMax
 	}
-	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: restore}
+	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: o.restore}
 	imp.ids.seen = o.seenIDs
 	imp.deferredRecord = map[string][]byte{}
 	if o.DryRun {

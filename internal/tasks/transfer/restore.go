@@ -48,7 +48,8 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 		importOpts.OperateOnTypes &^= dump.KindsOf(dump.Indexes)
 	}
 	r := &restoreState{RestoreOptions: o}
-	result, err := importFile(ctx, db, o.Cluster, file, importOpts, r, report)
+	importOpts.restore = r
+	result, err := Import(ctx, db, o.Cluster, file, importOpts, report)
 	if stopped, ok := errors.AsType[*StoppedError](err); ok {
 		err = stopped.Err // a restore cannot be resumed
 	}

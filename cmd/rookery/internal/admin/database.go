@@ -217,7 +217,7 @@ func storeEncryptionKey(cmd *cobra.Command, db cli.Remote, file string) error {
 		return err
 	}
 	return db.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", db.Name),
-		strings.NewReader(key), "text/plain", nil)
+		cli.Content{Reader: strings.NewReader(key), Type: "text/plain"}, nil)
 }
 
 func newDatabaseDeleteCommand() *cobra.Command {

@@ -69,14 +69,18 @@ func (r Remote) SendJSON(ctx context.Context, method, path string, params url.Va
 		}
 		content, contentType = bytes.NewReader(text), "application/json"
 	}
-	return r.Upload(ctx, method, path, params, content, contentType, result)
+	return r.Upload(ctx, method, path, params, Content{Reader: content, Type: contentType}, result)
+}
+
+// Content is a request body with its media type.
+type Content struct {
+	Reader io.Reader
+	Type   string
 }
 
 // Upload sends content unchanged and decodes the response into result, which may be nil.
-func (r Remote) Upload(
-	ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, result any,
-) error {
-	resp, err := r.Send(ctx, method, path, params, content, contentType)
+func (r Remote) Upload(ctx context.Context, method, path string, params url.Values, content Content, result any) error {
+	resp, err := r.Send(ctx, method, path, params, content.Reader, content.Type)
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,8 @@ func newAttachmentPutCommand() *cobra.Command {
 			}
 			params := cli.Params("id", args[0], "name", name, "contentType", cmp.Or(contentType, mime.TypeByExtension(filepath.Ext(name))))
 			var saved struct{ Size int64 }
-			err := db.Upload(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream", &saved)
+			err := db.Upload(cmd.Context(), http.MethodPut, "/attachments", params,
+				cli.Content{Reader: content, Type: "application/octet-stream"}, &saved)
 			return cli.PrintIfOK(cmd, err, "Attachment %q saved (%s).", name, cli.FormatSize(saved.Size))
 		})
 	cmd.Flags().StringVar(&name, "name", "", "name of the attachment (default: the name of FILE); required for standard input, \"-\"")

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
@@ -56,7 +57,8 @@ func (h *handler) putHubAccess(r *web.Request) error {
 			web.Truncate(fmt.Sprintf("%q", request.SinkToHub))
 	}
 	r.NoContent()
-	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, request.Name, c, request.Paths)
+	grant := ongoing.HubGrant{Name: request.Name, Certificate: c, Paths: request.Paths}
+	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, grant)
 }
 
 func (h *handler) deleteHubAccess(r *web.Request) error {

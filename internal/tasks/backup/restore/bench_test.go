@@ -41,7 +41,8 @@ func BenchmarkFiles(b *testing.B) {
 	var bytes int64
 	for b.Loop() {
 		start := time.Now()
-		_, err := restore.Files(b.Context(), folder, p, nil, vfs.OS(), dir+"/restored", nil)
+		files := restore.Copy{Target: folder, FS: vfs.OS(), Dir: dir + "/restored"}
+		_, err := files.Run(b.Context(), p)
 		must(b, err)
 		restoreTime += time.Since(start)
 		start = time.Now()

@@ -4,14 +4,14 @@
 //
 // Start at Open (location.go). It takes a Source, which is the user's description of what to
 // restore, and returns a Location: the opened target (a folder, a bucket or the like) with a
-// listing of its backups. Then see Files (files.go). exports.go handles folders of export files
+// listing of its backups. Then see Copy (files.go). exports.go handles folders of export files
 // without manifests. Pins (pins.go) records the backups that are being read, so that retention,
 // which deletes old backups, spares them.
 //
-// A restore has no recovery code of its own: Files only writes pages and journal records, and
+// A restore has no recovery code of its own: Copy only writes pages and journal records, and
 // storage.Open recovers them to a consistent state, as after a power cut. The package does not use
 // the cluster; the server turns the files into a database.
 //
-// Files starts one goroutine for the log and up to concurrentFetchesMax goroutines for the parts,
+// Copy starts one goroutine for the log and up to concurrentFetchesMax goroutines for the parts,
 // and waits for them.
 package restore

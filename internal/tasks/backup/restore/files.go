@@ -20,39 +20,31 @@ type Progress struct {
 	Bytes, TotalBytes int64
 }
 
-// Result describes what Files wrote.
+// Result describes what Copy.Run wrote.
 type Result struct {
 	Progress
 	Point storage.LogPoint // the last transaction
 	Notes []string         // for the user
 }
 
-// Files writes a snapshot and its log, up to the point of p, into dir. storage.Open or
-// database.Open can then open dir with the original's key. To skip the indexes, clear p.Indexes.
-// progress may be nil; calls to it are serialized.
-//
-// Each file is verified against its hash before any of it is used, and an *archive.DamagedError
-// names a file that is damaged or missing. After an error or a crash, dir has no data file. The
-// caller removes any other leftovers.
-func Files(
-	ctx context.Context, t objstore.Target, p plan.RestorePath, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress),
-) (Result, error) {
-	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
-}
-
-// Copy holds the arguments of Files, plus further options.
+// Copy restores the files of a database from a snapshot.
 type Copy struct {
 	Target   objstore.Target
 	Key      *archive.Key
 	FS       vfs.FS
 	Dir      string
-	Progress func(Progress)
+	Progress func(Progress) // may be nil; calls are serialized
 	// DropDamagedIndexes skips an index whose files are damaged, and adds a note. The index will be
 	// rebuilt from the documents.
 	DropDamagedIndexes bool
 }
 
-// Run restores p as Files does.
+// Run writes a snapshot and its log, up to the point of p, into c.Dir. storage.Open or
+// database.Open can then open c.Dir with the original's key. To skip the indexes, clear p.Indexes.
+//
+// Each file is verified against its hash before any of it is used, and an *archive.DamagedError
+// names a file that is damaged or missing. After an error or a crash, c.Dir has no data file. The
+// caller removes any other leftovers.
 func (c Copy) Run(ctx context.Context, p plan.RestorePath) (Result, error) {
 	if len(p.Backups) == 0 || p.Last().Kind != archive.Snapshot {
 		return Result{}, Invalidf("only a snapshot has the files of a database")

@@ -106,7 +106,8 @@ func TestFiles_RestoresTheDatabase(t *testing.T) {
 	db, target, p := newChain(t)
 	disk := memfs.New()
 	var last restore.Progress
-	result, err := restore.Files(t.Context(), target, p, nil, disk, "copy", func(p restore.Progress) { last = p })
+	files := restore.Copy{Target: target, FS: disk, Dir: "copy", Progress: func(p restore.Progress) { last = p }}
+	result, err := files.Run(t.Context(), p)
 	must(t, err)
 	if result.Point.Tx != p.Point.Tx || last != result.Progress || last.Files != len(p.Objects()) || last.Bytes != last.TotalBytes {
 		t.Errorf("result %+v, last progress %+v, want the point %v, and all bytes of %d files counted as read in both", result, last, p.Point, len(p.Objects()))
@@ -128,9 +129,10 @@ func TestFiles_NamesTheDamagedFile(t *testing.T) {
 		default:
 			must(t, target.Remove(t.Context(), o.Name))
 		}
-		_, err := restore.Files(t.Context(), target, p, nil, disk, "copy", nil)
+		files := restore.Copy{Target: target, FS: disk, Dir: "copy"}
+		_, err := files.Run(t.Context(), p)
 		if damaged, ok := errors.AsType[*archive.DamagedError](err); !ok || damaged.Name != o.Name {
-			t.Errorf("damage %d (0 = flipped bit, 1 = truncated, 2 = deleted) in %s: Files() = %v, want a DamagedError for that file", i%3, o.Name, err)
+			t.Errorf("damage %d (0 = flipped bit, 1 = truncated, 2 = deleted) in %s: Run() = %v, want a DamagedError for that file", i%3, o.Name, err)
 		}
 		wantNoDatabase(t, disk)
 	}
@@ -141,8 +143,9 @@ func TestFiles_StopsWhenCanceled(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashTracking())
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := restore.Files(ctx, target, p, nil, disk, "copy", func(restore.Progress) { cancel() }); !errors.Is(err, context.Canceled) {
-		t.Errorf("Files() = %v, want context.Canceled", err)
+	files := restore.Copy{Target: target, FS: disk, Dir: "copy", Progress: func(restore.Progress) { cancel() }}
+	if _, err := files.Run(ctx, p); !errors.Is(err, context.Canceled) {
+		t.Errorf("Run() = %v, want context.Canceled", err)
 	}
 	wantNoDatabase(t, disk)
 }
@@ -151,7 +154,8 @@ func TestFiles_RejectsNewerFormatBeforeWriting(t *testing.T) {
 	_, _, p := newChain(t)
 	p.Documents.Identity.Format = storage.FormatVersion + 1
 	disk := memfs.New()
-	if _, err := restore.Files(t.Context(), nil, p, nil, disk, "copy", nil); !errors.As(err, new(*storage.NewerFormatError)) || len(disk.Files()) > 0 {
-		t.Errorf("Files() = %v and wrote %v, want a NewerFormatError and no files", err, disk.Files())
+	files := restore.Copy{FS: disk, Dir: "copy"}
+	if _, err := files.Run(t.Context(), p); !errors.As(err, new(*storage.NewerFormatError)) || len(disk.Files()) > 0 {
+		t.Errorf("Run() = %v and wrote %v, want a NewerFormatError and no files", err, disk.Files())
 	}
 }

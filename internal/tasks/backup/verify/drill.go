@@ -227,7 +227,8 @@ func (d *drill) restore(ctx context.Context) (err error) {
 		}
 		d.restoredDB = b.DB
 	default:
-		if _, err := restore.Files(ctx, d.Target, d.restorePath, d.Key, d.copyOptions.FS, d.copyOptions.Dir, nil); err != nil {
+		files := restore.Copy{Target: d.Target, Key: d.Key, FS: d.copyOptions.FS, Dir: d.copyOptions.Dir}
+		if _, err := files.Run(ctx, d.restorePath); err != nil {
 			return err
 		}
 		if d.restoredDB, err = database.OpenReadOnly(d.copyOptions); err != nil {
