@@ -23,6 +23,8 @@ func (c *Change) IsLate() bool {
 // BeginsCommand reports whether everything written before the change belongs to other commands.
 // Replication uses such boundaries to apply all writes of a command atomically. Only some rows are
 // marked, so a false result does not prove that the change continues a command.
+//
+// The revision of a marked row repeats the mark, which counts only after that row was replaced.
 func (c *Change) BeginsCommand() bool {
 	switch c.Kind {
 	case Documents, Tombstones, Revisions, Conflicts, RemovedRevisions:

@@ -70,6 +70,7 @@ func (w *write) putRevision() {
 		}
 		w.addRevision(revision{
 			vector: w.vector, ticks: w.ticksBytes, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored,
+			begins: w.inheritedBeginsFlag(),
 		})
 		w.purgeRevisions(w.policy)
 	}
@@ -105,11 +106,20 @@ func (w *write) putDeleteRevision() {
 		if w.data, w.err = w.parser.Append(w.data[:0], w.text); w.err != nil {
 			return
 		}
-		w.addRevision(revision{vector: w.vector, ticks: w.ticksBytes, flags: DeleteRevision, body: w.data})
+		w.addRevision(revision{vector: w.vector, ticks: w.ticksBytes, flags: DeleteRevision, body: w.data, begins: w.inheritedBeginsFlag()})
 		if w.policy != nil {
 			w.purgeRevisions(w.policy)
 		}
 	}
+}
+
+// inheritedBeginsFlag returns docrow.BeginsCommand if the newest row is the document or tombstone
+// of w and has that flag, and 0 otherwise.
+func (w *write) inheritedBeginsFlag() Flags {
+	if binary.BigEndian.Uint64(w.etagBytes[:]) != uint64(w.state.etag) {
+		return 0
+	}
+	return docrow.AllFlags(w.flagsField) & docrow.BeginsCommand
 }
 
 // revision is a version of the document that is about to be saved as a revision.
@@ -117,6 +127,7 @@ type revision struct {
 	vector     []byte
 	ticks      [8]byte
 	flags      Flags
+	begins     Flags // see inheritedBeginsFlag
 	extensions Extensions
 	body       jsondoc.Doc
 	stored     storedBody // the body as the document row stores it; zero if unknown
@@ -142,7 +153,7 @@ func (w *write) addRevision(r revision) {
 	if w.verb != verbRestoreRevision && !bytes.Equal(r.vector, w.vector) {
 		r.flags |= docrow.Late
 	}
-	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.BeginsCommand|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
+	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.BeginsCommand|r.begins|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
 	collectionKey := w.collectionKey
 	if len(collectionKey) == 0 { // not set yet in a delete, or in a write that only saves a revision
 		collectionKey = w.oldCollectionKey

@@ -131,6 +131,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		items, bytes int
 		writtenAt    time.Time
 	}
+	var boundaries boundaryDetector
 	times := writeTimes{reader: r, tx: tx, now: now}
 	ended, err = appendChanges(store.Feed(tx, r.readUpTo, bundle.ExternalKinds), b, &r.readUpTo, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		if r.delay > 0 {
@@ -138,7 +139,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 			if err != nil {
 				return item, false, err
 			}
-			if c.BeginsCommand() {
+			if boundaries.beginsTransaction(c) {
 				txStart.before, txStart.items, txStart.bytes, txStart.writtenAt = c.Etag-1, b.Items, len(b.items), writtenAt
 			}
 			if wait := writtenAt.Add(r.delay).Sub(now); wait > 0 {

@@ -243,6 +243,7 @@ func appendChanges(
 	changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, toItem func(*bundle.Change) (bundle.Item, bool, error),
 ) (ended bool, err error) {
 	var c bundle.Change // declared once, because toItem makes it escape to the heap
+	var boundaries boundaryDetector
 	rows := 0
 	for c, err = range changes {
 		if err != nil {
@@ -251,7 +252,7 @@ func appendChanges(
 		if c.Etag > upto {
 			break
 		}
-		if rows++; b.isFull(c.BeginsCommand(), rows) {
+		if rows++; b.isFull(boundaries.beginsTransaction(&c), rows) {
 			return false, nil
 		}
 		item, ok, err := toItem(&c)
@@ -266,6 +267,25 @@ func appendChanges(
 	}
 	*at = max(*at, upto)
 	return true, nil
+}
+
+// boundaryDetector finds the starts of transactions in consecutive changes of a feed.
+//
+// The first row of a transaction is marked. A later write may replace that row, so its revision,
+// which has the next etag, is marked too. The second mark counts only if the first is gone.
+type boundaryDetector struct {
+	revisionEtag int64 // the etag after the last marked row that is not a revision
+}
+
+func (d *boundaryDetector) beginsTransaction(c *bundle.Change) bool {
+	if !c.BeginsCommand() {
+		return false
+	}
+	if c.Kind == bundle.Revisions {
+		return c.Etag != d.revisionEtag
+	}
+	d.revisionEtag = c.Etag + 1
+	return true
 }
 
 // isFull reports whether the batch must end before the next change. beginsTransaction indicates

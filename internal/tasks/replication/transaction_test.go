@@ -76,3 +76,70 @@ func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 		g.wantSame()
 	})
 }
+
+// A backlog of several batches must never show a part of a transaction's revisions, either in the
+// same group or in another cluster.
+func TestRevisions_OfOneTransactionArriveTogether(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: writes several batches")
+	}
+	const documents = 7 // in each transaction
+	for _, c := range []struct {
+		name                              string
+		transactions, prefixes, textBytes int
+	}{
+		{"new documents", 400, 400, 10},
+		// The first document alone fills a batch, which must not end before its revision.
+		{"large documents", 2, 2, 1<<20 + 1},
+		// Only the revisions of earlier transactions remain. Together they exceed the hard limit of
+		// a batch, 16 MiB.
+		{"replaced documents", 30, 1, 100 << 10},
+	} {
+		write := func(t *testing.T, source *testReplica) {
+			t.Helper()
+			for i := range c.transactions {
+				source.putBatch(t, fmt.Sprint("p", i%c.prefixes), documents, c.textBytes+i)
+			}
+		}
+		t.Run(c.name+"/group", func(t *testing.T) {
+			withEnv(t, func(env *testEnv) {
+				g := env.addGroup(2, keepRevisions)
+				g.network.Cut("B")
+				write(env.t, g.replicas[0])
+				g.network.Heal("B")
+				g.replicas[1].watchRevisions(env.t, c.transactions, documents)
+			})
+		})
+		t.Run(c.name+"/external", func(t *testing.T) {
+			withEnv(t, func(env *testEnv) {
+				x, y := env.addGroup(1, keepRevisions), env.addGroup(1)
+				task := env.addReplication(x, y)
+				write(env.t, x.replicas[0])
+				task.connect(0, 0)
+				y.replicas[0].watchRevisions(env.t, c.transactions, documents)
+			})
+		})
+	}
+}
+
+// watchRevisions waits for the revisions of transactions that each wrote size documents. After each
+// commit, it checks that only whole transactions are visible.
+func (r *testReplica) watchRevisions(t *testing.T, transactions, size int) {
+	t.Helper()
+	ctx, cancel := contextUntil(t, time.Now().Add(time.Minute))
+	defer cancel()
+	var etag, revisions int64
+	for int(revisions) < transactions*size {
+		var err error
+		etag, err = r.db.Await(ctx, etag)
+		must(t, err)
+		must(t, r.db.View(func(tx *storage.ReadTx) error {
+			revisions, _, err = r.db.Store().RevisionStats(tx, docstore.EmptyCollection)
+			return err
+		}))
+		// Each document and each revision takes one etag.
+		if int(revisions)%size != 0 || int(etag)%size != 0 {
+			t.Fatalf("%d revisions are visible at etag %d, want multiples of %d", revisions, etag, size)
+		}
+	}
+}

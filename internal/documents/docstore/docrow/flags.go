@@ -52,7 +52,8 @@ const (
 
 	// BeginsCommand marks where a command starts. A command is a group of writes, such as one
 	// client's batch, that other replicas must apply atomically. The flag is set on the first row
-	// with a flags field that the command writes, if the database has other replicas.
+	// with a flags field that the command writes, if the database has other replicas. If that
+	// row's revision has the next etag, it repeats the flag, because it outlives the row.
 	BeginsCommand Flags = 1 << 27
 
 	// HasOrigin is set on a document, tombstone or conflicting version whose flags field ends with
