@@ -21,6 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 )
 
 // hosts lists the network addresses of the nodes. The tag of a node is its host in upper case.
@@ -48,6 +50,8 @@ type testCluster struct {
 	// topology.
 	store    *client.Store
 	settings []string // in addition to the settings of all tests
+	// etlDestination receives the output of all ETL tasks.
+	etlDestination loadtest.Store
 
 	mu       sync.Mutex // guards the fields below
 	handlers map[string]http.Handler
@@ -104,7 +108,7 @@ func (c *testCluster) start(host string) *server.Server {
 	n.starts++
 	s, err := server.Open(server.Options{
 		Config: cfg, FS: n.faultyFS, Now: time.Now, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))), Logger: log, Version: "test",
-		URL: "http://" + host, Network: port,
+		URL: "http://" + host, Network: port, Drivers: load.Drivers{load.Rookery: c.etlDestination.Driver},
 	})
 	must(c.t, err)
 	s.Membership().PublishAddress("http://"+host, host)
