@@ -36,7 +36,7 @@ func isBelow(permission, other string) bool {
 // reading.
 func minPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
-	public = append(public, "/livez", "/setup/alive", "/readyz")
+	public = append(public, "/livez", "/setup/alive", "/readyz", "/definition-schema")
 	readsByPost := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
 	adminRoutesWithoutPrefix := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",

@@ -51,3 +51,11 @@ func TestContract_DetectsViolations(t *testing.T) {
 		}
 	}
 }
+
+// The tests of package taskapi validate files against the schemas.
+func TestDefinitionSchema_SelectsKind(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "GET", "/definition-schema?kind=indexes", "").WantField(t, "IndexDefinition", "title")
+	n.Want(http.StatusBadRequest, "GET", "/definition-schema?kind=index", "").WantError(t, "BadRequestException", "indexes")
+}

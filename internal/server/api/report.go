@@ -11,16 +11,44 @@ import (
 
 // Report skips the checks of dispatch that concern a client's connection, because there is none.
 func (d dispatcher) Report(ctx context.Context, request web.ReportRequest) ([]byte, error) {
+	r, err := d.newRequest(ctx, http.MethodGet, request)
+	if err != nil {
+		return nil, err
+	}
+	err = web.CallWithRecover(r, r.Route.Handler)
+	return r.Buf, err
+}
+
+// Call skips the checks of dispatch that concern the connection, because outer has passed them.
+func (d dispatcher) Call(ctx context.Context, outer *web.Request, method, route, database string) ([]byte, error) {
+	r, err := d.newRequest(ctx, method, web.ReportRequest{Route: route, Database: database, Caller: outer.Caller})
+	if err != nil {
+		return nil, err
+	}
+	r.HTTP.RemoteAddr = outer.HTTP.RemoteAddr
+	if err := checkExclusion(r, d.h.server.Cluster().ExclusionError(), database); err != nil {
+		return nil, err
+	}
+	if err := d.h.beginAudit(r); err != nil {
+		return nil, err
+	}
+	err = web.CallWithRecover(r, r.Route.Handler)
+	d.h.endAudit(r, err)
+	return r.Buf, err
+}
+
+// newRequest returns an authorized request that has its route and database, but no connection.
+func (d dispatcher) newRequest(ctx context.Context, method string, request web.ReportRequest) (*web.Request, error) {
 	path, query, _ := strings.Cut(request.Route, "?")
-	rt, _, allowed := d.h.router.Find(http.MethodGet, path)
+	rt, _, allowed := d.h.router.Find(method, path)
 	if rt == nil {
-		return nil, noRouteError(http.MethodGet, path, allowed)
+		return nil, noRouteError(method, path, allowed)
 	}
 	if err := request.Caller.Check(rt.Permission, request.Database); err != nil {
 		return nil, err
 	}
 	path = strings.Replace(path, "{db}", request.Database, 1)
-	hr := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: path, RawQuery: query}, Header: http.Header{}}
+	hr := &http.Request{Method: method, URL: &url.URL{Path: path, RawQuery: query}, Header: http.Header{}}
 	self, _ := d.h.server.Cluster().State().Node(d.h.server.NodeTag())
 	if u, err := url.Parse(self.URL); err == nil {
 		hr.Host, hr.URL.Scheme = u.Host, u.Scheme
@@ -36,6 +64,5 @@ func (d dispatcher) Report(ctx context.Context, request web.ReportRequest) ([]by
 		}
 		r.DB, r.Source = db, db
 	}
-	err := web.CallWithRecover(r, rt.Handler)
-	return r.Buf, err
+	return r, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/securityapi"
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
 // routes returns every route of the API. The order of routes with the same path is the order of the
@@ -71,6 +72,13 @@ func (h *Handler) nodeRoutes() []web.Route {
 			Summary:   "Returns this API description as OpenAPI 3.1.",
 			Headers:   []string{"If-None-Match"},
 			Responses: []string{"200 object", "304"},
+		},
+		{
+			Method: "GET", Path: "/definition-schema", Permission: access.Anyone,
+			Handler:   getDefinitionSchema,
+			Summary:   "Returns the JSON Schema of one kind of definition file.",
+			Query:     []openapi.Param{{"kind!", "string", "a folder, such as indexes, or a setting, such as expiration"}},
+			Responses: []string{"200 object"},
 		},
 	})
 }

@@ -118,6 +118,7 @@ func sharedTypes() []openapi.Type {
 		},
 		{Name: "Kept", Description: "Which revisions are kept.", Definition: `{Disabled?: bool, PurgeOnDelete?: bool, MinimumRevisionsToKeep?: int | null, MinimumRevisionAgeToKeep?: span | null,
 			MaximumRevisionsToDeleteUponDocumentUpdate?: int | null, ...}`},
+		{Name: "ConflictResolution", Definition: `{ResolveToLatest?: bool, ResolveByCollection?: object | null}`},
 		{Name: "RevisionsConfiguration", Definition: `{Default?: Kept | null, Collections?: {[collection]: Kept} | null}`},
 		{
 			Name: "Version", Description: "One of the versions of a document in conflict; Doc is null where it was deleted.",

@@ -11,4 +11,5 @@
 // marks an optional property, and "..." marks an object that may have additional properties.
 //
 // Start at Spec (spec.go). notation.go parses types, and document.go writes the document.
+// file_schema.go derives JSON Schemas for files from the same types.
 package openapi

@@ -9,6 +9,9 @@ import (
 // uses the type for all other JSON objects of the document.
 type schema = map[string]any
 
+// typeRefPrefix begins a reference to a named type.
+const typeRefPrefix = "#/components/schemas/"
+
 // builtinTypes maps the names of the built-in types to their schemas.
 var builtinTypes = map[string]schema{
 	"string": {"type": "string"},
@@ -156,7 +159,7 @@ func (p *typeParser) parsePrimary() schema {
 	if s, ok := builtinTypes[name]; ok {
 		return s
 	}
-	return schema{"$ref": "#/components/schemas/" + name}
+	return schema{"$ref": typeRefPrefix + name}
 }
 
 // parseObject parses properties up to the closing brace.

@@ -114,6 +114,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 	for _, f := range files {
 		c := &Change{Kind: k.Name, File: f.File, kind: k}
 		if c.Desired, err = parse(f.Definition); err == nil {
+			delete(c.Desired, "$schema") // It is meant for editors, and is not part of the definition.
 			if c.Name, _ = c.Desired["Name"].(string); k.NamedByFile {
 				c.Name = strings.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
 			}

@@ -34,6 +34,7 @@ func (k *Kind) portablePart(text []byte) (Object, error) {
 	if err != nil {
 		return nil, err
 	}
+	delete(o, "$schema") // Some routes store unknown properties.
 	stripNullsAndMasks(o)
 	maps.DeleteFunc(o, func(name string, v any) bool {
 		defaultValue, hasDefault := k.Defaults[name]

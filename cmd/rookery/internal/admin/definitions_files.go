@@ -88,7 +88,9 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	}
 	defer root.Close()
 	pathByIdentity, takenLowerPaths, writtenPaths := map[string]string{}, map[string]bool{}, map[string]bool{}
+	previous := map[string]json.RawMessage{}
 	for _, f := range existing {
+		previous[f.File] = f.Definition
 		pathByIdentity[f.identity()], takenLowerPaths[strings.ToLower(f.File)] = f.File, true
 	}
 	for _, f := range resp.Definitions {
@@ -102,7 +104,7 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 			}
 		}
 		takenLowerPaths[strings.ToLower(name)], writtenPaths[name] = true, true
-		if err := writeDefinition(root, name, f.Definition); err != nil {
+		if err := writeDefinition(root, name, keepSchema(f.Definition, previous[name])); err != nil {
 			return err
 		}
 	}
@@ -120,6 +122,20 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 		}
 	}
 	return cli.PrintIfOK(cmd, nil, "Definitions exported to %s: %d.", folder, len(resp.Definitions))
+}
+
+// keepSchema returns definition with the property $schema of the file that it replaces, if any.
+func keepSchema(definition, previous json.RawMessage) json.RawMessage {
+	var properties map[string]json.RawMessage
+	rest, isObject := bytes.CutPrefix(definition, []byte("{"))
+	if !isObject || json.Unmarshal(previous, &properties) != nil || properties["$schema"] == nil {
+		return definition
+	}
+	separator := ","
+	if bytes.HasPrefix(rest, []byte("}")) {
+		separator = ""
+	}
+	return fmt.Appendf(nil, `{"$schema":%s%s%s`, properties["$schema"], separator, rest)
 }
 
 // isDefinitionsFolder reports whether name is a subfolder that an export writes to. Pruning is

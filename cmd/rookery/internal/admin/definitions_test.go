@@ -41,3 +41,15 @@ func TestReadDefinitionFiles_DecodesBOMsAndSkipsOtherFiles(t *testing.T) {
 		t.Errorf("readDefinitionFiles() with invalid JSON = %v, want an error that names the file and the line", err)
 	}
 }
+
+func TestKeepSchema_CopiesOnlyTheReference(t *testing.T) {
+	f := func(definition, previous, want string) {
+		t.Helper()
+		if got := keepSchema([]byte(definition), []byte(previous)); string(got) != want {
+			t.Errorf("keepSchema(%s, %s) = %s, want %s", definition, previous, got, want)
+		}
+	}
+	f(`{"A":1}`, `{"B":2,"$schema":"s"}`, `{"$schema":"s","A":1}`)
+	f(`{}`, `{"$schema":"s"}`, `{"$schema":"s"}`)
+	f(`{"A":1}`, ``, `{"A":1}`)
+}

@@ -28,6 +28,7 @@ func newNodeCommand() *cobra.Command {
 		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL can be the URL of any running node of the cluster.",
 		Example: `  rookery node stats http://127.0.0.1:8080
   rookery node memory http://127.0.0.1:8080
+  rookery node console http://127.0.0.1:8080 'return server.databases()'
   rookery node drain http://127.0.0.1:8080 B
   rookery node resume http://127.0.0.1:8080 B
   rookery node replace http://127.0.0.1:8080 C`,
@@ -62,6 +63,7 @@ func newNodeCommand() *cobra.Command {
 		cli.Requires(access.Operate, "GET /admin/debug/memory/stats",
 			newReportCommand("memory", "Show what a node uses its memory for", "/admin/debug/memory/stats")),
 		newNodeTopCommand(),
+		newNodeConsoleCommand(),
 	)
 	cmd.AddCommand(
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/drain", drain),

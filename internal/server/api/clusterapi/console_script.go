@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Console scripts are never executed as code. Each statement is tokenized and compared with the
+// Driver scripts are never executed as code. Each statement is tokenized and compared with the
 // patterns in consoleStatements, so whitespace, the style of quotes and the arguments may vary.
 
 // token is a lexical token of a script.
@@ -31,7 +31,8 @@ type statement struct {
 	text   string
 }
 
-// parseStatements splits a script into statements at semicolons, and tokenizes each statement.
+// parseStatements splits a script into statements at semicolons, and tokenizes each statement. With
+// an error, it returns the statements before the invalid one.
 func parseStatements(script string) (list []statement, err error) {
 	var tokens []token
 	statementStart, rest := script, script
@@ -50,7 +51,7 @@ func parseStatements(script string) (list []statement, err error) {
 		}
 		var tok token
 		if tok, rest, err = nextToken(rest); err != nil {
-			return nil, err
+			return list, err
 		}
 		tokens = append(tokens, tok)
 	}

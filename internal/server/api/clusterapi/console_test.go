@@ -1,9 +1,11 @@
 package clusterapi_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -36,7 +38,7 @@ func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 // A script with one unsupported statement has no effect at all. To show that, several scripts begin
 // with a supported statement (the constant silence) that would make the node reject further
 // requests. The last request checks that the node still serves them.
-func TestConsole_RejectsOtherScripts(t *testing.T) {
+func TestConsole_RejectsOtherDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	wantError := func(status int, script, wantMessage string) {
@@ -85,5 +87,48 @@ func TestConsole_StopsTheProcess(t *testing.T) {
 	n.Want(http.StatusOK, "POST", consolePath, scriptBody(`server.Dispose()`))
 	if stopped != 1 {
 		t.Errorf("Stop was called %d times, want 1", stopped)
+	}
+}
+
+func TestConsole_RunsAndAuditsScripts(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), apitest.NewHandler, "--Security.AuditLog.FolderPath=audit")
+	n.Put("orders/1", "Orders")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes",
+		`{"Indexes":[{"Name":"Orders/All","Maps":["map('Orders', o => ({Name: o.Name}))"]}]}`)
+	const script = `
+		output([server.databases(), server.cluster().NodeTag, typeof server.stats(), typeof server.alerts()].join());
+		for (const verb of ['reset', 'stop', 'start', 'enable', 'disable']) database[verb + 'Index']('Orders/All');
+		return [database.stats().CountOfDocuments, database.collections().Orders, database.indexes()[0].State].join();`
+	resp := n.Want(http.StatusOK, "POST", "/admin/console?database=db1", scriptBody(script))
+	resp.WantField(t, "db1,A,object,object", "Output", 0)
+	resp.WantField(t, "1,1,Disabled", "Result")
+
+	log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body
+	hash := fmt.Sprintf("sha256=%x", sha256.Sum256([]byte(script)))
+	for _, want := range []string{hash, "POST /databases/{db}/admin/indexes/disable", "database=db1 name=Orders/All"} {
+		if !strings.Contains(log, want) {
+			t.Errorf("the audit log lacks %q: %s", want, log)
+		}
+	}
+}
+
+func TestConsole_ReportsErrorsAndLimits(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for script, want := range map[string]string{
+		"\nthrow new Error('x')":             "line 2",
+		"server.database('db1').stopIndex()": "needs the name of an index",
+		"server.database(7).stats()":         "needs the name of a database",
+		"server.database('missing').stats()": "missing",
+		"server.stats(1)":                    "too many arguments",
+		"load('orders/1')":                   "not available",
+		"server.ServerStore.Secrets":         "NotSupportedException",
+		"for (;;) server.databases()":        "over the limit",
+	} {
+		got := n.Do("POST", consolePath, scriptBody(script))
+		if got.Status == http.StatusOK || !strings.Contains(got.Body, want) {
+			t.Errorf("%s: got %s, want an error with %q", script, got.Body, want)
+		}
 	}
 }

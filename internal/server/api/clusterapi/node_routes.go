@@ -284,11 +284,14 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/console", Permission: access.AdminCluster,
-			Handler:   h.postConsole,
-			Summary:   "Accepts the few scripts that test drivers of RavenDB clients send to form a cluster. Others are refused; no code is run.",
-			Query:     []openapi.Param{{"serverScript", "bool", "must be true"}},
+			Handler: h.postConsole,
+			Summary: "Runs an administrative script on this node.",
+			Query: []openapi.Param{
+				{"serverScript", "bool", "must be true unless a database is given"},
+				{"database", "string", "the database that the script gets as its variable database"},
+			},
 			Bodies:    []string{"{Script: string}"},
-			Responses: []string{"200 {Result: bool | null}"},
+			Responses: []string{"200 {Result: any, Output?: string[]}"},
 		},
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/console"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/openapi"
@@ -23,6 +24,7 @@ type handler struct {
 	membership    *membership.Service
 	monitor       *monitor.Service
 	subscriptions *subscriptions.Service
+	console       console.Console
 	now           func() time.Time
 	log           *slog.Logger
 	stop          func() // shuts the process down; nil for an embedded node

@@ -66,7 +66,7 @@ func (h *handler) conflictSolverRoutes() []web.Route {
 			Handler:   h.postConflictSolver,
 			Summary:   "Sets how conflicts are resolved: by a script for each collection, or to the latest version.",
 			Query:     []openapi.Param{web.DatabaseNameParam, web.RequestIDParam},
-			Bodies:    []string{"{ResolveToLatest?: bool, ResolveByCollection?: object | null} | null"},
+			Bodies:    []string{"ConflictResolution | null"},
 			Responses: []string{"200 {Key: string, RaftCommandIndex: int, Solver: object | null}"},
 		},
 	})

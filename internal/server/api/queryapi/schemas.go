@@ -8,8 +8,13 @@ func IndexTypes() []openapi.Type {
 	return []openapi.Type{
 		{Name: "Code", Definition: `{Name: string, Code: string, ServerWide?: bool, ...}`},
 		{
-			Name:       "IndexDefinition",
-			Definition: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`,
+			Name: "IndexDefinition",
+			Definition: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null,
+			AdditionalSources?: object | null, AdditionalAssemblies?: any[] | null, CompoundFields?: any[] | null,
+			OutputReduceToCollection?: string | null, ReduceOutputIndex?: int | null,
+			PatternForOutputReduceToCollectionReferences?: string | null, PatternReferencesCollectionName?: string | null,
+			LockMode?: string | null, Priority?: string | null, State?: string | null, DeploymentMode?: string | null,
+			Type?: string | null, SourceType?: string | null, ArchivedDataProcessingBehavior?: string | null, ...}`,
 		},
 		{Name: "IndexStats", Definition: `{Name: string, MapAttempts: int, MapSuccesses: int, MapErrors: int, MapReferenceAttempts: int | null, MapReferenceSuccesses: int | null,
 			MapReferenceErrors: int | null, ReduceAttempts: int | null, ReduceSuccesses: int | null, ReduceErrors: int | null, ReduceOutputCollection: string | null,

@@ -34,6 +34,7 @@ func TestDefinitions_OngoingTasksRoundTrip(t *testing.T) {
 	)
 	deploy(source, "", files, true, "Create etl/a", "Create etl/b", "Create queue-sinks/c", "Create replications/d", "Create hubs/e", "Create sinks/f")
 	deploy(source, "?prune=true", files, true)
+	checkSchemas(source)
 	exported := source.Want(http.StatusOK, "GET", definitionsPath, "").Body
 	deploy(source, "?prune=true", exported, true)
 	target.Want(http.StatusOK, "POST", definitionsPath, strings.ReplaceAll(exported, `"Definition":{`, `"Definition":{"Disabled":true,`))

@@ -76,6 +76,7 @@ func TestDefinitions_RoundTrip(t *testing.T) {
 		"Create analyzers/b", "Create sorters/c", "Create indexes/a",
 		"Create subscriptions/d", "Create subscriptions/e.json it starts disabled", "Create backups/f.json it starts disabled")
 	deploy(source, "?prune=true", files, true)
+	checkSchemas(source)
 
 	exported := source.Want(http.StatusOK, "GET", definitionsPath, "").Body
 	target.Want(http.StatusOK, "POST", definitionsPath, exported)

@@ -143,13 +143,7 @@ func (h *handler) etlRoutes() []web.Route {
 }
 
 func (h *handler) queueSinkRoutes() []web.Route {
-	const (
-		selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
-
-		sink = "{Name?: string | null, BrokerType?: string | null, ConnectionStringName: string, Disabled?: bool " +
-			"| null, MentorNode?: string | null, DeduplicationWindow?: string | null, " +
-			"Scripts: {Name?: string | null, Queues: string[], Script: string, Disabled?: bool | null, Tombstones?: bool | null, ...}[], ...}"
-	)
+	const selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
 	name := openapi.Param{"name!", "string", "the name of the sink"}
 	script := openapi.Param{"script", "string", "only those of this script"}
 	deadLetters := deadLetterHandler{find: h.queueSinkDeadLetters, write: writeScriptDeadLetters, now: h.now}
@@ -159,7 +153,7 @@ func (h *handler) queueSinkRoutes() []web.Route {
 			Handler:   h.putQueueSink,
 			Summary:   "Creates a queue sink, or replaces one.",
 			Query:     []openapi.Param{{"id", "int", "the TaskId of the sink to replace"}, web.RequestIDParam},
-			Bodies:    []string{sink},
+			Bodies:    []string{"QueueSinkDefinition"},
 			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "409 Failure"},
 		},
 		{

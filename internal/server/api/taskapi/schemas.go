@@ -14,7 +14,8 @@ func BackupTypes() []openapi.Type {
 			RetentionPolicy?: {Disabled?: bool | null, MinimumBackupAgeToKeep?: span | null, PointInTimeFor?: span | null, MinimumChains?: int | null} | null,
 			SnapshotSettings?: {CompressionAlgorithm?: string | null, CompressionLevel?: string | null, ExcludeIndexes?: bool | null} | null,
 			BackupEncryptionSettings?: {EncryptionMode?: 'None' | 'UseDatabaseKey' | 'UseProvidedKey' | null, Key?: string | null} | null,
-			LocalSettings?: object | null, S3Settings?: object | null, AzureSettings?: object | null, SftpSettings?: object | null, ...}`,
+			LocalSettings?: object | null, S3Settings?: object | null, AzureSettings?: object | null, SftpSettings?: object | null,
+			GoogleCloudSettings?: object | null, FtpSettings?: object | null, GlacierSettings?: object | null, BackupUploadMode?: string | null, ...}`,
 		},
 		{
 			Name: "BackupTask", Description: "Live is false if the owner did not respond. The other properties then show its last saved state.",
@@ -52,6 +53,12 @@ func ETLTypes() []openapi.Type {
 			Definition: `{Name?: string | null, EtlType?: string | null, ConnectionStringName: string, Disabled?: bool | null, MentorNode?: string | null, PinToMentorNode?: bool | null,
 			AllowEtlOnNonEncryptedChannel?: bool | null,
 			Transforms: {Name?: string | null, Disabled?: bool | null, Collections?: string[] | null, ApplyToAllDocuments?: bool | null, Script?: string | null, Revisions?: bool | null, ...}[], ...}`,
+		},
+		{
+			Name: "QueueSinkDefinition",
+			Definition: `{Name?: string | null, BrokerType?: string | null, ConnectionStringName: string, Disabled?: bool | null,
+			MentorNode?: string | null, DeduplicationWindow?: string | null,
+			Scripts: {Name?: string | null, Queues: string[], Script: string, Disabled?: bool | null, Tombstones?: bool | null, ...}[], ...}`,
 		},
 		{
 			Name: "EtlTrial",

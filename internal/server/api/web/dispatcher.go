@@ -18,6 +18,9 @@ type Dispatcher interface {
 	StatusFor(err error) ErrorStatus
 	// Report runs the handler of a GET route without a client, and returns the response body.
 	Report(ctx context.Context, request ReportRequest) ([]byte, error)
+	// Call authorizes, audits and runs a request without a body for the caller of outer, and
+	// returns the response body. route and database are as in ReportRequest.
+	Call(ctx context.Context, outer *Request, method, route, database string) ([]byte, error)
 }
 
 // ReportRequest selects a response for a debug package.
