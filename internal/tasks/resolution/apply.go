@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -281,7 +282,9 @@ func runScript(ctx context.Context, db Database, text string, versions []docstor
 	if err != nil {
 		return nil, false, err
 	}
-	result, err := engine.Run(ctx, program, script.Input{Args: argsDoc, Limits: limits})
+	// The seed gives each document its own random numbers, which are the same on every node.
+	seed := uint64(crc32.ChecksumIEEE([]byte(strings.ToLower(versions[0].ID))))
+	result, err := engine.Run(ctx, program, script.Input{Args: argsDoc, Limits: limits, Seed: seed})
 	switch {
 	case err != nil:
 		return nil, false, adjustErrorPosition(err)

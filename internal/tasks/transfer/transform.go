@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"hash/crc32"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
@@ -39,7 +40,9 @@ var errNoScripts = errors.New("this database was opened without a script engine"
 
 // run returns the transformed document, or nil if the script skips it.
 func (t *transform) run(ctx context.Context, id string, doc jsondoc.Doc) (jsondoc.Doc, error) {
-	result, err := t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits})
+	// The seed gives each document its own random numbers, and keeps a transfer repeatable.
+	seed := uint64(crc32.ChecksumIEEE([]byte(id)))
+	result, err := t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits, Seed: seed})
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok && thrown.Name == "" && thrown.Msg == "skip" {
 		return nil, nil
 	}
