@@ -26,6 +26,8 @@ const (
 	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
 	// queued commands at which DB.Congested reports true, however small they are
 	congestedCount = 1024
+	// the approximate memory of one command of a Batch and its result, without the document
+	commandOverheadBytes = 1 << 10
 	// commands that a batch takes from the queue at once; it then decides again whether to take
 	// more
 	takeCountMax = 16

@@ -25,7 +25,7 @@ type pendingCommand struct {
 	tx   storage.TxID // the transaction that the command last ran in
 	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
-	sizeBytes int // of cmd, when it was queued
+	memoryBytes int // see estimateMemory
 
 	// tracked is set if the caller runs inside WithWriteConcern or RunBulkLoad. The committer then
 	// records the last etag before and after the command, for DB.describeWrites.
@@ -65,7 +65,7 @@ func newWriteQueue(name string, bytesMax int) *writeQueue {
 
 // add queues p. It returns true if the caller must commit the next batch.
 func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
-	p.sizeBytes = p.cmd.SizeBytes()
+	p.memoryBytes = estimateMemory(p.cmd)
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.closed {
@@ -76,7 +76,7 @@ func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
 			len(q.waiting))
 	}
 	q.waiting = append(q.waiting, p)
-	q.addBytesLocked(p.sizeBytes)
+	q.addBytesLocked(p.memoryBytes)
 	if q.growing {
 		q.growing = false
 		q.wakeCommitter()
@@ -86,6 +86,15 @@ func (q *writeQueue) add(p *pendingCommand) (isCommitter bool, err error) {
 	}
 	q.hasCommitter = true
 	return true, nil
+}
+
+// estimateMemory returns roughly how many bytes cmd takes while it is queued. In a Batch of small
+// documents, the commands take much more than the documents.
+func estimateMemory(cmd Command) int {
+	if b, ok := cmd.(*Batch); ok {
+		return b.SizeBytes() + len(b.Commands)*commandOverheadBytes
+	}
+	return cmd.SizeBytes()
 }
 
 // addBytesLocked accounts for a change of q.waiting.
@@ -120,7 +129,7 @@ func (q *writeQueue) withdraw(p *pendingCommand) bool {
 	for i, w := range q.waiting {
 		if w == p {
 			q.waiting = append(q.waiting[:i], q.waiting[i+1:]...)
-			q.addBytesLocked(-p.sizeBytes)
+			q.addBytesLocked(-p.memoryBytes)
 			return true
 		}
 	}
@@ -135,14 +144,14 @@ func (q *writeQueue) takeMore(b *batch, wakeOnArrival bool) bool {
 	defer q.mu.Unlock()
 	var n, takenBytes int
 	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasCapacity()) {
-		size := q.waiting[n].sizeBytes
+		size := q.waiting[n].cmd.SizeBytes()
 		if len(b.commands) > 0 && b.sizeBytes+size > q.bytesMax {
 			b.sizeBytes = q.bytesMax // mark the batch as full
 			break
 		}
 		b.commands = append(b.commands, q.waiting[n])
 		b.sizeBytes += size
-		takenBytes += size
+		takenBytes += q.waiting[n].memoryBytes
 		n++
 	}
 	rest := copy(q.waiting, q.waiting[n:])

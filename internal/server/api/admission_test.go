@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
@@ -17,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// blockingCommand is a write that fills a batch, and blocks the writer until release is closed.
+// blockingCommand is a write that fills a batch and blocks the writer until release is closed.
 type blockingCommand struct{ started, release chan struct{} }
 
 func (blockingCommand) SizeBytes() int { return 1 << 29 }
@@ -35,14 +36,18 @@ func TestAdmission_RefusesWritesWithoutEffect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	block := blockingCommand{started: make(chan struct{}, 2), release: make(chan struct{})}
+	block := blockingCommand{started: make(chan struct{}, 1), release: make(chan struct{})}
 	release := sync.OnceFunc(func() { close(block.release) })
 	defer release()
 	go func() { _ = db.Do(t.Context(), block) }()
 	<-block.started
-	go func() { _ = db.Do(t.Context(), block) }()
-	for !db.Congested() {
+	deletes := &database.Batch{Commands: slices.Repeat([]database.Command{&database.Delete{ID: "x"}}, 16<<10)}
+	go func() { _ = db.Do(t.Context(), deletes) }()
+	for db.WritesQueued() == 0 {
 		runtime.Gosched()
+	}
+	if !db.Congested() {
+		t.Fatal("a batch of many small commands does not congest the writer")
 	}
 
 	// 32 writes may always run, two wait for admission, and one is refused.
