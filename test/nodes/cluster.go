@@ -20,8 +20,10 @@ import (
 )
 
 const (
-	// Count is the number of nodes. They are numbered from 0, and tagged from A.
+	// Count is the default number of nodes. They are numbered from 0, and tagged from A.
 	Count = 3
+	// votersMax is the number of nodes that vote in a large cluster.
+	votersMax = 7
 	// Database is the name of the database that Start creates.
 	Database = "db"
 	// waitTimeout bounds every wait for an expected event. It allows for an overloaded machine.
@@ -34,6 +36,9 @@ type Options struct {
 	LogDir   string   // directory for one log file per node; if empty, a temporary one
 	Replicas int      // number of nodes that hold the database, starting with the first; 0 means all
 	Settings []string // command-line arguments
+
+	Nodes   int           // number of nodes; 0 means Count, which the ready-made faults require
+	Profile *SmallProfile // if not nil, it confines each process; requires Binary
 
 	hosts []host // one for each node; nil if the nodes run on loopback, behind proxies
 }
@@ -55,7 +60,7 @@ type T interface {
 	TempDir() string
 }
 
-// Cluster is a cluster of three nodes. Any goroutine may send requests and cut links; all other
+// Cluster is a running cluster. Any goroutine may send requests and cut links; all other
 // methods must be called from the test's goroutine.
 type Cluster struct {
 	*network
@@ -88,18 +93,18 @@ type instance struct {
 // Tag returns the tag of a node.
 func Tag(node int) string { return string(rune('A' + node)) }
 
-// Start returns a cluster in which all nodes are voters and the database is loaded. The cluster is
-// stopped when the test ends.
+// Start returns a cluster in which all nodes, up to seven, are voters and the database is loaded.
+// The cluster is stopped when the test ends.
 func Start(t T, options Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &Cluster{
-		network: newNetwork(), t: t, options: options, nodes: make([]nodeState, Count),
+		network: newNetwork(), t: t, options: options, nodes: make([]nodeState, cmp.Or(options.Nodes, Count)),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	t.Cleanup(c.close)
 	t.Cleanup(c.http.CloseIdleConnections)
-	for i := range Count {
+	for i := range c.nodes {
 		c.prepare(i, dir)
 		c.Restart(i)
 		if i > 0 {
@@ -107,14 +112,14 @@ func Start(t T, options Options) *Cluster {
 		}
 	}
 	c.WaitUntil("all nodes vote", func() error {
-		for i := range Count {
-			if n := len(c.topology(i).Topology.Members); n != Count {
+		for i := range c.nodes {
+			if n := len(c.topology(i).Topology.Members); n != min(len(c.nodes), votersMax) {
 				return fmt.Errorf("node %s knows %d members, want all nodes", Tag(i), n)
 			}
 		}
 		return nil
 	})
-	c.createDatabase(cmp.Or(options.Replicas, Count))
+	c.createDatabase(cmp.Or(options.Replicas, len(c.nodes)))
 	return c
 }
 
@@ -207,12 +212,12 @@ func (c *Cluster) topology(node int) (t topology) {
 // called while a node is paused, because its request to that node would hang.
 func (c *Cluster) Leader() (leader int) {
 	c.WaitUntil("a node leads", func() error {
-		for leader = range Count {
+		for leader = range c.nodes {
 			if c.topology(leader).Leader == Tag(leader) {
 				return nil
 			}
 		}
-		return fmt.Errorf("none of the %d nodes is the leader", Count)
+		return fmt.Errorf("none of the %d nodes is the leader", len(c.nodes))
 	})
 	return leader
 }

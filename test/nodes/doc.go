@@ -6,4 +6,7 @@
 // node at a time, without failover (requests.go). faults_unix.go has ready-made faults for random
 // tests, and upgrade.go has the methods that test/upgrade needs to restart nodes with other
 // binaries. StartInNamespaces replaces the proxies with a network that acts on single packets.
+//
+// SmallProfile (small.go) gives each node the memory, the single core and the disk of a small
+// machine.
 package nodes

@@ -17,6 +17,9 @@ import (
 
 // startInProcess starts a node in the test's process.
 func (c *Cluster) startInProcess(state *nodeState) *instance {
+	if c.options.Profile != nil {
+		c.t.Fatal("Options.Profile requires Options.Binary")
+	}
 	cfg, _, err := config.Parse(state.settings, nil, nil)
 	if err != nil {
 		c.t.Fatal(err)
@@ -68,6 +71,9 @@ func (c *Cluster) tryStartProcess(state *nodeState) *instance {
 	inst, start := c.newInstance(state)
 	cmd := exec.Command(c.options.Binary,
 		append([]string{"serve", "--ServerUrl=http://" + inst.http, "--ServerUrl.Tcp=tcp://" + inst.tcp}, state.settings...)...)
+	if profile := c.options.Profile; profile != nil {
+		cmd = profile.Command(cmd.Path, cmd.Args[1:]...)
+	}
 	cmd.Stderr = state.log
 	out, err := cmd.StdoutPipe()
 	if err == nil {

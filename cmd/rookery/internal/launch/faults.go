@@ -4,6 +4,7 @@ package launch
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"os"
 	"sync/atomic"
@@ -11,15 +12,17 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/slowfs"
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
 const faultPollInterval = 100 * time.Millisecond
 
-// faults describes the faults that test/faults cannot cause from outside without affecting the
-// whole machine.
+// faults describes the faults that tests cannot cause from outside without affecting the whole
+// machine.
 type faults struct {
 	DiskDelay          time.Duration // added to each write and sync
+	DiskSpeed          slowfs.Speed
 	ClockOffset        time.Duration
 	ClockGain          int // seconds that the clock has gained in each second since the start
 	LeakBytesPerSecond int // 0 frees the leaked memory
@@ -41,20 +44,27 @@ func injectFaults(o *node.Options) {
 	}
 	f := &faultInjector{start: time.Now()}
 	f.current.Store(&faults{})
-	disk := errorfs.New(vfs.OS())
+	f.load(file)
+	disk := errorfs.New(slowfs.New(cmp.Or(o.FS, vfs.OS()), f.diskSpeed))
 	disk.Fail(f.delay)
 	o.FS, o.Now = disk, f.now
 	go func() {
 		for range time.Tick(faultPollInterval) {
-			// A missing or half-written file changes nothing.
-			var next faults
-			if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &next) == nil {
-				f.current.Store(&next)
-			}
+			f.load(file)
 			f.leak()
 		}
 	}()
 }
+
+// load reads the current faults. A missing or half-written file changes nothing.
+func (f *faultInjector) load(file string) {
+	var next faults
+	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &next) == nil {
+		f.current.Store(&next)
+	}
+}
+
+func (f *faultInjector) diskSpeed() slowfs.Speed { return f.current.Load().DiskSpeed }
 
 func (f *faultInjector) now() time.Time {
 	now, current := time.Now(), f.current.Load()
