@@ -31,6 +31,7 @@ type Index struct {
 	openError error // the reason why env is nil
 
 	history *history
+	pacer   commitPacer
 
 	wakeCh  chan struct{} // capacity 1; signals that there may be work
 	stop    context.CancelFunc
@@ -127,6 +128,7 @@ func (x *Index) run(ctx context.Context) {
 	defer close(x.stopped)
 	defer x.setUrgent(false)
 	for ctx.Err() == nil {
+		x.pacer.beginBatch()
 		more, err := x.runBatch(ctx)
 		if err == nil {
 			x.backoff = 0
@@ -165,8 +167,10 @@ func (x *Index) throttle(ctx context.Context) {
 	}
 }
 
-// waitForWork blocks until the loop is woken. It returns false if ctx is canceled.
+// waitForWork blocks until the loop is woken and the pacer allows another batch. It returns false
+// if ctx is canceled.
 func (x *Index) waitForWork(ctx context.Context) bool {
+	x.pacer.wait(ctx)
 	select {
 	case <-x.wakeCh:
 		return true
@@ -189,6 +193,9 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	more, err = b.run(ctx)
 	if b.committed || more || err != nil {
 		x.history.add(b.finalStats(err))
+	}
+	if b.committed && x.spec.Load().priority() != PriorityHigh && !x.isReplacement.Load() {
+		x.pacer.recordCommit(b.itemCount, b.timer.steps[StepCommit])
 	}
 	return more || b.full, err
 }

@@ -22,6 +22,17 @@ const (
 	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
+	// A disk counts as slow after slowCommitsMin consecutive commits of at least slowCommitTime, so
+	// that a single stall of an SSD delays no index. A batch of more than pacedItemsMax items does
+	// not count, because its commit can take that long on any disk.
+	slowCommitTime = 10 * time.Millisecond
+	slowCommitsMin = 4
+	pacedItemsMax  = 512
+	// commitDelayFactor limits an index to about a twentieth of a slow disk's time. commitDelayMax
+	// limits the staleness that this adds. See commitPacer.
+	commitDelayFactor = 20
+	commitDelayMax    = time.Second
+
 	// HistoryMax is the number of records in the history of an index, about 250 bytes each.
 	// mergedDurationMax limits the time that a record of several merged batches can span.
 	HistoryMax        = 256

@@ -49,7 +49,8 @@ var errDatabaseMismatch = errors.New("the index was built from different documen
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), statusChanged: make(chan struct{}),
-		stop: func() {}, program: &program{}, history: newHistory(),
+		pacer: commitPacer{skipCh: make(chan struct{}, 1)},
+		stop:  func() {}, program: &program{}, history: newHistory(),
 	}
 	x.openedAt = s.opts.Now().UnixNano()
 	x.paused = s.paused.Load() || s.inheritsPauseLocked(sp)

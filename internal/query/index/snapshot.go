@@ -169,6 +169,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) e
 		case status.indexedEtag >= etag && status.indexedExchangeIndex >= exchangeIndex:
 			return nil
 		}
+		x.pacer.skipDelay()
 		select {
 		case <-changed:
 		case <-ctx.Done():
