@@ -32,6 +32,14 @@ func (r *databaseRound) measureLatencyAtHalfLoad() error {
 	})
 }
 
+// MeasureOpenLoop calls request at the given rate per second, concurrently if earlier calls are
+// still running. It returns a function that computes percentiles of the latency.
+func MeasureOpenLoop(duration time.Duration, rate float64, request func() error) (func(p int) time.Duration, error) {
+	const goroutines = 64
+	times, err := runOpenLoop(duration, rate, goroutines, func(int) func() error { return request })
+	return times.percentile, err
+}
+
 // runOpenLoop runs steps at the given rate per second for the given duration, and returns their
 // latencies. Each step is due at a fixed time, however long earlier steps take, like the requests
 // of independent users. If no goroutine is free when a step is due, the step's latency still counts
