@@ -45,6 +45,8 @@ jobs:
           - variants
           - words32
           - small
+          - sdcard
+          - arm
           - fuzz
           - cross
           - packages
@@ -54,6 +56,9 @@ jobs:
         with:
           fetch-depth: 0 # the upgrade test builds earlier releases
       - uses: ./.github/actions/setup
+      - name: Install the emulator
+        if: matrix.part == 'arm'
+        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends qemu-user
       - name: Install the servers that the ETL tests start
         if: matrix.part == 'etl'
         run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server rabbitmq-server kcat

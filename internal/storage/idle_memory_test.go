@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
@@ -37,6 +38,7 @@ const (
 // The child prints "busy" while a read transaction is open. The marker must be found then, which
 // proves that the search works. The child prints "idle" after it has closed that transaction.
 func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
+	tiertest.SkipUnderEmulator(t)
 	if dir := os.Getenv(idleDirEnv); dir != "" {
 		runIdleChild(t, dir)
 		return

@@ -25,6 +25,9 @@ SMALL_MIB ?= 256
 SMALL_RUN ?=
 # The packages that "make test32" tests with 32-bit machine words.
 WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database ./test/model ./test/salvage/...
+# The architectures and the packages that "make arm" tests.
+ARM ?= arm64 arm
+ARM_PACKAGES ?= ./internal/storage/...
 # The systems for which "make cross" builds, as GOOS/GOARCH.
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
 # The commits from which "make upgrade" upgrades: the first commit that replicates databases, and
@@ -98,6 +101,30 @@ fuzz-wire: ## fuzz the login and the wire decoders for MINUTES in all
 small: ## the storage suite, and a node under load, within SMALL_MIB of memory
 	for tests in TestSmall TestServer_WorksWithin; do \
 		ROOKERY_SMALL_MIB=$(SMALL_MIB) ROOKERY_SMALL_RUN='$(SMALL_RUN)' go test -count=1 -timeout 10m -v -run $$tests ./test/e2e | $(QUIET); \
+	done
+
+.PHONY: bin/small/rookery
+bin/small/rookery:
+	go build -tags faults -o $@ ./cmd/rookery
+
+.PHONY: small-cluster
+small-cluster: bin/small/rookery ## twelve small nodes as one cluster, and three against their latency limits; RECORD=COMMIT saves the latencies
+	go test -count=1 -vet=off -tags 'invariants operations' -timeout 30m -v ./test/small \
+		-binary $(CURDIR)/$< -out $(CURDIR)/bin/small -record '$(RECORD)' $(BENCHFLAGS) | $(QUIET)
+
+.PHONY: small-clients
+small-clients: bin/small/rookery $(NODE_CLIENTS) ## the newest official client, with a server whose disk writes 5 MB/s and takes 20 ms for a sync
+	cd test/e2e && ROOKERY_TEST_FAULTS=$(CURDIR)/test/nodes/small_disk.json ROOKERY_CLIENTS=newest ROOKERY_BIN=$(CURDIR)/$< npm run test:together
+
+# The emulator is called by name, so it does not have to be registered with the kernel.
+.PHONY: arm
+arm: $(BUILT) ## the storage suite and a server for arm64 and 32-bit arm, under qemu-user
+	for arch in $(ARM); do \
+		export ROOKERY_EMULATOR=qemu-$${arch/arm64/aarch64} ROOKERY_EMULATED_BIN=$(CURDIR)/bin/$$arch/rookery; \
+		command -v $$ROOKERY_EMULATOR >/dev/null || { echo "$$ROOKERY_EMULATOR is missing: install qemu-user"; exit 1; }; \
+		GOARCH=$$arch $(LONG_TEST) -exec $$ROOKERY_EMULATOR -short -timeout 20m $(ARM_PACKAGES); \
+		GOARCH=$$arch go build $(TAGS) -o $$ROOKERY_EMULATED_BIN ./cmd/rookery; \
+		ROOKERY_BIN=$(BIN) $(LONG_TEST) -run UnderEmulator ./test/e2e; \
 	done
 
 # The test of the small package fault only probes whether this machine can run 32-bit programs.

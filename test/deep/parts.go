@@ -217,6 +217,23 @@ var parts = []part{
 		duration:    2 * time.Minute,
 	},
 	{
+		name: "sdcard",
+		description: "with one core, 512 MB and a slow disk, twelve nodes form a cluster and three meet their " +
+			"latency limits; the official client works on that disk",
+		packages: []string{binaryPackage, "./test/small", "./test/nodes", "./internal/base/vfs/slowfs"},
+		paths:    []string{"docs/operate/small-machines.md"},
+		targets:  []string{"small-cluster", "small-clients"},
+		duration: 12 * time.Minute,
+	},
+	{
+		name:         "arm",
+		description:  "storage and a server work on emulated arm64 and 32-bit arm, and share their data with amd64",
+		packages:     []string{binaryPackage, "./test/e2e", "./internal/storage/..."},
+		targets:      []string{"arm"},
+		duration:     12 * time.Minute,
+		needsInstall: true,
+	},
+	{
 		name:        "fuzz",
 		description: "decoders and parsers withstand 5 s of random input each",
 		packages:    []string{"./internal/...", "./client/..."},

@@ -30,3 +30,12 @@ func SkipUnderRace(tb testing.TB) {
 		tb.Skip("sequential test that is too slow under the race detector")
 	}
 }
+
+// SkipUnderEmulator skips the test if ROOKERY_EMULATOR is set, as it is in "make arm". It is for
+// tests that start their own binary, or inspect the memory of their process.
+func SkipUnderEmulator(tb testing.TB) {
+	tb.Helper()
+	if os.Getenv("ROOKERY_EMULATOR") != "" {
+		tb.Skip("needs a native process")
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"unsafe"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"golang.org/x/sys/unix"
 )
@@ -90,6 +91,7 @@ func TestSealed_IsDestroyedWhenUnreachable(t *testing.T) {
 // TestMemory_WithLowLockLimit runs each of the TestChild tests below in a process that may lock
 // little or no memory.
 func TestMemory_WithLowLockLimit(t *testing.T) {
+	tiertest.SkipUnderEmulator(t)
 	for _, name := range []string{"TestChild_WorksWithoutLocking", "TestChild_FailsWithMustLock", "TestChild_LeavesHeadroomForKeys"} {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+name+"$", "-test.v")
 		child.Env = append(os.Environ(), "ROOKERY_TEST_LOCK=little")

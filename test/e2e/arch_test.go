@@ -31,20 +31,37 @@ func build32(t *testing.T) string {
 	return bin
 }
 
-// The 32-bit binary stores and serves documents, and keeps acknowledged writes when it is killed.
-// The 32-bit and the native binary can read each other's data. Each binary writes 300 documents
-// with putBatch, which always uses the database "Peak".
 func TestServer_WorksAs32BitProgram(t *testing.T) {
 	bin32 := build32(t)
+	checkOtherArchitecture(t, func(args ...string) *exec.Cmd { return exec.Command(bin32, args...) })
+}
+
+func TestServer_WorksUnderEmulator(t *testing.T) {
+	emulator, bin := os.Getenv("ROOKERY_EMULATOR"), os.Getenv("ROOKERY_EMULATED_BIN")
+	if emulator == "" {
+		t.Skip("set ROOKERY_EMULATOR and ROOKERY_EMULATED_BIN, or use make arm")
+	}
+	checkOtherArchitecture(t, func(args ...string) *exec.Cmd {
+		return exec.Command(emulator, append([]string{bin}, args...)...)
+	})
+}
+
+// checkOtherArchitecture checks that a binary for another processor stores, patches and indexes
+// documents, and keeps acknowledged writes when it is killed. That binary and the native one must
+// read each other's data. Each writes 300 documents with putBatch, which always uses the database
+// "Peak".
+func checkOtherArchitecture(t *testing.T, command func(args ...string) *exec.Cmd) {
+	t.Helper()
 	dir := t.TempDir()
-	start32 := func() *server { return startCommand(t, exec.Command(bin32, serveArgs(dir)...)) }
-	s := start32()
+	startOther := func() *server { return startCommand(t, command(serveArgs(dir)...)) }
+	s := startOther()
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, 300)
-	s.mustRequest(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"Ada","@metadata":{"@collection":"Users"}}`)
+	s.mustRequest(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"A","N":-3,"@metadata":{"@collection":"Users"}}`)
+	s.mustRequest(t, "PATCH", "/databases/Peak/docs?id=users/1", `{"Patch":{"Script":"this.V += 'da'; this.N *= 1e10"}}`)
 	wantUserAndCount(t, s, 301)
 	s.kill()
-	s = start32()
+	s = startOther()
 	wantUserAndCount(t, s, 301)
 	s.kill()
 
@@ -52,13 +69,13 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 	wantUserAndCount(t, s, 301)
 	s.putBatch(t, 1, 0, 300)
 	s.kill()
-	s = start32()
+	s = startOther()
 	wantUserAndCount(t, s, 601)
 	if code := s.terminate(t); code != 0 {
 		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
 	}
-	if out, err := exec.Command(bin32, "check", dir).CombinedOutput(); err != nil {
-		t.Errorf("check by the 32-bit program: %v\n%s", err, out)
+	if out, err := command("check", dir).CombinedOutput(); err != nil {
+		t.Errorf("check by the other binary: %v\n%s", err, out)
 	}
 }
 
@@ -69,7 +86,8 @@ func wantUserAndCount(t *testing.T, s *server, count int) {
 	if got, _ := loadValueFrom(t, s, "Peak", "users/1"); got != "Ada" {
 		t.Errorf("users/1: got %q, want Ada", got)
 	}
-	results := s.mustRequest(t, "POST", "/databases/Peak/queries", `{"Query":"from Users"}`)
+	const query = `{"Query":"from Users where search(V, 'ada') and N < -20000000000","WaitForNonStaleResults":true}`
+	results := s.mustRequest(t, "POST", "/databases/Peak/queries", query)
 	if !strings.Contains(string(results.body), `"V":"Ada"`) {
 		t.Errorf("the query returned %s, want the user Ada", results.body)
 	}
