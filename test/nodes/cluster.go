@@ -37,7 +37,7 @@ type Options struct {
 	Replicas int      // number of nodes that hold the database, starting with the first; 0 means all
 	Settings []string // command-line arguments
 
-	Nodes   int           // number of nodes; 0 means Count, which the ready-made faults require
+	Nodes   int           // 0 means Count, which Inject and StartInNamespaces require
 	Profile *SmallProfile // if not nil, it confines each process; requires Binary
 
 	hosts []host // one for each node; nil if the nodes run on loopback, behind proxies
