@@ -52,6 +52,7 @@ func flagsAtAddress(t *testing.T, address uintptr) string {
 }
 
 func TestMemory_IsLockedAndExcludedFromCoreDumps(t *testing.T) {
+	tiertest.SkipUnderEmulator(t)
 	a, s := newArena(t), newSealed(t)
 	b := mustAlloc(t, a, frameBytes)
 	defer a.Free(b)
