@@ -27,6 +27,7 @@ type Certificates struct {
 	PasswordProgram, LoadProgram, RenewProgram, ChangeProgram subprocess.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
+	ProxyThumbprints []string // in the same form as AdminThumbprints
 	AdminIssuers     []string // file names, or base64-encoded DER certificates
 	CipherSuites     []uint16 // TLS 1.2 cipher suites; nil means the default
 	NoHSTS           bool
@@ -129,6 +130,10 @@ func certificateSettings() []Setting {
 				"SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this "+
 					"node, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminThumbprints }),
+			listSetting("Security.WellKnownCertificates.Proxy",
+				"SHA-1 or SHA-256 thumbprints of the registered certificates of proxies that may pass a client's "+
+					"identity to this node, separated by `;`. Such a proxy can act as any user.",
+				func(c *Certificates) *[]string { return &c.ProxyThumbprints }),
 			listSetting("Security.WellKnownIssuers.Admin",
 				"Authorities whose client certificates are all cluster administrators on this node: files or "+
 					"base64, separated by `;`.",
@@ -183,18 +188,20 @@ func (c *Config) completeCertificates() error {
 	case certs.KeyPath != "" && certs.Path == "":
 		return c.refusedError("Security.Certificate.KeyPath", "it needs the certificate: set Security.Certificate.Path")
 	case !c.Security.TLSRequired && !c.Secured():
+		if len(certs.ProxyThumbprints) > 0 {
+			return c.refusedError("Security.WellKnownCertificates.Proxy", "it needs a secured server: use an https ServerUrl")
+		}
 		return nil
 	case certs.Path != "" && certs.LoadProgram.Path != "":
 		return c.refusedError("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
 	case certs.Password != "" && certs.PasswordProgram.Path != "":
 		return c.refusedError("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
 	}
-	for i, text := range certs.AdminThumbprints {
-		sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
-		if err != nil || len(sum) != 20 && len(sum) != 32 {
-			return c.invalidError("Security.WellKnownCertificates.Admin", "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
-		}
-		certs.AdminThumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
+	if err := c.normalizeThumbprints("Security.WellKnownCertificates.Admin", certs.AdminThumbprints); err != nil {
+		return err
+	}
+	if err := c.normalizeThumbprints("Security.WellKnownCertificates.Proxy", certs.ProxyThumbprints); err != nil {
+		return err
 	}
 	if err := c.completeCipherSuites(); err != nil || !certs.ACME.Enabled {
 		return err
@@ -248,4 +255,16 @@ func splitList(text string) (list []string) {
 		}
 	}
 	return list
+}
+
+// normalizeThumbprints converts the values of the setting key to upper-case hex, in place.
+func (c *Config) normalizeThumbprints(key string, thumbprints []string) error {
+	for i, text := range thumbprints {
+		sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
+		if err != nil || len(sum) != 20 && len(sum) != 32 {
+			return c.invalidError(key, "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
+		}
+		thumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
+	}
+	return nil
 }

@@ -9,6 +9,16 @@ var (
 		"The client has no certificate. The Node.js clients also send none if its PEM file has an EC key.",
 		"use a client certificate, such as certificates/admin.pfx from the data directory of the first node",
 	}
+	UntrustedProxy = &Descriptor{
+		"untrusted-proxy", fault.Forbidden,
+		"A connection has passed on a client's identity, but the node's settings do not name its certificate as a proxy.",
+		"if the proxy is yours, add its thumbprint to Security.WellKnownCertificates.Proxy",
+	}
+	NodeThroughProxy = &Descriptor{
+		"node-through-proxy", fault.Forbidden,
+		"The client of a proxy that terminates TLS has a node's certificate, or the clearance ClusterNode.",
+		"connect directly, or use a proxy that passes TLS through",
+	}
 	UnregisteredCertificate = &Descriptor{
 		"unregistered-certificate", fault.Forbidden,
 		"The certificate was never registered with this cluster, or was deleted.",
@@ -44,4 +54,5 @@ var (
 
 var credentialCodes = []*Descriptor{
 	NoCredentials, UnregisteredCertificate, ClientCertificateExpired, CertificateNotYetValid, NotPermitted, FilePermissions, KeyMismatch, BadPassword, BadFile,
+	UntrustedProxy, NodeThroughProxy,
 }

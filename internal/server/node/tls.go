@@ -31,6 +31,9 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 		Certificate: certificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites,
 		NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
 	}
+	if len(o.Config.Certificates.ProxyThumbprints) > 0 {
+		options.AdmitProxy = sec.AdmitProxy
+	}
 	if o.ListenNodes != nil {
 		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol, seed.Protocol}, true
 	}

@@ -67,13 +67,18 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 	switch serverCert := s.currentCerts().acceptedAsClient; {
 	case serverCert != nil && serverCert.Equal(leaf):
 		return access.ClusterNode
-	case len(thumbprints) > 0 &&
-		(slices.Contains(thumbprints, cert.Thumbprint(leaf)) || slices.Contains(thumbprints, strings.ToUpper(cert.Fingerprint(leaf)))):
+	case containsThumbprint(thumbprints, leaf):
 		return access.ClusterAdmin
 	case len(s.serving.wellKnown.issuers) > 0 && s.hasWellKnownIssuer(chain[:min(len(chain), clientChainMax)]):
 		return access.ClusterAdmin
 	}
 	return ""
+}
+
+// containsThumbprint reports whether list contains the SHA-1 or SHA-256 hash of c in upper case.
+func containsThumbprint(list []string, c *x509.Certificate) bool {
+	return len(list) > 0 &&
+		(slices.Contains(list, cert.Thumbprint(c)) || slices.Contains(list, strings.ToUpper(cert.Fingerprint(c))))
 }
 
 // hasWellKnownIssuer reports whether chain is a valid client certificate chain whose root is one of

@@ -87,6 +87,8 @@ func (s *session) run(ctx context.Context) {
 	s.sendFinalMessage(err)
 	closeConn()
 	s.wg.Wait()
+	// The socket is already closed, but a connection from a proxy holds further resources.
+	_ = s.conn.Close()
 }
 
 // watch closes the socket when connCtx is canceled, or closeTimeout after ctx is canceled at the

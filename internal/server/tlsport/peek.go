@@ -34,11 +34,18 @@ func (c *peekedConn) Read(b []byte) (int, error) {
 // NetConn returns the underlying connection, like tls.Conn.NetConn.
 func (c *peekedConn) NetConn() net.Conn { return c.Conn }
 
+// secureConn is a *tls.Conn or a *proxiedConn.
+type secureConn interface {
+	net.Conn
+	ConnectionState() tls.ConnectionState
+	CloseWrite() error
+}
+
 // peekedTLSConn is a peekedConn on top of TLS. It adds the methods that net/http looks for on a
 // connection that is not a *tls.Conn.
 type peekedTLSConn struct {
 	*peekedConn
-	tlsConn *tls.Conn
+	tlsConn secureConn
 }
 
 func (t peekedTLSConn) ConnectionState() tls.ConnectionState { return t.tlsConn.ConnectionState() }

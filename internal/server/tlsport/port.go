@@ -5,12 +5,14 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/server/delegation"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
@@ -46,6 +48,9 @@ type Options struct {
 	Protocols    []string // ALPN protocol names besides HTTP
 	CipherSuites []uint16 // TLS 1.2 cipher suites; nil means all with forward secrecy and AEAD
 	Workers      bool     // whether the caller accepts connections for the protocol Workers
+	// AdmitProxy decides whether a proxy may act for a client, given their certificate chains. Each
+	// Close of an admitted connection calls done. If AdmitProxy is nil, the port accepts no proxies.
+	AdmitProxy func(conn io.Closer, proxy, client []*x509.Certificate) (done func(), err error)
 	// NoRedirect makes browsers that use plain HTTP get an error like other clients, instead of a
 	// redirect.
 	NoRedirect bool
@@ -95,6 +100,9 @@ func newConfig(o Options) *tls.Config {
 		// Dynamic sizing starts with small TLS records, which help web pages render sooner. For a
 		// database they only add system calls.
 		DynamicRecordSizingDisabled: true,
+	}
+	if o.AdmitProxy != nil {
+		c.NextProtos = append(c.NextProtos, delegation.Protocol)
 	}
 	if c.CipherSuites == nil {
 		c.CipherSuites = []uint16{
@@ -208,22 +216,37 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (protocolConn net.C
 	if err := tlsConn.Handshake(); err != nil {
 		return nil, "", errcode.FromHandshakeError(err)
 	}
-	if negotiated := tlsConn.ConnectionState().NegotiatedProtocol; negotiated != "" {
+	var client secureConn = tlsConn
+	switch negotiated := tlsConn.ConnectionState().NegotiatedProtocol; negotiated {
+	case "":
+	case delegation.Protocol:
+		if client, err = p.acceptProxied(tlsConn); err != nil {
+			return nil, "", err
+		}
+	default:
 		return tlsConn, negotiated, nil
 	}
+	protocolConn, protocol = p.detectProtocol(client)
+	return protocolConn, protocol, nil
+}
+
+// detectProtocol chooses between HTTP and Workers by the first byte of conn. It never chooses a
+// protocol between nodes, which a proxy thus cannot reach.
+func (p *Port) detectProtocol(conn secureConn) (protocolConn net.Conn, protocol string) {
 	if !p.opts.Workers {
-		return tlsConn, HTTP, nil
+		return conn, HTTP
 	}
 	// A client that sends nothing before the handshake deadline has opened the connection for later
 	// use, so treat it as HTTP; the HTTP server has its own timeout for idle connections. If peek
 	// failed for another reason, the HTTP server gets the same error when it reads.
-	if peeked, err = peek(tlsConn); err != nil {
-		return tlsConn, HTTP, nil
+	peeked, err := peek(conn)
+	if err != nil {
+		return conn, HTTP
 	}
 	if peeked.isJSON() {
-		return peekedTLSConn{peeked, tlsConn}, Workers, nil
+		return peekedTLSConn{peeked, conn}, Workers
 	}
-	return peekedTLSConn{peeked, tlsConn}, HTTP, nil
+	return peekedTLSConn{peeked, conn}, HTTP
 }
 
 // protocolListener is the net.Listener for one protocol.
