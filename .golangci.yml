@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [invariants, operations, examples]
+  build-tags: [invariants, operations, examples, nettools]
   timeout: 10m
 
 linters:

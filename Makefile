@@ -182,7 +182,7 @@ recording: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## record the failover dem
 ## --- building
 
 .PHONY: build
-build: ## build bin/rookery and bin/rookery-bench
+build: ## build bin/rookery, bin/rookery-bench and bin/rookery-net
 	mkdir -p bin
 	go build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
 

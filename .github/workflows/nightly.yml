@@ -26,6 +26,7 @@ jobs:
           - answers
           - simulation
           - histories
+          - nettools
           - external
           - upgrade
           - chaos

@@ -190,6 +190,11 @@ etl: $(BUILT) ## ETL to real servers, with repeated batches, refused documents, 
 external: $(BUILT) ## replication between real clusters: both ways, hubs, failover, an SSH tunnel, and as root a firewall
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -parallel 4 ./test/replication
 
+.PHONY: nettools
+nettools: build ## rookery-net: 10,000 connections, delegated identities, broken TLS, and replication through its tunnel
+	ROOKERY_NET_BIN=$(CURDIR)/bin/rookery-net go test -count=1 -vet=off -tags 'invariants nettools' -v ./test/nettools | $(QUIET)
+	ROOKERY_NET_BIN=$(CURDIR)/bin/rookery-net ROOKERY_BIN=$(BIN) $(LONG_TEST) -run TestReverseTunnel ./test/replication
+
 .PHONY: operations
 operations: $(BUILT) ## monitoring and deployment with Prometheus, Zabbix, SNMP, OpenTelemetry, Helm and Compose; as root on Debian
 	tools/operations.sh

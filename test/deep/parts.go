@@ -71,6 +71,14 @@ var parts = []part{
 		duration:    3 * time.Minute,
 	},
 	{
+		name:        "nettools",
+		description: "the proxy and the tunnel lose no data; a node trusts only named proxies, and survives broken TLS",
+		packages:    []string{binaryPackage, "./cmd/rookery-net", "./test/replication"},
+		paths:       []string{"test/nettools"},
+		targets:     []string{"nettools"},
+		duration:    2 * time.Minute,
+	},
+	{
 		name: "external",
 		description: "clusters replicate both ways without sending changes back, also through a firewall or a tunnel, and while " +
 			"nodes fail; sinks get only what their hub allows",

@@ -1,0 +1,34 @@
+package main
+
+import "time"
+
+const (
+	// connectionsMax limits the connections of one listener. Further clients wait in the kernel's
+	// backlog.
+	connectionsMax = 50_000
+	// A copy buffer starts small, so that idle connections are cheap, and grows with the traffic.
+	bufferBytesMin = 512
+	bufferBytesMax = 32 << 10
+	// helloBytesMax limits the data that the proxy buffers while it looks for a server name.
+	helloBytesMax = 64 << 10
+	// secretBytesMin discourages passwords: a client of a relay can test guesses offline.
+	secretBytesMin = 32
+
+	// dialTimeout is short, so that the proxy can try another backend before its client gives up.
+	dialTimeout = 3 * time.Second
+	// handshakeTimeout limits each step before data flows, so that silent peers hold no resources.
+	handshakeTimeout = 10 * time.Second
+	// drainTimeout limits the delivery of the last data of a peer that has closed its connection.
+	drainTimeout = 5 * time.Second
+	// acceptRetryDelay is the delay after Accept fails, for example with too many open files.
+	acceptRetryDelay = time.Second
+	// backendRetryDelay is how long the proxy avoids a backend after a failure to connect.
+	backendRetryDelay = 5 * time.Second
+
+	// Heartbeats reveal a vanished end of a tunnel, and keep the entries of NAT routers alive.
+	heartbeatInterval = 5 * time.Second
+	heartbeatTimeout  = 3 * heartbeatInterval
+	// The delay before an agent reconnects doubles with each failure.
+	reconnectDelayMin = 100 * time.Millisecond
+	reconnectDelayMax = 5 * time.Second
+)

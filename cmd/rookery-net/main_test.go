@@ -1,0 +1,240 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// start runs a tool until the test ends. The caller must call nextAddress once for each address
+// that the tool prints.
+func start(t *testing.T, args ...string) (nextAddress func() string) {
+	t.Helper()
+	r, w := io.Pipe()
+	var wg sync.WaitGroup
+	wg.Go(func() { w.CloseWithError(run(t.Context(), args, w, slog.New(slog.NewTextHandler(t.Output(), nil)))) })
+	t.Cleanup(wg.Wait)
+	lines := bufio.NewReader(r)
+	return func() string {
+		line, err := lines.ReadString('\n')
+		must(t, err)
+		return strings.TrimSpace(line[strings.LastIndexByte(line, ' '):])
+	}
+}
+
+func startBackend(t *testing.T, handle func(net.Conn)) (address string) {
+	t.Helper()
+	l, err := net.Listen("tcp", defaultAddress)
+	must(t, err)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		serve(t.Context(), l, slog.New(slog.DiscardHandler), func(_ context.Context, conn net.Conn) error {
+			handle(conn)
+			return nil
+		})
+	})
+	t.Cleanup(wg.Wait)
+	return l.Addr().String()
+}
+
+// echoAfterEOF responds only after the half-close of the client has arrived.
+func echoAfterEOF(conn net.Conn) {
+	data, _ := io.ReadAll(conn)
+	_, _ = conn.Write(data)
+}
+
+func connect(t *testing.T, address string) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", address)
+	must(t, err)
+	t.Cleanup(func() { conn.Close() })
+	setTimeout(conn, time.Minute)
+	return conn
+}
+
+// wantEcho sends different random data on concurrent connections, and compares the responses.
+func wantEcho(t *testing.T, address string) {
+	t.Helper()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for i := range 20 {
+		conn := connect(t, address)
+		want := make([]byte, i*10_000)
+		rand.Read(want)
+		wg.Go(func() {
+			_, _ = conn.Write(want)
+			closeWrite(conn)
+		})
+		wg.Go(func() {
+			if got, err := io.ReadAll(conn); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("got %d bytes and %v, want the %d bytes that were sent", len(got), err, len(want))
+			}
+		})
+	}
+}
+
+func writeSecret(t *testing.T, secret string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "secret")
+	must(t, os.WriteFile(path, []byte(secret+"\n"), 0o600))
+	return path
+}
+
+func TestRun_ExplainsBadInput(t *testing.T) {
+	f := func(want string, args ...string) {
+		t.Helper()
+		err := run(t.Context(), args, io.Discard, slog.New(slog.DiscardHandler))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("run(%q) = %v, want %q", args, err, want)
+		}
+	}
+	echo := start(t, "echo")()
+	f("already in use", "echo", "--listen", echo)
+	f("invalid address", "echo", "--listen=")
+	f("missing backends", "proxy")
+	f("invalid address", "proxy", "no-port")
+	f("without wildcards", "proxy", "*.test="+echo)
+	f("requires both", "proxy", echo, "--server-cert=x")
+	f("missing --secret-file", "tunnel", "relay")
+	f("shorter than 32", "tunnel", "relay", "--secret-file", writeSecret(t, "short"))
+	f("wrong number of arguments", "tls-check")
+	f("does not respond to a valid HTTPS request", "tls-check", startBackend(t, reset))
+}
+
+func TestEcho_ReturnsRandomBytesOnLoopback(t *testing.T) {
+	address := start(t, "echo")()
+	if !strings.HasPrefix(address, "127.0.0.1:") {
+		t.Fatalf("address = %s, want loopback", address)
+	}
+	wantEcho(t, address)
+}
+
+func TestProxy_ForwardsHalfClose(t *testing.T) {
+	wantEcho(t, start(t, "proxy", startBackend(t, echoAfterEOF))())
+}
+
+func TestProxy_ForwardsReset(t *testing.T) {
+	conn := connect(t, start(t, "proxy", startBackend(t, func(conn net.Conn) {
+		_, _ = conn.Read(make([]byte, 1))
+		reset(conn)
+	}))())
+	_, err := conn.Write([]byte{1})
+	must(t, err)
+	if _, err := io.ReadAll(conn); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("ReadAll = %v, want a reset", err)
+	}
+}
+
+func TestBalancer_DistributesEvenlyOverHealthyBackends(t *testing.T) {
+	b := &balancer{backends: []string{"a", "b", "c"}, retryAt: map[string]time.Time{}}
+	var now time.Time
+	f := func(connections int, want map[string]int) {
+		t.Helper()
+		got := map[string]int{}
+		for range connections {
+			got[b.candidates(now)[0]]++
+		}
+		if diff := cmp.Diff(got, want); diff != "" {
+			t.Error(diff)
+		}
+	}
+	f(30, map[string]int{"a": 10, "b": 10, "c": 10})
+	b.record("b", io.EOF, now)
+	f(30, map[string]int{"a": 15, "c": 15})
+	now = now.Add(backendRetryDelay)
+	f(31, map[string]int{"a": 15, "b": 1, "c": 15})
+	b.record("b", nil, now)
+	f(30, map[string]int{"a": 10, "b": 10, "c": 10})
+}
+
+func TestProxy_RoutesByServerName(t *testing.T) {
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	server, err := loadTunnelTLS(secret, relayRole, agentRole)
+	must(t, err)
+	backend := func(name string) string {
+		config := &tls.Config{Certificates: server.Certificates}
+		return startBackend(t, func(conn net.Conn) { _, _ = io.WriteString(tls.Server(conn, config), name) })
+	}
+	f := func(address, name, want string) {
+		t.Helper()
+		got, err := io.ReadAll(tls.Client(connect(t, address), &tls.Config{ServerName: name, InsecureSkipVerify: true}))
+		if string(got) != want {
+			t.Errorf("%q reached %q (%v), want %q", name, got, err, want)
+		}
+	}
+	named := start(t, "proxy", "a.test="+backend("a"), "B.test="+backend("b"))()
+	f(named, "A.test", "a")
+	f(named, "b.test", "b")
+	f(named, "c.test", "")
+	withDefault := start(t, "proxy", "a.test="+backend("a"), backend("default"))()
+	f(withDefault, "a.test", "a")
+	f(withDefault, "", "default")
+}
+
+func TestTunnel_CarriesConcurrentStreams(t *testing.T) {
+	secret := "--secret-file=" + writeSecret(t, rand.Text()+rand.Text())
+	nextAddress := start(t, "tunnel", "relay", secret)
+	clients, agents := nextAddress(), nextAddress()
+	start(t, "tunnel", "agent", secret, agents, startBackend(t, echoAfterEOF))
+	wantEcho(t, clients)
+}
+
+func TestTunnel_BothEndsRejectAnotherSecret(t *testing.T) {
+	nextAddress := start(t, "tunnel", "relay", "--secret-file", writeSecret(t, rand.Text()+rand.Text()))
+	_, agents := nextAddress(), nextAddress()
+	config, err := loadTunnelTLS(writeSecret(t, rand.Text()+rand.Text()), agentRole, relayRole)
+	must(t, err)
+	if err := tls.Client(connect(t, agents), config).Handshake(); err == nil {
+		t.Error("the agent accepted the relay")
+	}
+	config = config.Clone()
+	config.VerifyConnection = nil
+	conn := tls.Client(connect(t, agents), config)
+	_ = writeID(conn, controlID) // the relay may already have closed the connection
+	if _, err := readID(conn); err == nil {
+		t.Error("the relay accepted the agent")
+	}
+}
+
+func TestTLSCheck_ReportsFaultyServer(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler()) // it has no timeouts
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)
+	server.StartTLS()
+	defer server.Close()
+	f := func(fault fault, timeout time.Duration, want string) {
+		t.Helper()
+		k := &checker{address: server.Listener.Addr().String(), timeout: timeout}
+		err := k.runCase(t.Context(), checkCase{version: tls.VersionTLS13, position: 1, fault: fault})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("runCase = %v, want %q", err, want)
+		}
+	}
+	f(fault{mutate: bytes.Clone}, time.Minute, "responded despite")
+	f(fault{mutate: func(r []byte) []byte { return r[:1] }}, 10*time.Millisecond, "kept the connection open")
+}
