@@ -37,6 +37,7 @@ bench-smoke: build ## check that the benchmarks run; the results mean little
 	bin/rookery-bench backups -short -dir bin -bin bin/rookery
 	bin/rookery-bench etl -short -dir bin -bin bin/rookery
 	bin/rookery-bench tls -short -dir bin -bin bin/rookery
+	bin/rookery-bench echo -short -bin bin/rookery-net
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
 .PHONY: bench-peers

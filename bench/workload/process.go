@@ -33,19 +33,24 @@ func startServer(s Server, dir string) (*process, error) {
 		"--License.Eula.Accepted=true", "--Logs.Mode=None",
 	},
 		s.Args...)
-	p := &process{cmd: exec.Command(s.Bin, args...), done: make(chan struct{})}
+	return startProcess(s.Bin, args, "Server available on: ")
+}
+
+// startProcess starts a program, and waits until it prints a line with prefix and its address.
+func startProcess(bin string, args []string, prefix string) (*process, error) {
+	p := &process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
 	p.cmd.Stderr = os.Stderr
 	out, err := p.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
 	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", s.Bin, err)
+		return nil, fmt.Errorf("start %s: %w", bin, err)
 	}
 	address := make(chan string, 1)
 	go func() { // ends when the server closes its standard output, at the latest when it exits
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if url, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
+			if url, ok := strings.CutPrefix(lines.Text(), prefix); ok {
 				select {
 				case address <- url:
 				default: // an address has been reported already
@@ -59,7 +64,7 @@ func startServer(s Server, dir string) (*process, error) {
 	case p.url = <-address:
 		return p, nil
 	case <-p.done:
-		return nil, fmt.Errorf("%s exited before printing its address: %w", s.Bin, p.err)
+		return nil, fmt.Errorf("%s exited before printing its address: %w", bin, p.err)
 	case <-time.After(startTimeout):
 		p.stop()
 		return nil, errors.New("timed out waiting for the server to print its address")

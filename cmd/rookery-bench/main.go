@@ -6,6 +6,7 @@
 //	rookery-bench text   [same flags]
 //	rookery-bench tls    [same flags]
 //	rookery-bench overload [same flags]
+//	rookery-bench echo   [same flags] (-url tcp://host:port | -bin path/to/rookery-net)
 //	rookery-bench cluster [same flags]
 //	rookery-bench catch-up [same flags]
 //	rookery-bench subscriptions [same flags]
@@ -45,6 +46,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench backups [flags]  measure backups and restores, and what they cost clients
        rookery-bench etl [flags]      measure ETL to a second server, and what it costs clients
        rookery-bench tls [flags]      measure a secured server with TLS and without
+       rookery-bench echo [flags]     measure round trips to rookery-net echo, the network baseline
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
        rookery-bench regress [flags]  compare two builds in turn, and fail if the new one is slower
 
@@ -82,6 +84,8 @@ func run(args []string) error {
 		return runServerWorkload("backups", workload.RunServerBackups, args[1:])
 	case "etl":
 		return runServerWorkload("etl", workload.RunETL, args[1:])
+	case "echo":
+		return runServerWorkload("echo", workload.RunEcho, args[1:])
 	case "tls":
 		return runServerWorkload("tls", workload.RunTLS, args[1:])
 	case "growth":
@@ -89,7 +93,7 @@ func run(args []string) error {
 	case "regress":
 		return runRegress(args[1:])
 	}
-	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, overload, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress",
+	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, overload, cluster, catch-up, subscriptions, backups, etl, echo, tls, growth and regress",
 		args[0])
 }
 
