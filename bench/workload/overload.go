@@ -12,7 +12,7 @@ import (
 const (
 	overloadFactor   = 5
 	overloadMemoryMB = 512
-	overloadOrders   = 400
+	overloadOrders   = 1200
 	overloadBurst    = 1000 // simultaneous requests, which must all succeed
 
 	throughputPercentMin = 80

@@ -15,7 +15,7 @@ import (
 type Options struct {
 	Burst       int   // requests that may wait in a queue, however slow it is
 	MemoryBytes int64 // memory of the node; 0 if unknown
-	Processors  int   // 0 means GOMAXPROCS
+	Processors  int   // 0 means the cores that the process can use
 }
 
 // A Resource is a bottleneck other than the processors, such as the writer of a database. It must
@@ -55,6 +55,9 @@ type Controller struct {
 	// queue empties first. It is 0 while that queue is empty.
 	saturatedAt atomic.Int64
 	nextYieldAt atomic.Int64 // the clock value until which requests start without yielding
+	// yieldAtRunning is the number of running requests at which the front yields before nextYieldAt.
+	yieldAtRunning  atomic.Int32
+	overloadedUntil atomic.Int64 // overloadHold after the last refusal for lack of processors
 
 	mu sync.Mutex // guards the fields below
 	// queues has the queue for the processors under the key nil, and a queue for each Resource that
@@ -65,7 +68,7 @@ type Controller struct {
 
 // New returns a Controller with empty queues.
 func New(o Options) *Controller {
-	o.Processors = cmp.Or(o.Processors, runtime.GOMAXPROCS(0))
+	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, memoryBytesDefault)
 	return &Controller{
 		options:   o,
@@ -79,7 +82,7 @@ func New(o Options) *Controller {
 // Admit waits until a request that needs the given resources may start. It fails with an
 // *OverloadError or ctx.Err(). Otherwise the caller must call Done when the request ends.
 func (c *Controller) Admit(ctx context.Context, resources ...Resource) error {
-	if c.arrivals.Add(1)%samplePeriod == 0 || c.isSaturated() {
+	if c.arrivals.Add(1)%samplePeriod == 0 || c.isSaturated() || c.running.Load() >= runningUnpacedMax {
 		if err := c.waitForProcessor(ctx); err != nil {
 			return err
 		}
@@ -113,13 +116,23 @@ func (c *Controller) Stats() Stats {
 // backlog into the Controller. Each request that starts then wakes the next one, which runs as soon
 // as a processor is free. The front yields again after each time slice, so that requests start no
 // faster than earlier ones finish or block.
+//
+// Requests may also block on a mutex whose next holder is waiting for a processor. Starting more
+// requests would keep it waiting, and lengthen that convoy. The front therefore also yields whenever
+// an already high number of running requests grows. On an idle processor, this causes no delay.
+// Yielding does not help a holder whose thread the kernel has preempted, so during overload the front
+// first sleeps until a request ends or the time slice is over.
 func (c *Controller) waitForProcessor(ctx context.Context) error {
 	if err := c.enter(ctx, nil); err != nil {
 		return err
 	}
 	defer c.leave(nil)
-	if c.clock() >= c.nextYieldAt.Load() {
+	for c.hasGrown() && c.clock() < min(c.nextYieldAt.Load(), c.overloadedUntil.Load()) {
+		<-time.After(pollInterval)
+	}
+	if c.clock() >= c.nextYieldAt.Load() || c.hasGrown() {
 		c.yield()
+		c.yieldAtRunning.Store(max(runningUnpacedMax, c.running.Load()+int32(c.options.Processors)))
 		c.nextYieldAt.Store(c.clock() + int64(timeSlice))
 	}
 	return nil
@@ -141,6 +154,8 @@ func (c *Controller) waitForResource(ctx context.Context, r Resource) error {
 	}
 	return nil
 }
+
+func (c *Controller) hasGrown() bool { return c.running.Load() >= c.yieldAtRunning.Load() }
 
 func (c *Controller) isSaturated() bool {
 	at := c.saturatedAt.Load()

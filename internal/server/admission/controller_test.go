@@ -133,6 +133,27 @@ func TestAdmit_OtherWorkDoesNotStarveRequests(t *testing.T) {
 	})
 }
 
+func TestAdmit_YieldsWhileRunningRequestsAccumulate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New(Options{Burst: testBurst, Processors: 1})
+		yields := 0
+		c.yield = func() { yields++ }
+		for range runningUnpacedMax + 100 {
+			if err := c.Admit(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if yields < 100 {
+			t.Errorf("yielded %d times, want at least 100", yields)
+		}
+
+		c.overloadedUntil.Store(int64(overloadHold))
+		if err := c.Admit(t.Context()); err != nil || c.clock() != int64(timeSlice) {
+			t.Errorf("during overload, Admit = %v after %v, want nil after %v", err, time.Duration(c.clock()), timeSlice)
+		}
+	})
+}
+
 // None of the requests ends, like requests that wait for an index or stream their response.
 func TestAdmit_WaitingRequestsUseNoCapacityAndNoMemory(t *testing.T) {
 	c, d := New(Options{Burst: testBurst}), newDevice()

@@ -9,6 +9,9 @@ const (
 	// samplePeriod is the number of requests of which one measures that wait on a node that is not
 	// saturated.
 	samplePeriod = 64
+	// runningUnpacedMax is the number of running requests above which further growth is paced by the
+	// scheduler. It is enough to fill group commits.
+	runningUnpacedMax = 256
 	// pollInterval is how often the requests at the front of a queue check a congested Resource.
 	pollInterval = time.Millisecond
 	// runningMin is the number of requests that may run even if a Resource is congested. Work that

@@ -100,6 +100,9 @@ func (c *Controller) enqueue(r Resource) (*list.Element, error) {
 	if !fits || c.stats.Queued >= c.queuedMax {
 		q.limit.refusedAt = now
 		c.stats.Refused++
+		if r == nil {
+			c.overloadedUntil.Store(c.clock() + int64(overloadHold))
+		}
 		return nil, &OverloadError{}
 	}
 	c.stats.Queued++

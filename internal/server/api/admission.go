@@ -51,7 +51,7 @@ func (h *Handler) handleWithAdmission(r *web.Request, rt *web.Route) error {
 	if err := h.admission.Admit(r.HTTP.Context(), resources...); err != nil {
 		return err
 	}
-	defer h.admission.Done()
+	r.Admitted = true // ServeHTTP calls Done, after the response
 	if isAbandoned(r) {
 		return context.Canceled
 	}

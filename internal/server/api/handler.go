@@ -159,6 +159,9 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		if status := r.SentStatus(); status == http.StatusForbidden || status == http.StatusUnauthorized {
 			h.server.Monitor().CountAuthRefusal()
 		}
+		if r.Admitted {
+			h.admission.Done()
+		}
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()

@@ -19,7 +19,8 @@ import (
 // read the method, path, headers and body from the other fields, not from the field HTTP.
 type Request struct {
 	*Response
-	Class RequestClass // under which the request counts as running
+	Class    RequestClass // under which the request counts as running
+	Admitted bool         // whether admission control counts the request as running
 
 	Method        string
 	Path          string
