@@ -162,8 +162,8 @@ type loadTracker struct {
 	profiledAt time.Time
 }
 
-// claimSaveIfDue reports whether a profile is due, and if so counts it.
-func (t *loadTracker) claimSaveIfDue(now time.Time, usedRatio float64) bool {
+// claimProfileIfDue reports whether a profile is due, and if so counts it.
+func (t *loadTracker) claimProfileIfDue(now time.Time, usedRatio float64) bool {
 	if usedRatio < highLoadRatio {
 		t.highSince = time.Time{}
 		return false

@@ -88,7 +88,7 @@ func TestLoadTracker_ProfilesOnlySustainedLoad(t *testing.T) {
 		if second < 50 && second%3 == 0 {
 			ratio = 0.2
 		}
-		if tracker.claimSaveIfDue(time.Unix(int64(second), 0), ratio) {
+		if tracker.claimProfileIfDue(time.Unix(int64(second), 0), ratio) {
 			got = append(got, second)
 		}
 	}

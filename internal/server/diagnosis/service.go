@@ -89,7 +89,7 @@ func (s *Service) RunProfiler(ctx context.Context) {
 			s.heapNote.Store(heap.check(latest.At))
 			s.baseline.Store(heap.older)
 		}
-		if load.claimSaveIfDue(latest.At, latest.Sum(metrics.CPUUsedRatio)) {
+		if load.claimProfileIfDue(latest.At, latest.Sum(metrics.CPUUsedRatio)) {
 			s.cpuNote.Store(s.describeLoad(ctx))
 		} else if load.highSince.IsZero() && latest.At.Sub(load.profiledAt).Abs() >= highLoadInterval {
 			s.cpuNote.Store("")
