@@ -1,1 +1,0 @@
-import{Hn as e,On as t,Vn as n,Yt as r,_n as i,hn as a}from"./index-CzGwngK2.js";var o=i(`<span class="tag warning">One replica</span>`);function s(i,s){e(s,!0);var c=o();t(e=>r(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),a(i,c),n()}export{s as t};

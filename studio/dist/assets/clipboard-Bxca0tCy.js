@@ -1,1 +1,0 @@
-import{g as e,y as t}from"./index-CzGwngK2.js";async function n(n){try{await navigator.clipboard.writeText(n),t(`Copied.`)}catch{e(`Couldn't copy to the clipboard. Select the text and copy it manually.`)}}export{n as t};

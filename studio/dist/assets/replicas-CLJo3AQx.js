@@ -1,1 +1,0 @@
-import{mt as e}from"./index-CzGwngK2.js";var t=3;async function n(){let{Topology:t}=await e(`cluster/topology`);return Object.keys(t.AllNodes).length}var r=e=>Math.min(t,e);export{r as n,n as t};

@@ -1,1 +1,0 @@
-import{mt as e}from"./index-CzGwngK2.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
