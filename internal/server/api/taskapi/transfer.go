@@ -332,6 +332,14 @@ func (h *handler) runTransfer(
 func interruptOnCancel(ctx context.Context, setDeadline func(time.Time) error, grace time.Duration) (stop func()) {
 	// setDeadline fails only for connections that do not support deadlines. Their reads and writes
 	// cannot be interrupted, and are left to end on their own.
-	unregister := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(grace)) })
-	return func() { unregister() }
+	done := make(chan struct{})
+	unregister := context.AfterFunc(ctx, func() {
+		_ = setDeadline(time.Now().Add(grace))
+		close(done)
+	})
+	return func() {
+		if !unregister() {
+			<-done // A late call would replace the deadline that the caller sets next.
+		}
+	}
 }
