@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -55,11 +56,15 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		}
 		return err
 	}
+	var refill replica.Refill
+	if err := refill.Load(s.fs, s.layout.database(r.Record.Name)); err != nil {
+		return errors.Join(err, db.Close())
+	}
 	links := replication.New(replication.Options{
 		DB: db, Tag: s.NodeTag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
-		HandsOver: true,
+		HandsOver: true, AwaitsRefill: refill.IsPending,
 	})
 	r.handover.Store(&linkedDB{db, links})
 	defer func() {

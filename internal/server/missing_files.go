@@ -82,7 +82,7 @@ func (s *Server) serveFilesRequest(_ context.Context, conn *transport.Conn) {
 			return false, false
 		}
 		if r := s.findOpenReplica(d.Name, d.ID); r != nil {
-			return r.Refill.Err() == nil, true
+			return !r.Refill.IsPending(), true
 		}
 		names, err := s.fs.List(s.layout.database(d.Name))
 		hasFiles = slices.ContainsFunc(names, isStorageFile) && !slices.Contains(names, replica.RefillMarkerName)
@@ -95,6 +95,23 @@ func (s *Server) serveFilesRequest(_ context.Context, conn *transport.Conn) {
 // Other entries prove nothing: an empty volume may have a lost+found directory.
 func isStorageFile(name string) bool {
 	return name == storage.DataFileName || name == "header.one" || name == "header.two" || name == "swap"
+}
+
+// updateRefill is called when the replica has all changes of the source with the given tag. Only a
+// source that has had all the data ends a refill. A promotable has only the data of its sources, so
+// it awaits a refill if they do.
+func (r *localReplica) updateRefill(s *Server, source string, sourceAwaitsRefill bool) error {
+	if r.Refill.IsPending() == sourceAwaitsRefill {
+		return nil
+	}
+	topology := &r.LatestRecord().Topology
+	switch {
+	case sourceAwaitsRefill && slices.Contains(topology.Promotables, s.NodeTag()):
+		return r.Refill.Begin()
+	case !sourceAwaitsRefill && !slices.Contains(topology.Promotables, source):
+		r.Refill.End()
+	}
+	return nil
 }
 
 // reportRefill warns that the replica was created again because its files were missing.

@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/replica"
@@ -110,6 +111,59 @@ func TestServer_ReplicaThatAwaitsRefillMakesNoBackup(t *testing.T) {
 		wantBackup("Completed")
 		if pathExists(t, c.disk, "data/Databases/db/refill") {
 			t.Error("the marker of the refill still exists")
+		}
+	})
+}
+
+// Both replicas lose their files, and each starts while it cannot reach the other.
+func TestServer_EmptyReplicasDoNotRefillEachOther(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const dir = "data/Databases/db"
+		nodes := startThreeNodes(t)
+		a, b := nodes[0], nodes[1]
+		settle := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			advanceSeconds(10)
+		}
+		wantPending := func(want bool) {
+			t.Helper()
+			for _, n := range nodes {
+				if got := pathExists(t, n.disk, dir+"/refill"); got != want {
+					t.Errorf("node %s awaits a refill = %v, want %v", n.host, got, want)
+				}
+			}
+		}
+		_, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", Record: []byte(`{"Topology":{"Members":["A","B"]}}`)})
+		settle(err)
+		settle(saveX(t, a.Server, "", `{}`))
+
+		a.network.Cut("b")
+		for _, n := range nodes[:2] {
+			n.stop()
+			settle(n.disk.Rename(dir, "data/lost"))
+			n.restart()
+			settle(nil)
+		}
+		a.network.Heal("b")
+		settle(nil)
+		_, err = a.Cluster().Propose(t.Context(), cluster.Proposal{Command: state.AddReplica{Name: "db", Tag: "C"}})
+		settle(err)
+		settle(putOrdinary(t.Context(), mustDatabase(t, a.Server, "db"), "new", `{}`))
+		wantPending(true)
+
+		b.stop()
+		settle(errors.Join(b.disk.RemoveAll(dir), b.disk.Rename("data/lost", dir)))
+		b.restart()
+		settle(nil)
+		wantPending(false)
+		for _, n := range nodes {
+			if stats, err := mustDatabase(t, n.Server, "db").Stats(); err != nil || stats.Documents.Documents != 2 {
+				t.Errorf("node %s has %d documents, error %v; want 2", n.host, stats.Documents.Documents, err)
+			}
 		}
 	})
 }

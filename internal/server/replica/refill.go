@@ -14,8 +14,8 @@ import (
 // RefillMarkerName is the file that exists in a database's directory while a refill is pending.
 const RefillMarkerName = "refill"
 
-// Refill records that a replica has lost its files, until another replica has sent it all changes.
-// The record survives restarts. In the zero value, no refill is pending.
+// Refill records that a replica has lost its files, until an intact replica has sent it all
+// changes. The record survives restarts. In the zero value, no refill is pending.
 type Refill struct {
 	fs      vfs.FS
 	marker  string
@@ -33,7 +33,7 @@ func (r *Refill) Load(fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// Begin records that a refill is pending. It must run before the new files are created.
+// Begin records that a refill is pending. It must run before lost files are created again.
 func (r *Refill) Begin() error {
 	r.pending.Store(true)
 	if err := r.fs.MkdirAll(path.Dir(r.marker)); err != nil {
@@ -52,11 +52,14 @@ func (r *Refill) End() {
 	}
 }
 
+// IsPending reports whether a refill is pending.
+func (r *Refill) IsPending() bool { return r.pending.Load() }
+
 // Err returns an error if a refill is pending.
 func (r *Refill) Err() error {
 	if !r.pending.Load() {
 		return nil
 	}
-	return fault.Errorf(fault.Unavailable, "this replica has lost its files, and has not been refilled yet: "+
-		"start another replica, or, if none is left, delete %s and reload the database", r.marker)
+	return fault.Errorf(fault.Unavailable, "files of this database were lost, and this replica has not been refilled yet: "+
+		"start an intact replica, or, if none is left, delete %s and reload the database", r.marker)
 }

@@ -82,6 +82,8 @@ type batchHeader struct {
 	// Complete means that with this batch, the receiver has everything that the source had when it
 	// connected.
 	Complete bool `json:",omitempty"`
+	// AwaitsRefill means that the source cannot refill the receiver; see Options.AwaitsRefill.
+	AwaitsRefill bool `json:",omitempty"`
 	// the sender's high-water mark (see external_rollback.go); only between groups
 	Mark string `json:",omitempty"`
 	// Furthest is the highest position in the receiver's own feed that the sender has stored, from

@@ -192,6 +192,11 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		r.set.opts.DB.Store().SetHasExternalPeers(true)
 	}
 	r.set.mentorTurn.recordBatch(r, h.Complete)
+	if h.Complete && r.set.opts.OnSourceState != nil {
+		if err := r.set.opts.OnSourceState(r.source.Tag, h.AwaitsRefill); err != nil {
+			return ack{}, err
+		}
+	}
 	if h.Complete {
 		r.set.opts.OnCaughtUp(Member{Tag: r.source.Tag, ReplicaID: r.source.Replica})
 	}

@@ -40,6 +40,11 @@ type Options struct {
 	// OnCaughtUp is called, possibly more than once, when this replica has received all changes
 	// that another member had when it connected. Its argument is that member.
 	OnCaughtUp func(from Member)
+	// AwaitsRefill reports whether this replica lacks data because files were lost. It may be nil.
+	AwaitsRefill func() bool
+	// OnSourceState, if not nil, is called before each call of OnCaughtUp, with the result of that
+	// member's AwaitsRefill. An error ends the session.
+	OnSourceState func(tag string, awaitsRefill bool) error
 	// Mentoring returns the current mentoring state of the replica on the node with the given tag,
 	// which determines the member that sends it changes. It is called for each batch. If it is nil,
 	// all replicas are regular members.
