@@ -32,7 +32,7 @@ func (x *Index) setPaused(paused bool) []*Index {
 
 func (x *Index) waitForBatch() {
 	x.batchMu.Lock()
-	x.batchMu.Unlock() // locking only waits for the current holder
+	x.batchMu.Unlock() //nolint:staticcheck // locking only waits for the current holder
 }
 
 // Resume restarts indexing after Pause.
