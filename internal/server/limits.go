@@ -40,10 +40,6 @@ const (
 	keyWaitMax = 5 * time.Second
 )
 
-// The patches of one transaction may write 1/plannedMemoryShare of the node's memory, within these
-// bounds. The output is in memory several times: as documents, pages and a journal record.
-const (
-	plannedMemoryShare  = 16
-	plannedBytesFloor   = 16 << 20
-	plannedBytesCeiling = 256 << 20 // the size of the largest document
-)
+// The patches of one transaction may write 1/plannedMemoryShare of the node's memory. More would
+// not fit, because the output is in memory several times: as documents, pages and a journal record.
+const plannedMemoryShare = 4

@@ -424,10 +424,10 @@ func plannedBytesMax(o Options) int64 {
 	switch {
 	case o.Playground != nil:
 		return playground.PlannedBytesMax
-	case o.Machine == nil || o.Machine.Limit().Bytes == 0:
-		return plannedBytesCeiling
+	case o.Machine == nil:
+		return 0
 	}
-	return min(max(o.Machine.Limit().Bytes/plannedMemoryShare, plannedBytesFloor), plannedBytesCeiling)
+	return o.Machine.Limit().Bytes / plannedMemoryShare
 }
 
 // memoryProfile returns the memory profile for the machine, with the overrides from the settings.
