@@ -64,7 +64,8 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		DB: db, Tag: s.NodeTag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
-		HandsOver: true, AwaitsRefill: refill.IsPending,
+		HandsOver:   true,
+		RefillState: func() replication.RefillState { return refill.State(false) },
 	})
 	r.handover.Store(&linkedDB{db, links})
 	defer func() {

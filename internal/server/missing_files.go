@@ -97,21 +97,8 @@ func isStorageFile(name string) bool {
 	return name == storage.DataFileName || name == "header.one" || name == "header.two" || name == "swap"
 }
 
-// updateRefill is called when the replica has all changes of the source with the given tag. Only a
-// source that has had all the data ends a refill. A promotable has only the data of its sources, so
-// it awaits a refill if they do.
-func (r *localReplica) updateRefill(s *Server, source string, sourceAwaitsRefill bool) error {
-	if r.Refill.IsPending() == sourceAwaitsRefill {
-		return nil
-	}
-	topology := &r.LatestRecord().Topology
-	switch {
-	case sourceAwaitsRefill && slices.Contains(topology.Promotables, s.NodeTag()):
-		return r.Refill.Begin()
-	case !sourceAwaitsRefill && !slices.Contains(topology.Promotables, source):
-		r.Refill.End()
-	}
-	return nil
+func (r *localReplica) isPromotable(s *Server) bool {
+	return slices.Contains(r.LatestRecord().Topology.Promotables, s.NodeTag())
 }
 
 // reportRefill warns that the replica was created again because its files were missing.

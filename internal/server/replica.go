@@ -289,8 +289,8 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, HeldTombstonesMax: s.config.HeldTombstonesMax,
-		AwaitsRefill:  r.Refill.IsPending,
-		OnSourceState: func(tag string, awaitsRefill bool) error { return r.updateRefill(s, tag, awaitsRefill) },
+		RefillState:   func() replication.RefillState { return r.Refill.State(r.isPromotable(s)) },
+		OnSourceState: func(source replication.RefillState) error { return r.Refill.Update(source, r.isPromotable(s)) },
 		OnCaughtUp: func(from replication.Member) {
 			r.initialSync.add(from.Tag)
 			r.promoteWithoutObserver(s, from)

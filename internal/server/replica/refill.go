@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 // RefillMarkerName is the file that exists in a database's directory while a refill is pending.
@@ -25,11 +27,11 @@ type Refill struct {
 // Load reads the state from the database's directory. It must return before other calls begin.
 func (r *Refill) Load(fsys vfs.FS, dir string) error {
 	r.fs, r.marker = fsys, path.Join(dir, RefillMarkerName)
-	_, err := vfs.ReadFile(fsys, r.marker)
+	names, err := fsys.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read the refill marker: %w", err)
+		return fmt.Errorf("list the database's files: %w", err)
 	}
-	r.pending.Store(err == nil)
+	r.pending.Store(slices.Contains(names, RefillMarkerName))
 	return nil
 }
 
@@ -45,11 +47,27 @@ func (r *Refill) Begin() error {
 	return nil
 }
 
-// End records that the replica is complete.
-func (r *Refill) End() {
-	if r.pending.CompareAndSwap(true, false) {
+// State returns the state that the replica reports to the other replicas.
+func (r *Refill) State(isPromotable bool) replication.RefillState {
+	switch {
+	case r.pending.Load():
+		return replication.AwaitsRefill
+	case isPromotable:
+		return replication.NotPromoted
+	}
+	return replication.Intact
+}
+
+// Update applies the state of a source; see replication.Options.OnSourceState. A promotable has only
+// the data of its sources, so it awaits a refill if they do.
+func (r *Refill) Update(source replication.RefillState, isPromotable bool) error {
+	if source == replication.AwaitsRefill && isPromotable && r.pending.CompareAndSwap(false, true) {
+		return r.Begin()
+	}
+	if source == replication.Intact && r.pending.CompareAndSwap(true, false) {
 		_ = r.fs.Remove(r.marker) // a remaining marker is removed at the first catch-up after a restart
 	}
+	return nil
 }
 
 // IsPending reports whether a refill is pending.

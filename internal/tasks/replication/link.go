@@ -233,7 +233,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	}
 	s.spans = sentSpans{peer: l.member.Tag, peerTraces: response.Traces}
 	defer s.spans.abort()
-	s.reader.awaitsRefill = l.set.opts.AwaitsRefill
+	s.reader.refillState = l.set.opts.RefillState
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
 	if missedDeletes {

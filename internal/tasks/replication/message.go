@@ -82,8 +82,8 @@ type batchHeader struct {
 	// Complete means that with this batch, the receiver has everything that the source had when it
 	// connected.
 	Complete bool `json:",omitempty"`
-	// AwaitsRefill means that the source cannot refill the receiver; see Options.AwaitsRefill.
-	AwaitsRefill bool `json:",omitempty"`
+	// Refill is the state of the source before it read the batch.
+	Refill RefillState `json:",omitempty"`
 	// the sender's high-water mark (see external_rollback.go); only between groups
 	Mark string `json:",omitempty"`
 	// Furthest is the highest position in the receiver's own feed that the sender has stored, from
@@ -99,6 +99,16 @@ type batchHeader struct {
 
 	Traces []itemTrace `json:",omitempty"` // the items of sampled commits, if the receiver has asked for them
 }
+
+// RefillState says whether a replica can refill another one that has lost its files.
+type RefillState string
+
+// The refill states.
+const (
+	Intact       RefillState = ""
+	AwaitsRefill RefillState = "Pending"    // the replica lacks data, because files were lost
+	NotPromoted  RefillState = "Promotable" // the replica is new, and may not have the data yet
+)
 
 // batch is a sequence of encoded changes.
 type batch struct {

@@ -46,8 +46,8 @@ type reader struct {
 	appliedTxVector     string
 	sentAppliedTxVector string // the last batchHeader.Transactions
 
-	awaitsRefill     func() bool // Options.AwaitsRefill; may be nil
-	sentAwaitsRefill bool        // the last batchHeader.AwaitsRefill
+	refillState func() RefillState // Options.RefillState; may be nil
+	sentRefill  RefillState        // the last batchHeader.Refill
 
 	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
 	// revisions, and would disconnect if it got them.
@@ -88,7 +88,9 @@ type reader struct {
 // a single pass (see collectAll).
 func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sentPos
-	b.AwaitsRefill = r.awaitsRefill != nil && r.awaitsRefill()
+	if r.refillState != nil {
+		b.Refill = r.refillState()
+	}
 	b.spans = r.db.TracedCommits().NewBatch("replicate", trace.Client)
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		last, err := r.db.Store().LastEtag(tx)
@@ -135,7 +137,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 			r.caughtUpTo = last
 		}
 		// After a refill, the receiver first needs the changes that the refill has brought.
-		b.AwaitsRefill = b.AwaitsRefill || r.sentAwaitsRefill && !allDone
+		if r.sentRefill == AwaitsRefill && !allDone {
+			b.Refill = AwaitsRefill
+		}
 		b.Complete = r.sentInitialChanges || allDone || relayDone && r.readPos.Relayed >= r.initialEtag
 		return r.addVectors(tx, &b, directDone, allDone)
 	})
@@ -146,8 +150,8 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 	// a destination, and its checkpoints need its position in this feed (see externalReader).
 	isNeededForDestinations := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
 	if ok = err == nil && (isNeededForDestinations || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
-		b.Complete != r.sentInitialChanges || b.AwaitsRefill != r.sentAwaitsRefill); ok {
-		r.sentAwaitsRefill = b.AwaitsRefill
+		b.Complete != r.sentInitialChanges || b.Refill != r.sentRefill); ok {
+		r.sentRefill = b.Refill
 		r.sentPos, r.sentInitialChanges = b.To, b.Complete
 	}
 	return b, ok, err
@@ -338,7 +342,7 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	}
 	// A replica that has lost the results of transactions must not report them as sent. They would
 	// become settled, and a census would delete them from files that are found again.
-	if allDone && !b.AwaitsRefill && r.appliedTxVector != r.sentAppliedTxVector {
+	if allDone && b.Refill != AwaitsRefill && r.appliedTxVector != r.sentAppliedTxVector {
 		r.sentAppliedTxVector, b.Transactions = r.appliedTxVector, r.appliedTxVector
 	}
 	known, err := r.db.Store().KnownVector(tx)

@@ -161,6 +161,11 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	if err := r.set.external.mergeRecords(h.Destinations); err != nil {
 		return ack{}, err
 	}
+	if h.Refill == AwaitsRefill && r.set.opts.OnSourceState != nil {
+		if err := r.set.opts.OnSourceState(AwaitsRefill); err != nil {
+			return ack{}, err
+		}
+	}
 	known, err := parseVector(h.Known)
 	if err != nil {
 		return ack{}, err
@@ -192,8 +197,8 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		r.set.opts.DB.Store().SetHasExternalPeers(true)
 	}
 	r.set.mentorTurn.recordBatch(r, h.Complete)
-	if h.Complete && r.set.opts.OnSourceState != nil {
-		if err := r.set.opts.OnSourceState(r.source.Tag, h.AwaitsRefill); err != nil {
+	if h.Complete && h.Refill == Intact && r.set.opts.OnSourceState != nil {
+		if err := r.set.opts.OnSourceState(Intact); err != nil {
 			return ack{}, err
 		}
 	}

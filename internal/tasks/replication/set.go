@@ -40,11 +40,12 @@ type Options struct {
 	// OnCaughtUp is called, possibly more than once, when this replica has received all changes
 	// that another member had when it connected. Its argument is that member.
 	OnCaughtUp func(from Member)
-	// AwaitsRefill reports whether this replica lacks data because files were lost. It may be nil.
-	AwaitsRefill func() bool
-	// OnSourceState, if not nil, is called before each call of OnCaughtUp, with the result of that
-	// member's AwaitsRefill. An error ends the session.
-	OnSourceState func(tag string, awaitsRefill bool) error
+	// RefillState returns the state that this replica's batches report. Nil means Intact.
+	RefillState func() RefillState
+	// OnSourceState, if not nil, is called with AwaitsRefill before a batch of such a source is
+	// stored, and with Intact when this replica has all changes of an intact source. An error ends
+	// the session.
+	OnSourceState func(RefillState) error
 	// Mentoring returns the current mentoring state of the replica on the node with the given tag,
 	// which determines the member that sends it changes. It is called for each batch. If it is nil,
 	// all replicas are regular members.
