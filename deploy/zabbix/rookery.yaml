@@ -152,6 +152,30 @@ zabbix_export:
             - type: PROMETHEUS_PATTERN
               parameters: [rookery_auth_refusals_total, value, '']
               error_handler: DISCARD_VALUE
+        - uuid: 909d4f587a3a46aab43d97460410dd19
+          name: requests_queued
+          description: "Requests that wait to start because the node is busy."
+          type: DEPENDENT
+          key: rookery.requests_queued
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_requests_queued, value, '']
+              error_handler: DISCARD_VALUE
+        - uuid: 012728cc8355459bb73d9281f57687e8
+          name: requests_refused_total
+          description: "Requests refused because the node was overloaded."
+          type: DEPENDENT
+          key: rookery.requests_refused_total
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_requests_refused_total, value, '']
+              error_handler: DISCARD_VALUE
         - uuid: eb541679324d40709975504ce6ddd7c0
           name: disk_free_bytes
           description: "Free space on the file system of the data directory."

@@ -14,8 +14,8 @@ type part struct {
 	// duration is the usual time on two cores after "make test", including the builds that only
 	// this part needs.
 	duration time.Duration
-	// needsInstall is set if the part downloads servers or needs root. -within never selects such a
-	// part.
+	// needsInstall is set if the part downloads servers, or needs root or an idle machine. -within
+	// never selects such a part.
 	needsInstall bool
 }
 
@@ -228,10 +228,11 @@ var parts = []part{
 		name: "sdcard",
 		description: "with one core, 512 MB and a slow disk, twelve nodes form a cluster and three meet their " +
 			"latency limits; the official client works on that disk",
-		packages: []string{binaryPackage, "./test/small", "./test/nodes", "./internal/base/vfs/slowfs"},
-		paths:    []string{"docs/operate/small-machines.md"},
-		targets:  []string{"small-cluster", "small-clients"},
-		duration: 12 * time.Minute,
+		packages:     []string{binaryPackage, "./test/small", "./test/nodes", "./internal/base/vfs/slowfs"},
+		paths:        []string{"docs/operate/small-machines.md"},
+		targets:      []string{"small-cluster", "small-clients"},
+		needsInstall: true,
+		duration:     12 * time.Minute,
 	},
 	{
 		name:         "arm",
