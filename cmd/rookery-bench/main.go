@@ -164,7 +164,7 @@ func runRegress(args []string) error {
 	base := flags.String("base", "", "the server binary to compare it with")
 	duration := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
 	binArgs := flags.String("args", "", "additional arguments for -bin, separated by spaces")
-	interleaved := flags.Bool("interleaved", false, "alternate short bursts of gets, queries and puts; shows changes of 1%")
+	interleaved := flags.Bool("interleaved", false, "alternate short bursts of gets, queries and puts; shows smaller changes")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
