@@ -20,17 +20,25 @@ const BODY_BYTES_MAX = 1 << 20; // a longer body is omitted, and marked as trunc
 const FILE_BYTES_MAX = 16 << 20; // per process; later traffic is forwarded but not recorded
 const DECODERS = { identity: (body) => body, gzip: zlib.gunzipSync, deflate: zlib.inflateSync, zstd: zlib.zstdDecompressSync };
 
-// freePort returns an unused TCP port.
+// freePort returns an unused TCP port. It is below the range of ephemeral ports, so that the system
+// does not give it to another socket before the caller has bound it. Ports up to 10080 are avoided,
+// because fetch refuses some of them.
 export async function freePort() {
-  const server = net.createServer();
-  await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return port;
+  for (;;) {
+    const port = 11000 + Math.floor(Math.random() * 20000);
+    const server = net.createServer();
+    try {
+      await new Promise((resolve, reject) => server.once("error", reject).listen(port, "127.0.0.1", resolve));
+      await new Promise((resolve) => server.close(resolve));
+      return port;
+    } catch (err) {
+      if (err.code !== "EADDRINUSE") throw err;
+    }
+  }
 }
 
 // thread is the worker thread that runs all proxies of this process. The main thread sends it {
-// open: port } or { close: port }, where port is that of the server. The worker responds to open
+// open: port } or { close: port }, where port is the server's port. The worker responds to open
 // with { port, proxyPort }.
 let thread;
 
