@@ -87,10 +87,13 @@ test-studio-and-data:
 fast: ## the short and medium tests of all packages
 	$(MEDIUM) $(SHORT_TEST) ./...
 
+# In Go 1.26, all timers of a synctest bubble share one context of the race detector, which can
+# crash if two threads use it at once. -cpu 1 prevents that. The detector compares the order of
+# events, so it needs no parallelism to find races.
 .PHONY: test-race
 test-race: ## the short tests of the most concurrent packages with the race detector, if there is a C compiler
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test $(RACE_FLAGS) -short -vet=off -p $(AT_ONCE) -timeout 15m $(RACE); \
+		CGO_ENABLED=1 go test $(RACE_FLAGS) -cpu 1 -short -vet=off -p $(AT_ONCE) -timeout 15m $(RACE); \
 	else \
 		echo "skipping the race detector: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi
