@@ -237,11 +237,21 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 	received := max(from.Own, from.Relayed)
 	known := peerKnown.Latest(g.set.opts.Tag, db.ID()).Etag
 	lacksRows := !docstore.ContainsLocalWrites(peerKnown, g.knownAtOpen)
+	// A session of other files may have advanced the position, and ended before its known vector.
+	var isSkipped bool
+	if lacksRows && known < received && received <= g.etagAtOpen {
+		if isSkipped, err = g.mayBeSkipped(received); err != nil {
+			return bundle.Position{}, err
+		}
+	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if received <= max(g.etagAtOpen, g.sentEtags[peer.ReplicaID]) && known <= last {
 		g.verifiedPeers[peer.ReplicaID] = !response.Busy
+		if isSkipped {
+			return bundle.Position{}, nil
+		}
 		// The etags of a new epoch hide a rollback from the comparison above. The peer then knows
 		// a write that these files never made, and its position may not have moved since.
 		for _, e := range peerKnown.ReplicaEntries(g.set.opts.Tag, db.ID()) {
@@ -262,6 +272,25 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 		return bundle.Position{}, nil
 	}
 	return bundle.Position{Own: min(from.Own, g.etagAtOpen), Relayed: min(from.Relayed, g.etagAtOpen)}, nil
+}
+
+// mayBeSkipped reports whether etag may be in a range that these files skipped at the start of an
+// epoch, because no row has an etag shortly before it. The result is also true if all those rows
+// were replaced, which only costs a scan of the feed.
+func (g *epochGuard) mayBeSkipped(etag int64) (skipped bool, err error) {
+	if etag <= skippedEtagsMin {
+		return false, nil
+	}
+	db := g.set.opts.DB
+	err = db.View(func(tx *storage.ReadTx) error {
+		for c, err := range db.Store().Feed(tx, etag-skippedEtagsMin, bundle.ReplicatedKinds) {
+			skipped = c.Etag > etag
+			return err
+		}
+		skipped = true
+		return nil
+	})
+	return skipped, err
 }
 
 // verifySource handles the OpenRequest of an incoming session, in which the peer reports the

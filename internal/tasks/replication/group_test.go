@@ -52,6 +52,9 @@ type testReplica struct {
 	// Options.Keys, which encrypts the replication traffic, from the next start on
 	keys          func() *crypt.ExternalKeys
 	contentSource atomic.Pointer[database.DB] // the database from which SendContent reads
+	// Options.RefillState and Options.OnSourceState, from the next start on
+	refillState   func() replication.RefillState
+	onSourceState func(replication.RefillState) error
 }
 
 // replicaID returns a valid database ID that is derived from i. A group uses idBase plus the index
@@ -136,6 +139,7 @@ func (g *group) start(r *testReplica) {
 		DB: r.db, Tag: r.tag, Now: now, Logger: slog.New(slog.DiscardHandler),
 		OnCaughtUp:        func(from replication.Member) { r.caughtUpFrom.CompareAndSwap(nil, &from) },
 		HeldTombstonesMax: g.heldTombstonesMax, Keys: r.keys, HandsOver: r.handsOver, Pacer: replication.NewPacer(time.Now, r.requests.Load),
+		RefillState: r.refillState, OnSourceState: r.onSourceState,
 		Epochs: &replication.EpochOptions{
 			Allowed: func() bool { return true }, IsNew: r.starts == 1, Rand: rand.New(rand.NewPCG(r.starts, uint64(g.idBase+r.index))),
 		},

@@ -39,6 +39,9 @@ const (
 	// estimate and the throttle assume that a difference of etags at least this large contains the
 	// start of an epoch, and so is not a number of changes.
 	epochGapMin = 1 << 20
+	// skippedEtagsMin is a lower bound on the distance from a replica's last etag to an epoch that it
+	// starts on other files. As microseconds, it is less than replacing the files takes.
+	skippedEtagsMin = 10_000
 	// epochClockMax caps the clock value from which an epoch takes its first etag, because etags
 	// sent between groups must stay below 2^52. Read as Unix microseconds, it is in the year 2103.
 	epochClockMax = 1<<52 - 1<<48

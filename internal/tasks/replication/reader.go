@@ -136,9 +136,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		if allDone {
 			r.caughtUpTo = last
 		}
-		// After a refill, the receiver first needs the changes that the refill has brought.
-		if r.sentRefill == AwaitsRefill && !allDone {
-			b.Refill = AwaitsRefill
+		// After a refill or a promotion, the receiver first needs the changes that led to it.
+		if r.sentRefill != Intact && b.Refill != AwaitsRefill && !allDone {
+			b.Refill = r.sentRefill
 		}
 		b.Complete = r.sentInitialChanges || allDone || relayDone && r.readPos.Relayed >= r.initialEtag
 		return r.addVectors(tx, &b, directDone, allDone)

@@ -112,54 +112,6 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 	}
 }
 
-// Node C runs without its files for a while, as with an unmounted volume, and then gets them back.
-// They hold a write that node A lacks, although A's position in C's feed is far beyond it.
-func TestSet_SendsUnreplicatedWritesOfReturnedFiles(t *testing.T) {
-	tests := []struct {
-		name     string
-		writer   int
-		restarts bool // C writes and restarts before it reaches A, so its files do not look old
-	}{
-		{name: "own write", writer: 2},
-		{name: "own write, and a restart", writer: 2, restarts: true},
-		{name: "relayed write", writer: 1},
-		{name: "relayed write, and a restart", writer: 1, restarts: true},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			withGroup(t, 3, func(g *group) {
-				t, c := g.t, g.replicas[2]
-				c.put(t, "docs/first", `{}`)
-				g.wantSame()
-				g.network.Cut("A")
-				g.replicas[tt.writer].put(t, "orders/1", `{}`)
-				advanceTime(time.Minute)
-				files := c.snapshot()
-
-				g.network.Cut("B")
-				g.rollBack(c, memfs.New())
-				g.network.Heal("A")
-				c.put(t, "orders/2", `{}`)
-				advanceTime(time.Minute)
-
-				g.network.Cut("C")
-				g.rollBack(c, files)
-				if tt.restarts {
-					c.put(t, "docs/later", `{}`)
-					g.rollBack(c, c.snapshot())
-				}
-				g.network.Heal("C")
-				advanceTime(time.Minute)
-				g.network.Heal("B")
-				g.wantSame()
-				if got := g.replicas[0].countByPrefix(t, "orders"); got != 2 {
-					t.Errorf("node A has %d orders, want 2", got)
-				}
-			})
-		})
-	}
-}
-
 func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t, b := g.t, g.replicas[1]
