@@ -60,12 +60,13 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	if err := refill.Load(s.fs, s.layout.database(r.Record.Name)); err != nil {
 		return errors.Join(err, db.Close())
 	}
+	leaving, _ := r.LatestRecord().Topology.LeavingReplica(s.NodeTag())
 	links := replication.New(replication.Options{
 		DB: db, Tag: s.NodeTag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
 		Reachable: s.cluster.NextHandshake, OnCaughtUp: func(replication.Member) {},
 		HandsOver:   true,
-		RefillState: func() replication.RefillState { return refill.State(false) },
+		RefillState: func() replication.RefillState { return refill.State(leaving.Promotable) },
 	})
 	r.handover.Store(&linkedDB{db, links})
 	defer func() {

@@ -10,12 +10,14 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 func TestServer_OnlyReplicaWithMissingFilesDoesNotLoad(t *testing.T) {
@@ -166,4 +168,61 @@ func TestServer_EmptyReplicasDoNotRefillEachOther(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A replica that is deleted hands its changes over. That completes a refill only if it was a member.
+func TestServer_LeavingReplicaRefillsOnlyIfItWasMember(t *testing.T) {
+	t.Parallel()
+	for _, wasMember := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			const marker = "data/Databases/db/refill"
+			nodes := startThreeNodes(t)
+			a, b := nodes[0], nodes[1]
+			settle := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+				advanceSeconds(5)
+			}
+			propose := func(command state.Command) {
+				t.Helper()
+				_, err := b.Cluster().Propose(t.Context(), cluster.Proposal{Command: command})
+				settle(err)
+			}
+			_, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", Record: []byte(`{"Topology":{"Members":["A"]}}`)})
+			settle(err)
+			propose(state.SuspendObserver{Suspended: true})
+			propose(state.AddReplica{Name: "db", Tag: "C"})
+			settle(putOrdinary(t.Context(), mustDatabase(t, a.Server, "db"), "x", `{}`))
+			if wasMember {
+				propose(state.PromoteReplica{Name: "db", Tag: "C"})
+			}
+			a.stop()
+			settle(vfs.WriteFileDurable(a.disk, marker, nil))
+			propose(state.DeleteDatabases{Names: []string{"db"}, FromNodes: []string{"C"}})
+			a.restart()
+			advanceSeconds(20)
+			if isRefilled := !pathExists(t, a.disk, marker); isRefilled != wasMember {
+				t.Errorf("refilled = %v, want %v", isRefilled, wasMember)
+			}
+		})
+	}
+}
+
+func TestRefill_WritesMarkerAgainAfterFailure(t *testing.T) {
+	t.Parallel()
+	disk := memfs.New()
+	failing := errorfs.New(disk)
+	var refill replica.Refill
+	if err := refill.Load(failing, "db"); err != nil {
+		t.Fatal(err)
+	}
+	failing.Fail(errorfs.Nth(1, errors.New("disk full"), errorfs.MutatingKinds()...))
+	if err := refill.Update(replication.AwaitsRefill, true); err == nil {
+		t.Fatal("Update succeeded on a full disk")
+	}
+	if err := refill.Update(replication.AwaitsRefill, true); err != nil || !pathExists(t, disk, "db/refill") {
+		t.Errorf("second Update = %v, want no error and a marker", err)
+	}
 }

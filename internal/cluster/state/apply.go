@@ -379,7 +379,7 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 			})
 			continue
 		}
-		next = next.withDatabase(d.withDeletion(e, cmd))
+		next = next.withDatabase(d.withDeletion(e, s.ClusterVersion(), cmd))
 		outcomes = append(outcomes, Outcome{Name: d.Name, Done: true})
 	}
 	return next, outcomes, nil
@@ -387,10 +387,10 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 
 // withDeletion returns a copy of d that is marked for deletion. If cmd names only some of its
 // nodes, only their replicas are marked.
-func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
+func (d *Database) withDeletion(e Entry, clusterVersion int, cmd DeleteDatabases) *Database {
 	if len(cmd.FromNodes) > 0 &&
 		slices.ContainsFunc(d.Topology.Nodes(), func(tag string) bool { return !slices.Contains(cmd.FromNodes, tag) }) {
-		return d.dropReplicas(e, cmd.FromNodes, cmd.HardDelete)
+		return d.dropReplicas(e, clusterVersion, cmd.FromNodes, cmd.HardDelete)
 	}
 	next := d.modifiedBy(e)
 	next.Deletion = SoftDelete

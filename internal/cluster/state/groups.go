@@ -51,6 +51,9 @@ type Leaving struct {
 	// replica is deleted, its remaining writes are handed over to the other replicas. A replaced
 	// replica keeps its files if they cannot be read for that handover.
 	Replaced bool `json:",omitempty"`
+	// Promotable reports that the replica was never promoted, and so may lack data. It is recorded
+	// from DurabilityVersion on.
+	Promotable bool `json:",omitempty"`
 }
 
 // Nodes returns a new slice with the tags of all nodes that have a replica: first the members, then
@@ -297,13 +300,14 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 // dropReplicas returns a copy of d in which the replicas on the nodes in nodeTags are leaving the
 // group. If hard is true, their files are to be erased. Each one stays in Topology.Leaving until
 // its node proposes ConfirmDeletion, and that command removes the database once no replica is left.
-func (d *Database) dropReplicas(e Entry, nodeTags []string, hard bool) *Database {
+func (d *Database) dropReplicas(e Entry, clusterVersion int, nodeTags []string, hard bool) *Database {
 	next := d.withNewStamp(e)
 	t := &next.Topology
 	match := func(tag string) bool { return slices.Contains(nodeTags, tag) }
 	for _, tag := range d.Topology.Nodes() {
 		if match(tag) {
-			t.Leaving = append(slices.Clip(t.Leaving), Leaving{Tag: tag, Hard: hard})
+			isPromotable := clusterVersion >= DurabilityVersion && slices.Contains(t.Promotables, tag)
+			t.Leaving = append(slices.Clip(t.Leaving), Leaving{Tag: tag, Hard: hard, Promotable: isPromotable})
 		}
 	}
 	t.removeNodes(match)

@@ -78,7 +78,7 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 		case !next.allowsChange(d, c):
 			outcomes[i].Reason = "does not fit the group"
 		default:
-			next = next.withDatabase(d.withChange(e, c)).withDecision(e, Decision{
+			next = next.withDatabase(d.withChange(e, s.ClusterVersion(), c)).withDecision(e, Decision{
 				Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason,
 			})
 			outcomes[i].Done = true
@@ -124,9 +124,9 @@ func (s *State) allowsChange(d *Database, c Change) bool {
 }
 
 // withChange returns a copy of d with c applied. allowsChange must have accepted c.
-func (d *Database) withChange(e Entry, c Change) *Database {
+func (d *Database) withChange(e Entry, clusterVersion int, c Change) *Database {
 	if c.Action == ActionRemove {
-		next := d.dropReplicas(e, []string{c.Node}, c.Hard && d.LockMode == Unlock)
+		next := d.dropReplicas(e, clusterVersion, []string{c.Node}, c.Hard && d.LockMode == Unlock)
 		next.Topology.Leaving[len(next.Topology.Leaving)-1].Replaced = true
 		return next
 	}

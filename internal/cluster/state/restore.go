@@ -151,7 +151,7 @@ func (s *State) abandonRestore(e Entry, cmd AbandonRestore) (*State, []Outcome, 
 	if !ok || d.ID != cmd.DatabaseID || !d.IsRestoring() {
 		return s, nil, nil
 	}
-	return s.withDatabase(d.withDeletion(e, DeleteDatabases{HardDelete: true})), doneOutcomes(d.Name), nil
+	return s.withDatabase(d.withDeletion(e, s.ClusterVersion(), DeleteDatabases{HardDelete: true})), doneOutcomes(d.Name), nil
 }
 
 func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error) {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -19,8 +20,11 @@ const RefillMarkerName = "refill"
 // Refill records that a replica has lost its files, until an intact replica has sent it all
 // changes. The record survives restarts. In the zero value, no refill is pending.
 type Refill struct {
-	fs      vfs.FS
-	marker  string
+	fs     vfs.FS
+	marker string
+
+	// mu serializes Update, including its I/O: no session may continue until the marker is durable.
+	mu      sync.Mutex
 	pending atomic.Bool
 }
 
@@ -37,13 +41,13 @@ func (r *Refill) Load(fsys vfs.FS, dir string) error {
 
 // Begin records that a refill is pending. It must run before lost files are created again.
 func (r *Refill) Begin() error {
-	r.pending.Store(true)
 	if err := r.fs.MkdirAll(path.Dir(r.marker)); err != nil {
 		return fmt.Errorf("create the database's directory: %w", err)
 	}
 	if err := vfs.WriteFileDurable(r.fs, r.marker, nil); err != nil {
 		return fmt.Errorf("write the refill marker: %w", err)
 	}
+	r.pending.Store(true)
 	return nil
 }
 
@@ -61,7 +65,9 @@ func (r *Refill) State(isPromotable bool) replication.RefillState {
 // Update applies the state of a source; see replication.Options.OnSourceState. A promotable has only
 // the data of its sources, so it awaits a refill if they do.
 func (r *Refill) Update(source replication.RefillState, isPromotable bool) error {
-	if source == replication.AwaitsRefill && isPromotable && r.pending.CompareAndSwap(false, true) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if source == replication.AwaitsRefill && isPromotable && !r.pending.Load() {
 		return r.Begin()
 	}
 	if source == replication.Intact && r.pending.CompareAndSwap(true, false) {
