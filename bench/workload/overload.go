@@ -15,10 +15,8 @@ const (
 	overloadOrders   = 1200
 	overloadBurst    = 1000 // simultaneous requests, which must all succeed
 
-	throughputPercentMin = 80
-	refusalLatencyMax    = 500 * time.Millisecond // at the 99th percentile
-	probeLatencyMax      = time.Second            // the default timeout of a Kubernetes probe
-	recoveryMax          = 10 * time.Second
+	probeLatencyMax = time.Second // the default timeout of a Kubernetes probe
+	recoveryMax     = 10 * time.Second
 	// The node has recovered once all requests succeed within recoveredLatency.
 	recoveredLatency = 500 * time.Millisecond
 )
@@ -29,9 +27,15 @@ type overloadRequest struct {
 	name, path string
 	body       []byte
 	addedDocs  int // documents that each successful request adds
+	goals      overloadGoals
 }
 
-// overloadRequests returns one request for each bottleneck: the processors, the script engine and
+type overloadGoals struct {
+	throughputPercentMin float64
+	refusalLatencyMax    time.Duration // at the 99th percentile
+}
+
+// overloadRequests returns requests for each bottleneck: the processors, the script engine and
 // the writer.
 func overloadRequests() []overloadRequest {
 	const batch = `{"Commands":[{"Type":"PUT","Id":"markers/","Document":{}}`
@@ -40,10 +44,16 @@ func overloadRequests() []overloadRequest {
 	for i := range 500 {
 		puts = fmt.Appendf(puts, `,{"Type":"PUT","Id":"items/%d","Document":{}}`, i)
 	}
+	const query = `{"Query":"from Orders filter Company = 'none'`
+	goals := overloadGoals{80, 500 * time.Millisecond}
+	// For a request of under a millisecond, sending and refusing the excess takes a third of the
+	// machine, so this load only checks that the node does not collapse.
+	shortGoals := overloadGoals{50, time.Second}
 	return []overloadRequest{
-		{"query", "/queries", []byte(`{"Query":"from Orders filter Company = 'none'"}`), 0},
-		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1},
-		{"write", "/bulk_docs", append(puts, "]}"...), 1},
+		{"query", "/queries", []byte(query + `"}`), 0, goals},
+		{"short", "/queries", []byte(query + ` filter_limit 400"}`), 0, shortGoals},
+		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1, goals},
+		{"write", "/bulk_docs", append(puts, "]}"...), 1, goals},
 	}
 }
 
@@ -53,7 +63,7 @@ func RunOverload(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("-bin must name the program to start")
 	}
-	dir, err := c.prepare([]string{"query", "script", "write"})
+	dir, err := c.prepare([]string{"query", "short", "script", "write"})
 	if err != nil {
 		return nil, err
 	}
@@ -143,6 +153,7 @@ func (r *overloadRound) measurePeak() (float64, error) {
 // checkOutcomes checks the throughput, the refusals and the recovery of an overload that lasted
 // until end.
 func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, end time.Duration) {
+	goals := r.load.request.goals
 	served := 0
 	recoveredAt := end
 	for _, o := range outcomes.served {
@@ -159,9 +170,9 @@ func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, 
 		recoveredAt = max(recoveredAt, o.due)
 	}
 	r.checkAtLeast("peak", "requests/s", peak, 1)
-	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, throughputPercentMin)
+	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, goals.throughputPercentMin)
 	r.checkAtLeast("refused", "requests", float64(len(outcomes.refused)), 1)
-	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(refusalLatencyMax))
+	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(goals.refusalLatencyMax))
 	r.checkAtMost("recovery", "s", (recoveredAt - end).Seconds(), recoveryMax.Seconds())
 }
 

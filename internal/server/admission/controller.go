@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"runtime"
+	"runtime/metrics"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,10 +44,12 @@ type Stats struct {
 
 // A Controller admits the requests of one node. It is safe for concurrent use.
 type Controller struct {
-	options   Options
-	queuedMax int // limits Stats.Queued
-	createdAt time.Time
-	yield     func() // runtime.Gosched, except in tests
+	options       Options
+	queuedMax     int // limits Stats.Queued
+	createdAt     time.Time
+	yield         func()        // runtime.Gosched, except in tests
+	hasIdleThread func() bool   // the function of that name, except in tests
+	ended         chan struct{} // wakes waitForIdleThread when a request ends
 
 	arrivals       atomic.Uint32
 	running        atomic.Int32 // requests between Admit and Done
@@ -56,8 +59,9 @@ type Controller struct {
 	saturatedAt atomic.Int64
 	nextYieldAt atomic.Int64 // the clock value until which requests start without yielding
 	// yieldAtRunning is the number of running requests at which the front yields before nextYieldAt.
-	yieldAtRunning  atomic.Int32
-	overloadedUntil atomic.Int64 // overloadHold after the last refusal for lack of processors
+	yieldAtRunning atomic.Int32
+	// backloggedUntil is overloadHold after the queue for the processors was last long.
+	backloggedUntil atomic.Int64
 
 	mu sync.Mutex // guards the fields below
 	// queues has the queue for the processors under the key nil, and a queue for each Resource that
@@ -71,11 +75,13 @@ func New(o Options) *Controller {
 	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, memoryBytesDefault)
 	return &Controller{
-		options:   o,
-		queuedMax: max(o.Burst, int(o.MemoryBytes/memoryShare/waiterBytes)),
-		createdAt: time.Now(),
-		yield:     runtime.Gosched,
-		queues:    map[Resource]*queue{nil: {}},
+		options:       o,
+		queuedMax:     max(o.Burst, int(o.MemoryBytes/memoryShare/waiterBytes)),
+		createdAt:     time.Now(),
+		yield:         runtime.Gosched,
+		hasIdleThread: hasIdleThread,
+		ended:         make(chan struct{}),
+		queues:        map[Resource]*queue{nil: {}},
 	}
 }
 
@@ -99,7 +105,13 @@ func (c *Controller) Admit(ctx context.Context, resources ...Resource) error {
 }
 
 // Done records the end of an admitted request.
-func (c *Controller) Done() { c.running.Add(-1) }
+func (c *Controller) Done() {
+	c.running.Add(-1)
+	select {
+	case c.ended <- struct{}{}:
+	default:
+	}
+}
 
 // Stats returns the current counters.
 func (c *Controller) Stats() Stats {
@@ -120,22 +132,48 @@ func (c *Controller) Stats() Stats {
 // Requests may also block on a mutex whose next holder is waiting for a processor. Starting more
 // requests would keep it waiting, and lengthen that convoy. The front therefore also yields whenever
 // an already high number of running requests grows. On an idle processor, this causes no delay.
-// Yielding does not help a holder whose thread the kernel has preempted, so during overload the front
-// first sleeps until a request ends or the time slice is over.
 func (c *Controller) waitForProcessor(ctx context.Context) error {
 	if err := c.enter(ctx, nil); err != nil {
 		return err
 	}
 	defer c.leave(nil)
-	for c.hasGrown() && c.clock() < min(c.nextYieldAt.Load(), c.overloadedUntil.Load()) {
-		<-time.After(pollInterval)
-	}
+	c.waitForIdleThread()
 	if c.clock() >= c.nextYieldAt.Load() || c.hasGrown() {
 		c.yield()
 		c.yieldAtRunning.Store(max(runningUnpacedMax, c.running.Load()+int32(c.options.Processors)))
 		c.nextYieldAt.Store(c.clock() + int64(timeSlice))
 	}
 	return nil
+}
+
+// waitForIdleThread waits, while the queue for the processors is long, until the caller can start
+// without taking the scheduler's last idle thread. The scheduler polls the network promptly only if
+// it has such a thread. Without one, accepting and refusing fall behind, and clients respond by
+// opening more connections, which is more work than the node saves by refusing.
+//
+// The wait ends after a time slice, so that background work cannot starve requests.
+func (c *Controller) waitForIdleThread() {
+	if c.clock() >= c.backloggedUntil.Load() {
+		return
+	}
+	deadline := c.clock() + int64(timeSlice)
+	for c.clock() < deadline && int(c.running.Load()) >= c.options.Processors && (c.hasGrown() || !c.hasIdleThread()) {
+		select {
+		case <-c.ended:
+		case <-time.After(pollInterval):
+		}
+	}
+}
+
+// hasIdleThread reports whether fewer goroutines are running or runnable than can run at once.
+func hasIdleThread() bool {
+	samples := []metrics.Sample{
+		{Name: "/sched/goroutines/running:goroutines"},
+		{Name: "/sched/goroutines/runnable:goroutines"},
+		{Name: "/sched/gomaxprocs:threads"},
+	}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64()+samples[1].Value.Uint64() < samples[2].Value.Uint64()
 }
 
 // waitForResource waits until r is not congested. It polls, so that r needs no code to notify it. A

@@ -147,10 +147,42 @@ func TestAdmit_YieldsWhileRunningRequestsAccumulate(t *testing.T) {
 			t.Errorf("yielded %d times, want at least 100", yields)
 		}
 
-		c.overloadedUntil.Store(int64(overloadHold))
+		c.backloggedUntil.Store(int64(overloadHold))
 		if err := c.Admit(t.Context()); err != nil || c.clock() != int64(timeSlice) {
 			t.Errorf("during overload, Admit = %v after %v, want nil after %v", err, time.Duration(c.clock()), timeSlice)
 		}
+	})
+}
+
+func TestAdmit_KeepsThreadIdleWhileQueueIsLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New(Options{Burst: testBurst, Processors: 1})
+		var isIdle atomic.Bool
+		c.hasIdleThread = isIdle.Load
+		resume := make(chan struct{})
+		c.yield = func() { <-resume }
+		for range 2 * testBurst {
+			go func() {
+				if c.waitForProcessor(t.Context()) == nil {
+					c.running.Add(1)
+				}
+			}()
+		}
+		wantRunning := func(after time.Duration, want int32) {
+			t.Helper()
+			<-time.After(after)
+			synctest.Wait()
+			if got := c.running.Load(); got != want {
+				t.Errorf("%d requests are running, want %d", got, want)
+			}
+		}
+		c.running.Store(1)
+		wantRunning(0, 1)
+		close(resume)
+		wantRunning(0, 2)
+		wantRunning(timeSlice, 3)
+		isIdle.Store(true)
+		wantRunning(timeSlice, 1+2*testBurst)
 	})
 }
 

@@ -12,6 +12,8 @@ const (
 	// runningUnpacedMax is the number of running requests above which further growth is paced by the
 	// scheduler. It is enough to fill group commits.
 	runningUnpacedMax = 256
+	// longQueueMin is the length from which the queue for the processors indicates overload.
+	longQueueMin = 512
 	// pollInterval is how often the requests at the front of a queue check a congested Resource.
 	pollInterval = time.Millisecond
 	// runningMin is the number of requests that may run even if a Resource is congested. Work that

@@ -96,13 +96,13 @@ func (c *Controller) enqueue(r Resource) (*list.Element, error) {
 	}
 	now := time.Now()
 	length := q.waiters.Len()
+	if r == nil && length >= min(c.options.Burst, longQueueMin) {
+		c.backloggedUntil.Store(c.clock() + int64(overloadHold))
+	}
 	fits := q.limit.allows(now, length, q.oldestWait(now)) || length < c.options.Burst
 	if !fits || c.stats.Queued >= c.queuedMax {
 		q.limit.refusedAt = now
 		c.stats.Refused++
-		if r == nil {
-			c.overloadedUntil.Store(c.clock() + int64(overloadHold))
-		}
 		return nil, &OverloadError{}
 	}
 	c.stats.Queued++
