@@ -29,7 +29,7 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 
 // ParseWithSetup is like Parse, but takes the settings to which no source gives a value from the
 // file that the setup page has saved. The function findSaved returns the path of that file in a data
-// directory, or "" if there is none. A server that runs in memory does not use the file.
+// directory, or "" if there is none.
 func ParseWithSetup(
 	args, env []string, readFile func(string) ([]byte, error), findSaved func(dataDir string) string,
 ) (Config, []Warning, error) {
@@ -51,12 +51,10 @@ func ParseWithSetup(
 		p.addAll(list)
 	}
 	p.addAll(fromArgs)
-	if saved := findSaved(p.value("DataDir").text); saved != "" && !p.value("RunInMemory").flag {
-		list, err := readSettingsFile(saved, readFile)
-		if err != nil {
+	if saved := findSaved(p.value("DataDir").text); saved != "" {
+		if err := p.addSaved(saved, readFile); err != nil {
 			return Config{}, nil, err
 		}
-		p.addAll(slices.DeleteFunc(list, func(raw rawSetting) bool { return p.values[strings.ToLower(raw.key)].text != "" }))
 	}
 	p.addOTelVariables(env)
 	p.warnSecretArguments(fromArgs)

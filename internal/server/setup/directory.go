@@ -14,6 +14,7 @@ import (
 // Entries of a data directory. Package server creates the last two.
 const (
 	settingsName  = "setup.json"
+	pendingName   = "setup.pending" // exists from the start of an attempt until its commit or rollback
 	lockName      = "lock"
 	databasesName = "Databases"
 )
@@ -21,7 +22,16 @@ const (
 // SettingsFile returns the path of the settings that the page has saved in dataDir, or "" if there
 // are none.
 func SettingsFile(fsys vfs.FS, dataDir string) string {
-	name := path.Join(dataDir, settingsName)
+	return existingPath(fsys, path.Join(dataDir, settingsName))
+}
+
+// PendingFile returns the path of the file that marks an unfinished attempt in dataDir, or "" if
+// there is none. [Commit] or [RollBack] finishes the attempt.
+func PendingFile(fsys vfs.FS, dataDir string) string {
+	return existingPath(fsys, path.Join(dataDir, pendingName))
+}
+
+func existingPath(fsys vfs.FS, name string) string {
 	if _, err := fsys.Stat(name); err != nil {
 		return "" // The server reports an inaccessible directory when it opens it.
 	}
@@ -74,11 +84,14 @@ func (d directory) create(settings map[string]string) error {
 		if err := d.checkEmpty("."); err != nil {
 			return err
 		}
+		if err := vfs.WriteFileDurable(d.fs, path.Join(d.path, pendingName), nil); err != nil {
+			return err
+		}
 		return d.save(settings)
 	})
 }
 
-func (d directory) save(settings map[string]string) error {
+func (d directory) save(settings any) error {
 	text, err := json.MarshalIndent(settings, "", "  ")
 	if err != nil {
 		return err
@@ -86,17 +99,57 @@ func (d directory) save(settings map[string]string) error {
 	return vfs.WriteFileDurable(d.fs, path.Join(d.path, settingsName), append(text, '\n'))
 }
 
-// rollBack removes the files of a failed attempt, for which create found the directory empty. It
-// removes nothing if a client has created a database during the attempt.
-func (d directory) rollBack() error {
+// remove durably removes the given entries in order, and stops at the first error.
+func (d directory) remove(names ...string) error {
+	for _, name := range names {
+		if err := d.fs.RemoveAll(path.Join(d.path, name)); err != nil {
+			return err
+		}
+		if err := d.fs.SyncDir(d.path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Commit finishes a successful attempt. It deletes the settings for the join, with which a node
+// that is removed from its cluster would join again when it restarts.
+func Commit(fsys vfs.FS, dataDir string) error {
+	d := directory{fs: fsys, path: dataDir}
+	name := path.Join(dataDir, settingsName)
+	text, err := vfs.ReadFile(fsys, name)
+	if err != nil {
+		return err
+	}
+	var settings map[string]json.RawMessage
+	if err := json.Unmarshal(text, &settings); err != nil {
+		return fault.Errorf(fault.Invalid, "read %s: %v", name, err)
+	}
+	delete(settings, joinKey)
+	delete(settings, tokenKey)
+	if err := d.save(settings); err != nil {
+		return err
+	}
+	return d.remove(pendingName)
+}
+
+// RollBack removes the files of an unfinished attempt, which began in an empty directory. It fails
+// and removes nothing if a client has created a database since then.
+func RollBack(fsys vfs.FS, dataDir string) error {
+	d := directory{fs: fsys, path: dataDir}
 	return d.withLock(func() error {
+		if PendingFile(fsys, dataDir) == "" {
+			return nil // Another process has finished the attempt.
+		}
 		if err := d.checkEmpty(databasesName); err != nil {
 			return err
 		}
 		names, err := d.list(".")
-		for _, name := range names {
-			err = errors.Join(err, d.fs.RemoveAll(path.Join(d.path, name)))
+		if err != nil {
+			return err
 		}
-		return errors.Join(err, d.fs.SyncDir(d.path))
+		// In this order, the start after a crash repeats the rollback without opening partial data.
+		names = slices.DeleteFunc(names, func(name string) bool { return name == pendingName })
+		return d.remove(slices.Concat([]string{settingsName}, names, []string{pendingName})...)
 	})
 }

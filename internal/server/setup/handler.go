@@ -146,17 +146,12 @@ func (h *Handler) apply(w http.ResponseWriter, r *http.Request) (Result, error) 
 	}
 	result, err := h.opts.Start()
 	if err != nil {
-		return Result{}, errors.Join(err, h.dir.rollBack())
+		return Result{}, errors.Join(err, RollBack(h.dir.fs, h.dir.path))
 	}
 	result.SettingsFile = SettingsFile(h.dir.fs, h.dir.path)
-	if request.JoinURL == "" {
-		return result, nil
-	}
-	// With these settings, a node that is removed later would join again when it restarts.
-	delete(settings, joinKey)
-	delete(settings, tokenKey)
-	if err := h.dir.save(settings); err != nil {
-		result.Warnings = append(result.Warnings, "The saved settings still contain Cluster.Join: "+err.Error())
+	if err := Commit(h.dir.fs, h.dir.path); err != nil {
+		warning := fmt.Sprintf("Delete %s from the data directory before the next start: %v", pendingName, err)
+		result.Warnings = append(result.Warnings, warning)
 	}
 	return result, nil
 }

@@ -175,8 +175,41 @@ func TestSavedSettings_ApplyUnlessOverridden(t *testing.T) {
 	if f.parse("--Security.Production=false").Production {
 		t.Error("the saved settings override the command line")
 	}
-	if f.parse("--RunInMemory").Secured() {
-		t.Error("a server in memory uses the saved settings")
+}
+
+func TestSavedSettings_RefuseRunInMemory(t *testing.T) {
+	_, _, err := config.ParseWithSetup([]string{"--RunInMemory"}, nil, nil, func(string) string { return "setup.json" })
+	if err == nil || !strings.Contains(err.Error(), "another DataDir") {
+		t.Errorf("error = %v, want a refusal", err)
+	}
+}
+
+func TestSavedSettings_PublicURLFollowsServerURL(t *testing.T) {
+	check := func(fields, args, want string) {
+		t.Helper()
+		f := newFixture(t)
+		f.want(f.request("POST", "{"+fields+"}"), 200, "")
+		if got := f.parse(strings.Fields(args)...).PublicURL; got != want {
+			t.Errorf("%s: PublicURL = %q, want %q", args, got, want)
+		}
+	}
+	const secure = "--ServerUrl=http://127.0.0.1:1;https://0.0.0.0:2 --Security.UnsecuredAccessAllowed=Local"
+	check(localAddress, "--ServerUrl=http://127.0.0.1:2", "")
+	check(localAddress, secure, "")
+	check(`"Host":"a.db.test","Port":1,"ListenIP":"127.0.0.1"`, secure, "https://a.db.test:2")
+	check(securedName, "--ServerUrl=https://0.0.0.0:0", "")
+	check(securedName, secure+" --PublicServerUrl=https://proxy.test:3", "https://proxy.test:3")
+}
+
+func TestHandler_MarksAttemptUntilItEnds(t *testing.T) {
+	f := newFixture(t)
+	f.start = func() error {
+		_, err := f.fs.Stat("data/setup.pending")
+		return err
+	}
+	f.want(f.request("POST", validRequest), 200, "")
+	if f.start() == nil {
+		t.Error("the attempt is still marked as unfinished")
 	}
 }
 

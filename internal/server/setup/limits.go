@@ -8,6 +8,8 @@ const (
 
 	// JoinTimeout is how long an attempt waits for a cluster to add the node.
 	JoinTimeout = 20 * time.Second
+	// ResumeTimeout is how long an interrupted attempt waits for the cluster at the next start.
+	ResumeTimeout = 3 * time.Second
 	// OrderTimeout is how long an attempt waits for a public certificate. DNS records can take
 	// minutes to appear.
 	OrderTimeout = 5 * time.Minute

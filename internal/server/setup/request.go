@@ -63,7 +63,9 @@ func (r Request) settings(base config.Config) (map[string]string, error) {
 	settings := map[string]string{
 		modeKey:   "Unsecured",
 		listenKey: config.Endpoint{Scheme: r.scheme(), Host: r.listenHost(), Port: r.Port}.String(),
-		publicKey: config.Endpoint{Scheme: r.scheme(), Host: r.Host, Port: r.Port}.String(),
+	}
+	if r.Host != r.listenHost() || r.ACME != nil {
+		settings[publicKey] = config.Endpoint{Scheme: r.scheme(), Host: r.Host, Port: r.Port}.String()
 	}
 	if r.Secured {
 		settings[modeKey] = "Secured"

@@ -9,12 +9,14 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/listen"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/setup"
@@ -36,15 +38,62 @@ func ParseSettings(args []string) (config.Config, []config.Warning, error) {
 
 func savedSettingsFile(dataDir string) string { return setup.SettingsFile(vfs.OS(), dataDir) }
 
-// NeedsSetup reports whether cfg asks for the setup page, and the server is not set up yet.
+// NeedsSetup reports whether the server must start with StartWithSetup: cfg asks for the setup page
+// and the server is not set up yet, or an attempt to set it up was interrupted.
 func NeedsSetup(cfg config.Config) bool {
-	return len(cfg.SetupURLs) > 0 && (cfg.RunInMemory || savedSettingsFile(cfg.DataDir) == "")
+	isInterrupted := setup.PendingFile(vfs.OS(), cfg.DataDir) != ""
+	return isInterrupted || len(cfg.SetupURLs) > 0 && savedSettingsFile(cfg.DataDir) == ""
 }
 
 // StartWithSetup serves the setup page until an operator has used it to start a node, and returns
 // that node. It returns nil if the process is asked to stop first. The args are the arguments from
 // which opts.Config was parsed, and announce receives the secret link to the page.
 func StartWithSetup(opts Options, args []string, stopper *Stopper, announce func(link string)) (*Node, error) {
+	if pending := setup.PendingFile(vfs.OS(), opts.Config.DataDir); pending != "" {
+		n, err := resumeSetup(opts)
+		if err != nil {
+			return nil, fmt.Errorf("the setup of this server is unfinished (to keep it as it is, delete %s): %w", pending, err)
+		}
+		if n != nil {
+			return n, nil
+		}
+		if opts.Config, _, err = ParseSettings(args); err != nil {
+			return nil, err
+		}
+	}
+	return serveSetupPage(opts, args, stopper, announce)
+}
+
+// resumeSetup finishes an attempt whose process was killed. If a cluster has added the node, it
+// returns the running node. Otherwise it rolls the attempt back, and returns nil.
+func resumeSetup(opts Options) (*Node, error) {
+	dataDir := opts.Config.DataDir
+	if len(opts.Config.SetupURLs) == 0 {
+		return nil, fault.Errorf(fault.Invalid, "start it with --setup again")
+	}
+	if savedSettingsFile(dataDir) == "" {
+		return nil, setup.RollBack(vfs.OS(), dataDir)
+	}
+	n, err := Start(opts)
+	if err != nil {
+		return nil, err
+	}
+	if opts.Config.Cluster.JoinURL != "" {
+		_ = n.waitForJoin(context.Background(), setup.ResumeTimeout) // The node logs why it cannot join.
+	}
+	if n.Server.Cluster().IsSingleNode() {
+		if err := n.Stop(); err != nil {
+			return nil, err
+		}
+		return nil, setup.RollBack(vfs.OS(), dataDir)
+	}
+	if err := setup.Commit(vfs.OS(), dataDir); err != nil {
+		return nil, errors.Join(err, n.Stop())
+	}
+	return n, nil
+}
+
+func serveSetupPage(opts Options, args []string, stopper *Stopper, announce func(link string)) (*Node, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var n *Node // set before started is closed
@@ -103,7 +152,13 @@ func attemptSetup(ctx context.Context, opts Options, args []string) (n *Node, re
 	if opts.Config, _, err = ParseSettings(args); err != nil {
 		return nil, result, err
 	}
-	if n, err = Start(opts); err != nil {
+	n, err = Start(opts)
+	if errcode.Of(err) == errcode.PortInUse {
+		// The usual advice names --ServerUrl, which the setup page refuses.
+		err = fault.Errorf(fault.Unavailable, "the address %s is already in use: choose another port",
+			opts.Config.ServerURLs[0].Address())
+	}
+	if err != nil {
 		return nil, result, err
 	}
 	if opts.Config.Cluster.JoinURL == "" {
@@ -148,12 +203,8 @@ func (n *Node) completeFirstNode(ctx context.Context) (result setup.Result, err 
 // completeJoin waits until the node has joined. Once the cluster has added the node, a failure is
 // only a warning, because the files of a member must not be removed.
 func (n *Node) completeJoin(ctx context.Context) (result setup.Result, err error) {
-	c := n.Server.Cluster()
-	err = n.waitUntil(ctx, setup.JoinTimeout, func() bool {
-		_, isMember := c.State().NodeByID(c.RaftID())
-		return isMember && len(c.State().Nodes) > 1
-	})
-	if err != nil && c.IsSingleNode() {
+	err = n.waitForJoin(ctx, setup.JoinTimeout)
+	if err != nil && n.Server.Cluster().IsSingleNode() {
 		if refusal := n.Server.Membership().LastJoinRefusal(); refusal != nil {
 			return result, fault.Errorf(fault.Unavailable, "%s", refusal.Text)
 		}
@@ -166,6 +217,28 @@ func (n *Node) completeJoin(ctx context.Context) (result setup.Result, err error
 		result.Warnings = []string{"The node was added, but is not ready yet, and keeps trying: " + err.Error()}
 	}
 	return result, nil
+}
+
+// waitForJoin waits until the node is a member of a cluster with other nodes. It fails early if the
+// URL of the cluster is wrong.
+func (n *Node) waitForJoin(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	c := n.Server.Cluster()
+	return n.waitUntil(ctx, timeout, func() bool {
+		if refusal := n.Server.Membership().LastJoinRefusal(); refusal != nil && isWrongURL(refusal.Text) {
+			cancel(fault.Errorf(fault.Invalid, "%s", refusal.Text))
+		}
+		_, isMember := c.State().NodeByID(c.RaftID())
+		return isMember && len(c.State().Nodes) > 1
+	})
+}
+
+// isWrongURL reports whether a join was refused because its URL has the wrong scheme, or names this
+// node or another program. Refusals arrive from other nodes as plain text.
+func isWrongURL(refusal string) bool {
+	causes := []string{errcode.PlainOnTLS.Code, errcode.TLSOnPlain.Code, "leads back to", "not come from a Rookery node"}
+	return slices.ContainsFunc(causes, func(cause string) bool { return strings.Contains(refusal, cause) })
 }
 
 // waitForPublicCertificate waits until the node has an ACME certificate with all configured names,
