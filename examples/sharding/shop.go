@@ -40,22 +40,15 @@ type Shop struct {
 
 // Open returns a shop with one shard for each store. The caller still owns the stores.
 //
-// With another number or order of stores, documents would seem to be missing. Open therefore
-// records each database's position on first use, and rejects any other position later.
+// With other databases, or another order, documents would seem to be missing. Open therefore
+// records the list of databases on first use, and rejects any other list later.
 func Open(ctx context.Context, stores []*client.Store) (*Shop, error) {
 	layout, err := NewLayout(len(stores))
 	if err != nil {
 		return nil, err
 	}
-	for shard, store := range stores {
-		position := fmt.Sprintf("shard %d of %d", shard, len(stores))
-		recorded, _, err := client.PutValue(ctx, store, client.Value[string]{Key: "sharding/position", Value: position})
-		if err != nil {
-			return nil, fmt.Errorf("open %s: %w", position, err)
-		}
-		if recorded.Value != position {
-			return nil, fmt.Errorf("open %s: the database is %s", position, recorded.Value)
-		}
+	if err := registerShards(ctx, stores); err != nil {
+		return nil, err
 	}
 	return &Shop{layout: layout, stores: slices.Clone(stores)}, nil
 }

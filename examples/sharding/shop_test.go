@@ -93,3 +93,27 @@ func TestOpen_RejectsChangedShards(t *testing.T) {
 	_, err := sharding.Open(t.Context(), stores)
 	check(t, err)
 }
+
+func TestOpen_RejectsReplacedDatabase(t *testing.T) {
+	t.Parallel()
+	_, stores := newShop(t)
+	_, otherShop := newShop(t)
+	empty := rookerytest.New(t)
+	for _, replacement := range []*client.Store{empty, otherShop[0]} {
+		if _, err := sharding.Open(t.Context(), []*client.Store{replacement, stores[1], stores[2]}); err == nil {
+			t.Error("Open accepted another database as shard 0")
+		}
+	}
+	_, err := sharding.Open(t.Context(), []*client.Store{empty})
+	check(t, err)
+}
+
+func TestOpen_DoesNotRecordRejectedList(t *testing.T) {
+	t.Parallel()
+	stores := []*client.Store{rookerytest.New(t), rookerytest.New(t)}
+	if _, err := sharding.Open(t.Context(), []*client.Store{stores[1], stores[1]}); err == nil {
+		t.Error("Open accepted a repeated database")
+	}
+	_, err := sharding.Open(t.Context(), stores)
+	check(t, err)
+}
