@@ -60,6 +60,7 @@ func connect(ctx context.Context, databaseURL string) (*repository, error) {
 // publish saves the posts in the given files. If a file is invalid, it saves none.
 func publish(ctx context.Context, databaseURL string, paths []string, out io.Writer) (err error) {
 	var posts []*Post
+	pathsByID := map[string]string{}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -69,6 +70,10 @@ func publish(ctx context.Context, databaseURL string, paths []string, out io.Wri
 		if err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
+		if other, ok := pathsByID[post.ID]; ok {
+			return fmt.Errorf("%s and %s would both become %s: rename or omit one", other, path, post.ID)
+		}
+		pathsByID[post.ID] = path
 		posts = append(posts, post)
 	}
 	repo, err := connect(ctx, databaseURL)

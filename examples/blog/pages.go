@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 // A page holds the data that all templates use.
@@ -64,7 +65,7 @@ func parseListQuery(query url.Values) (f filter, pageNumber int, err error) {
 		Search: strings.TrimSpace(query.Get("q")),
 	}
 	for _, value := range []string{f.Tag, f.Series, f.Month, f.Search} {
-		if value != "" && !isText(value, filterCharsMax) {
+		if !utf8.ValidString(value) || utf8.RuneCountInString(value) > filterCharsMax {
 			message := fmt.Sprintf("A search must be text of up to %d characters.", filterCharsMax)
 			return filter{}, 0, &statusError{http.StatusBadRequest, message}
 		}

@@ -7,9 +7,9 @@ import (
 	"html/template"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 )
 
 // A Post is a document in the collection Posts. Readers cannot see it before PublishAt.
@@ -39,44 +39,75 @@ func parsePost(path, text string) (*Post, error) {
 	if !validName.MatchString(name) {
 		return nil, errors.New("the file name must have 1 to 60 lower-case letters, digits and hyphens")
 	}
-	header, body, _ := strings.Cut(strings.ReplaceAll(text, "\r\n", "\n"), "\n\n")
+	text, err := decodeText(text)
+	if err != nil {
+		return nil, err
+	}
+	header, body, _ := strings.Cut(strings.TrimSpace(text), "\n\n")
 	post := &Post{ID: "posts/" + name, Body: body, Tags: []string{}}
+	seen := map[string]bool{}
 	for line := range strings.Lines(header) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		if err := post.setHeader(key, strings.TrimSpace(value)); err != nil {
+		key, value, ok := strings.Cut(line, ":")
+		key = strings.TrimSpace(key)
+		if !ok {
+			return nil, fmt.Errorf("%.40q is not a header: put an empty line before the body", key)
+		}
+		if seen[strings.ToLower(key)] {
+			return nil, fmt.Errorf("header %q appears twice", key)
+		}
+		seen[strings.ToLower(key)] = true
+		if err := post.setHeader(key, strings.Join(strings.Fields(value), " ")); err != nil {
 			return nil, fmt.Errorf("header %q: %w", key, err)
 		}
 	}
-	if post.Title == "" || post.PublishAt.IsZero() || strings.TrimSpace(body) == "" {
+	if isBlank(post.Title) || post.PublishAt.IsZero() || isBlank(body) {
 		return nil, errors.New("a post needs a Title, a Date, and a body after an empty line")
 	}
 	return post, nil
 }
 
 func (p *Post) setHeader(key, value string) (err error) {
-	switch key {
-	case "Title":
+	switch strings.ToLower(key) {
+	case "title":
 		p.Title = value
-	case "Summary":
+	case "summary":
 		p.Summary = value
-	case "Date":
-		p.PublishAt, err = time.Parse("2006-01-02 15:04", value)
-	case "Series":
+	case "date":
+		p.PublishAt, err = parseDate(value)
+	case "series":
 		p.Series = value
-		if !isText(value, filterCharsMax) {
+		if value != "" && !isText(value, filterCharsMax) {
 			return fmt.Errorf("a series must have 1 to %d characters", filterCharsMax)
 		}
-	case "Tags":
-		p.Tags = strings.Fields(value)
-		for _, tag := range p.Tags {
-			if !validName.MatchString(tag) {
-				return fmt.Errorf("tag %q must have 1 to 60 lower-case letters, digits and hyphens", tag)
-			}
-		}
+	case "tags":
+		p.Tags, err = parseTags(value)
 	default:
 		return errors.New("want Title, Summary, Date, Series or Tags")
 	}
 	return err
+}
+
+func parseDate(text string) (time.Time, error) {
+	for _, layout := range []string{"2006-01-02 15:04", time.DateOnly} {
+		if t, err := time.Parse(layout, text); err == nil && t.Year() > 1 {
+			return t, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("%q is not a valid date of the form YYYY-MM-DD or YYYY-MM-DD HH:MM", text)
+}
+
+// parseTags returns the distinct tags, in lower case, of a list with spaces or commas.
+func parseTags(list string) ([]string, error) {
+	tags := []string{}
+	for tag := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(list, ",", " "))) {
+		if !validName.MatchString(tag) {
+			return nil, fmt.Errorf("tag %q must have 1 to 60 letters from a to z, digits and hyphens", tag)
+		}
+		if !slices.Contains(tags, tag) {
+			tags = append(tags, tag)
+		}
+	}
+	return tags, nil
 }
 
 // A Comment is a document in the collection Comments. Comments are not embedded in their post,
@@ -86,9 +117,4 @@ type Comment struct {
 	Author   string
 	Text     string
 	PostedAt time.Time
-}
-
-// isText reports whether s is valid UTF-8 with 1 to charsMax characters.
-func isText(s string, charsMax int) bool {
-	return s != "" && utf8.ValidString(s) && utf8.RuneCountInString(s) <= charsMax
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/client"
@@ -27,6 +28,7 @@ func (r *repository) putIndexes(ctx context.Context) error {
 			Month: p.PublishAt.substring(0, 7),
 			Tags: p.Tags,
 			Series: p.Series || null,
+			SeriesAnyCase: p.Series || null,
 			Text: [p.Title, p.Summary, p.Body]
 		}))`},
 		Fields: map[string]client.IndexField{
@@ -104,7 +106,7 @@ func (r *repository) listPosts(ctx context.Context, f filter, offset, limit int)
 		q = q.Where(rql.Field("Month").Equal(f.Month))
 	}
 	if f.Series != "" {
-		q = q.Where(rql.Field("Series").Equal(f.Series))
+		q = q.Where(rql.Field("SeriesAnyCase").Equal(f.Series))
 		order = publishAt
 	}
 	if f.Search != "" {
@@ -140,7 +142,21 @@ func (r *repository) listFacets(ctx context.Context) (map[string][]facetValue, e
 		}
 		facets[f.Name] = slices.DeleteFunc(f.Values, func(v facetValue) bool { return v.Value == facetNull })
 	}
+	facets["Series"] = mergeIgnoringCase(facets["Series"])
 	return facets, nil
+}
+
+// mergeIgnoringCase counts values that differ only in case under their first spelling.
+func mergeIgnoringCase(values []facetValue) (merged []facetValue) {
+	for _, v := range values {
+		i := slices.IndexFunc(merged, func(m facetValue) bool { return strings.EqualFold(m.Value, v.Value) })
+		if i < 0 {
+			merged = append(merged, v)
+		} else {
+			merged[i].Count += v.Count
+		}
+	}
+	return merged
 }
 
 // addComment saves a comment on a majority of the replicas, so that it survives the loss of a node.

@@ -59,7 +59,7 @@ func newFixture(t *testing.T) *fixture {
 	check(t, repo.putIndexes(t.Context()))
 	check(t, repo.putPosts(t.Context(),
 		&Post{ID: "posts/p-1", Title: "One", Body: "red fox", Tags: []string{"a"}, Series: "Q&A", PublishAt: firstOf(1)},
-		&Post{ID: "posts/p-2", Title: "Two", Body: "red hen", Tags: []string{"a", "b"}, Series: "Q&A", PublishAt: firstOf(2)},
+		&Post{ID: "posts/p-2", Title: "Two", Body: "red hen", Tags: []string{"a", "b"}, Series: "q&a", PublishAt: firstOf(2)},
 		&Post{ID: "posts/p-3", Title: "Three", Body: "1 < 2", Tags: []string{}, PublishAt: firstOf(3)},
 		&Post{ID: "posts/p-4", Title: "Four", Body: "red owl", Tags: []string{"c"}, Series: "Q&A", PublishAt: firstOf(4)},
 	))
@@ -211,7 +211,7 @@ func TestComment_HasLimits(t *testing.T) {
 	f := newFixture(t)
 	path := f.path("posts/p-1")
 	longest := strings.Repeat("🐦", commentCharsMax)
-	for _, text := range []string{" ", "\xff", longest + "a", longest + longest} {
+	for _, text := range []string{" ", "\u200b \ufe0f", "\xff", longest + "a", longest + longest} {
 		f.send(commentRequest(path, "", text), http.StatusBadRequest)
 	}
 	body := f.send(commentRequest(path, strings.Repeat("a", authorCharsMax+1), "<draft>"), http.StatusBadRequest)
