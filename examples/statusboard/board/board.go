@@ -134,7 +134,7 @@ func (b *Board) updateMetrics(ctx context.Context, s *client.Session, samples []
 	if err != nil {
 		return err
 	}
-	added := map[seriesKey][]client.Entry{}
+	added := map[string][]report.Sample{} // by document ID
 	for _, sample := range samples {
 		id := metricID(sample.Metric)
 		m, err := metrics.loadOrStore(ctx, id, &metric{Metric: sample.Metric})
@@ -148,27 +148,66 @@ func (b *Board) updateMetrics(ctx context.Context, s *client.Session, samples []
 		if len(m.Subjects) > subjectsMax {
 			return fmt.Errorf("%w: metric %q would have more than %d subjects", ErrRejected, m.Name, subjectsMax)
 		}
-		key := seriesKey{id, seriesName(slices.Index(m.Subjects, sample.Subject))}
-		added[key] = append(added[key], client.Entry{At: sample.Time, Values: []float64{sample.Value}, Tag: sample.Commit})
+		added[id] = append(added[id], sample)
 	}
 	if err := metrics.prune(metricsMax, func(m *metric) bool { return b.now().Sub(m.Updated) > idleMax }); err != nil {
 		return err
 	}
-	for key, entries := range added {
-		if err := b.appendEntries(ctx, s, key, entries); err != nil {
+	for id, samples := range added {
+		if err := b.appendSamples(ctx, s, metrics.byID[id], samples); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// appendSamples adds samples to the time series of m.
+//
+// A series holds one entry for each millisecond. If another commit has the time of a sample, as is
+// usual for imported dates, the sample moves to the next millisecond that is free or has its own
+// commit. All lines of m count, so that the points of one commit stay above each other.
+func (b *Board) appendSamples(ctx context.Context, s *client.Session, m *metric, samples []report.Sample) (err error) {
+	id := metricID(m.Metric)
+	stored := make([][]client.Entry, len(m.Subjects))
+	commits := commitsByTime{}
+	for subject := range stored {
+		if stored[subject], err = b.loadSeries(ctx, seriesKey{id, seriesName(subject)}); err != nil {
+			return err
+		}
+		for _, e := range stored[subject] {
+			commits[e.At.UnixMilli()] = e.Tag
+		}
+	}
+	added := map[int][]client.Entry{}
+	for _, sample := range samples {
+		subject := slices.Index(m.Subjects, sample.Subject)
+		at := commits.reserve(sample.Time, sample.Commit)
+		added[subject] = append(added[subject], client.Entry{At: at, Values: []float64{sample.Value}, Tag: sample.Commit})
+	}
+	for subject, entries := range added {
+		if err := appendEntries(s, seriesKey{id, seriesName(subject)}, stored[subject], entries); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commitsByTime holds the commits of a chart by Unix time in milliseconds.
+type commitsByTime map[int64]string
+
+// reserve assigns to commit the first time at or after t that no other commit has, and returns it.
+func (c commitsByTime) reserve(t time.Time, commit string) time.Time {
+	for ms := t.UnixMilli(); ; ms++ {
+		if other, ok := c[ms]; !ok || other == commit {
+			c[ms] = commit
+			return time.UnixMilli(ms).UTC()
+		}
+	}
+}
+
 // appendEntries adds entries to a series, and deletes all but its newest pointsMax entries. The
 // server's retention policies go by age, which would not bound the size of a busy series.
-func (b *Board) appendEntries(ctx context.Context, s *client.Session, key seriesKey, entries []client.Entry) error {
-	stored, err := b.loadSeries(ctx, key)
-	if err != nil {
-		return err
-	}
+func appendEntries(s *client.Session, key seriesKey, stored, entries []client.Entry) error {
 	series := s.TimeSeries(key.documentID, key.name)
 	if err := series.AppendEntries(entries...); err != nil {
 		return err

@@ -5,6 +5,7 @@ package board
 import (
 	"errors"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -68,6 +69,36 @@ func TestRecord_RetainsNewestBuildsAndPoints(t *testing.T) {
 	}
 	if got := overview(t, b, "", 1).Jobs[0].Builds; len(got) != buildsMax || got[0].Seconds != total-buildsMax {
 		t.Errorf("got %d builds from %v, want the newest %d", len(got), got[0], buildsMax)
+	}
+}
+
+func TestRecord_SplitHistoryGivesSameChart(t *testing.T) {
+	t.Parallel()
+	importFiles := func(files ...string) []chart {
+		b := newBoard(t)
+		for _, rows := range files {
+			r, err := report.ParseHistory(strings.NewReader("date,commit,workload,subject,median,unit\n" + rows))
+			if err != nil {
+				t.Fatal(err)
+			}
+			record(t, b, r)
+		}
+		p, err := b.loadPage(t.Context(), selection{Group: "History", Page: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p.Charts
+	}
+	const first = "2026-12-02,a,w,s,1,ms\n"
+	const second = "2026-12-02,b,w,t,3,ms\n2026-12-02,b,w,s,2,ms\n"
+	want := importFiles(first + second)
+	if lines := want[0].Lines; len(lines[0].Markers) != 2 || lines[0].Markers[1].X != lines[1].Markers[0].X {
+		t.Errorf("got %+v, want a column for each commit", lines)
+	}
+	for _, files := range [][]string{{first, second}, {first + second, second, second + first}} {
+		if diff := cmp.Diff(importFiles(files...), want); diff != "" {
+			t.Errorf("%q: -got +want:\n%s", files, diff)
+		}
 	}
 }
 

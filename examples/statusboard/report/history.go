@@ -1,30 +1,35 @@
 package report
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"regexp"
 	"strconv"
+	"strings"
 	"time"
 )
+
+// groupedInteger matches numbers such as 1.234, which is 1234 in countries with a decimal comma.
+var groupedInteger = regexp.MustCompile(`^[1-9]\d{0,2}\.\d{3}$`)
 
 // ParseHistory reads a table in the format of Rookery's bench/history.tsv, and returns a sample in
 // the group "History" for each row.
 //
-// The table has dates but no times. To keep the commits of one day apart, each gets a millisecond
-// of that day in order of appearance, which does not change when rows are appended.
+// The table has dates but no times, so all samples of a day have the same Time.
 func ParseHistory(src io.Reader) (Report, error) {
 	table, err := newTableReader(src, "date", "commit", "workload", "subject", "median", "unit")
 	if err != nil {
 		return Report{}, err
 	}
 	var r Report
-	commitsByDay := map[time.Time][]string{}
+	var ambiguity error
+	hasDecimalPoint := table.csv.Comma == ',' // With a decimal comma, the separator would differ.
 	for {
 		row, err := table.readRow()
 		if errors.Is(err, io.EOF) {
-			return r, r.Validate()
+			break
 		}
 		if err != nil {
 			return Report{}, err
@@ -33,13 +38,21 @@ func ParseHistory(src io.Reader) (Report, error) {
 		if err != nil {
 			return Report{}, fmt.Errorf("line %d: %w", table.line(), err)
 		}
-		if !slices.Contains(commitsByDay[s.Time], s.Commit) {
-			commitsByDay[s.Time] = append(commitsByDay[s.Time], s.Commit)
+		if median := row["median"]; groupedInteger.MatchString(median) {
+			ambiguity = cmp.Or(ambiguity, fmt.Errorf("line %d: median %q is ambiguous: write %s or %s0",
+				table.line(), median, strings.ReplaceAll(median, ".", ""), median))
+		} else if strings.Contains(median, ".") {
+			hasDecimalPoint = true
 		}
-		run := slices.Index(commitsByDay[s.Time], s.Commit)
-		s.Time = s.Time.Add(time.Duration(run) * time.Millisecond)
 		r.Samples = append(r.Samples, s)
 	}
+	if len(r.Samples) == 0 {
+		return Report{}, errors.New("the table has no rows below its header")
+	}
+	if ambiguity != nil && !hasDecimalPoint {
+		return Report{}, ambiguity
+	}
+	return r, r.Validate()
 }
 
 func parseHistoryRow(row map[string]string) (Sample, error) {

@@ -19,7 +19,7 @@ const Overview = "Overview"
 var errTooManySamples = fmt.Errorf("the report has more than %d samples", samplesMax)
 
 // A Report holds a build, samples, or both. Sending a report twice has the same effect as sending
-// it once, because times identify builds and samples.
+// it once, because its time identifies a build, and its time and commit identify a sample.
 type Report struct {
 	Build   *Build
 	Samples []Sample
@@ -52,14 +52,36 @@ type Sample struct {
 	Value   float64
 }
 
+// An outline holds the required properties of a report for which zero is a valid value.
+type outline struct {
+	Build *struct {
+		Seconds *float64
+		Passed  *bool
+	}
+	Samples []struct{ Value *float64 }
+}
+
+func (o outline) validate() error {
+	if o.Build != nil && (o.Build.Seconds == nil || o.Build.Passed == nil) {
+		return errors.New("build: Seconds or Passed is missing")
+	}
+	for i, s := range o.Samples {
+		if s.Value == nil {
+			return fmt.Errorf("sample %d: the value is missing", i+1)
+		}
+	}
+	return nil
+}
+
 // Decode parses a report in JSON. It rejects unknown properties, which are usually misspellings.
 func Decode(text []byte) (Report, error) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	// A sample takes far more memory than "{}" does, so the samples are counted first.
-	var outline struct{ Samples []struct{} }
-	if err := json.Unmarshal(text, &outline); err != nil {
+	var o outline
+	if err := json.Unmarshal(text, &o); err != nil {
 		return Report{}, fmt.Errorf("decode report: %w", err)
 	}
-	if len(outline.Samples) > samplesMax {
+	if len(o.Samples) > samplesMax {
 		return Report{}, errTooManySamples
 	}
 	var r Report
@@ -68,7 +90,7 @@ func Decode(text []byte) (Report, error) {
 	if err := decoder.Decode(&r); err != nil {
 		return Report{}, fmt.Errorf("decode report: %w", err)
 	}
-	return r, nil
+	return r, o.validate()
 }
 
 // Validate returns an error that describes the first problem of r, or nil if there is none.

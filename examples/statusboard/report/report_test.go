@@ -68,18 +68,11 @@ func TestParser_ListsFailures(t *testing.T) {
 	}
 }
 
-func TestParseHistory_KeepsEveryRowOfTheProjectApart(t *testing.T) {
+func TestParseHistory_ReadsEveryRowOfTheProject(t *testing.T) {
 	text := readFile(t, "../../../bench/history.tsv")
 	r, err := report.ParseHistory(strings.NewReader(text))
 	if want := strings.Count(text, "\n") - 1; err != nil || len(r.Samples) != want {
 		t.Fatalf("got %d samples and error %v, want %d samples", len(r.Samples), err, want)
-	}
-	commits := map[time.Time]string{}
-	for _, s := range r.Samples {
-		if other, ok := commits[s.Time]; ok && other != s.Commit {
-			t.Fatalf("commits %s and %s have the same time", other, s.Commit)
-		}
-		commits[s.Time] = s.Commit
 	}
 }
 
@@ -105,6 +98,15 @@ func TestParseHistory_AcceptsSpreadsheetForms(t *testing.T) {
 	}
 }
 
+func TestParseHistory_InfersDecimalPoint(t *testing.T) {
+	const table = header + "2026-01-02\tc\tw\ts\t1.234\tms\n"
+	for _, text := range []string{table + "2026-01-03\tc\tw\ts\t1.5\tms", strings.ReplaceAll(table, "\t", ",")} {
+		if r, err := report.ParseHistory(strings.NewReader(text)); err != nil || r.Samples[0].Value != 1.234 {
+			t.Errorf("%q: got %v and error %v, want 1.234", text, r.Samples, err)
+		}
+	}
+}
+
 func TestParseHistory_NamesTheProblem(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
@@ -113,6 +115,9 @@ func TestParseHistory_NamesTheProblem(t *testing.T) {
 		}
 	}
 	f("", "must name the columns")
+	f(header, "no rows")
+	f("Median\t"+header, `"median" appears twice`)
+	f(header+"2026-01-02\tc\tw\ts\t1.234\tms", "write 1234 or 1.2340")
 	f(header+"01/02/2026\tc\tw\ts\t1\tms", `line 2: date "01/02/2026"`)
 	f(header+"\n2026-01-02\tc\tw\ts\t1,234\tms", `line 3: median "1,234"`)
 	f(header+"2026-01-02\tc\tw\ts\tNaN\tms", "line 2: NaN is not between")

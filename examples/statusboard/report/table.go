@@ -37,10 +37,20 @@ func newTableReader(src io.Reader, columns ...string) (*tableReader, error) {
 		t.csv.FieldsPerRecord = -1
 		t.header, err = t.readCells()
 		if err == nil && !slices.ContainsFunc(columns, func(name string) bool { return t.index(name) < 0 }) {
-			return t, nil
+			return t, t.checkHeader()
 		}
 	}
 	return nil, fmt.Errorf("the first line must name the columns %s", strings.Join(columns, ", "))
+}
+
+// checkHeader rejects a header that repeats a required column.
+func (t *tableReader) checkHeader() error {
+	for i, name := range t.header {
+		if t.index(name) != i && slices.Contains(t.columns, strings.ToLower(name)) {
+			return fmt.Errorf("the column %q appears twice", name)
+		}
+	}
+	return nil
 }
 
 // readRow returns the required cells of the next row by column name, or io.EOF.
