@@ -117,6 +117,12 @@ func (tx *WriteTx) ID() TxID { return tx.w.id }
 // modification or freed. If two calls return the same value, nothing was changed in between.
 func (tx *WriteTx) ChangeCount() uint64 { return tx.w.changeCount }
 
+// MemoryShare returns the size of the changed pages as a fraction of Options.MaxUnflushedBytes. The
+// transaction may fail with a fault.TooLarge error if that exceeds 1.
+func (tx *WriteTx) MemoryShare() float64 {
+	return float64(tx.w.bytes) / float64(tx.w.env.opts.MaxUnflushedBytes)
+}
+
 // Tree returns the current state of the named tree; see Tx.
 func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 	if h := tx.w.lookup(name); h != nil {

@@ -248,7 +248,7 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax:
+	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.max():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because
@@ -373,10 +373,12 @@ func (b *batch) commit(ctx context.Context) error {
 		return fmt.Errorf("write rows: %w", err)
 	}
 	if err := errors.Join(putProgress(tx, &b.nextProgress), putFailures(tx, b.failures), putLinks(tx, b.references),
-		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.storedExchangeIndex)); err != nil {
+		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.storedExchangeIndex),
+		markCompoundsCurrent(tx, &b.nextProgress)); err != nil {
 		return err
 	}
 	b.timer.lap(StepWrite)
+	x.batchLimit.recordCommit(b.itemCount, tx.MemoryShare())
 	if err := tx.Commit(); err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func (x *Index) handleLoopError(ctx context.Context, err error) (shouldRetry boo
 // resetSink replaces the sink and discards its buffered entries. The state of a sink is unreliable
 // after a failed transaction.
 func (x *Index) resetSink() (err error) {
-	x.sink, err = x.program.openSink(x.env, x.totalCache)
+	x.sink, err = x.program.openSink(x.env, x.totalCache, x.tuner)
 	return err
 }
 

@@ -32,6 +32,9 @@
 // only a hint; the etags in the progress determine what remains to be indexed. On a slow disk, the
 // loop also waits between small batches, unless a caller is waiting for the index (pace.go).
 //
+// A batch is also limited by the pages that it changes (batch_limit.go). Between batches, the loop
+// builds the compounds that frequent queries need (compounds.go).
+//
 // Maps may run on counters or time series segments instead of documents (extension_items.go). They
 // may load other documents (references.go) and compare-exchange values (compare_exchange.go), and
 // are run again when those change; this is called a remap. Reduce results can also be written to a

@@ -25,6 +25,7 @@ type Index struct {
 	program    *program
 	env        *storage.Env
 	totalCache *inverted.TotalCache // caches the number of entries per term in env
+	tuner      *inverted.Tuner      // chooses the compounds in env
 	createdAt  time.Time            // when the index was created
 
 	openedAt  int64 // Unix nanoseconds
@@ -39,11 +40,14 @@ type Index struct {
 
 	// The following fields are used only by the loop.
 
-	sink          sink
-	mapCtx        mapContext
-	progress      *progress // written with mu held, so other goroutines may read it under mu
-	hasReferences bool      // the maps have loaded other documents
-	outputCleaned bool      // no output documents of previous indexes remain; see removeLeftoverOutput
+	sink            sink
+	mapCtx          mapContext
+	batchLimit      itemLimit
+	tuningLimit     itemLimit // for the steps of tuneCompounds
+	tuningResumesAt time.Time // no such step runs earlier
+	progress        *progress // written with mu held, so other goroutines may read it under mu
+	hasReferences   bool      // the maps have loaded other documents
+	outputCleaned   bool      // no output documents of previous indexes remain; see removeLeftoverOutput
 	// Raft index of the last indexed compare-exchange change, as committed to metaTree
 	storedExchangeIndex uint64
 	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
@@ -191,11 +195,17 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	defer x.setInBatch(false)
 	b := x.newBatch()
 	more, err = b.run(ctx)
+	if !b.committed && (x.batchLimit.shrink(b.itemCount, err) || x.dropCompoundsAfter(err)) {
+		return true, x.resetSink()
+	}
 	if b.committed || more || err != nil {
 		x.history.add(b.finalStats(err))
 	}
 	if b.committed && x.spec.Load().priority() != PriorityHigh && !x.isReplacement.Load() {
 		x.pacer.recordCommit(b.itemCount, b.timer.steps[StepCommit])
 	}
-	return more || b.full, err
+	if err != nil {
+		return false, err
+	}
+	return more || b.full, x.tuneCompounds()
 }

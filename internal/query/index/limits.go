@@ -22,6 +22,13 @@ const (
 	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
+	// targetMemoryShare is the share of a transaction's memory that a batch aims to use at most.
+	targetMemoryShare = 0.75
+	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes
+	// no changes. tuningRetryDelay is the pause after a failed step.
+	tuningRowsMax    = 16_384
+	tuningRetryDelay = time.Minute
+
 	// A disk counts as slow after slowCommitsMin consecutive commits of at least slowCommitTime, so
 	// that a single stall of an SSD delays no index. A batch of more than pacedItemsMax items does
 	// not count, because its commit can take that long on any disk.

@@ -20,6 +20,7 @@ var (
 	specKey      = []byte("definition") // the output of spec.json
 	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
 	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
+	compoundsKey = []byte("compounds")  // the progress that the compounds reflect
 	progressKey  = []byte("progress")   // see progress.go
 	// outputCleanedKey is present once removeLeftoverOutput has deleted all obsolete output
 	// documents of previous indexes.

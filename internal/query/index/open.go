@@ -95,7 +95,11 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 		}
 	}()
 	x.env, x.totalCache = env, &inverted.TotalCache{}
+	x.tuner = inverted.NewTuner(x.wake)
 	if err = x.loadOrInit(sp); err != nil {
+		return err
+	}
+	if err = x.dropOutdatedCompounds(); err != nil {
 		return err
 	}
 	if x.program, err = s.compile(*x.spec.Load()); err != nil {

@@ -35,13 +35,14 @@ func (s mapSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
 }
 
 // openSink returns a new sink for the program.
-func (p *program) openSink(env *storage.Env, totalCache *inverted.TotalCache) (s sink, err error) {
+func (p *program) openSink(env *storage.Env, totalCache *inverted.TotalCache, tuner *inverted.Tuner) (s sink, err error) {
 	err = env.View(func(tx *storage.ReadTx) error {
 		writer, err := inverted.NewWriter(tx, p.options)
 		if err != nil {
 			return err
 		}
 		writer.UseCache(totalCache, tx)
+		writer.UseTuner(tuner)
 		if s = (mapSink{writer}); p.newGroupWriter != nil {
 			s = &reduceSink{groups: p.newGroupWriter(), results: writer, aliases: p.aliases, outputCollection: p.outputCollection, outputRefs: p.outputRefs}
 		}

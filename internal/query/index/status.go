@@ -98,6 +98,7 @@ type Stats struct {
 	IndexedAt                      time.Time // zero if never
 	QueriedAt                      time.Time // zero if never
 	Collections                    []CollectionProgress
+	Compounds                      []inverted.CompoundInfo
 }
 
 // CollectionProgress is the progress of an index in one collection.
@@ -139,6 +140,9 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 		return st, err
 	}
 	defer sn.Close()
+	if st.Compounds, err = sn.Reader.Compounds(); err != nil {
+		return st, err
+	}
 	p := sn.progress
 	st.Attempts, st.Failures, st.ReduceAttempts, st.ReduceFailures = p.maps.attempts, p.maps.failures, p.groups.attempts, p.groups.failures
 	st.IndexedAt, st.Entries = p.indexedAt, sn.Reader.RowCount()
@@ -170,6 +174,7 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 		return nil, err
 	}
 	sn.Reader.UseCache(x.totalCache, tx)
+	sn.Reader.UseTuner(x.tuner)
 	sn.IndexedAt = sn.progress.indexedAt
 	sn.Etag = x.etag(tx)
 	return sn, nil

@@ -31,8 +31,19 @@ func (r *termRange) narrow(q Query) bool {
 		if q.Field == r.field.Name {
 			r.mergeBounds(newTermRange(r.field, &q))
 		}
+	case Match:
+		if q.Field == r.field.Name && q.Pattern == Prefix && r.isUnbounded() {
+			*r = *newPrefixRange(r.field, q.Text)
+		}
 	}
 	return !r.isUnbounded()
+}
+
+// newPrefixRange returns a range whose keyRange holds the strings that begin with prefix. Its bounds
+// lack the terminator of a term.
+func newPrefixRange(f *Field, prefix string) *termRange {
+	term := appendStringTerm(nil, []byte(f.FoldCase(prefix)), true)
+	return &termRange{field: f, low: term[:len(term)-2], high: term[:len(term)-2]}
 }
 
 // mergeBounds copies from other each bound that r lacks. It ignores other if one range is of

@@ -110,3 +110,24 @@ func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 		checkFirstPage("exact", nil, "n00999", inverted.ByValue, descending)
 	}
 }
+
+// The scan must neither mistake a block of counts for postings, nor read far beyond the page.
+func TestSearch_SkipsOnlyTermsWithoutMatches(t *testing.T) {
+	idx := newIndex(t)
+	defer idx.close(t)
+	word := strings.Repeat("a", 255)
+	idx.put(t, "d/0000", toDoc(t, map[string]any{"text": word + " " + word}))
+	for i := 1; i < 1400; i++ {
+		idx.put(t, fmt.Sprintf("d/%04d", i), toDoc(t, map[string]any{"a": i / 1000, "b": max(0, 1000-i), "text": "b"}))
+	}
+	idx.flush(t)
+	for _, field := range []string{"text", "b"} {
+		rows, err := idx.searchRows(t, nil, inverted.Request{
+			Query: inverted.Equal{Field: "a", Value: toDoc(t, 1).Root()},
+			Order: []inverted.Order{{By: inverted.ByValue, Field: field}}, ExpectedHits: 1, TermsMax: 200,
+		}, 1)
+		if err != nil || fmt.Sprint(rows) != "[400 1000]" {
+			t.Errorf("by %s: total and rows = %v, %v; want [400 1000]", field, rows, err)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package inverted
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"iter"
@@ -28,6 +29,13 @@ func Check(tx storage.Tx) iter.Seq[error] {
 		c.checkTerms()
 		c.checkIDs()
 		c.checkFree(tx)
+		compounds, err := loadCompounds(tx)
+		c.report(err)
+		for _, compound := range compounds {
+			if compound.isComplete() {
+				c.report(c.checkCompound(compound.id))
+			}
+		}
 	}
 }
 
@@ -242,4 +250,27 @@ func (c *checker) checkFree(tx storage.Tx) {
 		}
 	}
 	c.report(cursor.Err())
+}
+
+// checkCompound verifies that a complete compound has exactly the keys of the rows.
+func (c *checker) checkCompound(id compoundID) error {
+	keys, want := id.open(c.tx), 0
+	cursor := c.rows.Cursor()
+	for ok := cursor.First(); ok && len(cursor.Key()) == rowNumberBytes; ok = cursor.Next() {
+		row := binary.BigEndian.Uint32(cursor.Key())
+		r, _ := decodeRecord(cursor.Value()) // checkRows reports a malformed record
+		changes, _ := id.appendKeys(nil, row, &r)
+		want += len(changes)
+		for _, change := range changes {
+			if found, err := keys.Has(change.Key); !found {
+				c.reportf("row", "%d is missing from %s", row, id.treeName())
+				return err
+			}
+		}
+	}
+	got, err := keys.Count(nil, prefixEnd(nil))
+	if got != want {
+		c.reportf(id.treeName(), "found %d keys, expected %d from the rows", got, want)
+	}
+	return cmp.Or(cursor.Err(), err, keys.Check())
 }

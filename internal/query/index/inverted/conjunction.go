@@ -1,6 +1,9 @@
 package inverted
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // termMatcher is a condition on the individual terms of a field. It can test one term, or collect
 // all rows with a matching term.
@@ -67,7 +70,7 @@ const (
 
 func costClass(q Query) int {
 	switch q.(type) {
-	case Equal, IDs, None:
+	case Equal, hasTerm, IDs, None:
 		return costLow
 	case Not, All:
 		return costDeferred
@@ -110,25 +113,12 @@ var errRecordsCheaper = errors.New("scanning terms costs more than reading the r
 // each row.
 func (s *searcher) filterByRecords(rows rowSet, f *Field, matcher termMatcher) (rowSet, error) {
 	var matching []uint32
-	for row := range rows.all() {
-		r, err := s.loadRecord(row)
-		if err != nil {
-			return rowSet{}, err
+	var terms [][]byte
+	err := s.loadRecords(rows, func(row uint32, r *record) (err error) {
+		if terms, err = r.appendTerms(terms[:0], f.number); err == nil && slices.ContainsFunc(terms, matcher.matches) {
+			matching = append(matching, row)
 		}
-		data, _, err := r.field(f.number)
-		if err != nil {
-			return rowSet{}, err
-		}
-		for rest := data.terms; len(rest) > 0; {
-			var term []byte
-			if term, rest, err = cutTerm(rest); err != nil {
-				return rowSet{}, err
-			}
-			if matcher.matches(term) {
-				matching = append(matching, row)
-				break
-			}
-		}
-	}
-	return newListSet(matching), nil
+		return err
+	})
+	return newListSet(matching), err
 }

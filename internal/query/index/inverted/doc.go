@@ -25,6 +25,10 @@
 // conditions (score.go). A boost is a factor on scores, which a row, one field of a row, or a part
 // of the query can have.
 //
-// The package knows nothing about stored documents, index definitions or RQL. It takes no locks and
-// starts no goroutines.
+// A search normally builds the set of all matches, and then sorts as much of it as the caller takes.
+// For frequent kinds of searches, a Tuner (tuner.go) adds compounds (compound.go), with which the
+// cost depends only on the page.
+//
+// The package knows nothing about stored documents, index definitions or RQL. Its only lock is
+// Tuner.mu, and it starts no goroutines.
 package inverted

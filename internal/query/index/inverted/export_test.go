@@ -88,3 +88,13 @@ func (r *Reader) HasCachedTotal(q Equal) bool {
 	_, ok := r.totalCache.get(postingKeyPrefix(f.number, f.appendQueryTerm(nil, q.Value)), r.txID)
 	return ok
 }
+
+// EagerTuner returns a Tuner that creates a compound at the first search that could use it.
+func EagerTuner() *Tuner {
+	t := NewTuner(func() {})
+	t.eager = true
+	return t
+}
+
+// RecordChanges records that n rows have changed.
+func (t *Tuner) RecordChanges(n int) { t.changes.Add(int64(n)) }

@@ -152,20 +152,13 @@ func (s *searcher) newFacetCollector(aggregateFields []string) (*facetCollector,
 // addRows adds each row to the buckets for its values in field. If field is nil, all rows go into
 // one bucket.
 func (c *facetCollector) addRows(rows rowSet, field *Field) error {
-	for row := range rows.all() {
-		r, err := c.loadRecord(row)
+	return c.loadRecords(rows, func(_ uint32, r *record) error {
+		buckets, err := c.findBuckets(r, field)
 		if err != nil {
 			return err
 		}
-		buckets, err := c.findBuckets(&r, field)
-		if err != nil {
-			return err
-		}
-		if err := c.addRow(&r, buckets); err != nil {
-			return err
-		}
-	}
-	return nil
+		return c.addRow(r, buckets)
+	})
 }
 
 // findBuckets returns the buckets that a row belongs to, without duplicates.

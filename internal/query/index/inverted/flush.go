@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/query/index/rankedset"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
@@ -30,7 +31,9 @@ type flushState struct {
 	freeUsed   int
 	nextRow    uint32 // the lowest row number that was never used
 	// posting changes, indexed by field number
-	changesByField []fieldChanges
+	changesByField  []fieldChanges
+	compounds       []compound
+	compoundChanges [][]rankedset.Change // parallel to compounds
 
 	scratch, value, key []byte
 	// netPostings and netCounts are one term's net changes (see computeNetChanges) to its posting
@@ -58,6 +61,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.diffRows()
 	f.writeRows()
 	f.writeTerms()
+	f.writeCompounds(tx)
 	if f.err == nil {
 		w.totalCache.enableIfIndexIsLarge(tx)
 	}
@@ -78,6 +82,10 @@ func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	}
 	if f.err == nil {
 		f.freeRows, f.err = tx.WriteFixedTree(freeName, 0)
+	}
+	if f.err == nil {
+		f.compounds, f.err = loadActiveCompounds(tx)
+		f.compoundChanges = make([][]rankedset.Change, len(f.compounds))
 	}
 	f.rowNumbers = slices.Grow(f.rowNumbers[:0], len(w.records))[:len(w.records)]
 	f.unchanged = slices.Grow(f.unchanged[:0], len(w.records))[:len(w.records)]

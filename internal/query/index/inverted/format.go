@@ -1,12 +1,14 @@
 package inverted
 
-// An index consists of five trees. docs/internals/format/inverted.md describes their encoding.
+// An index consists of these trees, and of one for each compound.
+// docs/internals/format/inverted.md describes their encoding.
 const (
-	fieldsName = "inverted/fields" // field name -> field number and options
-	idsName    = "inverted/ids"    // document ID -> row numbers
-	rowsName   = "inverted/rows"   // row number -> record: document ID, and each field's terms and stored value
-	termsName  = "inverted/terms"  // field, term, block number -> block of postings or of counts
-	freeName   = "inverted/free"   // row numbers that can be reused
+	fieldsName    = "inverted/fields"    // field name -> field number and options
+	idsName       = "inverted/ids"       // document ID -> row numbers
+	rowsName      = "inverted/rows"      // row number -> record: document ID, and each field's terms and stored value
+	termsName     = "inverted/terms"     // field, term, block number -> block of postings or of counts
+	freeName      = "inverted/free"      // row numbers that can be reused
+	compoundsName = "inverted/compounds" // field numbers -> position of the backfill
 )
 
 // Markers, which are the first byte of a term. Values sort by marker first. Booleans and objects
@@ -30,6 +32,9 @@ const (
 	markShape       byte = 0x52 // a shape as WKT; stored only in records
 )
 
+// markUnsupported begins the key of a row that a compound cannot sort.
+const markUnsupported byte = 0
+
 // escapedZero follows each zero byte inside a string; see package sortkey.
 const escapedZero = 0xFF
 
@@ -38,6 +43,7 @@ const (
 
 	fieldNumberBytes = 2 // size of a field number in a key
 	blockNumberBytes = 3 // size of a block number in a key
+	rowNumberBytes   = 4
 
 	// countsFlag is set in the number of a block that holds counts rather than postings; see
 	// counts.go.

@@ -90,7 +90,7 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 	}
 	r.search.rows.GetMany(&b.records, len(rows))
 	for i := range rows {
-		record, err := b.record(i, rows[i].row)
+		record, err := r.search.lookedUpRecord(b.records.Values[i], rows[i].row)
 		if err != nil {
 			yield(Hit{}, err)
 			return false
@@ -105,16 +105,6 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 		}
 	}
 	return true
-}
-
-// record returns the record of row, which is entry i of the batch lookup. The batch lookup is only
-// a fast path that may leave a value nil; record then falls back to a single lookup, which also
-// reports any error.
-func (b *hitBatch) record(i int, row uint32) (record, error) {
-	if stored := b.records.Values[i]; stored != nil {
-		return decodeRecord(stored)
-	}
-	return b.result.search.record(row)
 }
 
 // markSeen records a row of a document with several rows, and reports whether to yield the row.

@@ -33,6 +33,32 @@ const (
 	totalCacheSlots   = 4096
 	totalCacheRowsMin = 16 * blockRows
 
+	// compoundsMax limits the compounds of an index, because every write pays for each of them.
+	compoundsMax = 16
+	// compoundFieldsMax limits the fields of a compound, so that its keys fit in a B+tree.
+	compoundFieldsMax = 5
+	// compoundKeysMax limits the keys that one row has in a compound.
+	compoundKeysMax = 256
+	// compoundRangesMax limits the key ranges that a search merges. compoundListMax does so for a
+	// search without a range condition, whose posting lists are cheap to read.
+	compoundRangesMax = 1024
+	compoundListMax   = 32
+	// compoundRowsMin is the size of the smallest index in which a compound pays off.
+	compoundRowsMin = 10_000
+	// candidateRecordsMax limits the records on which a search tests a range, because encrypted
+	// storage keeps their pages in memory.
+	candidateRecordsMax = 2048
+	// groupRowsMax limits the rows with the same sort key that are collected from a compound. If the
+	// caller takes at most shortPageHitsMax hits, shortPageGroupRowsMax applies instead.
+	groupRowsMax          = 1024
+	shortPageGroupRowsMax = 128
+	shortPageHitsMax      = 1024
+	// A compound is created only after demandSearchesMin searches, each of which would have saved
+	// demandCostMin scanned terms. demandsMax limits the missing compounds that a Tuner tracks.
+	demandSearchesMin = 16
+	demandCostMin     = 1000
+	demandsMax        = 256
+
 	// termBytesMax is the length of the longest term that is stored whole in keys. Longer terms are
 	// truncated, and compared by reading the records of their rows.
 	termBytesMax = 256

@@ -84,15 +84,7 @@ func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 // concatenation of one part per Order, with all bits inverted for a descending one. If an Order
 // sets Nulls, its part is preceded by a byte that is never inverted: 0 for the rows that come
 // first, and 1 for the others.
-func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
-	var r record
-	err := s.chargeBudget(1)
-	if o.needsRecord() && err == nil {
-		r, err = s.loadRecord(row)
-	}
-	if err != nil {
-		return dst, err
-	}
+func (o ordering) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	for i := range o {
 		start := len(dst)
 		if o[i].Nulls != NullsDefault {
@@ -100,7 +92,7 @@ func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error)
 			start++
 		}
 		var err error
-		if dst, err = o[i].appendKey(dst, row, &r); err != nil {
+		if dst, err = o[i].appendKey(dst, row, r); err != nil {
 			return dst, err
 		}
 		if o[i].Nulls != NullsDefault && o[i].hasValue(dst[start:]) == (o[i].Nulls == NullsFirst) {
@@ -113,6 +105,27 @@ func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error)
 		}
 	}
 	return dst, nil
+}
+
+// visitKeys calls visit with the sort key of each row. The key is valid only during the call.
+func (s *searcher) visitKeys(rows rowSet, o ordering, visit func(row uint32, key []byte)) error {
+	var key []byte
+	visitRecord := func(row uint32, r *record) (err error) {
+		if key, err = o.appendKey(key[:0], row, r); err != nil {
+			return err
+		}
+		visit(row, key)
+		return s.chargeBudget(1)
+	}
+	if o.needsRecord() {
+		return s.loadRecords(rows, visitRecord)
+	}
+	for row := range rows.all() {
+		if err := visitRecord(row, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (o ordering) needsRecord() bool {

@@ -136,6 +136,13 @@ type Boost struct {
 // IDs matches the rows of the given documents.
 type IDs struct{ IDs []string }
 
+// hasTerm matches the rows that have exactly the given term. Searches use it for parts of a query.
+type hasTerm struct {
+	field *Field
+	term  []byte
+}
+
+func (hasTerm) query()   {}
 func (All) query()       {}
 func (None) query()      {}
 func (And) query()       {}

@@ -2,6 +2,8 @@ package inverted
 
 import (
 	"encoding/binary"
+	"iter"
+	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -16,11 +18,13 @@ type Reader struct {
 
 	totalCache *totalTable // cached number of rows per term, or nil; see TotalCache
 	txID       storage.TxID
+	tx         storage.Tx
+	tuner      *Tuner // nil if searches use no compounds
 }
 
 // NewReader returns a Reader for the index in tx, which may be empty.
 func NewReader(tx storage.Tx) (*Reader, error) {
-	r := &Reader{}
+	r := &Reader{tx: tx}
 	for _, tree := range []struct {
 		name string
 		view *btree.View
@@ -107,4 +111,51 @@ func (r *Reader) record(row uint32) (record, error) {
 		return record{}, &FormatError{What: "row", Reason: "a term refers to a missing row"}
 	}
 	return decodeRecord(stored)
+}
+
+// recordBatch holds rows whose records are looked up together.
+type recordBatch struct {
+	lookups btree.Lookups
+	keys    [btree.LookupsMax][rowNumberBytes]byte
+	record  record
+}
+
+var recordBatchPool = sync.Pool{New: func() any { return new(recordBatch) }}
+
+// visitRecords calls visit with the record of each row, until it returns an error. The pointer is
+// valid only during the call. Looking up several records at a time overlaps their cache misses.
+func (r *Reader) visitRecords(rows iter.Seq[uint32], visit func(row uint32, r *record) error) error {
+	batch := recordBatchPool.Get().(*recordBatch)
+	defer recordBatchPool.Put(batch)
+	n := 0
+	flush := func() (err error) {
+		r.rows.GetMany(&batch.lookups, n)
+		for i := 0; i < n && err == nil; i++ {
+			row := binary.BigEndian.Uint32(batch.keys[i][:])
+			if batch.record, err = r.lookedUpRecord(batch.lookups.Values[i], row); err == nil {
+				err = visit(row, &batch.record)
+			}
+		}
+		n = 0
+		return err
+	}
+	for row := range rows {
+		batch.lookups.Keys[n] = binary.BigEndian.AppendUint32(batch.keys[n][:0], row)
+		if n++; n < len(batch.keys) {
+			continue
+		}
+		if err := flush(); err != nil {
+			return err
+		}
+	}
+	return flush()
+}
+
+// lookedUpRecord returns the record of row, given the value from a batch lookup. That is only a fast
+// path, which may leave the value nil. A single lookup then finds the record, or reports the error.
+func (r *Reader) lookedUpRecord(stored []byte, row uint32) (record, error) {
+	if stored != nil {
+		return decodeRecord(stored)
+	}
+	return r.record(row)
 }

@@ -128,3 +128,14 @@ func (r *record) field(field uint16) (data fieldData, ok bool, err error) {
 	}
 	return fieldData{}, false, nil
 }
+
+// appendTerms appends the terms of a field.
+func (r *record) appendTerms(terms [][]byte, field uint16) ([][]byte, error) {
+	data, _, err := r.field(field)
+	for rest := data.terms; len(rest) > 0 && err == nil; {
+		var term []byte
+		term, rest, err = cutTerm(rest)
+		terms = append(terms, term)
+	}
+	return terms, err
+}

@@ -14,13 +14,13 @@ type Result struct {
 	Total int
 
 	search       *searcher
-	matches      rowSet // the matching rows; not built yet while termKey is set, so read it through matchSet
-	termKey      []byte // on the fast path of searchSingleTerm, until matches is built: the term's key prefix
+	matches      rowSet                 // the matching rows; read them through matchSet
+	findMatches  func() (rowSet, error) // builds matches; nil once they are built
 	expectedHits int
 	scores       *scorer        // nil if all rows have the same score
 	distance     *preparedOrder // the first ByDistance order
 	sortedRows   iter.Seq2[uint32, error]
-	multiRow     rowSet // matching rows of documents with several rows; empty with KeepDuplicates
+	multiRow     rowSet // rows of documents with several rows; empty with KeepDuplicates
 	duplicates   int
 }
 
@@ -30,14 +30,43 @@ type Result struct {
 // The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
 // too expensive.
 func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
-	s := newSearcher(ctx, r, req.TermsMax)
-	if result, err := s.searchSingleTerm(&req); result != nil || err != nil {
+	return newSearcher(ctx, r, req.TermsMax).run(&req)
+}
+
+// run searches with the cheapest plan that supports req.
+func (s *searcher) run(req *Request) (*Result, error) {
+	if result, err := s.searchSingleTerm(req); result != nil || err != nil {
 		return result, err
 	}
 	order, err := s.newOrdering(req.Order)
 	if err != nil {
 		return nil, err
 	}
+	if len(order) > 0 && order[0].field != nil {
+		order[0].bounds = impliedBounds(req.Query, order[0].field)
+	}
+	var plan *compoundPlan
+	if s.tuner != nil {
+		if plan, err = s.planCompound(req.Query, order); err != nil {
+			return nil, err
+		}
+	}
+	if plan == nil {
+		return s.searchAll(req, order)
+	}
+	if result, err := s.searchCompound(plan, req, order); result != nil || err != nil {
+		return result, err
+	}
+	budgetBefore := s.remainingBudget
+	result, err := s.searchAll(req, order)
+	if err == nil {
+		s.reportDemand(plan, result, budgetBefore)
+	}
+	return result, err
+}
+
+// searchAll is the general plan, which builds the set of all matches.
+func (s *searcher) searchAll(req *Request, order ordering) (*Result, error) {
 	rows, err := s.evalQuery(req.Query)
 	if err != nil {
 		return nil, err
@@ -48,9 +77,6 @@ func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
 	}
 	if i := slices.IndexFunc(order, func(o preparedOrder) bool { return o.By == ByDistance }); i >= 0 {
 		result.distance = &order[i]
-	}
-	if len(order) > 0 && order[0].field != nil {
-		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
 		result.sortedRows = result.scores.rowsByScore(req.ExpectedHits)
@@ -92,6 +118,18 @@ func (s *searcher) attachScorer(r *Result, q Query, rows rowSet, o ordering) (or
 		o[i].scores = r.scores
 	}
 	return o, nil
+}
+
+// matchSet returns the matching rows as a set, building it now if the search did not need it.
+func (r *Result) matchSet() (rowSet, error) {
+	if r.findMatches != nil {
+		matches, err := r.findMatches()
+		if err != nil {
+			return rowSet{}, err
+		}
+		r.matches, r.findMatches = matches, nil
+	}
+	return r.matches, nil
 }
 
 // Duplicates returns the number of rows skipped so far because an earlier hit had the same

@@ -179,6 +179,16 @@ func countBits(words []uint64) int {
 // newListSet returns the set of the given rows, which must be in strictly ascending order.
 func newListSet(rows []uint32) rowSet { return rowSet{list: rows, count: len(rows)} }
 
+// asBitmap returns s in the form that is fastest for has.
+func (s rowSet) asBitmap(rowLimit uint32) rowSet {
+	if s.bits != nil {
+		return s
+	}
+	builder := rowSetBuilder{rowLimit: rowLimit, list: s.list}
+	builder.toBitmap()
+	return rowSet{bits: builder.bits, count: s.count}
+}
+
 func (s *rowSet) has(row uint32) bool {
 	if s.bits != nil {
 		return int(row/64) < len(s.bits) && s.bits[row/64]&(1<<(row%64)) != 0

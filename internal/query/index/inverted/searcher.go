@@ -60,6 +60,16 @@ func (s *searcher) loadRecord(row uint32) (record, error) {
 	return s.record(row)
 }
 
+// loadRecords is like visitRecords, but charges the lookups to the budget.
+func (s *searcher) loadRecords(rows rowSet, visit func(row uint32, r *record) error) error {
+	return s.visitRecords(rows.all(), func(row uint32, r *record) error {
+		if err := s.chargeBudget(lookupCost); err != nil {
+			return err
+		}
+		return visit(row, r)
+	})
+}
+
 // field returns the field with the given name, or nil if no row ever had it. It returns a
 // *QueryError for a field that is only stored and not indexed.
 func (s *searcher) field(name string) (*Field, error) {
@@ -108,6 +118,8 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.rowsWithMeta(markPresent, f.number) })
 	case Equal:
 		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.evalEqual(f, q.Value) })
+	case hasTerm:
+		return s.rowsWithTerm(q.field.number, q.term)
 	case Spatial:
 		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.searchSpatial(f, &q) })
 	case Search:
@@ -216,22 +228,28 @@ func (s *searcher) evalEqual(f *Field, v jsondoc.Value) (rowSet, error) {
 	return builder.build(), err
 }
 
-// collectEqual adds the rows that have a value equal to v. A string also equals the number that has
-// the same text.
+// collectEqual adds the rows that have a value equal to v.
 func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Value) error {
-	term := f.appendQueryTerm(nil, v)
-	for _, other := range f.equivalentSpanTerms(term) {
-		if err := s.collectTerm(builder, f.number, other); err != nil {
+	var buf [2][]byte
+	for _, term := range f.appendEqualTerms(buf[:0], v) {
+		if err := s.collectTerm(builder, f.number, term); err != nil {
 			return err
 		}
 	}
-	if err := s.collectTerm(builder, f.number, term); err != nil || term[0] != markText {
-		return err
-	}
-	if number, ok := equivalentNumberTerm(term); ok {
-		return s.collectTerm(builder, f.number, number)
-	}
 	return nil
+}
+
+// appendEqualTerms appends the terms that are equal to v. A string also equals the number that has
+// the same text, and a time span equals its other spellings.
+func (f *Field) appendEqualTerms(terms [][]byte, v jsondoc.Value) [][]byte {
+	term := f.appendQueryTerm(nil, v)
+	terms = append(append(terms, term), f.equivalentSpanTerms(term)...)
+	if term[0] == markText {
+		if number, ok := equivalentNumberTerm(term); ok {
+			terms = append(terms, number)
+		}
+	}
+	return terms
 }
 
 // equivalentNumberTerm takes a string term and returns the number term with the same text, if there

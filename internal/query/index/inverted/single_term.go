@@ -25,24 +25,22 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 	if f == nil || err != nil {
 		return nil, err
 	}
-	term := f.appendQueryTerm(nil, equal.Value)
-	if f.equivalentSpanTerms(term) != nil {
+	var buf [2][]byte
+	terms := f.appendEqualTerms(buf[:0], equal.Value)
+	if len(terms) > 1 {
 		return nil, nil
-	}
-	if term[0] == markText {
-		if _, alsoNumber := equivalentNumberTerm(term); alsoNumber {
-			return nil, nil
-		}
 	}
 	if asStored, err := s.canYieldRowsAsStored(req.KeepDuplicates); !asStored || err != nil {
 		return nil, err
 	}
-	key := postingKeyPrefix(f.number, term)
+	key := postingKeyPrefix(f.number, terms[0])
 	total, err := s.countPostings(key)
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Total: total, search: s, expectedHits: req.ExpectedHits, termKey: key, sortedRows: s.postings(key)}, s.chargeBudget(lookupCost)
+	result := &Result{Total: total, search: s, expectedHits: req.ExpectedHits, sortedRows: s.postings(key)}
+	result.findMatches = func() (rowSet, error) { return s.evalEqual(f, equal.Value) }
+	return result, s.chargeBudget(lookupCost)
 }
 
 // countPostings returns the number of rows of the term with the given key prefix.
@@ -138,17 +136,4 @@ func (b postingBlock) yieldRows(yield func(uint32, error) bool) bool {
 		}
 	}
 	return true
-}
-
-// matchSet returns the matching rows as a set, building it now if the search took the fast path.
-func (r *Result) matchSet() (rowSet, error) {
-	if r.termKey == nil {
-		return r.matches, nil
-	}
-	builder := newRowSetBuilder(r.search.rowLimit)
-	if err := r.search.collectPostings(builder, r.termKey); err != nil {
-		return rowSet{}, err
-	}
-	r.matches, r.termKey = builder.build(), nil
-	return r.matches, nil
 }

@@ -67,16 +67,12 @@ func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 func (s *searcher) buildHeap(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
 	rowsMax := heapRowsMax()
 	h := make(sortHeap, 0, min(rows.count, 2*rowsMax))
-	var arena, key []byte
+	var arena []byte
 	var cutoff *sortEntry // the largest row kept so far; rows that sort after it are not needed in this pass
-	for row := range rows.all() {
-		var err error
-		if key, err = s.appendKey(key[:0], row, o); err != nil {
-			return nil, err
-		}
+	err := s.visitKeys(rows, o, func(row uint32, key []byte) {
 		next := sortEntry{termHead(key), key, row}
 		if last != nil && next.compare(last) <= 0 || cutoff != nil && next.compare(cutoff) > 0 {
-			continue
+			return
 		}
 		arena, next.key = copyToArena(arena, key)
 		if h = append(h, next); len(h) == 2*rowsMax {
@@ -87,6 +83,9 @@ func (s *searcher) buildHeap(last *sortEntry, rows rowSet, o ordering) (sortHeap
 			}
 			*cutoff = h[len(h)-1]
 		}
+	})
+	if err != nil {
+		return nil, err
 	}
 	if len(h) > rowsMax && (last != nil || cutoff != nil) {
 		h = h.smallest(rowsMax)

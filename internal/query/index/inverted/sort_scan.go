@@ -76,6 +76,7 @@ func (o *orderedScan) run() error {
 	if o.multiValued.count > 0 {
 		first.bounds = nil
 	}
+	o.rows = o.rows.asBitmap(o.rowLimit)
 	steps, needsValuelessRows := o.steps()
 	if first.Descending {
 		slices.Reverse(steps)
@@ -243,7 +244,8 @@ func (o *orderedScan) scanTexts() error {
 func (o *orderedScan) scanStrings() error {
 	first := &o.order[0]
 	from, to := o.keyRange(markText)
-	texts := &sortedRun{searcher: o.searcher, field: first.field, reverse: first.Descending, terms: o.iterateTerms(from, to, first.Descending)}
+	texts := &sortedRun{searcher: o.searcher, field: first.field, reverse: first.Descending}
+	texts.terms = o.iterateMatchingTerms(from, to)
 	var key []byte
 	for !o.stopped && texts.next() {
 		key = appendStringTerm(append(key[:0], keyPresent), texts.text, true)
@@ -252,6 +254,13 @@ func (o *orderedScan) scanStrings() error {
 		}
 	}
 	return texts.terms.err
+}
+
+// iterateMatchingTerms iterates over the key range, and skips most terms without matches.
+func (o *orderedScan) iterateMatchingTerms(from, to []byte) *termIterator {
+	terms := o.iterateTerms(from, to, o.order[0].Descending)
+	terms.scan = o
+	return terms
 }
 
 // keyRange returns the range of keys in the terms tree in which matches can have terms with the
@@ -269,7 +278,7 @@ func (o *orderedScan) keyRange(mark byte) (from, to []byte) {
 func (o *orderedScan) scanNumbers() error {
 	first := &o.order[0]
 	from, to := o.keyRange(markNumber)
-	numbers := o.iterateTerms(from, to, first.Descending)
+	numbers := o.iterateMatchingTerms(from, to)
 	var key, groupKey []byte
 	var blocks []postingBlock // blocks of consecutive numbers with the same sort key
 	for !o.stopped && numbers.next() {
@@ -281,7 +290,11 @@ func (o *orderedScan) scanNumbers() error {
 			if err := o.emitGroup(groupKey, blocks); err != nil {
 				return err
 			}
-			blocks = blocks[:0]
+			blocks, numbers.scan = blocks[:0], o
+		}
+		// Only the next term ends this group, so skipping would delay its matches.
+		if slices.ContainsFunc(numbers.blocks, o.rows.mayIntersect) {
+			numbers.scan = nil
 		}
 		groupKey, blocks = append(groupKey[:0], key...), append(blocks, numbers.blocks...)
 	}

@@ -134,3 +134,11 @@ func appendTruncated(dst, term []byte) []byte {
 	hash := xxh3.Hash128(term).Bytes()
 	return append(dst, hash[:]...)
 }
+
+// appendKeyTerm appends a term as it is stored in a key.
+func appendKeyTerm(dst, term []byte) []byte {
+	if isLongTerm(term) {
+		return appendTruncated(dst, term)
+	}
+	return append(dst, term...)
+}

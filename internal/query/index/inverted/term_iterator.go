@@ -2,6 +2,7 @@ package inverted
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/storage/btree"
@@ -17,6 +18,9 @@ type termIterator struct {
 	from, to []byte // the key range [from, to)
 	reverse  bool
 	err      error
+
+	// If scan is set, the iterator may skip the blocks that have none of the scan's matches.
+	scan *orderedScan
 }
 
 // postingBlock is a stored block of a posting list. Its rows are still encoded; see block.go.
@@ -56,6 +60,11 @@ func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 // returns false at the end, or after an error, which is in i.err.
 func (i *termIterator) next() bool {
 	i.term, i.blocks = nil, i.blocks[:0]
+	if i.scan != nil {
+		if i.err = i.skipOtherRows(); i.err != nil {
+			return false
+		}
+	}
 	for ; i.cursor.Valid(); i.step() {
 		key := i.cursor.Key()
 		if !i.inRange(key) {
@@ -77,6 +86,48 @@ func (i *termIterator) next() bool {
 	}
 	i.err = i.cursor.Err()
 	return i.err == nil && i.term != nil
+}
+
+// skipOtherRows advances the cursor to the next block that may have a match of i.scan. It reads
+// many entries at a time, because a scan for sparse matches spends nearly all its time here.
+func (i *termIterator) skipOtherRows() error {
+	direction := 1
+	if i.reverse {
+		direction = -1
+	}
+	var batch [32]btree.Pair
+	for size := 2; i.cursor.Valid() && i.inRange(i.cursor.Key()); size = min(2*size, len(batch)) {
+		n := i.cursor.NextBatch(batch[:size], direction)
+		for k, e := range batch[:n] {
+			end := len(e.Key) - blockNumberBytes
+			if end < 0 || i.scan.rows.mayIntersect(postingBlock{blockNumber(e.Key[end:]), e.Value}) {
+				i.cursor.Skip(n-1-k, -direction)
+				return i.scan.chargeBudget(k)
+			}
+		}
+		if err := cmp.Or(i.cursor.Err(), i.scan.chargeBudget(n)); err != nil {
+			return err
+		}
+		i.step()
+	}
+	return nil
+}
+
+// mayIntersect reports whether b may be a block of postings with a row of s.
+func (s *rowSet) mayIntersect(b postingBlock) bool {
+	if b.number >= countsFlag {
+		return false
+	}
+	if isBitmapBlock(b.rows) {
+		return true
+	}
+	base := b.number << blockBits
+	for rows := b.rows; len(rows) > 1; rows = rows[2:] {
+		if s.has(base | uint32(binary.LittleEndian.Uint16(rows))) {
+			return true
+		}
+	}
+	return false
 }
 
 func (i *termIterator) step() {

@@ -28,6 +28,7 @@ type Writer struct {
 	records []span
 
 	totalCache *TotalCache // may be nil
+	tuner      *Tuner      // may be nil
 
 	parser   jsondoc.Parser
 	analyzed analyzedField
@@ -82,7 +83,7 @@ func (w *Writer) Detach(chunk *Writer) *Writer {
 	chunk.arena, w.arena = w.arena, chunk.arena
 	chunk.docs, w.docs = w.docs, chunk.docs
 	chunk.records, w.records = w.records, chunk.records
-	chunk.totalCache = w.totalCache
+	chunk.totalCache, chunk.tuner = w.totalCache, w.tuner
 	// The chunk treats all fields as saved. Only w saves them, since w may still change them.
 	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
 	return chunk

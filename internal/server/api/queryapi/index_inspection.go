@@ -1,6 +1,7 @@
 package queryapi
 
 import (
+	"encoding/json"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,6 +109,10 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.Buf = strconv.AppendFloat(r.Buf, s.MappedPerSecond, 'f', 2, 64)
 	r.Str(`,"ReducedPerSecondRate":0`)
 	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.MaxEntriesPerDocument)
+	if len(s.Compounds) > 0 {
+		compounds, _ := json.Marshal(s.Compounds) // strings and booleans cannot fail
+		r.Str(`,"Compounds":` + string(compounds))
+	}
 	r.Str(`,"Collections":{`)
 	for i, c := range distinctCollections(s.Collections) {
 		if i > 0 {

@@ -1,0 +1,84 @@
+package index
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// tuneCompounds runs one step of building or dropping a compound, if the searches call for it (see
+// inverted.Tuner), and wakes the loop for the next step. The index works without these steps, so a
+// lack of memory or disk space only postpones them.
+func (x *Index) tuneCompounds() error {
+	var hasWork bool
+	err := x.env.View(func(tx *storage.ReadTx) (err error) {
+		hasWork, err = x.tuner.HasWork(tx)
+		return err
+	})
+	if !hasWork || err != nil || x.set.opts.Now().Before(x.tuningResumesAt) {
+		return err
+	}
+	rows := min(x.tuningLimit.max(), tuningRowsMax)
+	err = x.env.Update(func(tx *storage.WriteTx) error {
+		if err := x.tuner.Step(tx, rows); err != nil {
+			return err
+		}
+		x.tuningLimit.recordCommit(rows, tx.MemoryShare())
+		return markCompoundsCurrent(tx, x.progress)
+	})
+	switch {
+	case err == nil, x.tuningLimit.shrink(rows, err):
+		x.wake()
+	case x.env.Failed() == nil && (fault.Of(err) == fault.TooLarge || fault.Of(err) == fault.Unavailable):
+		x.log.Warn("failed to change a compound, retrying later", "err", err)
+		x.tuningResumesAt = x.set.opts.Now().Add(tuningRetryDelay)
+	default:
+		return fmt.Errorf("change a compound: %w", err)
+	}
+	return nil
+}
+
+// dropCompoundsAfter drops the compounds if err means that a batch was too large. It reports whether
+// there were any, so that the batch may succeed now.
+func (x *Index) dropCompoundsAfter(err error) bool {
+	if err == nil || fault.Of(err) != fault.TooLarge {
+		return false
+	}
+	dropped, err := x.dropCompounds()
+	return dropped > 0 && err == nil
+}
+
+func (x *Index) dropCompounds() (dropped int, err error) {
+	err = x.env.Update(func(tx *storage.WriteTx) (err error) {
+		dropped, err = inverted.DropCompounds(tx)
+		return err
+	})
+	return dropped, err
+}
+
+// markCompoundsCurrent records that the compounds reflect the progress p.
+func markCompoundsCurrent(tx *storage.WriteTx, p *progress) error {
+	if !inverted.HasCompounds(tx) {
+		return nil
+	}
+	return putMeta(tx, compoundsKey, appendProgress(nil, p))
+}
+
+// dropOutdatedCompounds removes the compounds if an older build, which does not maintain them, has
+// changed the index.
+func (x *Index) dropOutdatedCompounds() error {
+	var isOutdated bool
+	err := x.env.View(func(tx *storage.ReadTx) error {
+		marked, err := getMeta(tx, compoundsKey)
+		isOutdated = inverted.HasCompounds(tx) && !bytes.Equal(marked, appendProgress(nil, x.progress))
+		return err
+	})
+	if !isOutdated || err != nil {
+		return err
+	}
+	_, err = x.dropCompounds()
+	return err
+}

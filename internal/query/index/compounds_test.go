@@ -1,0 +1,116 @@
+package index_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+const indexOnN = `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`
+
+func TestIndex_BuildsCompoundForFrequentQuery(t *testing.T) {
+	tiertest.MediumUnderRace(t)
+	synctest.Test(t, func(t *testing.T) {
+		const documents = 10_000
+		fs := memfs.New()
+		db := openDatabaseOn(t, fs)
+		defer func() { db.close() }()
+		orders := map[string]string{}
+		for i := range documents {
+			orders[fmt.Sprint("o/", i)] = fmt.Sprintf(`{"N":%d}`, i)
+		}
+		db.put("Orders", orders)
+		x := db.define("A", indexOnN)
+		zero, err := jsondoc.Parse([]byte("0"))
+		must(t, err)
+		// count returns -1 if counting the orders takes more than termsMax terms.
+		count := func(termsMax int) int {
+			synctest.Wait()
+			snapshot, err := x.OpenSnapshot()
+			must(t, err)
+			defer snapshot.Close()
+			result, err := snapshot.Reader.Search(t.Context(), inverted.Request{
+				Query: inverted.Range{Field: "N", Low: new(zero.Root())}, TermsMax: termsMax,
+			})
+			if err != nil {
+				return -1
+			}
+			return result.Total
+		}
+		wantCheapCount := func(when string, want int) {
+			t.Helper()
+			if got := count(100); got != want {
+				t.Errorf("count %s = %d, want %d", when, got, want)
+			}
+		}
+		count(0)
+		wantCheapCount("after one query", -1)
+		for range 20 {
+			count(0)
+		}
+		db.put("Orders", map[string]string{"o/new": `{"N":5}`})
+		wantCheapCount("after many queries", documents+1)
+
+		db.close()
+		db = openDatabaseOn(t, fs)
+		x = db.define("A", indexOnN)
+		wantCheapCount("after a restart", documents+1)
+
+		db.close()
+		markCompoundsOutdated(t, fs)
+		db = openDatabaseOn(t, fs)
+		x = db.define("A", indexOnN)
+		wantCheapCount("after an older build has run", -1)
+
+		for range 20 {
+			count(0)
+		}
+		wantCheapCount("after it was built again", documents+1)
+		for id := range orders {
+			orders[id] = fmt.Sprintf(`{"N":%s.5}`, id[len("o/"):])
+		}
+		db.put("Orders", orders)
+		wantCheapCount("after many writes without a query", -1)
+	})
+}
+
+// markCompoundsOutdated makes the compounds of the only index refer to another progress.
+func markCompoundsOutdated(t *testing.T, fs *memfs.FS) {
+	t.Helper()
+	dirs, err := fs.List("db/Indexes")
+	must(t, err)
+	env, err := storage.Open(storage.Options{FS: fs, Dir: "db/Indexes/" + dirs[0], Rand: rand.New(rand.NewPCG(1, 2)), Now: time.Now})
+	must(t, err)
+	must(t, env.Update(func(tx *storage.WriteTx) error { return tx.OpenTree("index").Put([]byte("compounds"), []byte{1}) }))
+	must(t, env.Close())
+}
+
+// The entries fit in one batch, but the pages that they change exceed the memory of a transaction.
+func TestIndex_ShrinksBatchThatChangesTooManyPages(t *testing.T) {
+	tiertest.MediumUnderRace(t)
+	const documents = 4000
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.Storage = index.StorageOptions{MaxUnflushedBytes: 1 << 20} })
+	defer db.close()
+	orders := map[string]string{}
+	for i := range documents {
+		orders[fmt.Sprint("o/", i)] = fmt.Sprintf(`{"N":"%-200d"}`, i)
+	}
+	db.put("Orders", orders)
+	x := db.define("A", indexOnN)
+	must(t, x.Wait(t.Context()))
+	snapshot, err := x.OpenSnapshot()
+	must(t, err)
+	defer snapshot.Close()
+	if got := snapshot.Reader.RowCount(); got != documents {
+		t.Errorf("the index has %d entries, want %d", got, documents)
+	}
+}

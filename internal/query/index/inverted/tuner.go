@@ -1,0 +1,186 @@
+package inverted
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// A Tuner chooses the compounds of one index from its searches. It creates a compound once the
+// searches that lacked it have cost about as much as a scan of the index. It drops a compound once
+// half of the rows have changed without any search using it, because maintaining it has then cost
+// more than building it again would.
+//
+// Readers report to a Tuner concurrently. HasWork and Step belong to the goroutine that
+// writes the index.
+type Tuner struct {
+	notify  func()
+	eager   bool         // for tests: create every compound at the first search
+	changes atomic.Int64 // rows changed so far
+
+	// mu guards the fields below. A search skips its report rather than wait for mu.
+	mu       sync.Mutex
+	searches int64 // searches reported so far
+	lastUse  map[compoundID]tunerTime
+	demands  map[compoundID]*demand
+}
+
+// tunerTime is a logical time: the values of the Tuner's counters.
+type tunerTime struct{ searches, changes int64 }
+
+// A demand sums up the searches that a missing compound would have served.
+type demand struct {
+	since    tunerTime
+	searches int
+	cost     int64 // in scanned terms
+	isDue    bool  // the compound should be created
+}
+
+// NewTuner returns a Tuner that calls notify when a search has given it work. notify must not block.
+func NewTuner(notify func()) *Tuner {
+	return &Tuner{notify: notify, lastUse: map[compoundID]tunerTime{}, demands: map[compoundID]*demand{}}
+}
+
+// UseTuner makes r search with compounds, and report to t.
+func (r *Reader) UseTuner(t *Tuner) {
+	if t.eager || r.RowCount() >= compoundRowsMin {
+		r.tuner = t
+	}
+}
+
+// UseTuner makes w report the rows that it changes to t.
+func (w *Writer) UseTuner(t *Tuner) { w.tuner = t }
+
+func (t *Tuner) tickLocked() tunerTime {
+	t.searches++
+	return tunerTime{t.searches, t.changes.Load()}
+}
+
+// isExpired reports whether half of the rows have changed since the given time.
+func (t *Tuner) isExpired(since tunerTime, rows int) bool {
+	return t.changes.Load()-since.changes > int64(rows/2)
+}
+
+func (t *Tuner) recordUse(id compoundID) {
+	if t.mu.TryLock() {
+		t.lastUse[id] = t.tickLocked()
+		t.mu.Unlock()
+	}
+}
+
+// recordDemand records what a search of an index with the given number of rows would have saved
+// with a compound.
+func (t *Tuner) recordDemand(id compoundID, cost, rows int) {
+	if cost < demandCostMin && !t.eager || !t.mu.TryLock() {
+		return
+	}
+	d := t.demands[id]
+	if d == nil || t.isExpired(d.since, rows) {
+		if len(t.demands) >= demandsMax {
+			clear(t.demands)
+		}
+		d = &demand{since: t.tickLocked()}
+		t.demands[id] = d
+	}
+	d.searches++
+	d.cost += int64(cost)
+	isDue := t.eager || d.searches >= demandSearchesMin && d.cost >= int64(rows)
+	d.isDue = isDue
+	t.mu.Unlock()
+	if isDue {
+		t.notify()
+	}
+}
+
+// reportDemand makes result report its cost to the Tuner once the caller has taken its hits.
+// budgetBefore is the remaining budget at the start of the search.
+func (s *searcher) reportDemand(plan *compoundPlan, result *Result, budgetBefore int) {
+	report := func(hits int) {
+		const (
+			bitmapRowsPerTerm = 1024 // the budget is not charged for bitmaps
+			hitCost           = 4    // what a hit costs with any plan
+			rangeCost         = 128  // what a compound spends on counting one range
+		)
+		cost := budgetBefore - s.remainingBudget + s.RowCount()/bitmapRowsPerTerm
+		s.tuner.recordDemand(plan.id, cost-hits*hitCost-len(plan.prefixes)*rangeCost, s.RowCount())
+	}
+	if result.expectedHits == 0 {
+		report(0)
+		return
+	}
+	sortedRows := result.sortedRows
+	result.sortedRows = func(yield func(uint32, error) bool) {
+		hits := 0
+		sortedRows(func(row uint32, err error) bool {
+			hits++
+			return yield(row, err)
+		})
+		report(hits)
+	}
+}
+
+// HasWork reports whether Step would change the index in tx.
+func (t *Tuner) HasWork(tx storage.Tx) (bool, error) {
+	drop, build, err := t.nextStep(tx)
+	return drop != nil || build != nil, err
+}
+
+// Step adds up to rowsMax rows to a new compound, or deletes as many keys of a dropped one.
+func (t *Tuner) Step(tx *storage.WriteTx, rowsMax int) error {
+	drop, build, err := t.nextStep(tx)
+	switch {
+	case drop != nil:
+		return drop.id.deleteKeys(tx, rowsMax)
+	case build != nil:
+		t.mu.Lock()
+		t.lastUse[build.id] = t.tickLocked()
+		t.mu.Unlock()
+		return build.backfill(tx, rowsMax)
+	}
+	return err
+}
+
+// nextStep returns a compound to drop, or one to build, or neither.
+func (t *Tuner) nextStep(tx storage.Tx) (drop, build *compound, err error) {
+	compounds, err := loadCompounds(tx)
+	if err != nil {
+		return nil, nil, err
+	}
+	rows, _ := tx.Tree(rowsName)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i, c := range compounds {
+		delete(t.demands, c.id)
+		switch {
+		case c.isDropped(), t.isExpired(t.lastUse[c.id], int(rows.Entries())):
+			delete(t.lastUse, c.id)
+			return &compounds[i], nil, nil
+		case !c.isComplete():
+			return nil, &compounds[i], nil
+		}
+	}
+	var due []compoundID
+	for id, d := range t.demands {
+		if d.isDue {
+			due = append(due, id)
+		}
+	}
+	slices.Sort(due)
+	for _, id := range due {
+		if len(compounds) < compoundsMax {
+			return nil, &compound{id: id, resumeAt: make([]byte, rowNumberBytes+1)}, nil
+		}
+		oldest := slices.MinFunc(compounds, func(a, b compound) int {
+			return cmp.Compare(t.lastUse[a.id].searches, t.lastUse[b.id].searches)
+		})
+		if t.lastUse[oldest.id].searches < t.demands[id].since.searches {
+			delete(t.lastUse, oldest.id)
+			return &oldest, nil, nil
+		}
+		delete(t.demands, id) // All compounds were used while this demand grew.
+	}
+	return nil, nil, nil
+}

@@ -1,0 +1,102 @@
+package rankedset
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/storage/btree"
+)
+
+// A Change adds a key to a set, or removes it. The key must not be empty.
+type Change struct {
+	Key    []byte
+	Remove bool
+}
+
+// Apply sorts changes, and applies them to the set in tree. Adding a present key or removing an
+// absent one has no effect. A key that is both removed and added is present afterwards.
+func Apply(tree *btree.Tree, changes []Change) error {
+	if tree.State().Entries == 0 {
+		for level := byte(1); level <= topLevel; level++ {
+			if err := tree.Put(treeKey(level, nil), make([]byte, countBytes)); err != nil {
+				return err
+			}
+		}
+	}
+	slices.SortFunc(changes, compareChanges)
+	for level := byte(0); level <= topLevel; level++ {
+		if err := changeKeys(tree, level, changes); err != nil {
+			return err
+		}
+	}
+	for level := byte(1); level <= topLevel; level++ {
+		if err := updateCounts(tree, level, changes); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareChanges orders changes by key, with a removal before an addition.
+func compareChanges(a, b Change) int {
+	if c := bytes.Compare(a.Key, b.Key); c != 0 || a.Remove == b.Remove {
+		return c
+	}
+	if a.Remove {
+		return -1
+	}
+	return 1
+}
+
+// changeKeys adds and removes the keys of one level. An added fence has no count yet.
+func changeKeys(tree *btree.Tree, level byte, changes []Change) (err error) {
+	key := treeKey(level, nil)
+	for _, c := range changes {
+		if level > 0 && height(c.Key) < level {
+			continue
+		}
+		key = append(key[:1], c.Key...)
+		if c.Remove {
+			_, err = tree.Delete(key)
+		} else {
+			err = tree.Put(key, nil)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// updateCounts recomputes the fences of one level that the changes affect: the fence before each
+// key, and the key itself if it is a fence. The level below must be up to date.
+func updateCounts(tree *btree.Tree, level byte, changes []Change) error {
+	key := treeKey(level, nil)
+	var fence, value []byte // all fences before fence are up to date
+	for _, c := range changes {
+		key = append(key[:1], c.Key...)
+		if bytes.Compare(key, fence) > 0 {
+			cursor := tree.View().Cursor()
+			cursor.Seek(key)
+			if !cursor.Prev() || cursor.Key()[0] != level {
+				return cmp.Or(cursor.Err(), fault.Errorf(fault.Corrupt, "a level of a ranked set lacks its first fence"))
+			}
+			fence = bytes.Clone(cursor.Key())
+		}
+		for bytes.Compare(fence, key) <= 0 {
+			count, end, err := Open(tree.View()).countFrom(fence)
+			if err != nil {
+				return err
+			}
+			value = binary.LittleEndian.AppendUint64(value[:0], uint64(count))
+			if err := tree.Put(fence, value); err != nil {
+				return err
+			}
+			fence = end
+		}
+	}
+	return nil
+}
