@@ -31,6 +31,8 @@ bench-smoke: build ## check that the benchmarks run; the results mean little
 	bin/rookery-bench http -short -dir bin -bin bin/rookery
 	bin/rookery-bench http -short -dir bin -bin bin/rookery -secured -only put/32,find/32,patch/all
 	bin/rookery-bench http -short -dir bin -bin bin/rookery -followers -only put/32,find/32
+	bin/rookery-bench application -short -dir bin -bin bin/rookery
+	bin/rookery-bench application -short -dir bin -bin bin/rookery -auto -skip-statistics -only idle,databases,indexes
 	bin/rookery-bench text -short -dir bin -bin bin/rookery
 	bin/rookery-bench cluster -short -dir bin -bin bin/rookery
 	bin/rookery-bench subscriptions -short -dir bin -bin bin/rookery
@@ -47,6 +49,10 @@ bench-peers: build peers ## compare Rookery with its peers, ROUNDS times; about 
 .PHONY: bench-http
 bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare servers, also with TLS and followers, ROUNDS times; nine minutes per round, two with SHORT=-short
 	$(COMPARE) -kind http $(SHORT) $(BENCHFLAGS)
+
+.PHONY: bench-application
+bench-application: build peers ## compare sorted pages, updates and large documents with PostgreSQL and MongoDB, ROUNDS times; see CONTRIBUTING.md
+	$(COMPARE) -kind application $(SHORT) $(BENCHFLAGS)
 
 .PHONY: overload
 overload: build ## offer a node five times its peak load for two minutes; fails unless it refuses quickly, keeps its throughput and recovers

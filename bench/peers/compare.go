@@ -62,12 +62,15 @@ type measurement struct {
 //   - "nethttp" and "durable" are the bare HTTP server of serve, without and with --durable.
 //   - "secured" and "followers" are Rookery in other setups; see mainWorkloads.
 //   - "go-client" is a Rookery cluster that is accessed through the Go client.
+//   - "auto" and "skip-statistics" are Rookery with the options of workload.HTTPApplication.
 func compare(args []string) error {
 	flags := flag.NewFlagSet("peers compare", flag.ExitOnError)
 	config := workload.Flags(flags)
 	bench := flags.String("bench", "bin/rookery-bench", "the rookery-bench program")
 	server := flags.String("rookery", "bin/rookery", "the rookery program")
-	kind := flags.String("kind", "", "engine, http, text, cluster, subscriptions, backups or etl; all when empty")
+	kind := flags.String("kind", "", "engine, http, text, cluster, subscriptions, backups, etl or application; all but application when empty")
+	names := flags.String("subjects", "", "names of subjects, with commas between; all but auto and skip-statistics when empty")
+	options := workload.ApplicationFlags(flags)
 	history := flags.String("history", "", "file with the medians of earlier runs; a ratio that is worse than its last one is an error")
 	tolerance := flags.Float64("tolerance", 0.3, "share by which a ratio may be worse than its last one")
 	record := flags.String("record", "", "add this run to the history, as one of this commit")
@@ -83,7 +86,11 @@ func compare(args []string) error {
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
 	raftWorkloads, putWorkloads := []string{workload.Raft32, workload.Raft256}, []string{workload.PutLocal, workload.PutMajority}
-	subjects := slices.DeleteFunc([]subject{
+	application := func(name, program string, args ...string) subject {
+		command := slices.Concat([]string{program, "application", "-subject", name}, args, options.Args())
+		return subject{"application", name, command, nil}
+	}
+	subjects, err := selectSubjects([]subject{
 		{"engine", "rookery", []string{*bench, "engine"}, nil},
 		{"engine", "bbolt", []string{self, "engine", "-subject", "bbolt"}, nil},
 		{"engine", "pebble", []string{self, "engine", "-subject", "pebble"}, nil},
@@ -95,6 +102,11 @@ func compare(args []string) error {
 		{"http", "mongodb", []string{self, "mongodb-load"}, bulkLoadWorkloads},
 		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},
 		{"http", "followers", []string{*bench, "http", "-subject", "followers", "-followers", "-bin", *server}, mainWorkloads()},
+		application("rookery", *bench, "-bin", *server),
+		application("auto", *bench, "-bin", *server, "-auto"),
+		application("skip-statistics", *bench, "-bin", *server, "-skip-statistics"),
+		application("postgres", self),
+		application("mongodb", self),
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
 		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
@@ -107,9 +119,10 @@ func compare(args []string) error {
 		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
 		{"etl", "rookery", []string{*bench, "etl", "-bin", *server}, workload.RookeryETLWorkloads()},
 		{"etl", "postgres", []string{self, "etl", "-bin", *server}, workload.PostgresETLWorkloads()},
-	}, func(s subject) bool {
-		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.onlyFlag(config.Only) == ""
-	})
+	}, *kind, *names, config.Only)
+	if err != nil {
+		return err
+	}
 
 	var measurements []measurement
 	var errs error // a failing subject must not lose the results of the others
@@ -134,7 +147,32 @@ func compare(args []string) error {
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, goalResults)
 }
 
-// runRound runs the subject's command for one round and parses the results that it prints.
+// selectSubjects applies the flags -kind, -subjects and -only. The application workloads are slow,
+// so they and their variants of Rookery run only if a flag names them.
+func selectSubjects(subjects []subject, kind, names string, only []string) ([]subject, error) {
+	subjects = slices.DeleteFunc(subjects, func(s subject) bool {
+		if len(only) > 0 && s.onlyFlag(only) == "" {
+			return true
+		}
+		return s.kind != kind && (kind != "" || s.kind == "application")
+	})
+	if len(subjects) == 0 {
+		return nil, errors.New("-kind and -only select no workload")
+	}
+	if names == "" {
+		return slices.DeleteFunc(subjects, func(s subject) bool { return s.name == "auto" || s.name == "skip-statistics" }), nil
+	}
+	wanted := strings.Split(names, ",")
+	for _, name := range wanted {
+		if !slices.ContainsFunc(subjects, func(s subject) bool { return s.name == name }) {
+			return nil, fmt.Errorf("-subjects: the selected workloads have no subject %q", name)
+		}
+	}
+	return slices.DeleteFunc(subjects, func(s subject) bool { return !slices.Contains(wanted, s.name) }), nil
+}
+
+// runRound runs the subject's command for one round and parses the results that it prints. If the
+// command fails, runRound returns those results with the error.
 func (s subject) runRound(c *workload.Config) ([]measurement, error) {
 	args := append(slices.Clone(s.command[1:]), "-json", "-rounds", "1", "-dir", c.Dir)
 	if c.Short {
@@ -147,11 +185,15 @@ func (s subject) runRound(c *workload.Config) ([]measurement, error) {
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr
 	busyBefore, began := busyTime(), time.Now()
-	if err := cmd.Run(); err != nil {
-		if cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == exitNotInstalled {
+	runErr := cmd.Run()
+	if cmd.ProcessState == nil {
+		return nil, runErr
+	}
+	if runErr != nil {
+		if cmd.ProcessState.ExitCode() == exitNotInstalled {
 			return nil, &notInstalledError{message: stderr.String()}
 		}
-		return nil, fmt.Errorf("%w: %s", err, stderr.String())
+		runErr = fmt.Errorf("%w: %s", runErr, stderr.String())
 	}
 	ownCPU := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	backgroundLoad := backgroundCPUFraction(busyTime()-busyBefore, ownCPU, time.Since(began))
@@ -162,11 +204,11 @@ func (s subject) runRound(c *workload.Config) ([]measurement, error) {
 	for lines := json.NewDecoder(&out); lines.More(); {
 		m := measurement{kind: s.kind, backgroundLoad: backgroundLoad}
 		if err := lines.Decode(&m.result); err != nil {
-			return nil, fmt.Errorf("read figures: %w", err)
+			return nil, errors.Join(runErr, fmt.Errorf("read figures: %w", err))
 		}
 		measurements = append(measurements, m)
 	}
-	return measurements, nil
+	return measurements, runErr
 }
 
 // onlyFlag returns the value of the -only flag for this subject: the comma-separated names in

@@ -35,7 +35,7 @@ type warehouse struct {
 }
 
 func openWarehouse(dir string) (workload.Warehouse, error) {
-	cl, err := newPostgresCluster(dir)
+	cl, err := newPostgresCluster(dir, workload.Cgroup{})
 	if err != nil {
 		return nil, err
 	}

@@ -22,16 +22,24 @@ func runInstalled(subject, program string, args []string, measure func(*workload
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	if _, err := exec.LookPath(program); err != nil {
-		return &notInstalledError{
-			message: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject),
-		}
+	if err := checkInstalled(subject, program); err != nil {
+		return err
 	}
 	list, err := measure(config)
 	if err != nil {
 		return err
 	}
 	return workload.Print(os.Stdout, list, config.JSON)
+}
+
+// checkInstalled returns a *notInstalledError unless the program of a peer is on PATH.
+func checkInstalled(subject, program string) error {
+	if _, err := exec.LookPath(program); err != nil {
+		return &notInstalledError{
+			message: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject),
+		}
+	}
+	return nil
 }
 
 // members holds the processes of a peer's cluster.

@@ -25,7 +25,7 @@ type goal struct {
 	mustBeZero       bool
 }
 
-// goals lists all goals, in the order in which they are printed.
+// goals lists all goals except applicationGoals, in the order in which they are printed.
 var goals = []goal{
 	{kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
 	{kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
@@ -151,7 +151,7 @@ type goalResult struct {
 // measured, except that goals against unavailablePeers are listed as such.
 func evaluateGoals(measurements []measurement) []goalResult {
 	var results []goalResult
-	for _, g := range goals {
+	for _, g := range slices.Concat(goals, applicationGoals()) {
 		result := goalResult{Kind: g.kind, Name: g.name, Against: g.peer, Wanted: g.formatBound()}
 		rookeryRounds := usableRounds(measurements, g.kind, g.name, "rookery")
 		if len(rookeryRounds) == 0 {

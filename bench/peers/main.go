@@ -4,10 +4,11 @@
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [same flags]
+//	peers application -subject postgres|mongodb [same flags] [-orders N] [-time 3s] [-cgroup DIR]
 //	peers etl     -bin bin/rookery [same flags]
 //	peers serve   [--durable]
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
-//	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
+//	              [-kind KIND] [-subjects names] [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
 //
 // As in package workload, a subject is a system under test, a round measures each selected workload
 // once, and an order is a generated JSON document that describes a purchase and is identified by
@@ -17,6 +18,7 @@
 //   - engine: a storage engine. The subject "limit" is a minimal engine that shows how fast any
 //     engine could be on this machine.
 //   - postgres: requests to a PostgreSQL server.
+//   - application: sorted pages, updates, and many databases and indexes, on PostgreSQL or MongoDB.
 //   - pg-dump: backups and restores of PostgreSQL.
 //   - bleve: full-text indexing and search.
 //   - etcd and mongodb: writes to a cluster of three nodes.
@@ -76,13 +78,15 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("missing subcommand: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
+		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
 		return runEngine(args[1:])
 	case "postgres":
 		return runPostgres(args[1:])
+	case "application":
+		return runApplication(args[1:])
 	case "pg-dump":
 		return runPgDump(args[1:])
 	case "etl":
@@ -112,7 +116,7 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
 		args[0])
 }
 

@@ -39,7 +39,7 @@ type postgres struct {
 // openPostgres starts a PostgreSQL server with a new data directory dir, and creates the table of
 // orders.
 func openPostgres(dir string, orders workload.OrderGenerator) (workload.Database, error) {
-	cl, err := newPostgresCluster(dir)
+	cl, err := newPostgresCluster(dir, workload.Cgroup{})
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +51,8 @@ func openPostgres(dir string, orders workload.OrderGenerator) (workload.Database
 }
 
 // exec executes sql on a new connection.
-func (db *postgres) exec(sql string) error {
-	conn, err := db.dial()
+func (cl *postgresCluster) exec(sql string) error {
+	conn, err := cl.dial()
 	if err != nil {
 		return err
 	}

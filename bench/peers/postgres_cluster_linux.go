@@ -37,6 +37,7 @@ type postgresCluster struct {
 	bin         string // directory of the PostgreSQL binaries
 	dir         string
 	port        int
+	cgroup      workload.Cgroup
 	procAttr    *syscall.SysProcAttr // selects the user that the server runs as
 	cmd         *exec.Cmd
 	exited      chan struct{} // closed when cmd has exited
@@ -50,6 +51,9 @@ func (cl *postgresCluster) settings() []string {
 	var machine syscall.Sysinfo_t
 	_ = syscall.Sysinfo(&machine) // on failure the size stays zero, and the minimum sizes apply
 	memoryMiB := int64(machine.Totalram) * int64(machine.Unit) >> 20
+	if cl.cgroup.LimitBytes > 0 {
+		memoryMiB = cl.cgroup.LimitBytes >> 20
+	}
 	return []string{
 		"listen_addresses=127.0.0.1", "port=" + strconv.Itoa(cl.port), "unix_socket_directories=", "ssl=off",
 		"max_connections=200",
@@ -64,8 +68,8 @@ func (cl *postgresCluster) settings() []string {
 
 // newPostgresCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root,
 // so under root the server runs as the user "postgres", which the distribution's package creates.
-func newPostgresCluster(dir string) (*postgresCluster, error) {
-	cl := &postgresCluster{dir: dir, procAttr: &syscall.SysProcAttr{}}
+func newPostgresCluster(dir string, cgroup workload.Cgroup) (*postgresCluster, error) {
+	cl := &postgresCluster{dir: dir, cgroup: cgroup, procAttr: &syscall.SysProcAttr{}}
 	var err error
 	if cl.bin, err = postgresBinDir(); err != nil {
 		return nil, err
@@ -154,7 +158,7 @@ func (cl *postgresCluster) start() error {
 	cl.cmd, cl.exited = cl.command("postgres", args...), make(chan struct{})
 	cl.cmd.Stderr = &stderr
 	began := time.Now()
-	if err := cl.cmd.Start(); err != nil {
+	if err := cl.cgroup.Start(cl.cmd); err != nil {
 		return err
 	}
 	go func(cmd *exec.Cmd, exited chan struct{}) {
@@ -186,6 +190,9 @@ func (cl *postgresCluster) dial() (*pgconn.PgConn, error) {
 
 // StartupTime returns how long the server took to accept connections. It does not include initdb.
 func (cl *postgresCluster) StartupTime() time.Duration { return cl.startupTime }
+
+// PID returns the ID of the process that starts all other processes of the server.
+func (cl *postgresCluster) PID() int { return cl.cmd.Process.Pid }
 
 // Memory returns the private memory of all server processes plus their shared memory.
 func (cl *postgresCluster) Memory() (int64, bool) {
@@ -221,15 +228,20 @@ func sharedMemory(pid int) (total int64, err error) {
 func (cl *postgresCluster) Close() error { return cl.crash() }
 
 // crash stops the server without a checkpoint.
-func (cl *postgresCluster) crash() error {
-	_ = cl.cmd.Process.Signal(syscall.SIGQUIT) // the process may have exited already
+func (cl *postgresCluster) crash() error { return cl.stopWith(syscall.SIGQUIT) }
+
+// Stop disconnects the clients, and stops the server after a checkpoint.
+func (cl *postgresCluster) Stop() error { return cl.stopWith(syscall.SIGINT) }
+
+func (cl *postgresCluster) stopWith(signal syscall.Signal) error {
+	_ = cl.cmd.Process.Signal(signal) // the process may have exited already
 	select {
 	case <-cl.exited:
 		return nil
 	case <-time.After(clusterStopTimeout):
 		_ = cl.cmd.Process.Kill()
 		<-cl.exited
-		return errors.New("postgres did not exit on SIGQUIT, and was killed")
+		return fmt.Errorf("postgres did not exit on the signal %q, and was killed", signal)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rookerydb/rookery/bench/workload"
 )
 
 // postgresCluster is a stub: it is implemented only on Linux.
@@ -14,7 +16,7 @@ type postgresCluster struct{ dir string }
 
 var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory usage is read from /proc")
 
-func newPostgresCluster(string) (*postgresCluster, error) { return nil, errLinuxOnly }
+func newPostgresCluster(string, workload.Cgroup) (*postgresCluster, error) { return nil, errLinuxOnly }
 
 func (cl *postgresCluster) runClient(string, ...string) error { return errLinuxOnly }
 func (cl *postgresCluster) start() error                      { return errLinuxOnly }
@@ -23,3 +25,5 @@ func (cl *postgresCluster) StartupTime() time.Duration        { return 0 }
 func (cl *postgresCluster) Memory() (bytes int64, ok bool)    { return 0, false }
 func (cl *postgresCluster) crash() error                      { return errLinuxOnly }
 func (cl *postgresCluster) Close() error                      { return errLinuxOnly }
+func (cl *postgresCluster) Stop() error                       { return errLinuxOnly }
+func (cl *postgresCluster) PID() int                          { return 0 }

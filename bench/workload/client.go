@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"strconv"
@@ -23,7 +24,7 @@ const (
 
 // client is a minimal HTTP/1.1 client for one connection, designed to take little CPU from a server
 // on the same machine. It sends each request with one write, keeps almost no response headers, and
-// discards response bodies. It is not suitable for general use.
+// discards response bodies by default. It is not suitable for general use.
 type client struct {
 	conn        net.Conn
 	in          *bufio.Reader
@@ -31,6 +32,8 @@ type client struct {
 	out         []byte
 	ifNoneMatch string // sent as If-None-Match, unless empty
 	etag        []byte // from the last response that had an ETag header
+
+	responseBody *bytes.Buffer // receives the bodies of responses; nil discards them
 
 	hasRetryAfter bool // whether the last response had a Retry-After header
 
@@ -163,12 +166,12 @@ func (c *client) readResponse() (int, error) {
 	case err != nil:
 		return 0, err
 	case chunked:
-		err = c.discardChunks()
+		err = c.readChunks()
 	case status == 204 || status == 304:
 	case length < 0:
 		err = errors.New("response must have a Content-Length or be chunked")
 	default:
-		_, err = c.in.Discard(length)
+		err = c.readBody(length)
 	}
 	return status, err
 }
@@ -205,8 +208,8 @@ func (c *client) readHeaders() (length int, chunked bool, err error) {
 	}
 }
 
-// discardChunks reads and discards a chunked body (RFC 9112, section 7.1).
-func (c *client) discardChunks() error {
+// readChunks reads a chunked body (RFC 9112, section 7.1).
+func (c *client) readChunks() error {
 	for {
 		line, err := c.in.ReadSlice('\n')
 		if err != nil {
@@ -216,11 +219,24 @@ func (c *client) discardChunks() error {
 		if err != nil {
 			return fmt.Errorf("chunk size: %w", err)
 		}
-		if _, err := c.in.Discard(int(size) + len("\r\n")); err != nil {
+		if err := c.readBody(int(size)); err != nil {
+			return err
+		}
+		if _, err := c.in.Discard(len("\r\n")); err != nil {
 			return err
 		}
 		if size == 0 {
 			return nil
 		}
 	}
+}
+
+// readBody consumes length bytes of a response's body.
+func (c *client) readBody(length int) (err error) {
+	if c.responseBody == nil {
+		_, err = c.in.Discard(length)
+	} else {
+		_, err = io.CopyN(c.responseBody, c.in, int64(length))
+	}
+	return err
 }

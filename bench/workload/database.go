@@ -158,13 +158,15 @@ func databaseWorkloads() []string {
 }
 
 // IsWorkload reports whether name is a workload of the given kind: "engine", "http" (a server),
-// "cluster", "subscriptions", "backups", "etl" or "text".
+// "application", "cluster", "subscriptions", "backups", "etl" or "text".
 func IsWorkload(kind, name string) bool {
 	switch kind {
 	case "engine":
 		return slices.Contains(engineWorkloads(), name)
 	case "http":
 		return slices.Contains(databaseWorkloads(), name)
+	case "application":
+		return slices.Contains(applicationWorkloads(), name)
 	case "cluster":
 		return slices.Contains(clusterWorkloads(), name)
 	case "subscriptions":

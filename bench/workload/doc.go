@@ -8,6 +8,9 @@
 // same for every subject, so that only the subject differs. The commands rookery-bench and
 // bench/peers are thin wrappers around this package.
 //
+// RunApplication (application.go) measures the queries of package dataset, and checks their
+// answers. Its subjects implement ApplicationServer.
+//
 // The package uses these terms:
 //   - A workload is one measured quantity. It has a name such as "bulk" or "put/32", which the flag
 //     -only accepts, and by which comments refer to it.

@@ -21,7 +21,7 @@ func RunEcho(c *Config, subject string, s Server) ([]Result, error) {
 	address, isTCP := strings.CutPrefix(s.URL, "tcp://")
 	switch {
 	case s.Bin != "" && s.URL == "":
-		p, err := startProcess(s.Bin, append([]string{"echo"}, s.Args...), "Listening on ")
+		p, err := startProcess(s, append([]string{"echo"}, s.Args...), "Listening on ")
 		if err != nil {
 			return nil, err
 		}

@@ -29,6 +29,8 @@ type Server struct {
 	// These options select how RunHTTP sets up Bin. At most one may be set.
 	Secured   bool // with TLS and client certificates
 	Followers bool // with two more nodes that replicate the database
+
+	cgroup Cgroup // limits the memory of Bin
 }
 
 // RunHTTP measures a server that speaks Rookery's protocol, and returns a Result for each workload.

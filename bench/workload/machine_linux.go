@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // fileSystem returns the type of the file system that dir is on. It recognizes the type by its
@@ -61,15 +64,67 @@ func MemoryOf(pid int) (bytes int64, ok bool) {
 		return 0, false
 	}
 	bytes <<= 10
-	// without this file, the process is assumed to have no children
-	children, _ := os.ReadFile(fmt.Sprintf("%s/task/%d/children", proc, pid))
-	for child := range strings.FieldsSeq(string(children)) {
-		if pid, err := strconv.Atoi(child); err == nil {
-			childBytes, _ := MemoryOf(pid) // 0 for a child that has exited meanwhile
-			bytes += childBytes
-		}
+	for _, child := range childrenOf(pid) {
+		childBytes, _ := MemoryOf(child) // 0 for a child that has exited meanwhile
+		bytes += childBytes
 	}
 	return bytes, true
+}
+
+// childrenOf returns the processes that the main thread of a process has started.
+func childrenOf(pid int) (children []int) {
+	// Without this file, the process is assumed to have no children.
+	list, _ := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", pid))
+	for text := range strings.FieldsSeq(string(list)) {
+		if child, err := strconv.Atoi(text); err == nil {
+			children = append(children, child)
+		}
+	}
+	return children
+}
+
+// usageOf returns the resource usage of a process and its descendants.
+func usageOf(pid int) (processUsage, error) {
+	proc := fmt.Sprintf("/proc/%d", pid)
+	stat, err := os.ReadFile(proc + "/stat")
+	if err != nil {
+		return processUsage{}, err
+	}
+	var usage processUsage
+	// The columns 11 to 14 after the program's name are utime, stime, cutime and cstime, in
+	// hundredths of a second. See proc_pid_stat(5).
+	text := string(stat)
+	for _, column := range strings.Fields(text[strings.LastIndex(text, ")")+1:])[11:15] {
+		ticks, _ := strconv.ParseInt(column, 10, 64)
+		usage.cpu += time.Duration(ticks) * 10 * time.Millisecond
+	}
+	usage.readBytes, _ = strconv.ParseInt(procField(proc+"/io", "read_bytes"), 10, 64)
+	usage.writtenBytes, _ = strconv.ParseInt(procField(proc+"/io", "write_bytes"), 10, 64)
+	files, _ := os.ReadDir(proc + "/fd")
+	usage.openFiles = len(files)
+	for _, child := range childrenOf(pid) {
+		childUsage, _ := usageOf(child) // zero for a child that has exited meanwhile
+		usage.cpu += childUsage.cpu
+		usage.readBytes += childUsage.readBytes
+		usage.writtenBytes += childUsage.writtenBytes
+		usage.openFiles += childUsage.openFiles
+	}
+	return usage, nil
+}
+
+// evictFiles removes the files under dir from the page cache. No process may have them mapped.
+func evictFiles(dir string) error {
+	return filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		return errors.Join(f.Sync(), unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED))
+	})
 }
 
 // AllocatedBytes returns the disk space that the files under dir occupy, including preallocated

@@ -3,6 +3,7 @@
 package workload
 
 import (
+	"errors"
 	"io/fs"
 	"path/filepath"
 )
@@ -14,6 +15,12 @@ func processor() string { return "unnamed processor" }
 func memory() string { return "unknown memory" }
 
 func syncDisks() {}
+
+var errLinuxOnly = errors.New("this workload is measured on Linux only")
+
+func usageOf(int) (processUsage, error) { return processUsage{}, errLinuxOnly }
+
+func evictFiles(string) error { return errLinuxOnly }
 
 func bytesToDisk() (int64, bool) { return 0, false }
 

@@ -33,19 +33,19 @@ func startServer(s Server, dir string) (*process, error) {
 		"--License.Eula.Accepted=true", "--Logs.Mode=None",
 	},
 		s.Args...)
-	return startProcess(s.Bin, args, "Server available on: ")
+	return startProcess(s, args, "Server available on: ")
 }
 
-// startProcess starts a program, and waits until it prints a line with prefix and its address.
-func startProcess(bin string, args []string, prefix string) (*process, error) {
-	p := &process{cmd: exec.Command(bin, args...), done: make(chan struct{})}
+// startProcess starts s.Bin, and waits until it prints a line with prefix and its address.
+func startProcess(s Server, args []string, prefix string) (*process, error) {
+	p := &process{cmd: exec.Command(s.Bin, args...), done: make(chan struct{})}
 	p.cmd.Stderr = os.Stderr
 	out, err := p.cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
-	if err := p.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", bin, err)
+	if err := s.cgroup.Start(p.cmd); err != nil {
+		return nil, fmt.Errorf("start %s: %w", s.Bin, err)
 	}
 	address := make(chan string, 1)
 	go func() { // ends when the server closes its standard output, at the latest when it exits
@@ -64,7 +64,7 @@ func startProcess(bin string, args []string, prefix string) (*process, error) {
 	case p.url = <-address:
 		return p, nil
 	case <-p.done:
-		return nil, fmt.Errorf("%s exited before printing its address: %w", bin, p.err)
+		return nil, fmt.Errorf("%s exited before printing its address: %w", s.Bin, p.err)
 	case <-time.After(startTimeout):
 		p.stop()
 		return nil, errors.New("timed out waiting for the server to print its address")
@@ -86,4 +86,12 @@ func (p *process) stop() {
 		fmt.Fprintln(os.Stderr, "the server did not end on SIGTERM and is killed")
 		p.kill()
 	}
+}
+
+// processUsage holds the resources that a process and its descendants have used since their start.
+type processUsage struct {
+	cpu          time.Duration
+	readBytes    int64 // from block devices
+	writtenBytes int64 // to block devices
+	openFiles    int   // at present
 }

@@ -3,6 +3,7 @@
 //
 //	rookery-bench engine [-encrypted] [-nomapping] [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	rookery-bench http   [same flags] (-url http://host:port | -bin path/to/rookery)
+//	rookery-bench application [same flags] [-orders N] [-time 3s] [-auto] [-skip-statistics] [-perf DIR] [-cgroup DIR]
 //	rookery-bench text   [same flags]
 //	rookery-bench tls    [same flags]
 //	rookery-bench overload [same flags]
@@ -38,6 +39,7 @@ import (
 
 const usage = `usage: rookery-bench engine [flags]   measure the storage engine in this process
        rookery-bench http [flags]     measure a server over HTTP
+       rookery-bench application [flags] measure sorted pages, updates, and many databases and indexes
        rookery-bench text [flags]     measure the full-text search of a server
        rookery-bench overload [flags] offer a server five times its peak load, and fail if it misses a goal
        rookery-bench cluster [flags]  measure three nodes: writes, replication and failover
@@ -70,6 +72,8 @@ func run(args []string) error {
 		return runEngine(args[1:])
 	case "http":
 		return runServerWorkload("http", workload.RunHTTP, args[1:])
+	case "application":
+		return runApplication(args[1:])
 	case "text":
 		return runServerWorkload("text", workload.RunHTTPText, args[1:])
 	case "overload":
@@ -93,7 +97,7 @@ func run(args []string) error {
 	case "regress":
 		return runRegress(args[1:])
 	}
-	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, text, overload, cluster, catch-up, subscriptions, backups, etl, echo, tls, growth and regress",
+	return fmt.Errorf("unknown benchmark %q; the benchmarks are engine, http, application, text, overload, cluster, catch-up, subscriptions, backups, etl, echo, tls, growth and regress",
 		args[0])
 }
 
@@ -132,6 +136,25 @@ func runServerWorkload(name string, measure func(*workload.Config, string, workl
 		return err
 	}
 	results, err := measure(config, subject, *server)
+	if err != nil && len(results) == 0 {
+		return err
+	}
+	return errors.Join(err, workload.Print(os.Stdout, results, config.JSON))
+}
+
+func runApplication(args []string) error {
+	flags := flag.NewFlagSet("rookery-bench application", flag.ExitOnError)
+	config := workload.Flags(flags)
+	options := workload.ApplicationFlags(flags)
+	var app workload.HTTPApplication
+	var subject string
+	defineServerFlags(flags, &app.Server, &subject)
+	flags.BoolVar(&app.AutoIndexes, "auto", false, "query with auto-indexes instead of one static index")
+	flags.BoolVar(&app.SkipStatistics, "skip-statistics", false, "do not request the total number of results of a page")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	results, err := workload.RunApplication(config, *options, subject, app.Start)
 	if err != nil && len(results) == 0 {
 		return err
 	}

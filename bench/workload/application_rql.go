@@ -1,0 +1,97 @@
+package workload
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/bench/dataset"
+)
+
+// queryRequest is the body of a query in Rookery's protocol.
+type queryRequest struct {
+	Query                         string
+	QueryParameters               map[string]any `json:",omitempty"`
+	SkipStatistics                bool           `json:",omitempty"`
+	WaitForNonStaleResults        bool           `json:",omitempty"`
+	WaitForNonStaleResultsTimeout string         `json:",omitempty"`
+}
+
+func (r *queryRequest) waitForNonStaleResults() {
+	r.WaitForNonStaleResults = true
+	r.WaitForNonStaleResultsTimeout = indexingTimeout
+}
+
+// newQueryRequest translates q to RQL. A dynamic query names the collection instead of an index.
+func newQueryRequest(q dataset.Query, dynamic bool) queryRequest {
+	r := queryRequest{Query: "from index 'Orders/0' as o", QueryParameters: map[string]any{}}
+	if dynamic {
+		r.Query = "from Orders as o"
+	}
+	keyword := " where "
+	for i, c := range q.Where {
+		field := "o." + c.Field.String()
+		if dynamic && c.Field == dataset.Product {
+			field = "o.Lines[].Product"
+		}
+		r.Query += keyword + r.bindCondition(q, i, field)
+		keyword = " and "
+		if q.Or {
+			keyword = " or "
+		}
+	}
+	if len(q.OrderBy) > 0 {
+		r.Query += " order by " + rqlSortKeys(q.OrderBy)
+	}
+	if q.Output == dataset.Facet {
+		r.Query += " select facet(Country, sum(Total))"
+		return r
+	}
+	if q.Output == dataset.Projection {
+		r.Query += " load o.Company as c select { Number: o.Number, CompanyName: c.Name }"
+	}
+	r.Query += fmt.Sprintf(" limit %d, %d", q.Skip, q.Limit())
+	return r
+}
+
+// bindCondition adds the parameters of condition i, and returns the condition in RQL.
+func (r *queryRequest) bindCondition(q dataset.Query, i int, field string) string {
+	bind := func(value any) string {
+		name := "p" + strconv.Itoa(len(r.QueryParameters))
+		r.QueryParameters[name] = value
+		return "$" + name
+	}
+	c := q.Where[i]
+	values := q.Values(i)
+	if c.Field == dataset.Comment {
+		return "search(" + field + ", " + bind(values[0]) + ")"
+	}
+	switch c.Operator {
+	case dataset.NotEqual:
+		return field + " != " + bind(values[0])
+	case dataset.Less:
+		return field + " < " + bind(values[0])
+	case dataset.Between:
+		return field + " between " + bind(values[0]) + " and " + bind(values[1])
+	case dataset.StartsWith:
+		return "startsWith(" + field + ", " + bind(c.Prefix(q.Args[i])) + ")"
+	case dataset.In:
+		return field + " in (" + bind(values) + ")"
+	default:
+		return field + " = " + bind(values[0])
+	}
+}
+
+func rqlSortKeys(keys []dataset.Key) string {
+	texts := make([]string, len(keys))
+	for i, key := range keys {
+		texts[i] = "o." + key.Field.String()
+		if key.Field.IsNumber() {
+			texts[i] += " as double"
+		}
+		if key.Descending {
+			texts[i] += " desc"
+		}
+	}
+	return strings.Join(texts, ", ")
+}
