@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -250,6 +251,25 @@ func (c *httpApplicationConn) WaitForIndexes() error {
 		}
 	}
 	return nil
+}
+
+// awaitCompounds waits until all compounds are complete, and returns their number.
+func (c *httpApplicationConn) awaitCompounds() (int, error) {
+	type compound struct{ IsComplete bool }
+	for {
+		<-time.After(100 * time.Millisecond) // A new compound is listed after its first step.
+		var stats struct {
+			Results []struct{ Compounds []compound }
+		}
+		err := c.sendJSON("GET", "/indexes/stats", nil, &stats)
+		var all []compound
+		for _, index := range stats.Results {
+			all = append(all, index.Compounds...)
+		}
+		if err != nil || !slices.Contains(all, compound{IsComplete: false}) {
+			return len(all), err
+		}
+	}
 }
 
 func (c *httpApplicationConn) Query(q dataset.Query) error { return c.query(q, nil) }

@@ -104,15 +104,41 @@ func (r *applicationRound) checkAnswers(name string, shape *dataset.Shape) error
 	})
 }
 
+// measureShape records the rate of a query. If the queries make the server build an index, it adds
+// "/first" to the name of that result, and measures again.
 func (r *applicationRound) measureShape(name string, shape *dataset.Shape) error {
 	if shape.Output == dataset.Stream {
 		return r.measureStream(name, shape)
 	}
-	stats, err := r.runSteps(name, queryClients, func(c applicationClient) error { return c.Query(shape.NewQuery(c.rng)) })
-	if err == nil {
-		r.results.add(name, "1/s", stats.rate)
+	for isFirst := true; ; isFirst = false {
+		before, err := r.awaitTuning()
+		if err != nil {
+			return err
+		}
+		stats, err := r.runSteps(name, queryClients, func(c applicationClient) error { return c.Query(shape.NewQuery(c.rng)) })
+		after, tuningErr := r.awaitTuning()
+		switch {
+		case err != nil || tuningErr != nil:
+			return errors.Join(err, tuningErr)
+		case after <= before:
+			r.results.add(name, "1/s", stats.rate)
+			return nil
+		case isFirst:
+			r.results.add(name+"/first", "1/s", stats.rate)
+		}
 	}
-	return err
+}
+
+// awaitTuning waits until the server has built the indexes that it chose by itself, and returns
+// their number.
+func (r *applicationRound) awaitTuning() (count int, err error) {
+	err = r.withConn(0, func(c ApplicationConn) (err error) {
+		if rookery, ok := c.(*httpApplicationConn); ok {
+			count, err = rookery.awaitCompounds()
+		}
+		return err
+	})
+	return count, err
 }
 
 // measureStream records the median time of a stream. It includes the warm-up, because a single
