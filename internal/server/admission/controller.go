@@ -48,8 +48,8 @@ type Controller struct {
 	queuedMax     int // limits Stats.Queued
 	createdAt     time.Time
 	yield         func()        // runtime.Gosched, except in tests
-	hasIdleThread func() bool   // the function of that name, except in tests
-	ended         chan struct{} // wakes waitForIdleThread when a request ends
+	hasIdleThread func() bool   // replaced in tests
+	wakeCh        chan struct{} // wakes waitForIdleThread when a request ends
 
 	arrivals       atomic.Uint32
 	running        atomic.Int32 // requests between Admit and Done
@@ -80,7 +80,7 @@ func New(o Options) *Controller {
 		createdAt:     time.Now(),
 		yield:         runtime.Gosched,
 		hasIdleThread: hasIdleThread,
-		ended:         make(chan struct{}),
+		wakeCh:        make(chan struct{}),
 		queues:        map[Resource]*queue{nil: {}},
 	}
 }
@@ -108,7 +108,7 @@ func (c *Controller) Admit(ctx context.Context, resources ...Resource) error {
 func (c *Controller) Done() {
 	c.running.Add(-1)
 	select {
-	case c.ended <- struct{}{}:
+	case c.wakeCh <- struct{}{}:
 	default:
 	}
 }
@@ -159,13 +159,14 @@ func (c *Controller) waitForIdleThread() {
 	deadline := c.clock() + int64(timeSlice)
 	for c.clock() < deadline && int(c.running.Load()) >= c.options.Processors && (c.hasGrown() || !c.hasIdleThread()) {
 		select {
-		case <-c.ended:
+		case <-c.wakeCh:
 		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// hasIdleThread reports whether fewer goroutines are running or runnable than can run at once.
+// hasIdleThread reports whether fewer goroutines are running or runnable than can run at once. If
+// the scheduler has no more threads than there are cores, it is enough that none is runnable.
 func hasIdleThread() bool {
 	samples := []metrics.Sample{
 		{Name: "/sched/goroutines/running:goroutines"},
@@ -173,7 +174,8 @@ func hasIdleThread() bool {
 		{Name: "/sched/gomaxprocs:threads"},
 	}
 	metrics.Read(samples)
-	return samples[0].Value.Uint64()+samples[1].Value.Uint64() < samples[2].Value.Uint64()
+	running, runnable, threads := samples[0].Value.Uint64(), samples[1].Value.Uint64(), samples[2].Value.Uint64()
+	return running+runnable < threads || runnable == 0 && threads <= uint64(runtime.NumCPU())
 }
 
 // waitForResource waits until r is not congested. It polls, so that r needs no code to notify it. A
