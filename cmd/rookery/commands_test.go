@@ -2,13 +2,18 @@ package main
 
 import (
 	"encoding/json"
+	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
 // Destructive commands need --yes, and refuse to delete the last replica or a locked database.
@@ -34,6 +39,26 @@ func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 	expect(0, "unlocked", "database unlock")
 	expect(0, "deleted", "database delete", "--yes")
 	expect(0, "No databases", "database list")
+}
+
+func TestDatabaseReload_FailsIfDatabaseDoesNotLoad(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	cfg, _, err := config.Parse([]string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir}, nil, os.ReadFile)
+	clitest.Must(t, err)
+	start := func() *launch.Node {
+		n, err := launch.Start(launch.Options{Config: cfg, Logs: logbuffer.New(slog.DiscardHandler, slog.LevelError)})
+		clitest.Must(t, err)
+		return n
+	}
+	n := start()
+	program.Expect(t, 0, "shop", "database", "create", n.URL+"/shop")
+	program.Expect(t, 0, "reloaded", "database", "reload", n.URL+"/shop")
+	clitest.Must(t, n.Stop())
+	clitest.Must(t, os.RemoveAll(filepath.Join(dir, "Databases")))
+	n = start()
+	defer func() { clitest.Must(t, n.Stop()) }()
+	program.Expect(t, 1, "files are missing", "database", "reload", n.URL+"/shop")
 }
 
 // A command that changes one part of a configuration keeps the rest. Revisions are numbered from

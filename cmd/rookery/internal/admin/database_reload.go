@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -65,6 +66,11 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	}
 	if err := toggleDatabase(ctx, db, "enable"); err != nil {
 		return fmt.Errorf("database %q may still be disabled; run 'rookery database enable': %w", db.Name, err)
+	}
+	// The health check waits for the load, but it also fails on a node without a replica.
+	err = db.SendJSON(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
+	if err != nil && strings.Contains(err.Error(), "could not be opened") {
+		return err
 	}
 	return nil
 }

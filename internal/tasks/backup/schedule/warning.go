@@ -121,7 +121,7 @@ func (s *Status) lagHint() string {
 	if s.Running != nil && s.Running.Kind.isBackup() {
 		return "A backup is running"
 	}
-	return "Check the speed of the target"
+	return "Check the speed of the target, and whether the replica has lost its files"
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
