@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bufio"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
@@ -151,7 +152,7 @@ func (f *certFixture) newTransport(client *cert.Pair) *http.Transport {
 
 // send sends a request, and returns the status, headers and body as one string, or the text of the
 // error.
-func (f *certFixture) send(transport *http.Transport, method, path string, body any) string {
+func (f *certFixture) send(transport http.RoundTripper, method, path string, body any) string {
 	text, _ := json.Marshal(body)
 	req, _ := http.NewRequestWithContext(f.t.Context(), method, "https://"+f.address+path, strings.NewReader(string(text)))
 	if body == nil {
@@ -462,6 +463,20 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	fixture.wantCaller(fixture.issue(ownCA, 30, ownCA.Key, nil), errcode.UnknownIssuer.Code)
 }
 
+// singleConnTransport sends all requests on one connection. An http.Transport would replace the
+// connection whenever its own goroutines are delayed by 50 ms.
+type singleConnTransport struct {
+	conn   *tls.Conn
+	reader *bufio.Reader
+}
+
+func (s singleConnTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if err := req.Write(s.conn); err != nil {
+		return nil, err
+	}
+	return http.ReadResponse(s.reader, req)
+}
+
 // The server's certificate is reloaded repeatedly under load. Half of the 8 clients reuse their
 // connection, which must survive the reloads, and the others open a new one for each request.
 func TestReload_FailsNoRequest(t *testing.T) {
@@ -474,14 +489,16 @@ func TestReload_FailsNoRequest(t *testing.T) {
 	fixture.must(fixture.tryStart(fixture.writeServerCert(fixture.newCert()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
 	requests := make(chan struct{})
 	var clients sync.WaitGroup
-	var served, keepAliveConnections atomic.Int64
+	var served atomic.Int64
 	for i := range 8 {
-		transport := fixture.newTransport(user)
-		if transport.DisableKeepAlives = i%2 == 0; !transport.DisableKeepAlives {
-			transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { keepAliveConnections.Add(1); return nil }
+		var transport http.RoundTripper = fixture.newTransport(user)
+		if i%2 == 1 {
+			conn, err := tls.Dial("tcp", fixture.address, fixture.newTransport(user).TLSClientConfig)
+			fixture.must(err)
+			t.Cleanup(func() { _ = conn.Close() })
+			transport = singleConnTransport{conn, bufio.NewReader(conn)}
 		}
 		clients.Go(func() {
-			defer transport.CloseIdleConnections()
 			for range requests {
 				if got := fixture.send(transport, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
 					served.Add(1)
@@ -504,8 +521,6 @@ func TestReload_FailsNoRequest(t *testing.T) {
 		}
 	}
 	close(requests)
-	if clients.Wait(); keepAliveConnections.Load() > 4 {
-		t.Errorf("4 keep-alive clients opened %d connections, want at most 4", keepAliveConnections.Load())
-	}
+	clients.Wait()
 	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*requestsPerReload, reloads)
 }
