@@ -21,6 +21,7 @@ func CheckContents(tx storage.Tx) iter.Seq[error] {
 			checkMetadata(tx),
 			checkFailures(tx),
 			inverted.Check(tx),
+			checkCompounds(tx),
 			reduce.NewView(tx).Check(),
 			checkLinks(tx),
 		} {

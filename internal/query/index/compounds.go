@@ -3,6 +3,7 @@ package index
 import (
 	"bytes"
 	"fmt"
+	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -67,13 +68,29 @@ func markCompoundsCurrent(tx *storage.WriteTx, p *progress) error {
 	return putMeta(tx, compoundsKey, appendProgress(nil, p))
 }
 
-// dropOutdatedCompounds removes the compounds if an older build, which does not maintain them, has
-// changed the index.
+// hasOutdatedCompounds reports whether an older build, which does not maintain compounds, has changed
+// an index that has some.
+func hasOutdatedCompounds(tx storage.Tx) (bool, error) {
+	p, err := getProgress(tx)
+	if err != nil || !inverted.HasCompounds(tx) {
+		return false, err
+	}
+	marked, err := getMeta(tx, compoundsKey)
+	return !bytes.Equal(marked, appendProgress(nil, p)), err
+}
+
+// checkCompounds verifies the compounds, unless the next open will drop them.
+func checkCompounds(tx storage.Tx) iter.Seq[error] {
+	if isOutdated, _ := hasOutdatedCompounds(tx); isOutdated { // checkMetadata reports the error
+		return func(func(error) bool) {}
+	}
+	return inverted.CheckCompounds(tx)
+}
+
 func (x *Index) dropOutdatedCompounds() error {
 	var isOutdated bool
-	err := x.env.View(func(tx *storage.ReadTx) error {
-		marked, err := getMeta(tx, compoundsKey)
-		isOutdated = inverted.HasCompounds(tx) && !bytes.Equal(marked, appendProgress(nil, x.progress))
+	err := x.env.View(func(tx *storage.ReadTx) (err error) {
+		isOutdated, err = hasOutdatedCompounds(tx)
 		return err
 	})
 	if !isOutdated || err != nil {

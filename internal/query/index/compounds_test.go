@@ -3,6 +3,7 @@ package index_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -83,14 +84,27 @@ func TestIndex_BuildsCompoundForFrequentQuery(t *testing.T) {
 	})
 }
 
-// markCompoundsOutdated makes the compounds of the only index refer to another progress.
+// markCompoundsOutdated empties the only compound, and makes it refer to another progress. Only
+// before the second step is that damage.
 func markCompoundsOutdated(t *testing.T, fs *memfs.FS) {
 	t.Helper()
 	dirs, err := fs.List("db/Indexes")
 	must(t, err)
 	env, err := storage.Open(storage.Options{FS: fs, Dir: "db/Indexes/" + dirs[0], Rand: rand.New(rand.NewPCG(1, 2)), Now: time.Now})
 	must(t, err)
+	wantDamage := func(want bool) {
+		t.Helper()
+		must(t, env.View(func(tx *storage.ReadTx) error {
+			if got := slices.Collect(index.CheckContents(tx)); (len(got) > 0) != want {
+				t.Errorf("problems = %v, want any = %v", got, want)
+			}
+			return nil
+		}))
+	}
+	must(t, env.Update(func(tx *storage.WriteTx) error { return tx.Drop("inverted/compounds/0001") }))
+	wantDamage(true)
 	must(t, env.Update(func(tx *storage.WriteTx) error { return tx.OpenTree("index").Put([]byte("compounds"), []byte{1}) }))
+	wantDamage(false)
 	must(t, env.Close())
 }
 

@@ -29,6 +29,14 @@ func Check(tx storage.Tx) iter.Seq[error] {
 		c.checkTerms()
 		c.checkIDs()
 		c.checkFree(tx)
+	}
+}
+
+// CheckCompounds is like Check, but verifies the complete compounds.
+func CheckCompounds(tx storage.Tx) iter.Seq[error] {
+	return func(yield func(error) bool) {
+		r, _ := NewReader(tx) // Check reports the error
+		c := checker{Reader: r, yield: yield}
 		compounds, err := loadCompounds(tx)
 		c.report(err)
 		for _, compound := range compounds {

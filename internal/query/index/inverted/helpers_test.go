@@ -64,6 +64,9 @@ func (idx *testIndex) close(t rapid.TB) {
 func (idx *testIndex) check(t rapid.TB) {
 	t.Helper()
 	idx.MustView(t, func(tx storage.Tx) {
+		for err := range inverted.CheckCompounds(tx) {
+			t.Error(err)
+		}
 		for err := range inverted.Check(tx) {
 			t.Error(err)
 		}
