@@ -156,6 +156,9 @@ func (s *Store) StageChunk(chunk []byte) error {
 			if err != nil {
 				return err
 			}
+			if len(fields[0]) == 0 { // In trees and tables alike, the first field is the key.
+				return &state.DecodeError{What: "snapshot of values", Cause: errors.New("a record has no key")}
+			}
 			chunk = rest
 			if t != nil {
 				err = t.Put(tx, fields)
