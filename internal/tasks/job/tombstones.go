@@ -12,8 +12,13 @@ var tombstoneCleanup = Job{
 	FailureMessage: "failed to remove tombstones",
 	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		c := tombstone.Cleaner{DB: o.DB}
+		isFirstPass := true
 		return Plan{Interval: o.TombstoneCleanupInterval, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := c.Pass(ctx)
+			if err == nil && isFirstPass {
+				isFirstPass = false
+				removed, err = c.RemoveBacklog(ctx, o.Now().Add(-o.TombstoneCleanupInterval))
+			}
 			if err == nil && removed > 0 {
 				o.Logger.Debug("tombstones removed", "db", o.DB.Name(), "count", removed)
 			}

@@ -3,7 +3,9 @@ package tombstone
 import (
 	"cmp"
 	"context"
+	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -12,6 +14,14 @@ import (
 // backupTombstonesDefault is the default of Cleaner.BackupTombstonesMax. That many tombstones take
 // about 200 MB.
 const backupTombstonesDefault = 1_000_000
+
+// RemoveBacklog acts on at least backlogMin tombstones, and reads at most backlogMax. It waits for
+// backlogDelay, during which the consumers of a database that was just opened report their positions.
+const (
+	backlogMin   = 1000
+	backlogMax   = 100_000
+	backlogDelay = 2 * time.Second
+)
 
 // Cleaner purges tombstones on each call of Pass. It remembers the last etag from one pass to the
 // next.
@@ -45,4 +55,29 @@ func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	}
 	c.previousEtag = last
 	return removed, err
+}
+
+// RemoveBacklog removes the tombstones of deletes before the given time that all consumers have seen,
+// if there are many. It is meant for a database that was just opened: the first Pass removes nothing,
+// and a process that keeps restarting never reaches the second.
+func (c *Cleaner) RemoveBacklog(ctx context.Context, before time.Time) (removed int, err error) {
+	var count int
+	var lastEtag int64
+	err = c.DB.View(func(tx *storage.ReadTx) error {
+		for t, err := range c.DB.Store().Tombstones(tx, 0) {
+			if err != nil || !t.DeletedAt.Before(before) || count == backlogMax {
+				return err
+			}
+			count++
+			lastEtag = t.Etag
+		}
+		return nil
+	})
+	if err != nil || count < backlogMin {
+		return 0, err
+	}
+	if err := retry.Sleep(ctx, backlogDelay); err != nil {
+		return 0, err
+	}
+	return c.DB.CleanTombstones(ctx, lastEtag)
 }

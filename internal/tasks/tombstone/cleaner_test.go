@@ -1,7 +1,9 @@
 package tombstone_test
 
 import (
+	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
@@ -62,4 +64,30 @@ func TestCleaner_RemovesDeletedRanges(t *testing.T) {
 			t.Errorf("pass %d left %d deleted ranges, want %d; %v", pass, s.Series.DeletedRanges, want, err)
 		}
 	}
+}
+
+func TestCleaner_RemovesBacklogOfEarlierProcesses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const deletes = 1000
+		deletedAt := time.Unix(1_700_000_000, 0)
+		db := databasetest.Open(t, deletedAt)
+		defer db.MustClose()
+		for i := range deletes {
+			db.MustPut(fmt.Sprint("users/", i), `{}`)
+			db.MustDo(&database.Delete{ID: fmt.Sprint("users/", i)})
+		}
+		wantRemoved := func(before time.Time, want int) {
+			t.Helper()
+			cleaner := tombstone.Cleaner{DB: db.DB}
+			if got, err := cleaner.RemoveBacklog(t.Context(), before); got != want || err != nil {
+				t.Errorf("RemoveBacklog = %d, %v; want %d", got, err, want)
+			}
+		}
+		wantRemoved(deletedAt.Add(time.Minute), 0) // Indexes may still need them.
+		if err := db.Indexes().ApplyDefinitions(nil, nil); err != nil {
+			t.Fatal(err)
+		}
+		wantRemoved(deletedAt, 0)
+		wantRemoved(deletedAt.Add(time.Minute), deletes)
+	})
 }
