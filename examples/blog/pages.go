@@ -13,9 +13,10 @@ import (
 
 // A page holds the data that all templates use.
 type page struct {
-	Title   string
-	Search  string // the text in the search box
-	Message string // an error for the reader
+	Title       string
+	Search      string // the text in the search box
+	Message     string // an error for the reader
+	UnsavedText string // the comment of a failed request, for the reader to copy
 }
 
 // A listPage holds the data of list.html.

@@ -95,6 +95,7 @@ func (s *site) handle(serve func(http.ResponseWriter, *http.Request) error) http
 			failure = &statusError{http.StatusServiceUnavailable, "Please try again in a moment."}
 		}
 		data := page{Title: http.StatusText(failure.status), Message: failure.message}
+		data.UnsavedText = r.PostForm.Get("text")
 		if err := s.render(w, failure.status, "error.html", data); err != nil {
 			http.Error(w, failure.message, failure.status)
 		}

@@ -227,7 +227,9 @@ func TestComment_HasLimits(t *testing.T) {
 		check(t, f.repo.addComment(t.Context(), Comment{PostID: "posts/p-1", Text: "text"}))
 	}
 	f.send(commentRequest(path, "", longest), http.StatusSeeOther)
-	f.send(commentRequest(path, "", "one too many"), http.StatusForbidden)
+	if !strings.Contains(f.send(commentRequest(path, "", "one <too> many"), http.StatusForbidden), "one &lt;too&gt; many") {
+		t.Error("the error page lost the text of the comment")
+	}
 }
 
 func TestFeed_HasNewestPosts(t *testing.T) {

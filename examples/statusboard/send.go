@@ -83,7 +83,7 @@ func send(ctx context.Context, url string, r report.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	url = strings.TrimSuffix(url, "/") + "/reports"
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, nil)
 	if err != nil {
 		return fmt.Errorf("send report: %w", err)
 	}
@@ -91,7 +91,7 @@ func send(ctx context.Context, url string, r report.Report) error {
 	if token := os.Getenv(tokenVariable); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := doWithRetry(req, body)
 	if err != nil {
 		return fmt.Errorf("send report: %w", err)
 	}
@@ -101,4 +101,18 @@ func send(ctx context.Context, url string, r report.Report) error {
 		return fmt.Errorf("send report: %s: %s", resp.Status, bytes.TrimSpace(message))
 	}
 	return nil
+}
+
+// doWithRetry sends req with the given body, and repeats it each second while the board is busy.
+func doWithRetry(req *http.Request, body []byte) (*http.Response, error) {
+	for {
+		attempt := req.Clone(req.Context())
+		attempt.Body, attempt.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+		resp, err := http.DefaultClient.Do(attempt)
+		if err != nil || resp.Header.Get("Retry-After") == "" {
+			return resp, err
+		}
+		_ = resp.Body.Close()
+		<-time.After(time.Second) // The next attempt fails if the context has ended.
+	}
 }
