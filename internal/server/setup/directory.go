@@ -87,7 +87,10 @@ func (d directory) create(settings map[string]string) error {
 		if err := vfs.WriteFileDurable(d.fs, path.Join(d.path, pendingName), nil); err != nil {
 			return err
 		}
-		return d.save(settings)
+		if err := d.save(settings); err != nil {
+			return errors.Join(err, d.remove(settingsName, pendingName))
+		}
+		return nil
 	})
 }
 

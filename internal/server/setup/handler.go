@@ -150,7 +150,8 @@ func (h *Handler) apply(w http.ResponseWriter, r *http.Request) (Result, error) 
 	}
 	result.SettingsFile = SettingsFile(h.dir.fs, h.dir.path)
 	if err := Commit(h.dir.fs, h.dir.path); err != nil {
-		warning := fmt.Sprintf("Delete %s from the data directory before the next start: %v", pendingName, err)
+		warning := fmt.Sprintf("Before the next start, delete %s, and remove %s and %s from %s: %v",
+			pendingName, joinKey, tokenKey, settingsName, err)
 		result.Warnings = append(result.Warnings, warning)
 	}
 	return result, nil
