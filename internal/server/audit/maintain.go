@@ -70,7 +70,9 @@ func (l *Log) Maintain(ctx context.Context) error {
 	if err := l.updateAnchor(ctx, firstKept); err != nil || expired == 0 {
 		return err
 	}
-	l.deleteMu.Lock()
+	if !l.deleteMu.TryLock() {
+		return nil // Waiting for a reader would block all new ones. The next call deletes the files.
+	}
 	defer l.deleteMu.Unlock()
 	for _, f := range files[:expired] {
 		if err := l.opts.FS.Remove(path.Join(l.opts.Dir, f.name)); err != nil {
