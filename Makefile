@@ -47,7 +47,7 @@ NO_INLINING := -gcflags='all=-l $(NO_DWARF)' $(foreach code,runtime internal/...
 UNINSTRUMENTED := modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict
 RACE_FLAGS := -race $(TAGS) $(NO_INLINING) $(foreach code,$(UNINSTRUMENTED),-gcflags='$(code)=-race=false -l $(NO_DWARF)')
 # The packages with the most concurrency. "make race" tests all packages.
-RACE ?= $(addprefix ./internal/,database query/index cluster cluster/transport documents/changes server/operation tasks/job tasks/replication tasks/subscription)
+RACE ?= $(addprefix ./internal/,database query/index cluster cluster/transport documents/changes server/operation tasks/job tasks/replication tasks/subscription) ./examples/trie
 
 # $(call packages-with,TEXT) lists the packages that have a test file containing TEXT.
 packages-with = $$(grep -rl --include='*_test.go' '$(1)' internal cmd test/model test/salvage | xargs -n1 dirname | sort -u | sed 's|^|./|')

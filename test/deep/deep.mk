@@ -90,7 +90,7 @@ WIRE ?= client client/internal/login \
 	$(addprefix internal/base/,changevector jsondoc trace) \
 	internal/cluster $(addprefix internal/cluster/,gossip raft state transport values) \
 	internal/documents/bundle \
-	$(addprefix internal/server/,api/docapi api/web bulkinsert export/snmp join login tcpapi tlsport) \
+	$(addprefix internal/server/,api api/docapi api/web bulkinsert delegation export/snmp join login setup tcpapi tlsport) \
 	$(addprefix internal/tasks/,replication replication/dial webhook)
 
 .PHONY: fuzz-wire
