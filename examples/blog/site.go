@@ -85,7 +85,8 @@ func (s *site) handle(serve func(http.ResponseWriter, *http.Request) error) http
 		defer cancel()
 		w.Header().Set("Content-Security-Policy", contentPolicy)
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		err := serve(w, r.WithContext(ctx))
+		request := r.WithContext(ctx)
+		err := serve(w, request)
 		if err == nil || r.Context().Err() != nil {
 			return
 		}
@@ -95,7 +96,7 @@ func (s *site) handle(serve func(http.ResponseWriter, *http.Request) error) http
 			failure = &statusError{http.StatusServiceUnavailable, "Please try again in a moment."}
 		}
 		data := page{Title: http.StatusText(failure.status), Message: failure.message}
-		data.UnsavedText = r.PostForm.Get("text")
+		data.UnsavedText = request.PostForm.Get("text")
 		if err := s.render(w, failure.status, "error.html", data); err != nil {
 			http.Error(w, failure.message, failure.status)
 		}
