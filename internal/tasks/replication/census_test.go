@@ -132,3 +132,18 @@ func (g *group) setTombstoneLimit(limit int64) {
 		g.start(replica)
 	}
 }
+
+func TestSet_ReleasesTombstonesAlthoughSessionsAreShort(t *testing.T) {
+	withGroup(t, 2, func(g *group) {
+		a := g.replicas[0]
+		a.put(g.t, "docs/1", `{}`)
+		a.do(g.t, &database.Delete{ID: "docs/1"})
+		for range 5 {
+			advanceTime(4 * time.Second)
+			g.rollBack(a, a.snapshot())
+		}
+		if got := g.purgeTombstones(); got != 2 {
+			g.t.Errorf("%d tombstones were removed, want 2", got)
+		}
+	})
+}

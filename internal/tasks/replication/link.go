@@ -225,7 +225,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	l.confirm(peerKnown)
 	s := &session{
 		link: l, conn: sealed, consumer: consumer, peerKnown: peerKnown, acks: make(chan ack, inFlightMax),
-		readErr: make(chan error, 1), ackedConsumerAt: l.set.opts.Now(),
+		readErr: make(chan error, 1),
 		reader: reader{
 			db: db, external: &l.set.external, now: l.set.opts.Now, readPos: response.readFrom, sentPos: response.Position,
 			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
@@ -415,7 +415,8 @@ func (s *session) handleAck(a ack) error {
 }
 
 // advanceConsumer saves the receiver's position in the link's change feed consumer, at most once
-// per consumerAckInterval. The database retains the tombstones after the saved position.
+// per consumerAckInterval. The database retains the tombstones after the saved position. The first
+// progress of a session is saved at once, because a flapping link never lasts for the interval.
 func (s *session) advanceConsumer(ctx context.Context) error {
 	if now := s.set.opts.Now(); s.deliveredEtag > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
 		s.ackedConsumerAt = now
