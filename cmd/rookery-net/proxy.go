@@ -154,7 +154,11 @@ func (p *proxy) terminate(ctx context.Context, conn net.Conn) error {
 	}
 	defer closeWith(ctx, backend)()
 	// A refusal does not count as a failure of the backend, because a client can provoke one.
-	identity := delegation.Client{Address: address, Chain: state.PeerCertificates}
+	identity := delegation.Client{
+		Address:           address,
+		Chain:             state.PeerCertificates,
+		ServerCertificate: p.frontendTLS.Certificates[0].Certificate[0],
+	}
 	if err := delegation.Send(backend.(*tls.Conn), identity); err != nil {
 		return fmt.Errorf("pass identity to %s: %w", backend.RemoteAddr(), err)
 	}

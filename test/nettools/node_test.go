@@ -42,15 +42,16 @@ type fixture struct {
 	t               *testing.T
 	direct, proxied *nodetest.Node // the same node at two addresses
 	proxyCert       *cert.Pair
+	proxyCertPath   string
 	clockOffset     atomic.Int64
 }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T, settings ...string) *fixture {
 	t.Helper()
 	f := &fixture{t: t, proxyCert: nodetest.ForeignCertificate(t, time.Now().Add(-30*time.Minute))}
 	n, err := nodetest.TryStart(t, t.TempDir(), func(o *node.Options) {
 		o.Now = func() time.Time { return time.Now().Add(time.Duration(f.clockOffset.Load())) }
-	}, "--Security.WellKnownCertificates.Proxy="+cert.Fingerprint(f.proxyCert.Leaf))
+	}, append(settings, "--Security.WellKnownCertificates.Proxy="+cert.Fingerprint(f.proxyCert.Leaf))...)
 	must(t, err)
 	n.Register(f.proxyCert, access.Grant{Clearance: access.ClusterAdmin})
 	n.WantStatus(n.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
@@ -62,6 +63,7 @@ func newFixture(t *testing.T) *fixture {
 	proxy := Start(t, "proxy", hostPort(n), "--proxy-cert", path, "--server-cert", n.Server.Security().FilePath("node.pem"))
 	proxied := *n
 	proxied.URL = "https://" + proxy.NextAddress()
+	f.proxyCertPath = path
 	f.direct = n
 	f.proxied = &proxied
 	return f
@@ -142,7 +144,7 @@ func TestDelegation_RefusesForgedHeader(t *testing.T) {
 	for _, sender := range []*cert.Pair{nil, f.newUser(access.ValidUser), admin} {
 		f.wantRefusal(sender, admin.Leaf, "not a trusted proxy")
 	}
-	f.exchange(nil, "\x00\x0b127.0.0.1:1\x00\x00GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "400 Bad Request")
+	f.exchange(nil, "\x00\x0b127.0.0.1:1\x00\x00\x00\x00GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", "400 Bad Request")
 	for _, n := range []*nodetest.Node{f.direct, f.proxied} {
 		n.WantStatus(nil, 403, "GET", adminPath, "", "Client-Cert", ":"+base64.StdEncoding.EncodeToString(admin.Leaf.Raw)+":")
 	}
@@ -204,4 +206,26 @@ func TestTLSCheck_NodeSurvivesAllCasesWithoutLeak(t *testing.T) {
 	n.WantStatus(n.Admin, 200, "GET", adminPath, "")
 	thirdparty.Await(t, "the goroutines have ended", func() error { return goleak.Find(goroutines) })
 	awaitSocketsAtMost(t, os.Getpid(), sockets)
+}
+
+func TestDelegation_GivesWorkersTheProxysCertificate(t *testing.T) {
+	t.Parallel()
+	check := func(settings ...string) {
+		t.Helper()
+		f := newFixture(t, settings...)
+		proxy := Start(t, "proxy", hostPort(f.direct), "--proxy-cert", f.proxyCertPath, "--server-cert", f.proxyCertPath)
+		config := f.direct.TLS(f.direct.Admin)
+		config.InsecureSkipVerify = true // workers compare the certificate instead
+		conn, err := tls.Dial("tcp", proxy.NextAddress(), config)
+		must(t, err)
+		defer conn.Close()
+		_, err = io.WriteString(conn, "GET /info/tcp HTTP/1.0\r\nHost: localhost\r\n\r\n")
+		must(t, err)
+		want := `"Url":"tcp://localhost:443","Urls":[],"Certificate":"` + base64.StdEncoding.EncodeToString(f.proxyCert.Leaf.Raw)
+		if got, err := io.ReadAll(conn); !strings.Contains(string(got), want) {
+			t.Errorf("with %q, got %q and %v, want %s", settings, got, err, want)
+		}
+	}
+	check()
+	check("--PublicServerUrl=https://localhost", "--PublicServerUrl.Tcp=tcp://127.0.0.1:1")
 }

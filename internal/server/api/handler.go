@@ -113,7 +113,9 @@ func newHandler(o Options, limits admission.Options) *Handler {
 
 // WithConn is the function for http.Server.ConnContext. Without it, a Handler cannot close the
 // connection of a caller whose access was revoked, or detect that a slow client is still reading.
-func WithConn(ctx context.Context, conn net.Conn) context.Context { return web.WithConn(ctx, conn) }
+func WithConn(ctx context.Context, conn net.Conn) context.Context {
+	return web.WithConn(web.WithProxy(ctx, conn), conn)
+}
 
 // RavenExporter returns the exporter behind RavenDB's monitoring routes, which the SNMP agent shares.
 func (h *Handler) RavenExporter() *raven.Exporter { return h.raven }

@@ -23,6 +23,8 @@ type Client struct {
 	// Chain is empty for an anonymous client. Otherwise the client has proved to the proxy that it
 	// has the key of the first certificate.
 	Chain []*x509.Certificate
+	// ServerCertificate is the certificate that the proxy has presented to the client, in DER.
+	ServerCertificate []byte
 }
 
 // Send sends the header for client on a connection that has completed its handshake, and waits for
@@ -36,7 +38,7 @@ func Send(conn *tls.Conn, client Client) error {
 	for _, c := range client.Chain {
 		chain = append(chain, c.Raw...)
 	}
-	if err := writeFields(conn, []byte(client.Address.String()), chain); err != nil {
+	if err := writeFields(conn, []byte(client.Address.String()), chain, client.ServerCertificate); err != nil {
 		return err
 	}
 	refusal, err := readField(conn)
@@ -69,6 +71,9 @@ func readHeader(r io.Reader) (client Client, err error) {
 	}
 	chain, err := readField(r)
 	if err != nil {
+		return Client{}, err
+	}
+	if client.ServerCertificate, err = readField(r); err != nil {
 		return Client{}, err
 	}
 	client.Chain, err = x509.ParseCertificates(chain)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const anonymousHeader = "\x00\x0b192.0.2.1:7\x00\x00"
+const anonymousHeader = "\x00\x0b192.0.2.1:7\x00\x00\x00\x00"
 
 func TestReadHeader_LeavesClientDataUnread(t *testing.T) {
 	in := bytes.NewBufferString(anonymousHeader + "GET")
@@ -24,7 +24,7 @@ func TestWriteFields_RejectsLongField(t *testing.T) {
 
 func FuzzReadHeader(f *testing.F) {
 	f.Add([]byte(anonymousHeader))
-	f.Add([]byte("\x00\x07[::1]:7\x00\x04\x30\x02\x30\x00"))
+	f.Add([]byte("\x00\x07[::1]:7\x00\x04\x30\x02\x30\x00\x00\x01c"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if client, err := readHeader(bytes.NewReader(data)); err == nil && !client.Address.IsValid() {
 			t.Error("readHeader accepted a header without an address")

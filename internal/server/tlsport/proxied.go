@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"net"
 
+	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/delegation"
 )
 
@@ -39,6 +40,14 @@ func (c *proxiedConn) ConnectionState() tls.ConnectionState {
 	state.NegotiatedProtocol = ""
 	state.ServerName = ""
 	return state
+}
+
+// Proxy is called by delegation.ProxyOf.
+func (c *proxiedConn) Proxy() delegation.Proxy {
+	return delegation.Proxy{
+		Thumbprint:        cert.Thumbprint(c.Conn.ConnectionState().PeerCertificates[0]),
+		ServerCertificate: c.client.ServerCertificate,
+	}
 }
 
 func (c *proxiedConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.client.Address) }

@@ -39,6 +39,11 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if h.server.Config().PublicURL != "" && h.proxyAddress(r) != "" {
+		// Each node has its own proxy, and only the owner learns the certificate of the owner's
+		// proxy. The worker therefore connects to this node, which redirects it.
+		owner = h.server.NodeTag()
+	}
 	port := h.subscriptions.FindWorkerPort(r.HTTP.Context(), owner, localAddr(r))
 	if port.Address == "" {
 		return &web.UnsupportedError{
@@ -55,9 +60,13 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 // Url, and the official Go client does not accept a non-zero one.
 func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`{"Url":`)
-	if p.Address == "" {
+	switch proxy := h.proxyAddress(r); {
+	case p.Address == "":
 		r.Str(`null`)
-	} else {
+	case proxy != "" && p.NodeTag == h.server.NodeTag():
+		r.Quote("tcp://" + proxy)
+		p.Certificate = r.Proxy().ServerCertificate // workers accept no other certificate
+	default:
 		r.Quote("tcp://" + h.clientFacingAddress(r, p))
 	}
 	r.Str(`,"Urls":[],"Certificate":`)
@@ -73,6 +82,21 @@ func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`,"ServerId":`)
 	r.Quote(p.ServerID)
 	r.Str(`}`)
+}
+
+// proxyAddress returns the address of the proxy that has terminated TLS for r. It returns "" if
+// there is no such proxy, or if the node has a different public URL, as it does behind a balancer.
+func (h *handler) proxyAddress(r *web.Request) string {
+	if len(r.Proxy().ServerCertificate) == 0 {
+		return ""
+	}
+	// An invalid URL yields an empty address.
+	requested, _ := membership.TLSAddress("https://" + r.HTTP.Host)
+	public, _ := membership.TLSAddress(h.env.BaseURL(r))
+	if !strings.EqualFold(requested, public) {
+		return ""
+	}
+	return public
 }
 
 // clientFacingAddress returns the address at which this client can reach p. That is p.Address,
