@@ -123,7 +123,7 @@ func closeWrite(conn net.Conn) {
 
 // reset closes conn so that its peer gets an error instead of the end of the data.
 func reset(conn net.Conn) {
-	if tlsConn, ok := conn.(*tls.Conn); ok {
+	if tlsConn, ok := conn.(interface{ NetConn() net.Conn }); ok {
 		conn = tlsConn.NetConn()
 	}
 	if tcpConn, ok := conn.(*net.TCPConn); ok {

@@ -162,8 +162,18 @@ func (p *proxy) terminate(ctx context.Context, conn net.Conn) error {
 	if err := delegation.Send(backend.(*tls.Conn), identity); err != nil {
 		return fmt.Errorf("pass identity to %s: %w", backend.RemoteAddr(), err)
 	}
-	join(client, backend)
+	join(terminatedConn{client}, backend)
 	return nil
+}
+
+// terminatedConn is the decrypted connection of a client of a node.
+type terminatedConn struct{ *tls.Conn }
+
+// CloseWrite also limits the wait for the client. A node that has stopped sending expects no more
+// data, so a stalled client must not keep the connection open.
+func (c terminatedConn) CloseWrite() error {
+	defer setTimeout(c, drainTimeout)
+	return c.Conn.CloseWrite()
 }
 
 // connect returns a connection to the next reachable backend for a server name.

@@ -229,3 +229,11 @@ func TestDelegation_GivesWorkersTheProxysCertificate(t *testing.T) {
 	check()
 	check("--PublicServerUrl=https://localhost", "--PublicServerUrl.Tcp=tcp://127.0.0.1:1")
 }
+
+func TestDelegation_DisconnectsClientWhenNodeCloses(t *testing.T) {
+	t.Parallel()
+	conn := newFixture(t).exchange(nil, "HEAD / HTTP/1.0\r\n\r\n", "HTTP/1.0")
+	if _, err := io.Copy(io.Discard, conn.NetConn()); err != nil {
+		t.Errorf("reading the socket to its end: %v", err)
+	}
+}
