@@ -237,3 +237,22 @@ func TestDelegation_DisconnectsClientWhenNodeCloses(t *testing.T) {
 		t.Errorf("reading the socket to its end: %v", err)
 	}
 }
+
+func TestDelegation_AuditsProxies(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	admin := f.direct.Admin
+	wantEntry := func(proxy *cert.Pair, text string) {
+		t.Helper()
+		got := f.direct.WantStatus(admin, 200, "GET", "/admin/audit?pageSize=1", "")
+		if !strings.Contains(got, `"Proxy":"`+cert.Thumbprint(proxy.Leaf)) || !strings.Contains(got, text) {
+			t.Errorf("last entry = %s, want the proxy and %q", got, text)
+		}
+	}
+	f.proxied.WantStatus(admin, 201, "PUT", "/admin/databases?name=Other", `{"DatabaseName":"Other"}`)
+	wantEntry(f.proxyCert, "name=Other")
+	f.exchange(f.newUser(access.ValidUser), workerHeader, "AuthorizationFailed")
+	wantEntry(f.proxyCert, "TCP Subscription")
+	f.wantRefusal(admin, admin.Leaf, cert.Thumbprint(admin.Leaf))
+	wantEntry(admin, "untrusted-proxy")
+}

@@ -35,6 +35,7 @@ type Entry struct {
 	Credential string `json:",omitempty"`
 	Via        string `json:",omitempty"` // kind of credential
 	From       string `json:",omitempty"` // client's IP address
+	Proxy      string `json:",omitempty"` // thumbprint of the proxy that sent the client's identity
 	// Action describes what was attempted, such as "PUT /admin/databases".
 	Action string
 	// Target identifies what the action applied to, such as "name=Shop".
@@ -92,7 +93,7 @@ var credentialPattern = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
 // terminal. A refusal without a Started entry may come from an unauthenticated caller, so its
 // Target gets the smaller limit.
 func (e Entry) sanitized() Entry {
-	for _, text := range []*string{&e.Caller, &e.Credential, &e.Via, &e.From, &e.Action, &e.Reason} {
+	for _, text := range []*string{&e.Caller, &e.Credential, &e.Via, &e.From, &e.Proxy, &e.Action, &e.Reason} {
 		*text = sanitize(*text, textBytesMax)
 	}
 	if e.Outcome == Refused && e.Start == 0 {

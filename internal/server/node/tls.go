@@ -2,9 +2,13 @@ package node
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 
+	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/seed"
@@ -32,7 +36,7 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 		NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
 	}
 	if len(o.Config.Certificates.ProxyThumbprints) > 0 {
-		options.AdmitProxy = sec.AdmitProxy
+		options.AdmitProxy = n.admitProxy
 	}
 	if o.ListenNodes != nil {
 		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol, seed.Protocol}, true
@@ -46,6 +50,27 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 		n.acceptors.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	}
 	return port.Listener(tlsport.HTTP)
+}
+
+// admitProxy calls security.Service.AdmitProxy, and records a refusal in the audit log.
+func (n *Node) admitProxy(conn net.Conn, proxy, client []*x509.Certificate) (done func(), err error) {
+	done, err = n.Server.Security().AdmitProxy(conn, proxy, client)
+	if err == nil {
+		return done, nil
+	}
+	e := audit.Entry{Action: "act as a proxy", Outcome: audit.Refused, Reason: err.Error()}
+	e.From, _, _ = net.SplitHostPort(conn.RemoteAddr().String()) // the address in the header is untrusted
+	if len(proxy) > 0 {
+		e.Proxy = cert.Thumbprint(proxy[0])
+	}
+	if len(client) > 0 {
+		e.Target = "thumbprint=" + cert.Thumbprint(client[0])
+	}
+	if coded, ok := errors.AsType[*errcode.Error](err); ok {
+		e.Reason = coded.Descriptor.Code + ": " + coded.What
+	}
+	n.Server.Audit(e)
+	return nil, err
 }
 
 // closePorts closes the ports and the connections of TCP workers, and waits for the goroutines in

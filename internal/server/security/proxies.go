@@ -23,8 +23,11 @@ func (s *Service) AdmitProxy(conn io.Closer, proxy, client []*x509.Certificate) 
 }
 
 func (s *Service) checkProxy(proxy, client []*x509.Certificate) error {
-	if len(proxy) == 0 || !containsThumbprint(s.opts.Config.Certificates.ProxyThumbprints, proxy[0]) {
-		return errcode.UntrustedProxy.Errorf("the sender of a client identity is not a trusted proxy")
+	if len(proxy) == 0 {
+		return errcode.UntrustedProxy.Errorf("a sender without a certificate is not a trusted proxy")
+	}
+	if !containsThumbprint(s.opts.Config.Certificates.ProxyThumbprints, proxy[0]) {
+		return errcode.UntrustedProxy.Errorf("the certificate %s is not a trusted proxy", cert.Thumbprint(proxy[0]))
 	}
 	if _, err := s.Identify(proxy); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/delegation"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
@@ -55,6 +56,9 @@ func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal 
 		Caller: caller.Name, Credential: caller.ID, Via: string(caller.Via), From: conn.RemoteAddr().String(),
 		Action: "TCP Subscription", Target: "database=" + database, Outcome: audit.Refused, Status: http.StatusForbidden,
 		Reason: refusal.Error(),
+	}
+	if proxy, ok := delegation.ProxyOf(conn); ok {
+		e.Proxy = proxy.Thumbprint
 	}
 	if host, _, err := net.SplitHostPort(e.From); err == nil {
 		e.From = host // the audit log groups refusals by host

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"slices"
@@ -50,7 +49,7 @@ type Options struct {
 	Workers      bool     // whether the caller accepts connections for the protocol Workers
 	// AdmitProxy decides whether a proxy may act for a client, given their certificate chains. Each
 	// Close of an admitted connection calls done. If AdmitProxy is nil, the port accepts no proxies.
-	AdmitProxy func(conn io.Closer, proxy, client []*x509.Certificate) (done func(), err error)
+	AdmitProxy func(conn net.Conn, proxy, client []*x509.Certificate) (done func(), err error)
 	// NoRedirect makes browsers that use plain HTTP get an error like other clients, instead of a
 	// redirect.
 	NoRedirect bool

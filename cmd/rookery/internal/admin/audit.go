@@ -88,7 +88,7 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 		Outcome                                 audit.Outcome
 		Status                                  int
 		Count                                   uint64
-		Credential, Reason                      string
+		Credential, Reason, Proxy               string
 	}
 	var rows []any
 	for len(rows) < limit {
@@ -102,7 +102,7 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 		for _, e := range page {
 			rows = append(rows, row{
 				e.Number, e.Time.Format(time.RFC3339), e.Caller, e.Via, e.From, e.Action, e.Target, e.Outcome, e.Status,
-				max(e.Count, 1), e.Credential, e.Reason,
+				max(e.Count, 1), e.Credential, e.Reason, e.Proxy,
 			})
 			before = e.Number
 		}

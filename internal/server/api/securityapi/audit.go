@@ -18,6 +18,7 @@ const auditPageSize = 100
 type auditResult struct {
 	Number                                              uint64
 	Time, Caller, Credential, Via, From, Action, Target string
+	Proxy                                               string
 	Outcome                                             audit.Outcome
 	Status                                              int
 	Reason                                              string
@@ -51,7 +52,7 @@ func (h *handler) getAudit(r *web.Request) error {
 	for i, e := range list {
 		results[i] = auditResult{
 			Number: e.Number, Time: string(timestamp.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential,
-			Via: e.Via, From: e.From,
+			Via: e.Via, From: e.From, Proxy: e.Proxy,
 			Action: e.Action, Target: e.Target, Outcome: e.Outcome, Status: e.Status, Reason: e.Reason, Count: max(e.Count, 1),
 		}
 	}

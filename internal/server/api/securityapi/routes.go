@@ -243,7 +243,7 @@ func (h *handler) auditRoutes() []web.Route {
 				{"pageSize", "int = 100", "maximum number of results, up to 1,000"}, {"before", "int", "only entries with a lower number"},
 			},
 			Responses: []string{`200 {Results: {Number: int, Time: string, Caller: string, Credential: string, Via: string, From: string, Action: string, Target: string,
-				Outcome: string, Status: int, Reason: string, Count: int}[]}`},
+				Proxy: string, Outcome: string, Status: int, Reason: string, Count: int}[]}`},
 		},
 		{
 			Method: "GET", Path: "/admin/audit/verify", Permission: access.Operate,

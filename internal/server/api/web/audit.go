@@ -35,6 +35,7 @@ const auditedBodyBytesMax = 4 << 20
 func (r *Request) AuditEntry() audit.Entry {
 	entry := audit.Entry{
 		Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path,
+		Proxy: r.Proxy().Thumbprint,
 	}
 	if r.Route != nil {
 		entry.Action = r.Route.Method + " " + r.Route.Path
