@@ -61,8 +61,8 @@ func dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // dialTLS returns a connection that has completed its handshake. Its deadline is still set.
-func dialTLS(ctx context.Context, address string, config *tls.Config) (*tls.Conn, error) {
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: config}
+func dialTLS(ctx context.Context, address string, config *tls.Config, timeout time.Duration) (*tls.Conn, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: timeout}, Config: config}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err

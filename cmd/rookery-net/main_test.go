@@ -238,3 +238,22 @@ func TestTLSCheck_ReportsFaultyServer(t *testing.T) {
 	f(fault{mutate: bytes.Clone}, time.Minute, "responded despite")
 	f(fault{mutate: func(r []byte) []byte { return r[:1] }}, 10*time.Millisecond, "kept the connection open")
 }
+
+func TestTunnel_AgentWaitsForSlowHandshake(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a timeout")
+	}
+	t.Parallel()
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	relayTLS, err := loadTunnelTLS(secret, relayRole, agentRole)
+	must(t, err)
+	agentTLS, err := loadTunnelTLS(secret, agentRole, relayRole)
+	must(t, err)
+	busyRelay := startBackend(t, func(conn net.Conn) {
+		sleep(t.Context(), dialTimeout+time.Second/2)
+		_, _ = readID(tls.Server(conn, relayTLS))
+	})
+	conn, err := (&agent{relay: busyRelay, config: agentTLS}).dialRelay(t.Context(), 1)
+	must(t, err)
+	conn.Close()
+}

@@ -186,7 +186,7 @@ func (p *proxy) connect(ctx context.Context, name string) (conn net.Conn, err er
 		if p.backendTLS == nil {
 			conn, err = dial(ctx, backend)
 		} else {
-			conn, err = dialTLS(ctx, backend, p.backendTLS)
+			conn, err = dialTLS(ctx, backend, p.backendTLS, dialTimeout)
 		}
 		if ctx.Err() == nil && route.record(backend, err, time.Now()) {
 			p.log.Info("backend health changed", "backend", backend, "healthy", err == nil, "err", err)

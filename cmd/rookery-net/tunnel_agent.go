@@ -98,7 +98,8 @@ func (a *agent) serveStream(ctx context.Context, id streamID) error {
 }
 
 func (a *agent) dialRelay(ctx context.Context, id streamID) (net.Conn, error) {
-	conn, err := dialTLS(ctx, a.relay, a.config)
+	// There is no other relay to try, so wait for as long as the client does.
+	conn, err := dialTLS(ctx, a.relay, a.config, handshakeTimeout)
 	if err != nil {
 		return nil, err
 	}
