@@ -14,7 +14,7 @@ const (
 	// secretBytesMin discourages passwords: a client of a relay can test guesses offline.
 	secretBytesMin = 32
 
-	// dialTimeout is short, so that the proxy can try another backend before its client gives up.
+	// dialTimeout is short, so that another backend or agent can be tried before the client gives up.
 	dialTimeout = 3 * time.Second
 	// handshakeTimeout limits each step before data flows, so that silent peers hold no resources.
 	handshakeTimeout = 10 * time.Second
@@ -28,6 +28,8 @@ const (
 	// Heartbeats reveal a vanished end of a tunnel, and keep the entries of NAT routers alive.
 	heartbeatInterval = 5 * time.Second
 	heartbeatTimeout  = 3 * heartbeatInterval
+	// agentPollInterval is how often a relay checks for a new agent while a client waits for one.
+	agentPollInterval = 100 * time.Millisecond
 	// The delay before an agent reconnects doubles with each failure.
 	reconnectDelayMin = 100 * time.Millisecond
 	reconnectDelayMax = 5 * time.Second

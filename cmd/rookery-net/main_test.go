@@ -257,3 +257,39 @@ func TestTunnel_AgentWaitsForSlowHandshake(t *testing.T) {
 	must(t, err)
 	conn.Close()
 }
+
+func TestTunnel_ReplacesFrozenAgentAndEndsItsStreams(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a timeout")
+	}
+	t.Parallel()
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
+	clients, agents := nextAddress(), nextAddress()
+	config, err := loadTunnelTLS(secret, agentRole, relayRole)
+	must(t, err)
+
+	// The test acts as an agent that opens one stream and then freezes.
+	control := tls.Client(connect(t, agents), config)
+	must(t, writeID(control, controlID))
+	client := connect(t, clients)
+	id := controlID
+	for id == controlID {
+		id, err = readID(control)
+		must(t, err)
+	}
+	stream := tls.Client(connect(t, agents), config)
+	must(t, writeID(stream, id))
+	must(t, writeID(client, id))
+	_, err = readID(stream)
+	must(t, err)
+
+	start(t, "tunnel", "agent", "--secret-file", secret, agents, startBackend(t, echoAfterEOF))
+	wantEcho(t, clients)
+
+	control.Close()
+	setTimeout(client, handshakeTimeout)
+	if _, err := io.ReadAll(client); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("ReadAll = %v, want a reset", err)
+	}
+}

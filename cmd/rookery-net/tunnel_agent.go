@@ -14,8 +14,8 @@ type agent struct {
 	relay, target string
 	config        *tls.Config
 	log           *slog.Logger
-	streams       sync.WaitGroup // streams outlive the control connection that requested them
-	slots         chan struct{}  // has an element for each stream
+	streams       sync.WaitGroup
+	slots         chan struct{} // has an element for each stream
 }
 
 func runAgent(ctx context.Context, c *command) error {
@@ -56,6 +56,8 @@ func (a *agent) serveControl(ctx context.Context) error {
 		return err
 	}
 	defer closeWith(ctx, conn)()
+	ctx, endStreams := context.WithCancel(ctx)
+	defer endStreams()
 	a.log.Info("connected to relay", "relay", a.relay)
 	for {
 		setTimeout(conn, heartbeatTimeout)
