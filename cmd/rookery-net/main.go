@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/pflag"
@@ -117,7 +118,7 @@ func (c *command) parseAddresses(n int) error {
 func checkAddress(address string) error {
 	host, port, splitErr := net.SplitHostPort(address)
 	number, portErr := strconv.ParseUint(port, 10, 16)
-	if splitErr != nil || portErr != nil || host == "" || number == 0 {
+	if splitErr != nil || portErr != nil || host == "" || strings.ContainsAny(host, "=/, ") || number == 0 {
 		return usageError(fmt.Sprintf("invalid address %q: expected HOST:PORT", address))
 	}
 	return nil

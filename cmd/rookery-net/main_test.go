@@ -14,6 +14,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -109,7 +110,9 @@ func writeSecret(t *testing.T, secret string) (path string) {
 func TestRun_ExplainsBadInput(t *testing.T) {
 	f := func(want string, args ...string) {
 		t.Helper()
-		err := run(t.Context(), args, io.Discard, slog.New(slog.DiscardHandler))
+		ctx, cancel := context.WithTimeout(t.Context(), handshakeTimeout)
+		defer cancel()
+		err := run(ctx, args, io.Discard, slog.New(slog.DiscardHandler))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("run(%q) = %v, want %q", args, err, want)
 		}
@@ -120,9 +123,17 @@ func TestRun_ExplainsBadInput(t *testing.T) {
 	f("missing backends", "proxy")
 	f("invalid address", "proxy", "no-port")
 	f("without wildcards", "proxy", "*.test="+echo)
+	f("invalid address", "proxy", "a=b="+echo)
+	f("own address", "proxy", "--listen", echo, echo)
+	f("own address", "proxy", "--listen", strings.TrimPrefix(echo, "127.0.0.1"), "a.test="+echo)
 	f("requires both", "proxy", echo, "--server-cert=x")
 	f("missing --secret-file", "tunnel", "relay")
 	f("shorter than 32", "tunnel", "relay", "--secret-file", writeSecret(t, "short"))
+	if runtime.GOOS != "windows" {
+		shared := writeSecret(t, rand.Text()+rand.Text())
+		must(t, os.Chmod(shared, 0o644))
+		f("chmod 600", "tunnel", "relay", "--secret-file", shared)
+	}
 	f("wrong number of arguments", "tls-check")
 	f("does not respond to a valid HTTPS request", "tls-check", startBackend(t, reset))
 }

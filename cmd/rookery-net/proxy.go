@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,13 @@ func runProxy(ctx context.Context, c *command) error {
 	routes, err := parseRoutes(c.flags.Args())
 	if err != nil {
 		return err
+	}
+	for _, route := range routes {
+		for _, backend := range route.backends {
+			if isOwnAddress(backend, *address) {
+				return usageError(fmt.Sprintf("the backend %s is the proxy's own address", backend))
+			}
+		}
 	}
 	p := &proxy{routes: routes, log: c.log}
 	handle := p.passThrough
@@ -75,6 +83,33 @@ func parseRoutes(args []string) (map[string]*balancer, error) {
 		routes[name].backends = append(routes[name].backends, backend)
 	}
 	return routes, nil
+}
+
+// isOwnAddress reports whether a connection to backend would reach a listener on listenAddress. A
+// name that cannot be resolved counts as another machine.
+func isOwnAddress(backend, listenAddress string) bool {
+	own, err := net.ResolveTCPAddr("tcp", listenAddress)
+	if err != nil || !strings.HasSuffix(backend, fmt.Sprintf(":%d", own.Port)) {
+		return false
+	}
+	target, err := net.ResolveTCPAddr("tcp", backend)
+	if err != nil {
+		return false
+	}
+	loopback := net.IPv4(127, 0, 0, 1)
+	if own.IP == nil {
+		own.IP = loopback // as in command.listen
+	}
+	if target.IP.IsUnspecified() {
+		target.IP = loopback // as in net.Dial
+	}
+	if !own.IP.IsUnspecified() {
+		return own.IP.Equal(target.IP)
+	}
+	local, _ := net.InterfaceAddrs() // after an error, only loopback is recognized
+	return target.IP.IsLoopback() || slices.ContainsFunc(local, func(a net.Addr) bool {
+		return strings.HasPrefix(a.String(), target.IP.String()+"/")
+	})
 }
 
 func (p *proxy) loadCertificates(serverPath, proxyPath string) error {

@@ -13,6 +13,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
 // A tunnel has two ends: a relay that clients can reach, and an agent next to the target server.
@@ -53,6 +55,9 @@ func loadTunnelTLS(secretPath, role, peerRole string) (*tls.Config, error) {
 	secret, err := os.ReadFile(secretPath)
 	if err != nil {
 		return nil, err
+	}
+	if info, err := vfs.OS().Stat(secretPath); err == nil && info.Shared {
+		return nil, fmt.Errorf("other users have access to the secret in %s: run chmod 600 on it", secretPath)
 	}
 	if secret = bytes.TrimSpace(secret); len(secret) < secretBytesMin {
 		return nil, fmt.Errorf("the secret in %s is shorter than %d bytes", secretPath, secretBytesMin)
