@@ -304,3 +304,24 @@ func TestTunnel_ReplacesFrozenAgentAndEndsItsStreams(t *testing.T) {
 		t.Errorf("ReadAll = %v, want a reset", err)
 	}
 }
+
+// expiringConn makes every read deadline expire at once.
+type expiringConn struct{ *net.TCPConn }
+
+func (c expiringConn) SetDeadline(deadline time.Time) error {
+	if !deadline.IsZero() {
+		deadline = time.Unix(1, 0)
+	}
+	return c.SetReadDeadline(deadline)
+}
+
+func TestProxy_SendsSilentClientToDefaultBackend(t *testing.T) {
+	backend := startBackend(t, func(conn net.Conn) { _, _ = io.WriteString(conn, "hello") })
+	routes, err := parseRoutes([]string{"a.test=" + startBackend(t, reset), backend})
+	must(t, err)
+	p := &proxy{routes: routes, log: slog.New(slog.DiscardHandler)}
+	address := startBackend(t, func(conn net.Conn) { _ = p.passThrough(t.Context(), expiringConn{conn.(*net.TCPConn)}) })
+	if got, err := io.ReadAll(connect(t, address)); string(got) != "hello" {
+		t.Errorf("got %q and %v, want hello", got, err)
+	}
+}

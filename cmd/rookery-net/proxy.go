@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -155,7 +156,10 @@ func (p *proxy) passThrough(ctx context.Context, client net.Conn) error {
 	var consumed []byte
 	if len(p.routes) > 1 || p.routes[""] == nil {
 		setTimeout(client, handshakeTimeout)
-		if name, consumed = readServerName(client); len(consumed) == 0 {
+		var err error
+		name, consumed, err = readServerName(client)
+		// A silent client may be waiting for a backend that sends first.
+		if len(consumed) == 0 && (p.routes[""] == nil || !errors.Is(err, os.ErrDeadlineExceeded)) {
 			return nil
 		}
 	}
@@ -234,16 +238,17 @@ func (p *proxy) connect(ctx context.Context, name string) (conn net.Conn, err er
 }
 
 // readServerName returns the name in a ClientHello (SNI), or "" if there is none, and the bytes
-// that it has consumed. It leaves the parsing to crypto/tls, and then abandons the handshake.
-func readServerName(conn net.Conn) (name string, consumed []byte) {
+// that it has consumed. It leaves the parsing to crypto/tls, and then abandons the handshake. The
+// error says why the handshake has ended, and is never nil.
+func readServerName(conn net.Conn) (name string, consumed []byte, err error) {
 	var buf bytes.Buffer
 	config := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		name = hello.ServerName
 		return nil, errors.ErrUnsupported
 	}}
 	in := io.TeeReader(io.LimitReader(conn, helloBytesMax), &buf)
-	_ = tls.Server(readOnlyConn{conn, in}, config).Handshake() // always fails
-	return name, buf.Bytes()
+	err = tls.Server(readOnlyConn{conn, in}, config).Handshake()
+	return name, buf.Bytes(), err
 }
 
 // readOnlyConn keeps the alert of an abandoned handshake from reaching the client.
