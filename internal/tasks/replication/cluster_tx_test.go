@@ -86,7 +86,7 @@ func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 		g.applyClusterTxEverywhere(5, database.ClusterTxWrite{ID: "docs/1", Data: mustParse(t, `{}`)})
 		g.applyClusterTxEverywhere(6, database.ClusterTxWrite{ID: "docs/1"})
 		g.announceApplied(6)
-		settle()
+		g.wantSame() // waits until the links have saved their positions
 		removed, err := g.replicas[0].db.CleanTombstones(t.Context(), 1<<62)
 		if must(t, err); removed != 1 {
 			t.Fatalf("removed %d tombstones, want 1", removed)
