@@ -40,9 +40,16 @@ func serve(ctx context.Context, l net.Listener, log *slog.Logger, handle func(co
 	}
 }
 
-// closeWith closes c when ctx is canceled or when closeNow is called.
+// closeWith closes c when ctx is canceled or when closeNow is called. Cancellation resets a
+// connection, so that its peer does not take a truncated stream for a complete one.
 func closeWith(ctx context.Context, c io.Closer) (closeNow func()) {
-	stop := context.AfterFunc(ctx, func() { c.Close() })
+	stop := context.AfterFunc(ctx, func() {
+		if conn, ok := c.(net.Conn); ok {
+			reset(conn)
+		} else {
+			c.Close()
+		}
+	})
 	return func() {
 		stop()
 		c.Close()

@@ -162,6 +162,21 @@ func TestProxy_ForwardsReset(t *testing.T) {
 	}
 }
 
+func TestCloseWith_ResetsConnectionOnCancellation(t *testing.T) {
+	conn := connect(t, startBackend(t, func(conn net.Conn) {
+		_, _ = conn.Read(make([]byte, 1))
+		ctx, cancel := context.WithCancel(t.Context())
+		defer closeWith(ctx, conn)()
+		cancel()
+		_, _ = io.ReadAll(conn)
+	}))
+	_, err := conn.Write([]byte{1})
+	must(t, err)
+	if _, err := io.ReadAll(conn); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("ReadAll = %v, want a reset", err)
+	}
+}
+
 func TestBalancer_DistributesEvenlyOverHealthyBackends(t *testing.T) {
 	b := &balancer{backends: []string{"a", "b", "c"}, retryAt: map[string]time.Time{}}
 	var now time.Time

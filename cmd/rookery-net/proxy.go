@@ -163,7 +163,7 @@ func (p *proxy) passThrough(ctx context.Context, client net.Conn) error {
 			return nil
 		}
 	}
-	backend, err := p.connect(ctx, name)
+	backend, err := p.connect(ctx, name, nil)
 	if err != nil {
 		return err
 	}
@@ -187,20 +187,16 @@ func (p *proxy) terminate(ctx context.Context, conn net.Conn) error {
 		return err
 	}
 	state := client.ConnectionState()
-	backend, err := p.connect(ctx, state.ServerName)
-	if err != nil {
-		return err
-	}
-	defer closeWith(ctx, backend)()
-	// A refusal does not count as a failure of the backend, because a client can provoke one.
 	identity := delegation.Client{
 		Address:           address,
 		Chain:             state.PeerCertificates,
 		ServerCertificate: p.frontendTLS.Certificates[0].Certificate[0],
 	}
-	if err := delegation.Send(backend.(*tls.Conn), identity); err != nil {
-		return fmt.Errorf("pass identity to %s: %w", backend.RemoteAddr(), err)
+	backend, err := p.connect(ctx, state.ServerName, &identity)
+	if err != nil {
+		return err
 	}
+	defer closeWith(ctx, backend)()
 	join(terminatedConn{client}, backend)
 	return nil
 }
@@ -215,8 +211,9 @@ func (c terminatedConn) CloseWrite() error {
 	return c.Conn.CloseWrite()
 }
 
-// connect returns a connection to the next reachable backend for a server name.
-func (p *proxy) connect(ctx context.Context, name string) (conn net.Conn, err error) {
+// connect returns a connection to the next reachable backend for a server name. If identity is not
+// nil, the backend has also accepted it.
+func (p *proxy) connect(ctx context.Context, name string, identity *delegation.Client) (conn net.Conn, err error) {
 	route := cmp.Or(p.routes[strings.ToLower(name)], p.routes[""])
 	if route == nil {
 		return nil, fmt.Errorf("no backend for the server name %.255q", name)
@@ -230,11 +227,18 @@ func (p *proxy) connect(ctx context.Context, name string) (conn net.Conn, err er
 		if ctx.Err() == nil && route.record(backend, err, time.Now()) {
 			p.log.Info("backend health changed", "backend", backend, "healthy", err == nil, "err", err)
 		}
+		// A refusal does not count as a failure of the backend, because a client can provoke one.
+		if err == nil && identity != nil {
+			if err = delegation.Send(conn.(*tls.Conn), *identity); err != nil {
+				conn.Close()
+				err = fmt.Errorf("pass identity to %s: %w", backend, err)
+			}
+		}
 		if err == nil {
 			return conn, nil
 		}
 	}
-	return nil, fmt.Errorf("no backend is reachable: %w", err)
+	return nil, fmt.Errorf("no backend accepts the connection: %w", err)
 }
 
 // readServerName returns the name in a ClientHello (SNI), or "" if there is none, and the bytes

@@ -92,6 +92,7 @@ func (a *agent) serveStream(ctx context.Context, id streamID) error {
 	defer closeWith(ctx, stream)()
 	target, err := dial(ctx, a.target)
 	if err != nil {
+		reset(stream)
 		return err
 	}
 	defer closeWith(ctx, target)()
