@@ -175,7 +175,7 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 }
 
 // Run runs p on in. It waits until a runtime is available or ctx is done. No run can observe the
-// state of another.
+// state of another. If the run fails, only Output is set in the result.
 //
 // The error is:
 //   - a *ScriptError if the script threw an exception;

@@ -51,6 +51,7 @@ func isWriteFunction(name string) bool {
 func (r *runtime) natives() []func(args []lib.TJSValue) lib.TJSValue {
 	return []func(args []lib.TJSValue) lib.TJSValue{
 		r.nativeID, r.nativeHost, r.nativeOutput, r.nativeNow, r.nativeRandom, r.nativeRaw, r.nativeClass, r.nativeVisit, r.nativeEmit,
+		r.nativeHasHost,
 	}
 }
 
@@ -79,6 +80,14 @@ func (r *runtime) nativeID(args []lib.TJSValue) lib.TJSValue {
 		return newString(r, o.id)
 	}
 	return jsUndefined()
+}
+
+// nativeHasHost returns 1 if the run has a Host, and undefined otherwise.
+func (r *runtime) nativeHasHost([]lib.TJSValue) lib.TJSValue {
+	if r.run.in.Host == nil {
+		return jsUndefined()
+	}
+	return jsFloat(1)
 }
 
 func (r *runtime) nativeNow([]lib.TJSValue) lib.TJSValue {

@@ -10,7 +10,7 @@
 // They are not global, so scripts reach them only through what the prelude defines. The last three
 // parameters are limits from limits.go, where textEasyMax is called textUncheckedMax. The prelude
 // returns nativeVisit, which runtime.prepare keeps for printing values as JSON.
-(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, elementsMax, textWorkMax, textEasyMax) {
+(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, nativeHasHost, elementsMax, textWorkMax, textEasyMax) {
   'use strict';
   const { apply, construct, ownKeys, getPrototypeOf, defineProperty, getOwnPropertyDescriptor } = Reflect;
   const { freeze, create } = Object;
@@ -202,9 +202,17 @@
   const plain = (names) => {
     for (const name of names) house({ [name](...args) { return nativeHost(name, ...args); } });
   };
+  // inlineMetadata returns the @metadata of `what` in a run without a host. The documents of such a
+  // run, such as the versions of a conflict, cannot be looked up by ID and contain their metadata.
+  const inlineMetadata = (what) => (nativeHasHost() ? undefined : what?.['@metadata']);
   house({
-    id(what) { const id = nativeID(what); return id === undefined ? null : id; },
-    getMetadata(what) { return nativeHost('getMetadata', reference(what, 'getMetadata')); },
+    id(what) { return nativeID(what) ?? inlineMetadata(what)?.['@id'] ?? null; },
+    getMetadata(what) { return inlineMetadata(what) ?? nativeHost('getMetadata', reference(what, 'getMetadata')); },
+    lastModified(what) {
+      const metadata = inlineMetadata(what);
+      if (!metadata) return nativeHost('lastModified', reference(what, 'lastModified'));
+      return metadata['@last-modified'] ? EngineDate.parse(metadata['@last-modified']) : null;
+    },
     load(what, ...args) { return isArray(what) ? what.map((one) => nativeHost('load', one, ...args)) : nativeHost('load', what, ...args); },
     output,
     startsWith(text, what) { return typeof text === 'string' && text.startsWith(what); },
@@ -236,7 +244,7 @@
   own(globalThis, 'noTracking', { load(what, ...args) {
     return isArray(what) ? what.map((one) => nativeHost('noTracking.load', one, ...args)) : nativeHost('noTracking.load', what, ...args);
   } });
-  onDocument(['attachmentContent', 'lastModified', 'counter', 'counterRaw', 'incrementCounter', 'deleteCounter']);
+  onDocument(['attachmentContent', 'counter', 'counterRaw', 'incrementCounter', 'deleteCounter']);
   // The functions of ETL scripts (functions.js in package transform) are built on $host and $emit.
   house({ $host: nativeHost, $emit: nativeEmit });
   plain(['put', 'del', 'cmpxchg', 'include']);

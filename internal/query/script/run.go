@@ -122,6 +122,7 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 	defer stopTimer()
 	rn.begin(bytesBefore)
 	result, err = rn.callProgram(p, f)
+	result.Output = rn.output
 	rn.end()
 	panicked = false
 	reusable = rn.stopErr == nil && r.isReusable(bytesBefore)
@@ -181,7 +182,18 @@ func (rn *run) startTimer() (stop func()) {
 			}
 		}
 	})
+	// A few slow steps can delay the next check of the context until the time limit. If that limit
+	// is long, cancellation fires the timer early. Other runs avoid the cost of watching the context.
+	stopWatching := func() bool { return false }
+	if rn.limits.Time > timeDefault {
+		stopWatching = context.AfterFunc(rn.ctx, func() {
+			if timer.Stop() {
+				timer.Reset(0)
+			}
+		})
+	}
 	return func() {
+		stopWatching()
 		if timer.Stop() {
 			return
 		}
@@ -323,7 +335,7 @@ func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Resu
 	}
 	stepsLeft := rn.stepsLeft - rn.stepsGranted + int(*rn.runtime.stepCounter())
 	result.Steps = max(0, rn.limits.Steps+1-stepsLeft)
-	result.Output, result.Actions = rn.output, rn.actions
+	result.Actions = rn.actions
 	return result, nil
 }
 

@@ -158,3 +158,28 @@ func TestEngine_RejectsCallsAfterClose(t *testing.T) {
 		t.Errorf("Compile after Close = %v, want ErrClosed", err)
 	}
 }
+
+// cancelingHost cancels the run when the script calls it.
+type cancelingHost struct{ cancel context.CancelFunc }
+
+func (h cancelingHost) Call(context.Context, string, []script.Value) (script.Value, error) {
+	h.cancel()
+	return script.Value{}, nil
+}
+
+// The loop takes seconds, but too few steps to reach a periodic check of the context.
+func TestRun_CancellationInterruptsSlowSteps(t *testing.T) {
+	e := newEngine(t, 1)
+	p, err := e.Compile(`const s = 'a'.repeat(4e6); output('start'); load('a');
+		for (let i = 0; i < 60; i++) s.lastIndexOf('ab');
+		output('end')`, script.Function)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	result, err := e.Run(ctx, p, script.Input{Host: cancelingHost{cancel}, Limits: script.Limits{Time: time.Minute}})
+	if !errors.Is(err, context.Canceled) || len(result.Output) != 1 {
+		t.Errorf("got %v with output %q, want a cancellation after the first line", err, result.Output)
+	}
+}

@@ -125,6 +125,8 @@ func TestPass_ResolvesAccordingToConfiguration(t *testing.T) {
 	check(byScript("return { items: docs.flatMap(d => d.items).sort(), '@metadata': docs[0]['@metadata'] };"), versionB, `["a","b"`)
 	check(byScript("if (hasTombstone) return resolveToTombstone; return docs[0];"), "", "deleted")
 	check(byScript("return docs[1];"), versionB, `["b"`)
+	check(byScript("return docs.sort((a, b) => lastModified(a) - lastModified(b))[0];"), versionB, `["b"`)
+	check(byScript("return {items: [typeof id(docs[0]), getMetadata(docs[1])['@collection']]};"), versionB, `["string","Carts"`)
 	check(byScript("return null;"), versionB, `["a"`)
 	check(byScript("throw new Error('no');"), versionB, `["a", failed`)
 	check(byScript("return 7;"), versionB, `["a", failed`)
