@@ -41,6 +41,8 @@ type findings struct {
 	previewFull  bool
 	noCollection bool // some document of a plain file has no collection
 
+	scriptChangedID bool // the script changed the @id of some document, which has no effect
+
 	originalKeys originalKeys
 
 	// keyCandidates are the fields that could still be the key. They are taken from the first
@@ -138,6 +140,9 @@ func (imp *importer) fileState() fileState {
 		s.notes = append(s.notes,
 			fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents",
 				s.SuggestedID, f.sampledDocs))
+	}
+	if f.scriptChangedID {
+		s.warnings = append(s.warnings, "the script changed @id, which has no effect: IDs are assigned before it runs")
 	}
 	s.leftOut = fileReport.LeftOut
 	f.originalKeys.addNotes(&s)

@@ -29,6 +29,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
@@ -49,9 +50,11 @@ type importTarget struct {
 // test reads no compare-exchange values or identities.
 func newTarget(t testing.TB, fsys vfs.FS, emptyCluster *cluster.Cluster) *importTarget {
 	t.Helper()
+	engine := script.New(script.Options{})
+	t.Cleanup(engine.Close)
 	db, err := database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: "0123456789012345678901",
-		Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)),
+		Now: func() time.Time { return testTime }, Rand: rand.New(rand.NewPCG(1, 2)), Scripts: engine,
 		Logger: slog.New(slog.DiscardHandler), Storage: database.StorageOptions{JournalBytesMin: 64 << 10, ManualFlush: true},
 	})
 	must(t, err)

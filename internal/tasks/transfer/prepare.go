@@ -133,7 +133,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		return &dump.ShapeError{Msg: "the document has no @id in its @metadata"}
 	}
 	if imp.transform != nil {
-		if doc, err = imp.transform.run(ctx, e.id, doc); err != nil {
+		if doc, err = imp.transformDocument(ctx, e, doc, item.Ordinal); err != nil {
 			return err
 		}
 		if doc == nil {

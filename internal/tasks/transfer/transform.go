@@ -41,7 +41,31 @@ var errNoScripts = errors.New("this database was opened without a script engine"
 // run returns the transformed document, or nil if the script skips it.
 func (t *transform) run(ctx context.Context, id string, doc jsondoc.Doc) (jsondoc.Doc, error) {
 	// The seed gives each document its own random numbers, and keeps a transfer repeatable.
-	seed := uint64(crc32.ChecksumIEEE([]byte(id)))
+	return t.runWithSeed(ctx, id, doc, uint64(crc32.ChecksumIEEE([]byte(id))))
+}
+
+// transformDocument runs the import's script on doc, which is the item with the given ordinal in
+// the file. It returns nil if the script skips the document.
+func (imp *importer) transformDocument(ctx context.Context, e *entry, doc jsondoc.Doc, ordinal int64) (out jsondoc.Doc, err error) {
+	if e.hasGeneratedID {
+		// The ID is only a prefix so far, which all documents share.
+		seed := uint64(ordinal)<<32 | uint64(crc32.ChecksumIEEE(doc.Text()))
+		out, err = imp.transform.runWithSeed(ctx, e.id, doc, seed)
+	} else {
+		out, err = imp.transform.run(ctx, e.id, doc)
+	}
+	if err != nil || out == nil {
+		return nil, err
+	}
+	id := stringField(out.Root(), "@metadata.@id")
+	if id != "" && id != e.id && id != stringField(doc.Root(), "@metadata.@id") {
+		imp.findings.scriptChangedID = true
+	}
+	return out, nil
+}
+
+// runWithSeed is like run, with the given seed for Math.random.
+func (t *transform) runWithSeed(ctx context.Context, id string, doc jsondoc.Doc, seed uint64) (jsondoc.Doc, error) {
 	result, err := t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits, Seed: seed})
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok && thrown.Name == "" && thrown.Msg == "skip" {
 		return nil, nil
