@@ -32,12 +32,19 @@ var extraAuditedRoutes = []string{
 // files, the log keeps a limited backlog of entries. Once that backlog is full, beginAudit fails,
 // except for a DELETE on a route that requires at least operator permission: such requests are
 // needed to free disk space and to revoke access.
-func (h *Handler) beginAudit(r *web.Request) error {
+func (h *Handler) beginAudit(r *web.Request) error { return h.beginNestedAudit(r, nil) }
+
+// beginNestedAudit is like beginAudit, but adds the target of outer, unless outer is nil. The
+// changes of a console script thus carry its hash, even if the node crashes before the script ends.
+func (h *Handler) beginNestedAudit(r *web.Request, outer *audit.Entry) error {
 	log := h.server.AuditLog()
 	if log == nil || !isAudited(r.Route) {
 		return nil
 	}
 	e := r.AuditEntry()
+	if outer != nil {
+		e.Target += " (for " + outer.Target + ")"
+	}
 	start, err := log.Begin(e, r.Method == http.MethodDelete && r.Route.Permission >= access.Operate)
 	if err == nil {
 		e.Start, r.Audit = start, &e

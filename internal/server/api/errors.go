@@ -37,6 +37,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/console"
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/playground"
@@ -289,6 +290,10 @@ func appendError(r *web.Request, typ, message string, err error) {
 	r.Quote(message)
 	r.Str(`,"Error":`)
 	r.Quote(typ + ": " + message)
+	if failed, ok := errors.AsType[*console.RunError](err); ok && len(failed.Output) > 0 {
+		r.Str(`,"Output":`)
+		r.Raw(state.MustMarshal(failed.Output))
+	}
 	if conflict, ok := errors.AsType[*docstore.ConflictError](err); ok {
 		r.Str(`,"Id":`)
 		r.Quote(conflict.ID)

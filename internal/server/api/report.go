@@ -29,7 +29,7 @@ func (d dispatcher) Call(ctx context.Context, outer *web.Request, method, route,
 	if err := checkExclusion(r, d.h.server.Cluster().ExclusionError(), database); err != nil {
 		return nil, err
 	}
-	if err := d.h.beginAudit(r); err != nil {
+	if err := d.h.beginNestedAudit(r, outer.Audit); err != nil {
 		return nil, err
 	}
 	err = web.CallWithRecover(r, r.Route.Handler)

@@ -17,7 +17,8 @@ func sharedTypes() []openapi.Type {
 		taskapi.RestoreTypes()), []openapi.Type{
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string, TraceId?: string,
-			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
+			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object,
+			Output?: string[]}`},
 		{
 			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",
 			Definition: `{Id: string, Name: string, Severity: 'hint' | 'warning' | 'critical', Node: string, Database: string,

@@ -28,6 +28,20 @@ type Request struct {
 	Now      func() time.Time
 }
 
+// RunError reports a script that failed after it had started.
+type RunError struct {
+	Cause  error
+	Output []string // the lines that the script wrote before it failed
+}
+
+func (e *RunError) Error() string { return e.Cause.Error() }
+
+func (e *RunError) Unwrap() error { return e.Cause }
+
+// callScript is one line of JavaScript: a function that calls the script. It converts a thrown
+// plain object to JSON, because the error message would otherwise be "[object Object]".
+const callScript = "f => { try { return f() } catch (e) { throw e?.constructor === Object ? JSON.stringify(e) : e } }"
+
 // Console runs one script at a time. The zero value is ready to use.
 type Console struct {
 	running atomic.Bool
@@ -50,7 +64,7 @@ func (c *Console) Run(ctx context.Context, r Request) (script.Result, error) {
 	if _, err := engine.Compile(r.Script, script.Function); err != nil {
 		return script.Result{}, err
 	}
-	program, err := engine.Compile(prelude(r.Database)+"return (() => {\n"+r.Script+"\n})()", script.Function)
+	program, err := engine.Compile(prelude(r.Database)+"return ("+callScript+")(() => {\n"+r.Script+"\n})", script.Function)
 	if err != nil {
 		return script.Result{}, err
 	}
@@ -68,5 +82,8 @@ func (c *Console) Run(ctx context.Context, r Request) (script.Result, error) {
 		thrown.Line = max(thrown.Line-1, 0) // The first line is the prelude.
 		thrown.Source = r.Script
 	}
-	return result, err
+	if err != nil {
+		return script.Result{}, &RunError{Cause: err, Output: result.Output}
+	}
+	return result, nil
 }

@@ -77,6 +77,10 @@ func (h *host) Call(ctx context.Context, name string, args []script.Value) (scri
 		return script.Value{}, err
 	}
 	response, err := h.api(ctx, call)
+	if fault.Of(err) == fault.Unavailable && ctx.Err() == nil {
+		// A script cannot catch this kind of error, but must be able to skip a disabled database.
+		return script.Value{}, fault.Errorf(fault.Conflict, "%s", err.Error())
+	}
 	if err != nil || len(response) == 0 {
 		return script.Value{}, err
 	}

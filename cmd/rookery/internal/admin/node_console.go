@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 
@@ -33,11 +34,15 @@ func runConsoleScript(cmd *cobra.Command, target cli.Remote, args []string) erro
 		Result json.RawMessage
 		Output []string
 	}
-	if err := target.Server().SendJSON(cmd.Context(), http.MethodPost, "/admin/console", params, request, &response); err != nil {
-		return err
+	err = target.Server().SendJSON(cmd.Context(), http.MethodPost, "/admin/console", params, request, &response)
+	if failed, ok := errors.AsType[*cli.RemoteError](err); ok {
+		response.Output = failed.Output
 	}
 	for _, line := range response.Output {
 		cli.Notef(cmd, "%s", line)
+	}
+	if err != nil {
+		return err
 	}
 	return cli.PrintJSON(cmd, response.Result)
 }

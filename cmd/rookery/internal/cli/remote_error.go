@@ -25,6 +25,7 @@ type RemoteError struct {
 	// case-insensitively, and would otherwise overwrite Type with the property "type".
 	Problem    string           `json:"type"`
 	Import     *transfer.Report // the progress that a failed import had made
+	Output     []string         // the lines that a failed console script had written
 	StatusCode int
 }
 

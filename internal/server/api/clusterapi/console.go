@@ -46,8 +46,8 @@ func (h *handler) postConsole(r *web.Request) error {
 			return h.env.Dispatcher.Call(ctx, r, c.Method, c.Route, c.Database)
 		},
 	})
-	if errors.Is(err, console.ErrInternals) {
-		return &web.UnsupportedError{What: "this use of server.ServerStore", Hint: driverScriptHint}
+	if failed, ok := errors.AsType[*console.RunError](err); ok && errors.Is(err, console.ErrInternals) {
+		failed.Cause = &web.UnsupportedError{What: "this use of server.ServerStore", Hint: driverScriptHint}
 	}
 	if err != nil {
 		return err

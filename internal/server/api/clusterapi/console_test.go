@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -106,7 +107,7 @@ func TestConsole_RunsAndAuditsScripts(t *testing.T) {
 
 	log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body
 	hash := fmt.Sprintf("sha256=%x", sha256.Sum256([]byte(script)))
-	for _, want := range []string{hash, "POST /databases/{db}/admin/indexes/disable", "database=db1 name=Orders/All"} {
+	for _, want := range []string{hash, "POST /databases/{db}/admin/indexes/disable", "database=db1 name=Orders/All (for " + hash} {
 		if !strings.Contains(log, want) {
 			t.Errorf("the audit log lacks %q: %s", want, log)
 		}
@@ -121,6 +122,7 @@ func TestConsole_ReportsErrorsAndLimits(t *testing.T) {
 		"server.database('db1').stopIndex()": "needs the name of an index",
 		"server.database(7).stats()":         "needs the name of a database",
 		"server.database('missing').stats()": "missing",
+		"throw {a: [1]}":                     `:[1]}`,
 		"server.stats(1)":                    "too many arguments",
 		"load('orders/1')":                   "not available",
 		"server.ServerStore.Secrets":         "NotSupportedException",
@@ -130,5 +132,34 @@ func TestConsole_ReportsErrorsAndLimits(t *testing.T) {
 		if got.Status == http.StatusOK || !strings.Contains(got.Body, want) {
 			t.Errorf("%s: got %s, want an error with %q", script, got.Body, want)
 		}
+	}
+}
+
+func TestConsole_KeepsOutputOfFailedScript(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, failure := range []string{
+		"throw 1", "const f = () => f(); f()", "server.database('missing').stats()", "server.ServerStore.Secrets",
+		"const a = []; a.push(a); return a",
+	} {
+		got := n.Do("POST", consolePath, scriptBody("output('did'); "+failure))
+		if got.Status == http.StatusOK || !strings.Contains(got.Body, `"Output":["did"]`) {
+			t.Errorf("%s: got %s, want an error with the output", failure, got.Body)
+		}
+	}
+}
+
+func TestConsole_ManualExampleSkipsDisabledDatabase(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../../../docs/operate/console.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, example, _ := strings.Cut(string(page), "```js")
+	example, _, _ = strings.Cut(example, "```")
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=a", `{"Disabled":true}`)
+	if got := n.Want(http.StatusOK, "POST", consolePath, scriptBody(example)).Body; !strings.Contains(got, "disabled") {
+		t.Errorf("got %s, want output about the disabled database", got)
 	}
 }
