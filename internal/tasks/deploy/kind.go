@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,11 @@ type File struct {
 	Kind, Name string // the names of the definition's kind and of the definition; NewPlan ignores them
 	File       string // the file's path, such as etl/orders.json
 	Definition json.RawMessage
+}
+
+// baseName returns the name of the file in lower case, without its folder and extension.
+func (f File) baseName() string {
+	return strings.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
 }
 
 // Export returns the files of all definitions.

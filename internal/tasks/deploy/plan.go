@@ -116,7 +116,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 		if c.Desired, err = parse(f.Definition); err == nil {
 			delete(c.Desired, "$schema") // It is meant for editors, and is not part of the definition.
 			if c.Name, _ = c.Desired["Name"].(string); k.NamedByFile {
-				c.Name = strings.ToLower(strings.TrimSuffix(path.Base(f.File), path.Ext(f.File)))
+				c.Name = f.baseName()
 			}
 			switch key := strings.ToLower(c.Name); {
 			case key == "":

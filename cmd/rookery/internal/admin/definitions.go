@@ -55,7 +55,8 @@ type definitionPlan struct {
 	Changes []struct{ Kind, Name, File, Action, Note, Diff string }
 	// Plan identifies this list of changes. "definitions apply" sends it back with the request that
 	// applies them, so that the server refuses if the differences are no longer the confirmed ones.
-	Plan string
+	Plan     string
+	Warnings []string
 }
 
 func (p *definitionPlan) count(actions ...string) (n int) {
@@ -120,6 +121,7 @@ func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune 
 	err = db.SendJSON(cmd.Context(), http.MethodPost, "/admin/definitions",
 		cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
 	plan.writeTo(cli.TerminalSafe(cmd.OutOrStdout()))
+	cli.PrintWarnings(cli.TerminalSafe(cmd.ErrOrStderr()), plan.Warnings)
 	return files, plan, err
 }
 

@@ -91,6 +91,13 @@ func (h *handler) postDefinitions(r *web.Request) error {
 			"nothing was applied, as the definitions of the database have changed since they were compared: "+
 				"compare them again")
 	}
+	warnings, err := plan.Warnings(request.Definitions, func(kind string) ([]byte, error) {
+		schema := web.ReportRequest{Route: "/definition-schema?kind=" + kind, Caller: r.Caller}
+		return h.env.Dispatcher.Report(r.HTTP.Context(), schema)
+	})
+	if err != nil {
+		return err
+	}
 	apply := !dryRun && !plan.IsRefused()
 	if apply {
 		auditPlan(r, plan)
@@ -99,10 +106,11 @@ func (h *handler) postDefinitions(r *web.Request) error {
 		}
 	}
 	return r.JSON(struct {
-		Changes deploy.Plan
-		Plan    string
-		Applied bool
-	}{plan, plan.ID(), apply})
+		Changes  deploy.Plan
+		Plan     string
+		Applied  bool
+		Warnings []string `json:",omitempty"`
+	}{plan, plan.ID(), apply, warnings})
 }
 
 // auditPlan adds the changes of plan to the audit entry, as the routes for the individual

@@ -29,7 +29,7 @@ func fileSchema(n *apitest.Node, file string) *jsonschema.Schema {
 }
 
 // checkSchemas checks that each exported file is valid, that $schema does not count as a change,
-// and that the schema rejects an unknown property exactly if the server does.
+// and that the schema rejects an unknown property exactly if the server refuses it or warns.
 func checkSchemas(n *apitest.Node) {
 	n.T.Helper()
 	for _, exported := range n.Want(http.StatusOK, "GET", definitionsPath, "").Get(n.T, "Definitions").([]any) {
@@ -45,14 +45,15 @@ func checkSchemas(n *apitest.Node) {
 		if err := schema.Validate(definition); err != nil {
 			n.T.Errorf("%s: %v", file, err)
 		}
-		if plan := dryRun(); strings.Contains(plan, `"File":"`+file) {
+		if plan := dryRun(); strings.Contains(plan, `"File":"`+file) || strings.Contains(plan, "Warnings") {
 			n.T.Errorf("%s with $schema: plan = %s, want no change", file, plan)
 		}
 
 		definition["Unknown"] = "x"
-		refused := strings.Contains(dryRun(), `"Action":"Refused"`)
-		if err := schema.Validate(definition); (err != nil) != refused {
-			n.T.Errorf("%s with an unknown property: the schema reports %v, but refused = %t", file, err, refused)
+		plan := dryRun()
+		reported := strings.Contains(plan, `"Action":"Refused"`) || strings.Contains(plan, "Warnings")
+		if err := schema.Validate(definition); (err != nil) != reported {
+			n.T.Errorf("%s with an unknown property: the schema reports %v, but the plan is %s", file, err, plan)
 		}
 	}
 }
@@ -72,6 +73,9 @@ func TestDefinitionSchemas_RejectInvalidFiles(t *testing.T) {
 	n := apitest.Start(t)
 	for file, definition := range map[string]map[string]any{
 		"indexes/a.json":          {"Name": "a", "Maps": "not an array"},
+		"hubs/b.json":             {"Name": nil},
+		"sinks/a.json":            {"Name": "a", "ConnectionStringName": "c"},
+		"subscriptions/b.json":    {"Name": "a", "Query": nil},
 		"hubs/a.json":             {"Mode": "HubToSink"},
 		"subscriptions/a.json":    {"Name": "a", "Query": "from Orders", "RetryAfter": "5s"},
 		"settings/revisions.json": {"Default": map[string]any{"PurgeOnDelete": "yes"}},
@@ -80,4 +84,47 @@ func TestDefinitionSchemas_RejectInvalidFiles(t *testing.T) {
 			t.Errorf("%s: the schema accepts %v", file, definition)
 		}
 	}
+}
+
+func TestDefinitions_WarnAboutIgnoredProperties(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	f := func(file, text, want string) {
+		t.Helper()
+		body := definitionsBody(file, text)
+		n.Want(http.StatusOK, "POST", definitionsPath, body).WantField(t, true, "Applied")
+		plan := n.Want(http.StatusOK, "POST", definitionsPath+"?dryRun=true", body).Body
+		if !strings.Contains(plan, file+": property "+want) || strings.Contains(plan, `"Update"`) {
+			t.Errorf("%s: plan = %.400s, want no update and a warning about %s", text, plan, want)
+		}
+		var definition any
+		if err := json.Unmarshal([]byte(text), &definition); err != nil {
+			t.Fatal(err)
+		}
+		if fileSchema(n, file).Validate(definition) == nil {
+			t.Errorf("the schema accepts %s", text)
+		}
+	}
+	f("subscriptions/a.json", `{"Name":"a","Query":"from U","Disabled":"true"}`, "Disabled")
+	f("subscriptions/b.json", `{"Name":"b","Query":"from U","disabled":true}`, "disabled")
+	f("hubs/a.json", `{"Name":"h","MentorNode":"A"}`, "MentorNode")
+	f("indexes/a.json", `{"Fields":{"Name":{"Indexng":"Search"}},`+ordersIndex[1:], "Fields.Name.Indexng")
+	const backup = `{"Name":"rare",` + rareSchedule
+	f("backups/a.json", backup+`,"ExcludedDatabases":["a"]}`, "ExcludedDatabases")
+	f("backups/a.json", backup+`,"RetentionPolicy":{"MinimumChain":3}}`, "RetentionPolicy.MinimumChain")
+	f("backups/a.json", backup+`,"S3Settings":{"Disabled":true,"Zz":1}}`, "S3Settings.Zz")
+	f("settings/time-series.json", `{"Collections":{"U":{"Polices":[1]}}}`, "Collections.U.Polices")
+	f("settings/conflict-resolution.json", `{"ResolveByCollection":{"U":{"Scrpt":"1"}}}`, "ResolveByCollection.U.Scrpt")
+}
+
+func TestDefinitionSchemas_AcceptNestedObjectsOfExports(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	n.Want(http.StatusOK, "POST", definitionsPath, definitionsBody(
+		"settings/revisions.json", `{"Default":{"MinimumRevisionAgeToKeep":"1:00:00"}}`,
+		"indexes/a.json", `{"Fields":{"Name":{"Spatial":{}}},`+ordersIndex[1:],
+		"backups/a.json", `{"Name":"a",`+rareSchedule+`,"RetentionPolicy":{},"SnapshotSettings":{},
+			"S3Settings":{"Disabled":true},"AzureSettings":{"Disabled":true},"SftpSettings":{"Disabled":true}}`,
+	)).WantField(t, true, "Applied")
+	checkSchemas(n)
 }

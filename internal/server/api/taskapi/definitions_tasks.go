@@ -166,6 +166,8 @@ func (d deployment) backupKind() *deploy.Kind {
 				return nil, err
 			}
 			task.Definition, _ = task.Split()
+			// Only server-wide tasks store this list. With nil, the property would be refused as unknown.
+			task.ExcludedDatabases = task.ExcludedDatabases[:0]
 			return json.Marshal(task)
 		},
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {

@@ -185,7 +185,8 @@ func (h *handler) definitionRoutes() []web.Route {
 			},
 			Bodies: []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},
 			Responses: []string{
-				"200 {Changes: {Kind: string, Name: string, File: string, Action: string, Note: string, Diff: string}[], Plan: string, Applied: bool}",
+				"200 {Changes: {Kind: string, Name: string, File: string, Action: string, Note: string, Diff: string}[], " +
+					"Plan: string, Applied: bool, Warnings?: string[]}",
 				"409 Failure",
 			},
 		},

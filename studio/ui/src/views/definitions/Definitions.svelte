@@ -30,7 +30,7 @@
   const database = currentRoute.database;
   // The last comparison, which is a dry run on the server. It keeps the files and the prune option
   // that were compared, so that Apply sends the same. plan identifies the changes that were found.
-  const testRun = new TestRun<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
+  const testRun = new TestRun<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string; warnings: string[] }>();
   const ACTION_ORDER = Object.keys(ACTIONS);
 
   let files = $state.raw<Promise<DefinitionFile[]> | null>(null); // the files that the user chose
@@ -80,8 +80,8 @@
       if (!isFolder && !folder) throw new Error("Choose the folder that these files belong in: it says what they define.");
       const list = isFolder ? selected : selected.map((f) => ({ ...f, path: `${folder}/${f.path}` }));
       const shouldPrune = isFolder && prune;
-      const { Changes, Plan } = await applyDefinitions(list, { dryRun: true, prune: shouldPrune }, signal);
-      return { files: list, prune: shouldPrune, changes: Changes, plan: Plan };
+      const { Changes, Plan, Warnings } = await applyDefinitions(list, { dryRun: true, prune: shouldPrune }, signal);
+      return { files: list, prune: shouldPrune, changes: Changes, plan: Plan, warnings: Warnings ?? [] };
     });
 
   function onFilesSelected({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
@@ -136,6 +136,7 @@
   <div class="body" aria-busy={testRun.busy}>
     {#if testRun.result}
       <StatusSummary {...summary} />
+      {#each testRun.result.warnings as warning}<p class="warning" role="alert">{warning}</p>{/each}
       {#each changes as change (change)}
         <section class="card flush" aria-label={change.File || change.Name}>
           <header>

@@ -90,7 +90,7 @@ export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
 // raw text.
 export function applyDefinitions(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
   const list = files.map(({ path, text }) => rawObject(Object.entries({ File: JSON.stringify(path), Definition: text })));
-  return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(apiPath("admin/definitions"), {
+  return post<{ Changes: Change[]; Plan: string; Applied: boolean; Warnings?: string[] }>(apiPath("admin/definitions"), {
     query,
     body: `{"Definitions":[${list}]}`,
     signal,
