@@ -29,6 +29,18 @@ const (
 	// connection. All waiting requests may take 1/memoryShare of the node's memory.
 	waiterBytes = 32 << 10
 	memoryShare = 4
+	// A node allows one connection for each memoryBytesPerConnection, about twice what an idle one
+	// takes, but at least connectionsMin. Connections may take connectionFilesPercent of the file
+	// descriptors.
+	memoryBytesPerConnection = 48 << 10
+	connectionsMin           = 4096
+	connectionFilesPercent   = 90
+	// At that limit, up to 1/closedShare of the connections are closed, if they have been idle for
+	// idleTimeMin. A new connection waits for at most acceptDelayMax, so that an operator can connect
+	// even if all others stay busy.
+	closedShare    = 16
+	idleTimeMin    = time.Second
+	acceptDelayMax = time.Second
 	// memoryBytesDefault is assumed if the node's memory is unknown.
 	memoryBytesDefault = 4 << 30
 )
