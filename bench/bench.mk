@@ -55,7 +55,7 @@ bench-application: build peers ## compare sorted pages, updates and large docume
 	$(COMPARE) -kind application $(SHORT) $(BENCHFLAGS)
 
 .PHONY: overload
-overload: build ## offer a node five times its peak load for two minutes; fails unless it refuses quickly, keeps its throughput and recovers
+overload: build ## offer a node five times its peak load for three minutes; fails unless it refuses quickly, keeps its throughput and recovers
 	bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-cluster
