@@ -52,6 +52,7 @@ func TestQuery_WaitsForTheSessionsOwnWrites(t *testing.T) {
 		wantCount(short, writer, 1, time.Second)
 
 		time.AfterFunc(2*time.Second, func() { setIndexing("start") })
+		defer synctest.Wait() // The stream may end before that request has its response.
 		users, err := client.All(client.Stream[user](ctx, writer, query))
 		if err != nil || len(users) != 2 {
 			t.Errorf("Stream returned %d users, error %v; want 2", len(users), err)
