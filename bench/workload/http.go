@@ -25,6 +25,7 @@ type Server struct {
 	// on SIGTERM
 	Bin  string
 	Args []string // arguments for Bin, in addition to the address and the data directory
+	CPUs string   // the processors for Bin, in the syntax of "taskset -c"; empty for any
 
 	// These options select how RunHTTP sets up Bin. At most one may be set.
 	Secured   bool // with TLS and client certificates

@@ -15,8 +15,10 @@ const (
 	overloadOrders   = 1200
 	overloadBurst    = 1000 // simultaneous requests, which must all succeed
 
-	probeLatencyMax = time.Second // the default timeout of a Kubernetes probe
-	recoveryMax     = 10 * time.Second
+	throughputPercentMin = 80
+	refusalLatencyMax    = 500 * time.Millisecond // at the 99th percentile
+	probeLatencyMax      = time.Second            // the default timeout of a Kubernetes probe
+	recoveryMax          = 10 * time.Second
 	// The node has recovered once all requests succeed within recoveredLatency.
 	recoveredLatency = 500 * time.Millisecond
 )
@@ -27,12 +29,6 @@ type overloadRequest struct {
 	name, path string
 	body       []byte
 	addedDocs  int // documents that each successful request adds
-	goals      overloadGoals
-}
-
-type overloadGoals struct {
-	throughputPercentMin float64
-	refusalLatencyMax    time.Duration // at the 99th percentile
 }
 
 // overloadRequests returns requests for each bottleneck: the processors, the script engine and
@@ -45,15 +41,11 @@ func overloadRequests() []overloadRequest {
 		puts = fmt.Appendf(puts, `,{"Type":"PUT","Id":"items/%d","Document":{}}`, i)
 	}
 	const query = `{"Query":"from Orders filter Company = 'none'`
-	goals := overloadGoals{80, 500 * time.Millisecond}
-	// For a request of under a millisecond, sending and refusing the excess takes a third of the
-	// machine, so this load only checks that the node does not collapse.
-	shortGoals := overloadGoals{50, time.Second}
 	return []overloadRequest{
-		{"query", "/queries", []byte(query + `"}`), 0, goals},
-		{"short", "/queries", []byte(query + ` filter_limit 400"}`), 0, shortGoals},
-		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1, goals},
-		{"write", "/bulk_docs", append(puts, "]}"...), 1, goals},
+		{"query", "/queries", []byte(query + `"}`), 0},
+		{"short", "/queries", []byte(query + ` filter_limit 400"}`), 0},
+		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1},
+		{"write", "/bulk_docs", append(puts, "]}"...), 1},
 	}
 }
 
@@ -153,7 +145,6 @@ func (r *overloadRound) measurePeak() (float64, error) {
 // checkOutcomes checks the throughput, the refusals and the recovery of an overload that lasted
 // until end.
 func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, end time.Duration) {
-	goals := r.load.request.goals
 	served := 0
 	recoveredAt := end
 	for _, o := range outcomes.served {
@@ -170,9 +161,9 @@ func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, 
 		recoveredAt = max(recoveredAt, o.due)
 	}
 	r.checkAtLeast("peak", "requests/s", peak, 1)
-	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, goals.throughputPercentMin)
+	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, throughputPercentMin)
 	r.checkAtLeast("refused", "requests", float64(len(outcomes.refused)), 1)
-	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(goals.refusalLatencyMax))
+	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(refusalLatencyMax))
 	r.checkAtMost("recovery", "s", (recoveredAt - end).Seconds(), recoveryMax.Seconds())
 }
 

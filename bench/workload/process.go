@@ -39,6 +39,9 @@ func startServer(s Server, dir string) (*process, error) {
 // startProcess starts s.Bin, and waits until it prints a line with prefix and its address.
 func startProcess(s Server, args []string, prefix string) (*process, error) {
 	p := &process{cmd: exec.Command(s.Bin, args...), done: make(chan struct{})}
+	if s.CPUs != "" {
+		p.cmd = exec.Command("taskset", append([]string{"-c", s.CPUs, s.Bin}, args...)...)
+	}
 	p.cmd.Stderr = os.Stderr
 	out, err := p.cmd.StdoutPipe()
 	if err != nil {

@@ -215,6 +215,7 @@ func runRegress(args []string) error {
 func defineServerFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")
+	flags.StringVar(&server.CPUs, "cpus", "", "processors for -bin, such as 0 or 0-3; needs taskset")
 	flags.Func("args", "additional server arguments, separated by spaces", func(text string) error {
 		server.Args = strings.Fields(text)
 		return nil

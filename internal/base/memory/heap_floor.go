@@ -11,11 +11,18 @@ import (
 // collect after every few megabytes of allocation, hundreds of times per second, and scan the
 // stacks of all connections each time. A minimum heap size, or floor, makes collections rarer while
 // the heap is small, and has no effect once it is large.
+//
+// Scanning a stack costs many times more than scanning as much heap. The floor therefore rises with
+// the stacks, which matters when thousands of requests wait on an overloaded node.
 
 const (
 	floorDivisor = 64 // the floor is 1/64 of the memory limit, such as 8 MiB of 512 MiB
 	// floorBytesMax caps the floor, and is also the floor if the memory limit is unknown.
 	floorBytesMax = 32 << 20
+	// The floor is at least stackFactor times the used stack memory, but this raises it to at most
+	// half of the memory limit, and to at most raisedFloorBytesMax.
+	stackFactor         = 64
+	raisedFloorBytesMax = 256 << 20
 	// goFloorBytes is Go's own minimum heap size for a collection at GOGC=100. It scales with GOGC.
 	goFloorBytes = 4 << 20
 )
@@ -27,9 +34,10 @@ func SetHeapFloor(l Limit) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	f := &heapFloor{bytes: floorBytesMax, percent: 100}
+	f := &heapFloor{bytes: floorBytesMax, raisedBytesMax: raisedFloorBytesMax, percent: 100}
 	if l.Bytes > 0 {
 		f.bytes = min(f.bytes, uint64(l.Bytes)/floorDivisor)
+		f.raisedBytesMax = min(f.raisedBytesMax, uint64(l.Bytes)/2)
 	}
 	f.adjust()
 }
@@ -37,8 +45,8 @@ func SetHeapFloor(l Limit) {
 // A heapFloor keeps the garbage collector from running before the heap has reached a minimum size.
 // percent is the GOGC value that it set last.
 type heapFloor struct {
-	bytes   uint64
-	percent int
+	bytes, raisedBytesMax uint64
+	percent               int
 }
 
 // adjust sets the GC percentage for the current amount of live data, in which the runtime also
@@ -47,7 +55,9 @@ type heapFloor struct {
 func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
-	if percent := gcPercent(f.bytes, sample[0].Value.Uint64()+sample[1].Value.Uint64()+sample[2].Value.Uint64()); percent != f.percent {
+	stackBytes := sample[1].Value.Uint64()
+	floorBytes := max(f.bytes, min(stackFactor*stackBytes, f.raisedBytesMax))
+	if percent := gcPercent(floorBytes, sample[0].Value.Uint64()+stackBytes+sample[2].Value.Uint64()); percent != f.percent {
 		f.percent = percent
 		debug.SetGCPercent(percent)
 	}
