@@ -186,7 +186,15 @@ func (r *applicationRound) measureBeyondMemory() error {
 	if err := r.checkAnswers(BeyondQuery, &shape); err != nil {
 		return err
 	}
-	if err := r.measureCold(BeyondQuery, func(c applicationClient) error { return c.Query(shape.NewQuery(c.rng)) }); err != nil {
+	// The first queries may make the server build an index.
+	query := func(c applicationClient) error { return c.Query(shape.NewQuery(c.rng)) }
+	if err := r.measureCold(BeyondQuery+"/first", query); err != nil {
+		return err
+	}
+	if _, err := r.awaitTuning(); err != nil {
+		return err
+	}
+	if err := r.measureCold(BeyondQuery, query); err != nil {
 		return err
 	}
 	return r.measureCold(BeyondPut, func(c applicationClient) error {

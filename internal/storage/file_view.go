@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/readahead"
 )
 
 // A fileView gives snapshots read access to the data file. When the file grows it gets a new view,
@@ -22,13 +23,17 @@ import (
 // bit, and the flusher clears it before it writes the page. No reader can set it during that write,
 // because readers take the flushed pages from memory; see Env.flush. When the environment fails,
 // all bits are cleared, because the disk can no longer be trusted.
+//
+// The bit also serves as a hint that the page is in memory. A page without it is announced to the
+// read-ahead policy first. All bits are cleared when a sample shows that the hints are outdated.
 type fileView struct {
-	file     *sharedFile
-	pages    int64
-	region   vfs.Mapping // nil if pages are read into frames
-	bytes    []byte
-	verified []*verifiedBits
-	refs     atomic.Int64 // references from the dataFile and from snapshots
+	file      *sharedFile
+	pages     int64
+	region    vfs.Mapping // nil if pages are read into frames
+	bytes     []byte
+	readAhead *readahead.Policy // nil if the operating system decides
+	verified  []*verifiedBits
+	refs      atomic.Int64 // references from the dataFile and from snapshots
 }
 
 // verifiedBlockPages is the number of pages that one block of verified bits covers: 512 MiB of the
@@ -56,6 +61,7 @@ func (v *fileView) mapFile(prev *fileView) (err error) {
 		return err
 	}
 	v.bytes = v.region.Bytes()
+	v.readAhead = readahead.New(v.region, &v.file.warmUpBytes)
 	if prev != nil {
 		v.verified = append(v.verified, prev.verified...)
 	}
@@ -76,17 +82,30 @@ func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) 
 		return f.page(v, no, newest)
 	}
 	data := v.bytes[no*pageBytes:]
+	if f.evictionSampler.Selects(no) {
+		v.checkEviction(no)
+	}
 	if !v.isVerified(no) {
-		if err := page.Verify(data, no); err != nil {
-			return nil, corruptPage(no, err)
+		if err := v.reverify(no); err != nil {
+			return nil, err
 		}
 		if err := checkNotNewer(data, no, newest); err != nil {
 			return nil, err
 		}
 		v.setVerified(no)
 	}
-	n := page.RunLen(data) * pageBytes
-	return data[:n:n], nil
+	pages := page.RunLen(data)
+	if pages >= readahead.LongRunPages && v.readAhead.DetectEviction(no+page.No(pages/2)) {
+		v.readAhead.AccessRun(no, pages)
+	}
+	return data[: pages*pageBytes : pages*pageBytes], nil
+}
+
+// checkEviction clears all verified bits if page no has its bit, but has left memory.
+func (v *fileView) checkEviction(no page.No) {
+	if v.isVerified(no) && v.readAhead.DetectEviction(no) {
+		v.clearAllVerified()
+	}
 }
 
 // reverify verifies page no in the mapping, even if it was verified before.
@@ -94,7 +113,10 @@ func (v *fileView) reverify(no page.No) error {
 	if v.region == nil || uint64(no) >= uint64(v.pages) {
 		return nil // frames are verified whenever they are loaded
 	}
-	if err := page.Verify(v.bytes[no*pageBytes:], no); err != nil {
+	data := v.bytes[no*pageBytes:]
+	v.readAhead.Access(no)
+	v.readAhead.AccessRun(no+1, plausibleRunLen(data, no)-1)
+	if err := page.Verify(data, no); err != nil {
 		return corruptPage(no, err)
 	}
 	return nil
@@ -111,6 +133,8 @@ func checkNotNewer(p []byte, no page.No, newest TxID) error {
 // read fills p from the file, starting at page no. Bytes beyond the end of the file read as zero.
 func (v *fileView) read(p []byte, no page.No) error {
 	if off := uint64(no) * pageBytes; off < uint64(len(v.bytes)) {
+		v.readAhead.Access(no)
+		v.readAhead.AccessRun(no+1, len(p)/pageBytes-1)
 		clear(p[copy(p, v.bytes[off:]):])
 		return nil
 	}
@@ -169,7 +193,8 @@ func (v *fileView) release() {
 // after the environment is closed, for as long as they have readers.
 type sharedFile struct {
 	vfs.File
-	refs atomic.Int64 // references from views and from the dataFile
+	refs        atomic.Int64 // references from views and from the dataFile
+	warmUpBytes atomic.Int64 // see readahead.New
 }
 
 // release drops one reference, and closes the file with the last one.

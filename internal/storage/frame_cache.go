@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/readahead"
 )
 
 // A frameCache holds the pages that one transaction has read from the data file into its own
@@ -18,6 +19,8 @@ import (
 // a stack, which lets a tree walk unpin everything that it visited below a node; see release.
 // Unpinned pages stay in an LRU cache.
 type frameCache struct {
+	evictionSampler readahead.Sampler // the only field that is used if the file is mapped
+
 	source *frameSource
 
 	mu     sync.Mutex // guards the fields below

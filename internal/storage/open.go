@@ -121,6 +121,7 @@ func (e *Env) openFiles() (err error) {
 	if e.data, err = openDataFile(file, h.nextPage, !e.opts.NoMmap); err != nil {
 		return errors.Join(err, file.Close())
 	}
+	e.data.file.warmUpBytes.Store(e.opts.MaxUnflushedBytes) // a share of the memory
 	if e.keyCache != nil {
 		if err := e.openCrypto(); err != nil {
 			return err

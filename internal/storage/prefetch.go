@@ -10,6 +10,7 @@ func (tx *ReadTx) InMemory() bool { return tx.snap.file.region != nil }
 // page.Prefetcher. The loop is kept short so that the CPU issues all loads before the first one
 // completes. The result is meaningless: it only keeps the compiler from removing the loads.
 func (tx *ReadTx) Prefetch(locations []page.Location) (sink uint64) {
+	tx.startReads(locations)
 	mapped, versions := tx.snap.file.bytes, tx.snap.table
 	for _, loc := range locations {
 		if versions.root != nil {
@@ -24,4 +25,23 @@ func (tx *ReadTx) Prefetch(locations []page.Location) (sink uint64) {
 		}
 	}
 	return sink
+}
+
+// startReads requests the pages that may not be in memory, so that the disk reads them in parallel.
+func (tx *ReadTx) startReads(locations []page.Location) {
+	v := tx.snap.file
+	if v.readAhead == nil {
+		return
+	}
+	for _, loc := range locations {
+		if loc.Page == 0 || loc.Page >= PageNo(v.pages) {
+			continue
+		}
+		if tx.frames.evictionSampler.Selects(loc.Page) {
+			v.checkEviction(loc.Page)
+		}
+		if !v.isVerified(loc.Page) && tx.snap.table.get(loc.Page) == nil {
+			v.readAhead.Access(loc.Page)
+		}
+	}
 }

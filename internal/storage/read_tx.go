@@ -37,6 +37,7 @@ func (e *Env) Read() (*ReadTx, error) {
 	}
 	tx := e.readTxPool.Get().(*ReadTx)
 	tx.snap = snap
+	tx.frames.evictionSampler.Advance()
 	return tx, nil
 }
 

@@ -16,3 +16,10 @@ func (e *Env) RetainedBytes(offset int64) int64 {
 
 // JournalSpaceLow reports whether the last attempt to get a journal file failed for lack of space.
 func (e *Env) JournalSpaceLow() bool { return e.journalSpaceLow.Load() }
+
+// BufferBytes returns the memory of the page versions and of the pooled buffers.
+func (e *Env) BufferBytes() int64 {
+	e.pool.mu.Lock()
+	defer e.pool.mu.Unlock()
+	return e.pool.inUseBytes.Load() + int64(len(e.pool.free))*pageBytes
+}

@@ -5,7 +5,27 @@ package storage
 // because the next transactions have to allocate their buffers again.
 func (e *Env) Trim() {
 	e.pool.drain()
+	if e.writable.Load() && e.writerMu.TryLock() {
+		e.trimWriterLocked()
+		e.writerMu.Unlock()
+	}
+	if e.flushMu.TryLock() {
+		e.data.sealed = nil
+		e.flushMu.Unlock()
+	}
 	notify(e.background.flushCh)
+}
+
+// trimWriterLocked releases the buffers in which commits are encoded, unless one is being written.
+func (e *Env) trimWriterLocked() {
+	w := &e.writer
+	if w.retirePending(); w.pending != nil {
+		return
+	}
+	for i := range w.sets {
+		w.sets[i].payload, w.sets[i].preEncoded = nil, nil
+	}
+	e.log.Trim()
 }
 
 func (p *bufferPool) drain() {

@@ -55,6 +55,7 @@ func (w *writer) begin(e *Env) {
 	}
 	e.lastOwnerID++
 	w.frames.source = &e.frameSource
+	w.frames.evictionSampler.Advance()
 	w.base, w.id, w.owner = base, base.tx+1, e.lastOwnerID
 	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
 	w.space = freespace.New(w, base.nextPage, &w.hints)

@@ -109,3 +109,15 @@ type Mapping interface {
 	Bytes() []byte
 	io.Closer
 }
+
+// Advisor is an optional interface of a Mapping, through which its user controls what is read from
+// disk. Only mappings of real files on Linux have it.
+type Advisor interface {
+	// AdviseRandom makes a page fault read only the missing page, and not the pages around it.
+	AdviseRandom() error
+	// WillNeed starts to read a range into the page cache, and does not wait for it. It ignores any
+	// part outside the mapping.
+	WillNeed(off, length int64)
+	// IsResident reports whether the byte at off is in the page cache, or true if that is unknown.
+	IsResident(off int64) bool
+}

@@ -28,7 +28,7 @@ func exerciseTree(t testing.TB, pages *memPages, state btree.State, key []byte) 
 		t.Fatal(err)
 	}
 	_, _, _ = view.Get(key)
-	view.GetMany(&btree.Lookups{Keys: [btree.LookupsMax][]byte{key, []byte("0"), []byte("z")}}, 3)
+	view.GetMany(&btree.Lookups{Consecutive: true, Keys: [btree.LookupsMax][]byte{key, []byte("0"), []byte("z")}}, 3)
 	c := view.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		_ = c.Value()

@@ -180,7 +180,7 @@ func (c *Cursor) branchLevels() int { return max(0, min(int(c.view.state.Depth),
 // it counts the entries of the leaves in between without decoding them. The cursor must be Valid,
 // and n must not be negative.
 func (c *Cursor) Skip(n, dir int) bool {
-	for inLeaf := c.remaining(dir); n > inLeaf; inLeaf = c.remaining(dir) {
+	for inLeaf := c.remaining(dir, n); n > inLeaf; inLeaf = c.remaining(dir, n) {
 		if !c.nextLeafNoPrefetch(dir) {
 			return false
 		}
@@ -198,10 +198,11 @@ func (c *Cursor) Skip(n, dir int) bool {
 	return true
 }
 
-// remaining returns the number of entries in the leaf that follow the current one in direction dir.
-func (c *Cursor) remaining(dir int) int {
+// remaining returns the number of entries in the leaf that follow the current one in direction dir,
+// but at most limit.
+func (c *Cursor) remaining(dir, limit int) int {
 	n, prevOff := 0, c.leaf.off(c.slot)
-	for i := c.slot; i >= 0 && i < c.slotCount; i += dir {
+	for i := c.slot; n < limit && i >= 0 && i < c.slotCount; i += dir {
 		if off := c.leaf.off(i); off != prevOff {
 			n, prevOff = n+1, off
 		}

@@ -1,6 +1,8 @@
 package btree
 
 import (
+	"bytes"
+
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
@@ -14,6 +16,8 @@ const LookupsMax = 32
 type Lookups struct {
 	Keys   [LookupsMax][]byte
 	Values [LookupsMax][]byte // these point into pages; see View.Get
+	// Consecutive is a hint that most keys of the tree are consecutive big-endian numbers.
+	Consecutive bool
 
 	// the page that each key's descent has reached; page 0 if the descent has ended or failed
 	locations [LookupsMax]page.Location
@@ -61,6 +65,9 @@ func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingM
 		}
 	}
 	if kind == page.Leaf {
+		if l.Consecutive {
+			l.predictSlots(n)
+		}
 		l.prefetchEnds(n)
 	}
 	for k := range n {
@@ -71,6 +78,40 @@ func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingM
 		remainingMax = max(remainingMax, search.remaining)
 	}
 	return remainingMax
+}
+
+// predictSlots ends the search for each key that is in the slot that its distance from the leaf's
+// first key predicts. Each of the three loops loads memory that the next one needs.
+func (l *Lookups) predictSlots(n int) {
+	const prefetchBytes, cacheLineBytes = 256, 64
+	var offsets [LookupsMax]int
+	for k := range n {
+		if p := l.searches[k].data; p != nil {
+			l.sink += uint64(p[node(p[:]).off(0)%page.SizeBytes])
+		}
+	}
+	for k, key := range l.Keys[:n] {
+		if l.searches[k].data == nil {
+			continue
+		}
+		leaf := node(l.searches[k].data[:])
+		first, ok := leaf.keyAt(leaf.off(0))
+		if !ok || len(first) != len(key) || len(key) == 0 {
+			continue
+		}
+		if slot := int(key[len(key)-1] - first[len(key)-1]); slot < leaf.slotCount() {
+			offsets[k] = leaf.off(slot)
+			for i := 0; i < prefetchBytes; i += cacheLineBytes {
+				l.sink += uint64(leaf[(offsets[k]+i)%page.SizeBytes])
+			}
+		}
+	}
+	for k, off := range offsets[:n] {
+		var pair Pair
+		if off != 0 && node(l.searches[k].data[:]).readPair(off, &pair) && bytes.Equal(pair.Key, l.Keys[k]) {
+			l.Values[k], l.searches[k].data = pair.Value, nil
+		}
+	}
 }
 
 // prefetchEnds prefetches the first and last entry of each page, from which branchlessSearch.begin

@@ -35,6 +35,7 @@ func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 		for i, key := range chunk {
 			l.Keys[i] = []byte(key)
 		}
+		l.Consecutive = len(keys)%2 == 0 // only a hint, so it must work for any keys
 		view.GetMany(&l, len(chunk))
 		for i, key := range chunk {
 			want, ok, _ := view.Get([]byte(key))

@@ -140,6 +140,9 @@ func (l *Log) rotate(minBytes int64) error {
 	return nil
 }
 
+// Trim releases the encoding buffer. It must not run concurrently with Append.
+func (l *Log) Trim() { l.buf = nil }
+
 // Prepare creates the next file if it does not exist yet. Call it after an Append, from a goroutine
 // other than the writer. It is cheap when there is nothing to do.
 func (l *Log) Prepare() error { return l.pool.prepare() }
