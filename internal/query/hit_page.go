@@ -19,6 +19,7 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 	}
 	batch := hitBatchPool.Get().(*hitBatch)
 	batch.r, batch.lookups, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
+	batch.isUncounted = matches.Total == inverted.UnknownTotal
 	defer batch.release()
 	for hit, err := range matches.HitsFrom(r.page.Start) {
 		if err != nil {
@@ -39,8 +40,9 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 type hitBatch struct {
 	r                  *Result
 	lookups            *docstore.Lookups
-	remaining, deleted int // rows still needed for the page; hits whose documents no longer exist
-	row                Row // reused for all hits: a Row is large, and collectExtras takes its address
+	isUncounted        bool // see Page.SkipTotal
+	remaining, deleted int  // rows still needed for the page; hits whose documents no longer exist
+	row                Row  // reused for all hits: a Row is large, and collectExtras takes its address
 
 	count      int
 	hits       [docstore.LookupsMax]inverted.Hit
@@ -76,6 +78,9 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 		b.remaining--
 		r.Returned++
 		r.Skipped = int64(b.duplicates[i] + b.deleted)
+		if b.isUncounted {
+			r.Total = int64(r.page.Start+r.page.Size-b.remaining) + r.Skipped
+		}
 		if err == nil && b.row.RawJSON == nil {
 			err = r.collectExtras(&b.row)
 		}

@@ -48,7 +48,7 @@ func (r *Result) countInIndex() (int64, error) {
 		return 0, err
 	}
 	r.pendingSearch = matches
-	return int64(matches.Total), nil
+	return int64(max(matches.Total, 0)), nil
 }
 
 // search runs the index query. A search result can be read only once, so the first call after
@@ -69,6 +69,7 @@ func (r *Result) search() (*inverted.Result, error) {
 	}
 	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
 		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits(),
+		SkipTotal: r.page.SkipTotal && r.page.Size > 0 && l.summaries == nil && r.plan.totals == nil && r.plan.filter == nil,
 	})
 	if err != nil {
 		return nil, r.wrapIndexError(err)

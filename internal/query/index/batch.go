@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -248,7 +249,8 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.max():
+	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.Max(),
+		b.itemCount == pacing.LargeBatchItems && !b.x.account.TryAcquireSlot():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because
@@ -378,7 +380,7 @@ func (b *batch) commit(ctx context.Context) error {
 		return err
 	}
 	b.timer.lap(StepWrite)
-	x.batchLimit.recordCommit(b.itemCount, tx.MemoryShare())
+	x.batchLimit.RecordCommit(b.itemCount, tx.MemoryShare())
 	if err := tx.Commit(); err != nil {
 		return err
 	}

@@ -22,16 +22,17 @@ func (x *Index) tuneCompounds() error {
 	if !hasWork || err != nil || x.set.opts.Now().Before(x.tuningResumesAt) {
 		return err
 	}
-	rows := min(x.tuningLimit.max(), tuningRowsMax)
+	rows := min(x.tuningLimit.Max(), tuningRowsMax)
 	err = x.env.Update(func(tx *storage.WriteTx) error {
-		if err := x.tuner.Step(tx, rows); err != nil {
+		step := func(source *storage.ReadTx) error { return x.tuner.Step(tx, source, rows) }
+		if err := x.env.View(step); err != nil {
 			return err
 		}
-		x.tuningLimit.recordCommit(rows, tx.MemoryShare())
+		x.tuningLimit.RecordCommit(rows, tx.MemoryShare())
 		return markCompoundsCurrent(tx, x.progress)
 	})
 	switch {
-	case err == nil, x.tuningLimit.shrink(rows, err):
+	case err == nil, x.tuningLimit.Shrink(rows, err):
 		x.wake()
 	case x.env.Failed() == nil && (fault.Of(err) == fault.TooLarge || fault.Of(err) == fault.Unavailable):
 		x.log.Warn("failed to change a compound, retrying later", "err", err)

@@ -29,11 +29,9 @@
 // the etags up to which the collection's documents and tombstones have been processed.
 //
 // The loop sleeps until Set.Notify reports a write to one of its collections. The notification is
-// only a hint; the etags in the progress determine what remains to be indexed. On a slow disk, the
-// loop also waits between small batches, unless a caller is waiting for the index (pace.go).
-//
-// A batch is also limited by the pages that it changes (batch_limit.go). Between batches, the loop
-// builds the compounds that frequent queries need (compounds.go).
+// only a hint; the etags in the progress determine what remains to be indexed. Package pacing
+// decides how long the loop waits between batches, and limits their memory. Between batches, the
+// loop builds the compounds that frequent queries need (compounds.go).
 //
 // Maps may run on counters or time series segments instead of documents (extension_items.go). They
 // may load other documents (references.go) and compare-exchange values (compare_exchange.go), and

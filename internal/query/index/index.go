@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -32,7 +33,7 @@ type Index struct {
 	openError error // the reason why env is nil
 
 	history *history
-	pacer   commitPacer
+	pacer   *pacing.Pacer
 
 	wakeCh  chan struct{} // capacity 1; signals that there may be work
 	stop    context.CancelFunc
@@ -41,13 +42,15 @@ type Index struct {
 	// The following fields are used only by the loop.
 
 	sink            sink
+	sinkPeakBytes   int64           // the largest batch since the sink was created
+	account         *pacing.Account // nil without a loop
 	mapCtx          mapContext
-	batchLimit      itemLimit
-	tuningLimit     itemLimit // for the steps of tuneCompounds
-	tuningResumesAt time.Time // no such step runs earlier
-	progress        *progress // written with mu held, so other goroutines may read it under mu
-	hasReferences   bool      // the maps have loaded other documents
-	outputCleaned   bool      // no output documents of previous indexes remain; see removeLeftoverOutput
+	batchLimit      pacing.ItemLimit
+	tuningLimit     pacing.ItemLimit // for the steps of tuneCompounds
+	tuningResumesAt time.Time        // no such step runs earlier
+	progress        *progress        // written with mu held, so other goroutines may read it under mu
+	hasReferences   bool             // the maps have loaded other documents
+	outputCleaned   bool             // no output documents of previous indexes remain; see removeLeftoverOutput
 	// Raft index of the last indexed compare-exchange change, as committed to metaTree
 	storedExchangeIndex uint64
 	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
@@ -131,9 +134,13 @@ func (x *Index) publishEvent(event changes.EventType) { x.set.publishEvent(event
 func (x *Index) run(ctx context.Context) {
 	defer close(x.stopped)
 	defer x.setUrgent(false)
+	x.account = x.set.budget.NewAccount()
+	defer x.account.Close()
 	for ctx.Err() == nil {
-		x.pacer.beginBatch()
+		x.account.WaitForSlot(ctx)
+		x.pacer.BeginBatch()
 		more, err := x.runBatch(ctx)
+		x.account.ReleaseSlot()
 		if err == nil {
 			x.backoff = 0
 		} else if ctx.Err() == nil {
@@ -174,7 +181,7 @@ func (x *Index) throttle(ctx context.Context) {
 // waitForWork blocks until the loop is woken and the pacer allows another batch. It returns false
 // if ctx is canceled.
 func (x *Index) waitForWork(ctx context.Context) bool {
-	x.pacer.wait(ctx)
+	x.pacer.Wait(ctx)
 	select {
 	case <-x.wakeCh:
 		return true
@@ -195,17 +202,34 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	defer x.setInBatch(false)
 	b := x.newBatch()
 	more, err = b.run(ctx)
-	if !b.committed && (x.batchLimit.shrink(b.itemCount, err) || x.dropCompoundsAfter(err)) {
+	if !b.committed && (x.batchLimit.Shrink(b.itemCount, err) || x.dropCompoundsAfter(err)) {
 		return true, x.resetSink()
 	}
 	if b.committed || more || err != nil {
 		x.history.add(b.finalStats(err))
 	}
 	if b.committed && x.spec.Load().priority() != PriorityHigh && !x.isReplacement.Load() {
-		x.pacer.recordCommit(b.itemCount, b.timer.steps[StepCommit])
+		x.pacer.RecordCommit(b.itemCount, b.timer.steps[StepCommit], len(x.set.list.Load().all))
 	}
 	if err != nil {
 		return false, err
 	}
-	return more || b.full, x.tuneCompounds()
+	if err := x.tuneCompounds(); err != nil {
+		return false, err
+	}
+	return more || b.full, x.limitMemory(b)
+}
+
+// limitMemory releases the buffers of the index after b, if the indexes together retain too much.
+func (x *Index) limitMemory(b *batch) error {
+	x.sinkPeakBytes = max(x.sinkPeakBytes, b.stats.Bytes)
+	if x.account.Retain(x.env.BufferBytes()+slotMemoryFactor*x.sinkPeakBytes, len(x.set.list.Load().all)) {
+		return nil
+	}
+	if err := x.env.Flush(); err != nil {
+		return err
+	}
+	x.env.Trim()
+	x.sinkPeakBytes = 0
+	return x.resetSink()
 }

@@ -22,23 +22,17 @@ const (
 	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
-	// targetMemoryShare is the share of a transaction's memory that a batch aims to use at most.
-	targetMemoryShare = 0.75
+	// sharedBytesMax limits the memory that all indexes of a database retain between batches. The
+	// limit for one transaction applies if it is lower.
+	sharedBytesMax = 64 << 20
+	// slotMemoryFactor is the peak memory of a large batch, as a multiple of the size of its entries.
+	slotMemoryFactor = 4
+	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
+	catchUpWaitMax = 100 * time.Millisecond
 	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes
 	// no changes. tuningRetryDelay is the pause after a failed step.
 	tuningRowsMax    = 16_384
 	tuningRetryDelay = time.Minute
-
-	// A disk counts as slow after slowCommitsMin consecutive commits of at least slowCommitTime, so
-	// that a single stall of an SSD delays no index. A batch of more than pacedItemsMax items does
-	// not count, because its commit can take that long on any disk.
-	slowCommitTime = 10 * time.Millisecond
-	slowCommitsMin = 4
-	pacedItemsMax  = 512
-	// commitDelayFactor limits an index to about a twentieth of a slow disk's time. commitDelayMax
-	// limits the staleness that this adds. See commitPacer.
-	commitDelayFactor = 20
-	commitDelayMax    = time.Second
 
 	// HistoryMax is the number of records in the history of an index, about 250 bytes each.
 	// mergedDurationMax limits the time that a record of several merged batches can span.

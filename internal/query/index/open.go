@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -49,7 +50,7 @@ var errDatabaseMismatch = errors.New("the index was built from different documen
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), statusChanged: make(chan struct{}),
-		pacer: commitPacer{skipCh: make(chan struct{}, 1)},
+		pacer: pacing.NewPacer(),
 		stop:  func() {}, program: &program{}, history: newHistory(),
 	}
 	x.openedAt = s.opts.Now().UnixNano()

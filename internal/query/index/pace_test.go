@@ -2,6 +2,7 @@ package index_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,4 +62,33 @@ func TestIndex_CommitsLessOftenOnSlowDisk(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestIndex_PostponesCommitsUntilQueried(t *testing.T) {
+	const indexes, writes = 10, 250
+	synctest.Test(t, func(t *testing.T) {
+		db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.Now = time.Now })
+		defer db.close()
+		var definitions []string
+		for i := range indexes {
+			definitions = append(definitions, fmt.Sprintf(`"A%d":{"Name":"A%[1]d","Maps":["from o in docs.C%[1]d select new { o.N }"]}`, i))
+		}
+		must(t, db.indexes.ApplyDefinitions([]byte("{"+strings.Join(definitions, ",")+"}"), nil))
+		x, err := db.indexes.Index("A0")
+		must(t, err)
+		for n := range writes {
+			<-time.After(7 * time.Millisecond)
+			db.put("C0", map[string]string{fmt.Sprint("c/", n): `{"N":1}`})
+		}
+		synctest.Wait()
+		if got := x.Activity().Committed; got > writes/5 {
+			t.Errorf("%d commits for %d writes", got, writes)
+		}
+		snapshot, err := x.OpenSnapshot()
+		must(t, err)
+		defer snapshot.Close()
+		if got := snapshot.Reader.RowCount(); got != writes {
+			t.Errorf("a query sees %d of %d writes", got, writes)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -18,7 +19,8 @@ func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, erro
 	private.opts.Documents, private.opts.Changes = documentSource, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{
-		set: private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
+		pacer: pacing.NewPacer(),
+		set:   private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
 	}
 	close(x.stopped)
 	s.mu.Lock()

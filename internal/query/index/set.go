@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -75,9 +77,10 @@ type StorageOptions struct {
 
 // Set holds the indexes of one database. It is safe for concurrent use.
 type Set struct {
-	opts  Options
-	store *bundle.Store
-	list  atomic.Pointer[indexList]
+	opts   Options
+	store  *bundle.Store
+	list   atomic.Pointer[indexList]
+	budget *pacing.Budget
 
 	paused        atomic.Bool   // all indexes were paused with Set.Pause
 	mappedCount   atomic.Int64  // documents mapped by all indexes
@@ -128,6 +131,9 @@ func Open(o Options) *Set {
 		opts: o, store: o.Documents.Store(), maintenanceCh: make(chan struct{}, 1), builtCh: make(chan struct{}, 1),
 		inMemorySlots: make(chan struct{}, inMemoryBuildsMax),
 	}
+	txBytesMax := cmp.Or(o.Storage.MaxUnflushedBytes, sharedBytesMax)
+	slots := min(runtime.NumCPU(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
+	s.budget = pacing.NewBudget(slots, min(txBytesMax, sharedBytesMax))
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

@@ -31,6 +31,7 @@ type Snapshot struct {
 //
 // The error is a *TooManyFailuresError, a *FaultyError or a *RemovedError.
 func (x *Index) OpenSnapshot() (*Snapshot, error) {
+	x.waitForPostponedBatch()
 	status, _ := x.currentStatus()
 	switch {
 	case status.err != nil:
@@ -44,6 +45,20 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 		sn.indexedEtag = status.indexedEtag // read before the snapshot was opened, so it is a lower bound
 	}
 	return sn, err
+}
+
+// waitForPostponedBatch hides from a query that the index was allowed to lag while nothing read it.
+func (x *Index) waitForPostponedBatch() {
+	_, changed := x.currentStatus()
+	if !x.pacer.ShortenDelay() {
+		return
+	}
+	x.wake()
+	select {
+	case <-changed:
+	case <-x.stopped:
+	case <-time.After(catchUpWaitMax):
+	}
 }
 
 // IsMapReduce reports whether the entries are reduce results. The IDs of hits then name groups
@@ -169,7 +184,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) e
 		case status.indexedEtag >= etag && status.indexedExchangeIndex >= exchangeIndex:
 			return nil
 		}
-		x.pacer.skipDelay()
+		x.pacer.SkipDelay()
 		select {
 		case <-changed:
 		case <-ctx.Done():

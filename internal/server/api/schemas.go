@@ -57,6 +57,7 @@ func sharedTypes() []openapi.Type {
 		{Name: "Snapshot", Definition: `{Token: string, Expires: time, State: string, ChangeVector: string}`},
 
 		{Name: "Query", Definition: `{Query: string, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null, SkipDuplicateChecking?: bool | null,
+			SkipStatistics?: bool | null,
 			WaitForNonStaleResults?: bool | null, WaitForNonStaleResultsTimeout?: int | string | null,
 			ProjectionBehavior?: 'Default' | 'FromIndex' | 'FromIndexOrThrow' | 'FromDocument' | 'FromDocumentOrThrow' | null}`},
 		{

@@ -26,6 +26,9 @@ type Request struct {
 	// SkipStats keeps the request out of the query statistics, because it is a trial or will be
 	// planned again.
 	SkipStats bool
+	// SkipStatistics means that the client does not need the total. A caller that does not need it
+	// either sets Page.SkipTotal.
+	SkipStatistics bool
 }
 
 // NewRequest returns a request for all results that does not wait for a stale index.

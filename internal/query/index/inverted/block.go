@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"sort"
 )
 
 // The posting list of a term is stored in blocks. Each block covers 8,192 consecutive row numbers
@@ -127,6 +128,15 @@ func (b *bitmap) appendTo(dst []byte) []byte {
 		}
 	}
 	return dst
+}
+
+// blockHas reports whether a stored block has the row at the given offset.
+func blockHas(block []byte, offset uint16) bool {
+	if isBitmapBlock(block) {
+		return len(block) == 1 || block[offset/8]&(1<<(offset%8)) != 0
+	}
+	i := sort.Search(len(block)/2, func(i int) bool { return binary.LittleEndian.Uint16(block[2*i:]) >= offset })
+	return i < len(block)/2 && binary.LittleEndian.Uint16(block[2*i:]) == offset
 }
 
 // firstInBlock returns the first row of a stored block, relative to the start of the block.

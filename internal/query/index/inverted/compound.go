@@ -121,14 +121,19 @@ func crossProduct(keys, terms [][]byte) [][]byte {
 		keys[0] = appendKeyTerm(keys[0], terms[0])
 		return keys
 	}
-	slices.SortFunc(terms, bytes.Compare)
 	var product [][]byte
-	for _, term := range slices.CompactFunc(terms, bytes.Equal) {
+	for _, term := range sortDistinct(terms) {
 		for _, key := range keys {
 			product = append(product, appendKeyTerm(slices.Clip(key), term))
 		}
 	}
 	return product
+}
+
+// sortDistinct sorts terms in place, and returns them without duplicates.
+func sortDistinct(terms [][]byte) [][]byte {
+	slices.SortFunc(terms, bytes.Compare)
+	return slices.CompactFunc(terms, bytes.Equal)
 }
 
 // loadCompounds returns all compounds of the index, including incomplete ones.
@@ -239,8 +244,8 @@ func (f *flushState) writeCompounds(tx *storage.WriteTx) {
 }
 
 // backfill adds the next rowsMax rows to an incomplete compound, and saves its position.
-func (c *compound) backfill(tx *storage.WriteTx, rowsMax int) error {
-	r, err := NewReader(tx)
+func (c *compound) backfill(tx *storage.WriteTx, source storage.Tx, rowsMax int) error {
+	r, err := NewReader(source)
 	if err != nil {
 		return err
 	}

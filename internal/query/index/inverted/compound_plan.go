@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+
+	"github.com/rookerydb/rookery/internal/query/index/rankedset"
 )
 
 // A compoundPlan describes the matches of a query as ranges of a compound's keys. A query has one
 // if it is a conjunction of equalities, of lists of values, and of ranges or prefixes on one field.
 type compoundPlan struct {
+	query      Query
 	id         compoundID
 	equalities []equality
 	// sortField is the field of the ranges or, if there are none, of the first Order.
@@ -17,13 +20,16 @@ type compoundPlan struct {
 	isSorted  bool     // the keys are in the first Order, or in its reverse
 	prefixes  [][]byte // each combination of the equalities' terms
 	from, to  []byte   // after a prefix, the key of a match continues within [from, to)
+
+	keys  rankedset.Set // set by openCompound
+	total int           // set by countUnion
 }
 
 // An equality requires that a field has one of several terms.
 type equality struct {
 	query Query
 	field *Field
-	terms [][]byte
+	terms [][]byte // sorted and distinct
 }
 
 // A planner builds a compoundPlan. Its methods report whether they support their argument.
@@ -35,7 +41,7 @@ type planner struct {
 
 // planCompound returns the plan for a search, or nil if no compound can serve it.
 func (s *searcher) planCompound(q Query, order ordering) (*compoundPlan, error) {
-	p := planner{searcher: s, plan: compoundPlan{from: []byte{markNull}, to: []byte{markText + 1}}}
+	p := planner{searcher: s, plan: compoundPlan{query: q, from: []byte{markNull}, to: []byte{markText + 1}}}
 	if !p.addCondition(q) || !p.addOrder(order) || !p.addPrefixes() || p.err != nil {
 		return nil, p.err
 	}
@@ -86,17 +92,26 @@ func (p *planner) newEquality(q Query) (e equality, ok bool) {
 	if or, ok := q.(Or); ok && len(or.Terms) <= compoundRangesMax {
 		alternatives = or.Terms
 	}
+	if last, _ := p.lastEquality.query.(Or); len(last.Terms) == len(alternatives) && len(last.Terms) > 0 && &last.Terms[0] == &alternatives[0] {
+		return p.lastEquality, true
+	}
 	e.query = q
+	e.terms = make([][]byte, 0, len(alternatives))
 	for _, alternative := range alternatives {
 		equal, ok := alternative.(Equal)
 		if !ok || e.field != nil && e.field.Name != equal.Field {
 			return e, false
 		}
-		if e.field = p.plainField(equal.Field); e.field == nil {
+		if e.field == nil {
+			e.field = p.plainField(equal.Field)
+		}
+		if e.field == nil {
 			return e, false
 		}
 		e.terms = e.field.appendEqualTerms(e.terms, equal.Value)
 	}
+	e.terms = sortDistinct(e.terms)
+	p.lastEquality = e
 	return e, e.field != nil
 }
 

@@ -3,7 +3,6 @@ package inverted
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"iter"
 	"slices"
 
@@ -11,61 +10,84 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/rankedset"
 )
 
-// A compoundSearch runs a compoundPlan. It counts the matches in the compound, and then finds them
-// lazily, in exactly the order that sortRows gives.
+// A compoundSearch runs a compoundPlan, or the union of several. It counts the matches in the
+// compounds, and then finds them lazily, in exactly the order that sortRows gives.
 type compoundSearch struct {
 	*searcher
-	*compoundPlan
-	request Request
-	order   ordering
-	keys    rankedset.Set
-	total   int
+	*compoundPlan // one of plans
+	plans         []*compoundPlan
+	request       *Request
+	order         ordering
 }
 
-// errSortCheaper aborts a lazy scan that has become more expensive than sorting all matches.
-var errSortCheaper = errors.New("scanning costs more than sorting the matches")
-
-// searchCompound runs a plan. It returns nil if the compound is missing or cannot be used.
-func (s *searcher) searchCompound(plan *compoundPlan, req *Request, order ordering) (*Result, error) {
-	compounds, _ := s.tx.Tree(compoundsName)
-	resumeAt, exists, err := compounds.Get([]byte(plan.id))
-	if !exists || len(resumeAt) > 0 || err != nil {
-		return nil, err
+// searchCompounds runs the plans. It returns nil if a compound is missing or cannot be used.
+func (s *searcher) searchCompounds(plans []*compoundPlan, req *Request, order ordering) (result *Result, err error) {
+	for _, plan := range plans {
+		if ok, err := s.openCompound(plan); !ok || err != nil {
+			return nil, err
+		}
 	}
-	c := &compoundSearch{searcher: s, compoundPlan: plan, request: *req, order: order, keys: plan.id.open(s.tx)}
-	s.tuner.recordUse(plan.id) // even if it is unusable now, so that it is not built again and again
-	if key, err := c.keys.Iterate(nil, []byte{markUnsupported + 1}, false).Next(); key != nil || err != nil {
-		return nil, err
+	c := &compoundSearch{searcher: s, compoundPlan: plans[0], plans: plans, request: req, order: order}
+	total := UnknownTotal
+	if !req.SkipTotal || !c.isSorted {
+		if total, err = c.countUnion(); err != nil {
+			return nil, err
+		}
 	}
-	if c.total, err = c.count(plan.from, plan.to); err != nil {
-		return nil, err
+	scan := c.scanCandidates
+	if c.isSorted {
+		scan = c.scanKeys
 	}
-	result := &Result{Total: c.total, search: s, expectedHits: req.ExpectedHits}
+	result, err = s.newLazyResult(req, order, total, scan)
 	result.findMatches = c.findMatches
-	result.sortedRows = c.yieldRows
-	if !req.KeepDuplicates {
-		result.multiRow, err = s.rowsOfMultiRowDocuments()
-	}
 	return result, err
 }
 
-// count returns the number of keys that continue within [from, to) after any of the prefixes.
-func (c *compoundSearch) count(from, to []byte) (total int, err error) {
-	for _, prefix := range c.prefixes {
-		n, err := c.keys.Count(slices.Concat(prefix, from), slices.Concat(prefix, to))
+// openCompound sets plan.keys, and reports whether the compound can be used.
+func (s *searcher) openCompound(plan *compoundPlan) (bool, error) {
+	compounds, _ := s.tx.Tree(compoundsName)
+	resumeAt, exists, err := compounds.Get([]byte(plan.id))
+	if !exists || len(resumeAt) > 0 || err != nil {
+		return false, err
+	}
+	plan.keys = plan.id.open(s.tx)
+	s.tuner.recordUse(plan.id) // even if it is unusable now, so that it is not built again and again
+	key, err := plan.keys.Iterate(nil, []byte{markUnsupported + 1}, false).Next()
+	return key == nil, err
+}
+
+// countMatches returns the number of rows that match plan. The total of one term is cached.
+func (s *searcher) countMatches(plan *compoundPlan) (total int, err error) {
+	if plan.hasRange || len(plan.equalities) != 1 || len(plan.prefixes) != 1 {
+		return s.countKeys(plan, plan.from, plan.to)
+	}
+	key := fieldKey(plan.equalities[0].field.number, plan.prefixes[0])
+	if total, ok := s.totalCache.get(key, s.txID); ok {
+		return total, nil
+	}
+	if total, err = s.countKeys(plan, plan.from, plan.to); err == nil {
+		s.totalCache.put(key, s.txID, total)
+	}
+	return total, err
+}
+
+// countKeys returns the number of keys that continue within [from, to) after any prefix of plan.
+func (s *searcher) countKeys(plan *compoundPlan, from, to []byte) (total int, err error) {
+	for _, prefix := range plan.prefixes {
+		n, err := plan.keys.Count(slices.Concat(prefix, from), slices.Concat(prefix, to))
 		if err != nil {
 			return 0, err
 		}
 		total += n
 	}
-	return total, c.chargeBudget(len(c.prefixes) * lookupCost)
+	return total, s.chargeBudget(len(plan.prefixes) * lookupCost)
 }
 
 // findMatches returns all matches.
 func (c *compoundSearch) findMatches() (rowSet, error) {
 	// Posting lists are more compact than keys, but a range on them also reads the rows that the
 	// equalities exclude.
-	if !c.hasRange || len(c.equalities) == 0 || c.total > c.RowCount()/8 {
+	if len(c.plans) > 1 || !c.hasRange || len(c.equalities) == 0 || c.total > c.RowCount()/8 {
 		return c.evalQuery(c.request.Query)
 	}
 	builder := newRowSetBuilder(c.rowLimit)
@@ -74,34 +96,6 @@ func (c *compoundSearch) findMatches() (rowSet, error) {
 		return true, nil
 	})
 	return builder.build(), err
-}
-
-// yieldRows yields the matches in order. If the lazy scan gives up, it sorts all matches, and skips
-// the rows that the scan has yielded.
-func (c *compoundSearch) yieldRows(yield func(uint32, error) bool) {
-	scan := c.scanCandidates
-	if c.isSorted {
-		scan = c.scanKeys
-	}
-	yielded := 0
-	err := scan(func(row uint32) bool {
-		yielded++
-		return yield(row, nil) && yielded < c.total
-	})
-	var matches rowSet
-	if errors.Is(err, errSortCheaper) {
-		matches, err = c.findMatches()
-	}
-	if err != nil {
-		yield(0, err)
-		return
-	}
-	for row, err := range c.sortRows(matches, c.order) {
-		yielded--
-		if (yielded < 0 || err != nil) && !yield(row, err) {
-			return
-		}
-	}
 }
 
 // tiedRowsMax returns the number of rows with the same sort key that scanGroups collects. Other
@@ -119,12 +113,12 @@ func (c *compoundSearch) tiedRowsMax() int {
 // searchesGroups reports whether a large group of tied rows gets a search of its own, which can use
 // a compound for the next Order. That pays off only if the caller takes few groups.
 func (c *compoundSearch) searchesGroups() bool {
-	return len(c.order) > 1 && c.order[0].By != ByLong && c.request.ExpectedHits <= shortPageHitsMax
+	return len(c.plans) == 1 && len(c.order) > 1 && c.order[0].By != ByLong && c.request.ExpectedHits <= shortPageHitsMax
 }
 
 // scanKeys yields the matches in the order of the compound.
 func (c *compoundSearch) scanKeys(yield func(uint32) bool) error {
-	from, to := c.from, c.to
+	from, to := []byte{markNull}, []byte{markText + 1}
 	for {
 		term, err := c.scanGroups(from, to, yield)
 		if term == nil || err != nil {
@@ -187,7 +181,11 @@ func (c *compoundSearch) searchEqualities(extra Query, order []Order) iter.Seq2[
 	for _, e := range c.equalities {
 		q.Terms = append(q.Terms, e.query)
 	}
-	result, err := c.run(&Request{Query: q, Order: order, KeepDuplicates: true, ExpectedHits: c.request.ExpectedHits})
+	req := Request{Order: order, KeepDuplicates: true, SkipTotal: true, ExpectedHits: c.request.ExpectedHits}
+	if len(q.Terms) > 0 {
+		req.Query = q
+	}
+	result, err := c.run(&req)
 	if err != nil {
 		return func(yield func(uint32, error) bool) { yield(0, err) }
 	}
@@ -222,18 +220,24 @@ func (c *compoundSearch) mergeRanges(from, to []byte, visit func(term []byte, ro
 		ranges = slices.Insert(ranges, i, r)
 		return c.chargeBudget(1)
 	}
-	for _, prefix := range c.prefixes {
-		keys := c.keys.Iterate(slices.Concat(prefix, from), slices.Concat(prefix, to), reverse)
-		if err := advance(&keyRange{keys: keys, prefixBytes: len(prefix)}); err != nil {
-			return err
+	for _, plan := range c.plans {
+		from, to := maxKey(from, plan.from), minKey(to, plan.to)
+		for _, prefix := range plan.prefixes {
+			keys := plan.keys.Iterate(slices.Concat(prefix, from), slices.Concat(prefix, to), reverse)
+			if err := advance(&keyRange{keys: keys, prefixBytes: len(prefix)}); err != nil {
+				return err
+			}
 		}
 	}
 	for len(ranges) > 0 {
 		r := ranges[len(ranges)-1]
 		ranges = ranges[:len(ranges)-1]
 		end := len(r.head) - rowNumberBytes
-		if more, err := visit(r.head[:end], binary.BigEndian.Uint32(r.head[end:])); !more || err != nil {
-			return err
+		// A row that matches several plans is visited in the last of its ranges.
+		if len(ranges) == 0 || !bytes.Equal(r.head, ranges[len(ranges)-1].head) {
+			if more, err := visit(r.head[:end], binary.BigEndian.Uint32(r.head[end:])); !more || err != nil {
+				return err
+			}
 		}
 		if err := advance(r); err != nil {
 			return err
@@ -246,7 +250,7 @@ func (c *compoundSearch) mergeRanges(from, to []byte, visit func(term []byte, ro
 // the candidates, which are the rows that match the equalities, and tests the range on the record
 // of each. That is cheap if the range accepts many of them.
 func (c *compoundSearch) scanCandidates(yield func(uint32) bool) error {
-	candidateCount, err := c.count([]byte{markNull}, []byte{markText + 1})
+	candidateCount, err := c.countKeys(c.compoundPlan, []byte{markNull}, []byte{markText + 1})
 	if err != nil || c.total == 0 {
 		return err
 	}
@@ -254,30 +258,11 @@ func (c *compoundSearch) scanCandidates(yield func(uint32) bool) error {
 	if invariant.Enabled { // tests have few rows
 		recordsMax = c.total
 	}
-	needsSort := slices.ContainsFunc(c.order, func(o preparedOrder) bool { return !o.canScan() })
-	if needsSort || c.request.ExpectedHits > recordsMax/(candidateCount/c.total+1) {
+	if !c.order.canScan() || c.request.ExpectedHits > recordsMax/(candidateCount/c.total+1) {
 		return errSortCheaper
 	}
-	for row, err := range c.searchEqualities(nil, c.request.Order) {
-		if err != nil {
-			return err
-		}
-		recordsMax--
-		if recordsMax < 0 {
-			return errSortCheaper
-		}
-		if matches, err := c.isInRange(row); err != nil || matches && !yield(row) {
-			return err
-		}
-	}
-	return nil
-}
-
-func (c *compoundSearch) isInRange(row uint32) (bool, error) {
-	record, err := c.record(row)
-	if err != nil {
-		return false, err
-	}
-	data, _, err := record.field(c.sortField.number)
-	return bytes.Compare(data.terms, c.from) >= 0 && bytes.Compare(data.terms, c.to) < 0, err
+	isInRange := anyTerm(c.sortField, func(term []byte) bool {
+		return bytes.Compare(term, c.from) >= 0 && bytes.Compare(term, c.to) < 0
+	})
+	return c.filterCandidates(c.searchEqualities(nil, c.request.Order), isInRange, recordsMax, yield)
 }

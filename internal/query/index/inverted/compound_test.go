@@ -37,6 +37,17 @@ func drawFieldValues(t *rapid.T) fieldValues {
 }
 
 func (v fieldValues) drawRequest(t *rapid.T) inverted.Request {
+	operands := rapid.SliceOfN(rapid.Custom(v.drawConjunction), 3, 3).Draw(t, "operands")
+	q := rapid.SampledFrom([]inverted.Query{
+		operands[0], inverted.Or{Terms: operands[:2]}, operands[1], inverted.Or{Terms: operands}, inverted.Not{Term: operands[0]},
+	}).Draw(t, "query")
+	return inverted.Request{
+		Query: q, Order: drawOrders(t), ExpectedHits: rapid.IntRange(0, 6).Draw(t, "expected hits"),
+		SkipTotal: rapid.Bool().Draw(t, "skip total"),
+	}
+}
+
+func (v fieldValues) drawConjunction(t *rapid.T) inverted.Query {
 	fields := rapid.SampledFrom(fieldNames)
 	value := func(field string) jsondoc.Value { return toDoc(t, v[field].Draw(t, "value")).Root() }
 	var q inverted.And
@@ -59,7 +70,13 @@ func (v fieldValues) drawRequest(t *rapid.T) inverted.Request {
 			}).Draw(t, "range"))
 		}
 	}
-	return inverted.Request{Query: q, Order: drawOrders(t), ExpectedHits: rapid.IntRange(0, 3).Draw(t, "expected hits")}
+	switch len(q.Terms) {
+	case 0:
+		return inverted.All{}
+	case 1:
+		return q.Terms[0]
+	}
+	return q
 }
 
 // searchRows returns the total of a search, followed by the rows of its first hitsMax hits.
@@ -89,7 +106,7 @@ func (idx *testIndex) searchRows(t rapid.TB, tuner *inverted.Tuner, req inverted
 func (idx *testIndex) tune(t rapid.TB, tuner *inverted.Tuner, steps, rowsMax int) {
 	idx.MustUpdate(t, func(tx *storage.WriteTx) (err error) {
 		for i := 0; i < steps && err == nil; i++ {
-			err = tuner.Step(tx, rowsMax)
+			err = tuner.Step(tx, tx, rowsMax)
 		}
 		return err
 	})
@@ -124,8 +141,14 @@ func TestCompound_NeverChangesResult(t *testing.T) {
 			idx.flush(t)
 			for _, req := range requests {
 				hitsMax := rapid.SampledFrom([]int{100, 1, 5}).Draw(t, "hits")
-				want, _ := idx.searchRows(t, nil, req, hitsMax)
-				if got, err := idx.searchRows(t, tuner, req, hitsMax); err != nil || !slices.Equal(got, want) {
+				counted := req
+				counted.SkipTotal = false
+				want, _ := idx.searchRows(t, nil, counted, hitsMax)
+				got, err := idx.searchRows(t, tuner, req, hitsMax)
+				if err == nil && req.SkipTotal && int(got[0]) == inverted.UnknownTotal {
+					got[0] = want[0]
+				}
+				if err != nil || !slices.Equal(got, want) {
 					t.Fatalf("%+v\ntotal and rows = %v, %v; want %v", req, got, err, want)
 				}
 			}
@@ -158,6 +181,7 @@ func TestTuner_BuildsAndDropsCompounds(t *testing.T) {
 		"equality and range": {Query: inverted.And{Terms: []inverted.Query{equal, from}}, Order: byB},
 		"negation":           {Query: inverted.And{Terms: []inverted.Query{inverted.Exists{Field: "a"}, inverted.Not{Term: inverted.Equal{Field: "a", Value: toDoc(t, 3).Root()}}}}, Order: byB},
 		"two orders":         {Order: []inverted.Order{{By: inverted.ByValue, Field: "a"}, byB[0]}},
+		"disjunction":        {Query: inverted.Or{Terms: []inverted.Query{equal, inverted.Equal{Field: "exact", Value: one}}}, Order: byB},
 		"no order":           {Query: from},
 		"another order":      {Query: inverted.Match{Field: "exact", Text: "x"}, Order: byB},
 	} {
@@ -165,7 +189,7 @@ func TestTuner_BuildsAndDropsCompounds(t *testing.T) {
 		wantCheap := func(want bool) {
 			t.Helper()
 			limited := req
-			limited.TermsMax = 200
+			limited.TermsMax = 300
 			if _, err := idx.searchRows(t, tuner, limited, 10); (err == nil) != want {
 				t.Errorf("%s: error = %v, want success = %v", name, err, want)
 			}

@@ -1,9 +1,6 @@
 package inverted
 
-import (
-	"errors"
-	"slices"
-)
+import "errors"
 
 // termMatcher is a condition on the individual terms of a field. It can test one term, or collect
 // all rows with a matching term.
@@ -86,6 +83,11 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 		matches, err := s.filterRows(rows, not.Term)
 		return rows.without(matches), err
 	}
+	if equal, ok := q.(Equal); ok && equal.Field != FieldID && rows.bits == nil && rows.count <= s.probedRowsMax() {
+		return s.evalOnField(equal.Field, func(f *Field) (rowSet, error) {
+			return s.filterByPostings(rows.list, f, f.appendEqualTerms(nil, equal.Value))
+		})
+	}
 	matcher, f, err := s.newTermMatcher(q)
 	if err != nil {
 		return rowSet{}, err
@@ -105,6 +107,32 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 	return rows.and(builder.build()), err
 }
 
+// probedRowsMax returns the number of rows up to which searching for each in the blocks of a term is
+// cheaper than decoding those blocks.
+func (s *searcher) probedRowsMax() int {
+	const rowsPerBlock = 16
+	return rowsPerBlock * (int(s.rowLimit/blockRows) + 1)
+}
+
+// filterByPostings returns the subset of the sorted rows that have any of the terms.
+func (s *searcher) filterByPostings(rows []uint32, f *Field, terms [][]byte) (rowSet, error) {
+	builder := newRowSetBuilder(s.rowLimit)
+	for _, term := range terms {
+		rest := rows
+		for b, err := range s.postingBlocks(postingKeyPrefix(f.number, term)) {
+			if err != nil {
+				return rowSet{}, err
+			}
+			for ; len(rest) > 0 && rest[0]>>blockBits <= b.number; rest = rest[1:] {
+				if rest[0]>>blockBits == b.number && blockHas(b.rows, uint16(rest[0]%blockRows)) {
+					builder.add(rest[0])
+				}
+			}
+		}
+	}
+	return builder.build(), s.chargeBudget(len(terms) * lookupCost)
+}
+
 // errRecordsCheaper aborts a term scan that has become more expensive than reading the records of
 // the remaining rows.
 var errRecordsCheaper = errors.New("scanning terms costs more than reading the rows")
@@ -113,9 +141,10 @@ var errRecordsCheaper = errors.New("scanning terms costs more than reading the r
 // each row.
 func (s *searcher) filterByRecords(rows rowSet, f *Field, matcher termMatcher) (rowSet, error) {
 	var matching []uint32
-	var terms [][]byte
-	err := s.loadRecords(rows, func(row uint32, r *record) (err error) {
-		if terms, err = r.appendTerms(terms[:0], f.number); err == nil && slices.ContainsFunc(terms, matcher.matches) {
+	accept := anyTerm(f, matcher.matches)
+	err := s.loadRecords(rows, func(row uint32, r *record) error {
+		ok, err := accept(r)
+		if ok {
 			matching = append(matching, row)
 		}
 		return err

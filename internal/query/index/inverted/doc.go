@@ -27,7 +27,8 @@
 //
 // A search normally builds the set of all matches, and then sorts as much of it as the caller takes.
 // For frequent kinds of searches, a Tuner (tuner.go) adds compounds (compound.go), with which the
-// cost depends only on the page.
+// cost depends only on the page. So does the cost of a filter scan (filter_scan.go), which serves
+// conditions that many rows match.
 //
 // The package knows nothing about stored documents, index definitions or RQL. Its only lock is
 // Tuner.mu, and it starts no goroutines.

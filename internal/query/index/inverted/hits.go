@@ -73,7 +73,7 @@ type pendingHit struct {
 	err         error // error from computing the score
 }
 
-var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
+var hitBatchPool = sync.Pool{New: func() any { return &hitBatch{records: btree.Lookups{Consecutive: true}} }}
 
 func (b *hitBatch) release() {
 	b.result, b.seen = nil, nil

@@ -27,10 +27,10 @@ const (
 	// to the length of the pattern times the length of the text.
 	PatternBytesMax = 1000
 
-	// totalCacheSlots is the number of per-term row counts in a TotalCache, which take 64 KiB plus
+	// totalCacheSlots is the number of per-term row counts in a TotalCache, which take 256 KiB plus
 	// their terms. The cache is used only for an index with at least totalCacheRowsMin rows; in a
 	// smaller index, counting costs less than a tree lookup.
-	totalCacheSlots   = 4096
+	totalCacheSlots   = 16_384
 	totalCacheRowsMin = 16 * blockRows
 
 	// compoundsMax limits the compounds of an index, because every write pays for each of them.
@@ -43,10 +43,13 @@ const (
 	// search without a range condition, whose posting lists are cheap to read.
 	compoundRangesMax = 1024
 	compoundListMax   = 32
+	// unionOperandsMax limits the compounds that a search merges, because it counts the common rows
+	// of each subset of them.
+	unionOperandsMax = 3
 	// compoundRowsMin is the size of the smallest index in which a compound pays off.
 	compoundRowsMin = 10_000
-	// candidateRecordsMax limits the records on which a search tests a range, because encrypted
-	// storage keeps their pages in memory.
+	// candidateRecordsMax limits the records on which a search tests a condition, because
+	// encrypted storage keeps their pages in memory.
 	candidateRecordsMax = 2048
 	// groupRowsMax limits the rows with the same sort key that are collected from a compound. If the
 	// caller takes at most shortPageHitsMax hits, shortPageGroupRowsMax applies instead.

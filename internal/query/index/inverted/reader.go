@@ -120,7 +120,7 @@ type recordBatch struct {
 	record  record
 }
 
-var recordBatchPool = sync.Pool{New: func() any { return new(recordBatch) }}
+var recordBatchPool = sync.Pool{New: func() any { return &recordBatch{lookups: btree.Lookups{Consecutive: true}} }}
 
 // visitRecords calls visit with the record of each row, until it returns an error. The pointer is
 // valid only during the call. Looking up several records at a time overlaps their cache misses.

@@ -119,6 +119,11 @@ func cutField(fields []byte) (data fieldData, rest []byte, err error) {
 // field returns the data of a field. ok is false if the record does not have it.
 func (r *record) field(field uint16) (data fieldData, ok bool, err error) {
 	for rest := r.fields; len(rest) > 0; {
+		// Skip another field without decoding it, if its number and its length have one byte each.
+		if len(rest) > 1 && rest[0]|rest[1] < 0x80 && uint16(rest[0]>>fieldFlagBits) != field && int(rest[1])+2 <= len(rest) {
+			rest = rest[2+rest[1]:]
+			continue
+		}
 		if data, rest, err = cutField(rest); err != nil {
 			return fieldData{}, false, err
 		}

@@ -62,6 +62,8 @@ type Request struct {
 	// KeepDuplicates returns a document once for each of its matching rows, rather than only for
 	// the first.
 	KeepDuplicates bool
+	// SkipTotal allows Result.Total to be UnknownTotal, if that makes the search cheaper.
+	SkipTotal bool
 	// ExpectedHits is the number of hits that the caller will probably take, or 0 if unknown. It
 	// speeds up finding that many top hits, but does not limit the result.
 	ExpectedHits int

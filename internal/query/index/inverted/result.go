@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// UnknownTotal is the Total of a Result whose matches were not counted; see Request.SkipTotal.
+const UnknownTotal = -1
+
 // Result is the result of a Request. It reads lazily as hits are taken, so the transaction of its
 // Reader must stay open. It is not safe for concurrent use.
 type Result struct {
@@ -45,22 +48,25 @@ func (s *searcher) run(req *Request) (*Result, error) {
 	if len(order) > 0 && order[0].field != nil {
 		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
-	var plan *compoundPlan
-	if s.tuner != nil {
-		if plan, err = s.planCompound(req.Query, order); err != nil {
-			return nil, err
-		}
-	}
-	if plan == nil {
+	if s.tuner == nil { // The index is small.
 		return s.searchAll(req, order)
 	}
-	if result, err := s.searchCompound(plan, req, order); result != nil || err != nil {
-		return result, err
+	plans, err := s.planCompounds(req.Query, order)
+	if err != nil {
+		return nil, err
+	}
+	if len(plans) > 0 {
+		if result, err := s.searchCompounds(plans, req, order); result != nil || err != nil {
+			return result, err
+		}
 	}
 	budgetBefore := s.remainingBudget
-	result, err := s.searchAll(req, order)
-	if err == nil {
-		s.reportDemand(plan, result, budgetBefore)
+	result, err := s.searchByFilterScan(req, order)
+	if result == nil && err == nil {
+		result, err = s.searchAll(req, order)
+	}
+	if len(plans) > 0 && err == nil {
+		s.reportDemand(plans, result, budgetBefore)
 	}
 	return result, err
 }

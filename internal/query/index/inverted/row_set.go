@@ -14,6 +14,9 @@ type rowSet struct {
 	list  []uint32
 	bits  []uint64 // nil if the set is a list
 	count int
+	// isUniversal marks the set of all rows, which has neither list nor bits. It supports only has,
+	// and is meant for sortByScan.
+	isUniversal bool
 }
 
 // listDensityDivisor limits a list to 1/32 of all rows. At that density, the 32-bit numbers of a
@@ -87,14 +90,23 @@ func (r *rowSetBuilder) addList(base uint32, rows []byte) {
 	case r.bits == nil && len(r.list) > 0 && r.list[len(r.list)-1] >= base:
 		r.sorted = false
 	}
-	for ; len(rows) > 1; rows = rows[2:] {
-		row := base | uint32(binary.LittleEndian.Uint16(rows))
-		if r.bits == nil {
-			r.list = append(r.list, row)
-		} else if word := int(row / 64); word < len(r.bits) {
-			r.bits[word] |= 1 << (row % 64)
+	if words := r.bits; words != nil {
+		for i := 1; i < len(rows); i += 2 {
+			row := base | uint32(rows[i-1]) | uint32(rows[i])<<8
+			if word := int(row / 64); word < len(words) {
+				words[word] |= 1 << (row % 64)
+			}
 		}
+		return
 	}
+	list := r.list
+	if len(list)+len(rows)/2 > cap(list) {
+		list = slices.Grow(list, len(list)+len(rows)/2) // append grows a long list in small steps
+	}
+	for i := 1; i < len(rows); i += 2 {
+		list = append(list, base|uint32(rows[i-1])|uint32(rows[i])<<8)
+	}
+	r.list = list
 }
 
 // addIntersection adds the rows of b that are also in s.
@@ -194,7 +206,7 @@ func (s *rowSet) has(row uint32) bool {
 		return int(row/64) < len(s.bits) && s.bits[row/64]&(1<<(row%64)) != 0
 	}
 	_, ok := slices.BinarySearch(s.list, row)
-	return ok
+	return ok || s.isUniversal
 }
 
 // all yields the rows in ascending order.

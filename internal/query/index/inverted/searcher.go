@@ -20,6 +20,7 @@ type searcher struct {
 	// over. It is 0 if there is no such plan; see filterRows.
 	scanAllowance int
 	fieldCache    map[string]*Field // cache by name; nil for a field that does not exist
+	lastEquality  equality          // caches planner.newEquality, because several plans examine a long list
 }
 
 // newSearcher returns a searcher with a budget of termsMax terms, or TermsMax if that is 0.
@@ -242,7 +243,8 @@ func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Valu
 // appendEqualTerms appends the terms that are equal to v. A string also equals the number that has
 // the same text, and a time span equals its other spellings.
 func (f *Field) appendEqualTerms(terms [][]byte, v jsondoc.Value) [][]byte {
-	term := f.appendQueryTerm(nil, v)
+	const typicalTermBytes = 32
+	term := f.appendQueryTerm(make([]byte, 0, typicalTermBytes), v)
 	terms = append(append(terms, term), f.equivalentSpanTerms(term)...)
 	if term[0] == markText {
 		if number, ok := equivalentNumberTerm(term); ok {

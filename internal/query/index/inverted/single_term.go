@@ -34,9 +34,11 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 		return nil, err
 	}
 	key := postingKeyPrefix(f.number, terms[0])
-	total, err := s.countPostings(key)
-	if err != nil {
-		return nil, err
+	total := UnknownTotal
+	if !req.SkipTotal {
+		if total, err = s.countPostings(key); err != nil {
+			return nil, err
+		}
 	}
 	result := &Result{Total: total, search: s, expectedHits: req.ExpectedHits, sortedRows: s.postings(key)}
 	result.findMatches = func() (rowSet, error) { return s.evalEqual(f, equal.Value) }

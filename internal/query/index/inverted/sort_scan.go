@@ -34,6 +34,11 @@ func (o *preparedOrder) canScan() bool {
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
 }
 
+// canScan reports whether no Order needs the sort keys of all rows.
+func (o ordering) canScan() bool {
+	return !slices.ContainsFunc(o, func(o preparedOrder) bool { return !o.canScan() })
+}
+
 // sortByScan yields rows in groups that are equal under the first Order. Each group is sorted by
 // the remaining Orders.
 func (s *searcher) sortByScan(rows rowSet, o ordering) iter.Seq2[uint32, error] {
@@ -70,13 +75,16 @@ func (o *orderedScan) run() error {
 	if err != nil {
 		return err
 	}
-	o.multiValued = multiValued.and(o.rows)
+	o.multiValued = multiValued
+	if !o.rows.isUniversal {
+		o.multiValued = multiValued.and(o.rows)
+		o.rows = o.rows.asBitmap(o.rowLimit)
+	}
 	// A multi-valued row sorts by its first value, which may be outside the bounds if another value
 	// matched. The scan must then cover the whole field.
 	if o.multiValued.count > 0 {
 		first.bounds = nil
 	}
-	o.rows = o.rows.asBitmap(o.rowLimit)
 	steps, needsValuelessRows := o.steps()
 	if first.Descending {
 		slices.Reverse(steps)
@@ -153,6 +161,11 @@ func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 	if err := o.chargeBudget(1); err != nil {
 		return err
 	}
+	if len(blocks) == 1 && len(blocks[0].rows) == 2 && o.multiValued.count == 0 { // a unique value
+		row := blocks[0].number<<blockBits | uint32(firstInBlock(blocks[0].rows))
+		o.stopped = o.rows.has(row) && !o.yield(row, nil)
+		return nil
+	}
 	rows := o.matchingRows(blocks)
 	inOtherGroups, err := o.filterByKey(rows.and(o.multiValued), func(rowKey []byte) bool { return !bytes.Equal(rowKey, key) })
 	if err != nil || rows.count == 0 {
@@ -192,12 +205,12 @@ func (o *orderedScan) filterByKey(rows rowSet, accept func(key []byte) bool) (ro
 // values that the first Order cannot use, such as null, or strings in a numeric order.
 func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 	f := o.order[0].field
-	present, err := o.rowsWithMeta(markPresent, f.number)
+	absent, err := o.rowsWithoutField(f)
 	if err != nil {
 		return rowSet{}, err
 	}
 	builder := newRowSetBuilder(o.rowLimit)
-	builder.addSet(o.rows.without(present))
+	builder.addSet(absent)
 	kinds := []byte{markNull, markEmpty}
 	if by := o.order[0].By; by != ByText && by != ByValue {
 		kinds = append(kinds, markText)
@@ -221,6 +234,22 @@ func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 		}
 	}
 	return builder.build(), nil
+}
+
+// rowsWithoutField returns the matches that lack f. It builds no set if every row has the field.
+func (o *orderedScan) rowsWithoutField(f *Field) (rowSet, error) {
+	count, err := o.countPostings(fieldKey(metaField, metaTerm(markPresent, f.number)))
+	if count == o.RowCount() || err != nil {
+		return rowSet{}, err
+	}
+	rows := o.rows
+	if rows.isUniversal {
+		if rows, err = o.evalQuery(All{}); err != nil {
+			return rowSet{}, err
+		}
+	}
+	present, err := o.rowsWithMeta(markPresent, f.number)
+	return rows.without(present), err
 }
 
 // scanTexts emits the matches in the order of their texts, treating numbers as text.

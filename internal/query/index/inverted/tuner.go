@@ -97,15 +97,20 @@ func (t *Tuner) recordDemand(id compoundID, cost, rows int) {
 
 // reportDemand makes result report its cost to the Tuner once the caller has taken its hits.
 // budgetBefore is the remaining budget at the start of the search.
-func (s *searcher) reportDemand(plan *compoundPlan, result *Result, budgetBefore int) {
+func (s *searcher) reportDemand(plans []*compoundPlan, result *Result, budgetBefore int) {
 	report := func(hits int) {
 		const (
 			bitmapRowsPerTerm = 1024 // the budget is not charged for bitmaps
 			hitCost           = 4    // what a hit costs with any plan
 			rangeCost         = 128  // what a compound spends on counting one range
 		)
-		cost := budgetBefore - s.remainingBudget + s.RowCount()/bitmapRowsPerTerm
-		s.tuner.recordDemand(plan.id, cost-hits*hitCost-len(plan.prefixes)*rangeCost, s.RowCount())
+		cost := budgetBefore - s.remainingBudget - hits*hitCost
+		if result.findMatches == nil { // The search has built the set of its matches.
+			cost += s.RowCount() / bitmapRowsPerTerm
+		}
+		for _, plan := range plans {
+			s.tuner.recordDemand(plan.id, cost-len(plan.prefixes)*rangeCost, s.RowCount())
+		}
 	}
 	if result.expectedHits == 0 {
 		report(0)
@@ -128,8 +133,9 @@ func (t *Tuner) HasWork(tx storage.Tx) (bool, error) {
 	return drop != nil || build != nil, err
 }
 
-// Step adds up to rowsMax rows to a new compound, or deletes as many keys of a dropped one.
-func (t *Tuner) Step(tx *storage.WriteTx, rowsMax int) error {
+// Step adds up to rowsMax rows to a new compound, or deletes as many keys of a dropped one. It reads
+// the rows from source, which must have the same rows as tx. A read transaction is the fastest.
+func (t *Tuner) Step(tx *storage.WriteTx, source storage.Tx, rowsMax int) error {
 	drop, build, err := t.nextStep(tx)
 	switch {
 	case drop != nil:
@@ -138,7 +144,7 @@ func (t *Tuner) Step(tx *storage.WriteTx, rowsMax int) error {
 		t.mu.Lock()
 		t.lastUse[build.id] = t.tickLocked()
 		t.mu.Unlock()
-		return build.backfill(tx, rowsMax)
+		return build.backfill(tx, source, rowsMax)
 	}
 	return err
 }

@@ -16,7 +16,7 @@ type Change struct {
 	Remove bool
 }
 
-// Apply sorts changes, and applies them to the set in tree. Adding a present key or removing an
+// Apply reorders changes, and applies them to the set in tree. Adding a present key or removing an
 // absent one has no effect. A key that is both removed and added is present afterwards.
 func Apply(tree *btree.Tree, changes []Change) error {
 	if tree.State().Entries == 0 {
@@ -27,6 +27,12 @@ func Apply(tree *btree.Tree, changes []Change) error {
 		}
 	}
 	slices.SortFunc(changes, compareChanges)
+	if len(changes) <= incrementalChangesMax {
+		var err error
+		if changes, err = applyIncrementally(tree, changes); err != nil {
+			return err
+		}
+	}
 	for level := byte(0); level <= topLevel; level++ {
 		if err := changeKeys(tree, level, changes); err != nil {
 			return err
@@ -38,6 +44,45 @@ func Apply(tree *btree.Tree, changes []Change) error {
 		}
 	}
 	return nil
+}
+
+// incrementalChangesMax is the number of changes up to which adjusting the counts for each is cheaper
+// than recounting the affected fences.
+const incrementalChangesMax = 32
+
+// applyIncrementally applies the changes whose keys are not fences, and returns the others.
+func applyIncrementally(tree *btree.Tree, changes []Change) (fences []Change, err error) {
+	for i, c := range changes {
+		if height(c.Key) > 0 {
+			fences = append(fences, c)
+			continue
+		}
+		before := tree.State().Entries
+		if err := changeKeys(tree, 0, changes[i:i+1]); err != nil {
+			return nil, err
+		}
+		delta := int(tree.State().Entries) - int(before)
+		for level := byte(1); level <= topLevel && delta != 0; level++ {
+			fence, count, err := fenceBefore(tree, treeKey(level, c.Key))
+			if err != nil {
+				return nil, err
+			}
+			if err := tree.Put(fence, binary.LittleEndian.AppendUint64(nil, uint64(count+delta))); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return fences, nil
+}
+
+// fenceBefore returns the last fence before key, which is a key of the tree, and its count.
+func fenceBefore(tree *btree.Tree, key []byte) (fence []byte, count int, err error) {
+	cursor := tree.View().Cursor()
+	cursor.Seek(key)
+	if !cursor.Prev() || cursor.Key()[0] != key[0] {
+		return nil, 0, cmp.Or(cursor.Err(), fault.Errorf(fault.Corrupt, "a level of a ranked set lacks its first fence"))
+	}
+	return bytes.Clone(cursor.Key()), weight(cursor.Value()), nil
 }
 
 // compareChanges orders changes by key, with a removal before an addition.
@@ -79,12 +124,10 @@ func updateCounts(tree *btree.Tree, level byte, changes []Change) error {
 	for _, c := range changes {
 		key = append(key[:1], c.Key...)
 		if bytes.Compare(key, fence) > 0 {
-			cursor := tree.View().Cursor()
-			cursor.Seek(key)
-			if !cursor.Prev() || cursor.Key()[0] != level {
-				return cmp.Or(cursor.Err(), fault.Errorf(fault.Corrupt, "a level of a ranked set lacks its first fence"))
+			var err error
+			if fence, _, err = fenceBefore(tree, key); err != nil {
+				return err
 			}
-			fence = bytes.Clone(cursor.Key())
 		}
 		for bytes.Compare(fence, key) <= 0 {
 			count, end, err := Open(tree.View()).countFrom(fence)

@@ -56,6 +56,9 @@ func readQuery(body jsondoc.Value) (req executor.Request, err error) {
 	if req.Page.KeepDuplicates, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
 		return req, err
 	}
+	if req.SkipStatistics, err = web.BoolField(body, "SkipStatistics"); err != nil {
+		return req, err
+	}
 	if req.Freshness, err = readFreshness(body); err != nil {
 		return req, err
 	}
@@ -140,6 +143,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 		return err
 	}
 	start := h.now()
+	req.Page.SkipTotal = req.SkipStatistics
 	q, err := PlanQuery(h.env, r, req)
 	if err != nil {
 		return err

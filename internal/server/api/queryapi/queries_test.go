@@ -434,3 +434,17 @@ func TestQueries_AcceptTimeoutsThatMeanForever(t *testing.T) {
 		n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, fmt.Sprintf(query, timeout))
 	}
 }
+
+func TestQueries_SkipStatisticsCountsOnlyUpToPage(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	for clauses, want := range map[string]float64{
+		"limit 1": 1, "limit 1, 5": 2, "limit 0": 2, "filter Size > 0 limit 5": 2, "select distinct Size limit 5": 2,
+	} {
+		body := `{"Query":"from Shops where City = 'ulm' ` + clauses + `","SkipStatistics":true}`
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, body).WantField(t, want, "TotalResults")
+		if clauses == "limit 1" {
+			n.Want(http.StatusOK, "POST", "/databases/db1/streams/queries", body).WantField(t, 2.0, "TotalResults")
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package pacing
+
+import (
+	"context"
+	"sync/atomic"
+)
+
+// A Budget keeps the memory of a database's indexes from growing with their number. It limits the
+// large batches that run at once, and the memory that all indexes retain between their batches. It
+// is safe for concurrent use.
+type Budget struct {
+	slots         chan struct{} // holds one element for each large batch
+	bytesMax      int64
+	retainedBytes atomic.Int64
+}
+
+// NewBudget returns a Budget for the given number of large batches, and of retained bytes.
+func NewBudget(slots int, bytesMax int64) *Budget {
+	return &Budget{slots: make(chan struct{}, max(slots, slotsMin)), bytesMax: bytesMax}
+}
+
+// An Account is the part of a Budget that one index uses. It belongs to the indexing loop.
+type Account struct {
+	budget        *Budget
+	hasSlot       bool
+	needsSlot     bool // the last batch has ended early for lack of a slot
+	retainedBytes int64
+}
+
+// NewAccount returns an empty Account, which the caller must close.
+func (b *Budget) NewAccount() *Account { return &Account{budget: b} }
+
+// TryAcquireSlot reports whether the current batch may become large. If not, the batch should end,
+// and WaitForSlot will block before the next one. A small batch thus never waits, and a waiting
+// index holds no snapshot. A nil Account needs no slot.
+func (a *Account) TryAcquireSlot() bool {
+	if a == nil {
+		return true
+	}
+	a.hasSlot = a.hasSlot || trySend(a.budget.slots)
+	a.needsSlot = !a.hasSlot
+	return a.hasSlot
+}
+
+// WaitForSlot waits for a slot if the last batch lacked one. Indexes get slots in order of arrival.
+func (a *Account) WaitForSlot(ctx context.Context) {
+	if !a.needsSlot {
+		return
+	}
+	select {
+	case a.budget.slots <- struct{}{}:
+		a.hasSlot, a.needsSlot = true, false
+	case <-ctx.Done():
+	}
+}
+
+// ReleaseSlot releases the account's slot, if it has one.
+func (a *Account) ReleaseSlot() {
+	if a.hasSlot {
+		<-a.budget.slots
+		a.hasSlot = false
+	}
+}
+
+// Retain reports whether the index may keep the given memory until its next batch. It may not if
+// the budget is exceeded, and the index has more than an equal share among the given number of
+// indexes. The caller must then release all of that memory.
+func (a *Account) Retain(bytes int64, indexes int) bool {
+	if a.setRetained(bytes) <= a.budget.bytesMax || bytes*int64(indexes) <= a.budget.bytesMax || indexes <= 1 {
+		return true
+	}
+	a.setRetained(0)
+	return false
+}
+
+// Close returns everything to the budget.
+func (a *Account) Close() {
+	a.ReleaseSlot()
+	a.setRetained(0)
+}
+
+// setRetained returns the new total of all accounts.
+func (a *Account) setRetained(bytes int64) int64 {
+	total := a.budget.retainedBytes.Add(bytes - a.retainedBytes)
+	a.retainedBytes = bytes
+	return total
+}

@@ -1,0 +1,34 @@
+package pacing
+
+import "time"
+
+const (
+	// targetMemoryShare is the share of a transaction's memory that a batch aims to use at most.
+	targetMemoryShare = 0.75
+
+	// A disk counts as slow after slowCommitsMin consecutive commits of at least slowCommitTime, so
+	// that a single stall of an SSD delays no index. A batch of more than slowItemsMax items does
+	// not count, because its commit can take that long on any disk.
+	slowCommitTime = 10 * time.Millisecond
+	slowCommitsMin = 4
+	slowItemsMax   = 512
+	// slowDelayFactor limits an index to about a twentieth of a slow disk's time. slowDelayMax
+	// limits the staleness that this adds.
+	slowDelayFactor = 20
+	slowDelayMax    = time.Second
+
+	// Writes count as sustained after sustainedCommitsMin commits and sustainedTimeMin, during which
+	// they were at most sustainedIntervalMax apart. Shorter bursts are indexed immediately.
+	sustainedIntervalMax = 50 * time.Millisecond
+	sustainedCommitsMin  = 16
+	sustainedTimeMin     = 100 * time.Millisecond
+	// Under sustained writes, an index waits delayPerIndex for each index of the database,
+	// and at most sustainedDelayMax. A query shortens the wait to delayPerIndex.
+	delayPerIndex     = 10 * time.Millisecond
+	sustainedDelayMax = 500 * time.Millisecond
+
+	// LargeBatchItems is the number of items from which a batch needs a slot of the Budget.
+	LargeBatchItems = 2048
+	// slotsMin keeps one slow map from delaying all other builds on a single core.
+	slotsMin = 2
+)

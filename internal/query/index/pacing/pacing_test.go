@@ -1,0 +1,77 @@
+package pacing_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
+)
+
+func TestPacer_DelaysOnlySustainedWrites(t *testing.T) {
+	const ms = time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		p := pacing.NewPacer()
+		wantDelay := func(name string, batches, indexes int, want time.Duration, during func()) {
+			t.Helper()
+			var got time.Duration
+			for range batches {
+				<-time.After(ms)
+				p.BeginBatch()
+				during()
+				p.RecordCommit(12, 0, indexes)
+				start := time.Now()
+				p.Wait(t.Context())
+				got = time.Since(start)
+			}
+			if got != want {
+				t.Errorf("%s: delay = %v, want %v", name, got, want)
+			}
+		}
+		nothing := func() {}
+		wantDelay("burst", 90, 5, 0, nothing)
+		wantDelay("sustained", 20, 5, 50*ms, nothing)
+		wantDelay("many indexes", 2, 500, 500*ms, nothing)
+		wantDelay("queried", 1, 500, 10*ms, func() { p.ShortenDelay() })
+		wantDelay("waiting caller", 1, 5, 0, p.SkipDelay)
+		wantDelay("after a waiting caller", 1, 5, 0, nothing)
+		wantDelay("sustained again", 110, 1, 10*ms, nothing)
+		<-time.After(700 * ms)
+		wantDelay("after a pause", 1, 1, 0, nothing)
+	})
+}
+
+func TestAccount_WaitsForSlotOnlyAfterLackingOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := pacing.NewBudget(2, 0)
+		a, b, c := budget.NewAccount(), budget.NewAccount(), budget.NewAccount()
+		if !a.TryAcquireSlot() || !b.TryAcquireSlot() {
+			t.Fatal("a free slot was refused")
+		}
+		c.WaitForSlot(t.Context())
+		if c.TryAcquireSlot() {
+			t.Fatal("got a third slot of two")
+		}
+		go c.WaitForSlot(t.Context())
+		synctest.Wait()
+		a.ReleaseSlot()
+		synctest.Wait()
+		if a.TryAcquireSlot() || !c.TryAcquireSlot() {
+			t.Error("the released slot did not go to the waiting account")
+		}
+	})
+}
+
+func TestAccount_RetainsShareOfExceededBudget(t *testing.T) {
+	budget := pacing.NewBudget(2, 100)
+	a, b := budget.NewAccount(), budget.NewAccount()
+	for i, step := range []struct {
+		account *pacing.Account
+		bytes   int64
+		want    bool
+	}{{a, 90, true}, {b, 50, true}, {a, 90, false}, {b, 100, true}, {b, 101, false}} {
+		if got := step.account.Retain(step.bytes, 2); got != step.want {
+			t.Errorf("step %d: Retain(%d) = %v, want %v", i, step.bytes, got, step.want)
+		}
+	}
+}
