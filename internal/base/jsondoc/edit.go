@@ -3,10 +3,12 @@ package jsondoc
 import (
 	"slices"
 	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 )
 
 // Set returns a copy of d in which the value at path is value, which is JSON text. It does not
-// modify d.
+// modify d. The caller owns the copy, and may pass it to bufpool.Put.
 //
 // Each element of path is a field name or, in an array, a decimal index. An index equal to the
 // length of the array appends an element. A missing field is added after the existing fields, and
@@ -24,15 +26,19 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(path) == 0 {
+		return canonical, nil
+	}
 	s := splice{start: loc.start, end: loc.end}
 	if loc.missingCount == 0 {
 		s.text = canonical.Text()
-		if !loc.hasTable && canonical.Root().table == 0 {
-			if out, ok := s.applyWithoutParsing(d); ok {
-				return out, nil
-			}
+		if !loc.hasTable && canonical.Root().table == 0 && s.delta() == 0 { // the index stays the same
+			out := Doc(bufpool.Concat(d))
+			copy(out.Text()[s.start:], s.text)
+			return out, nil
 		}
-		return s.apply(d)
+		edit := entryEdit{splice: s, value: canonical, entryStart: loc.entryStart}
+		return edit.apply(d, path)
 	}
 	for i := len(path) - loc.missingCount; i < len(path); i++ {
 		if !isValidWTF8(path[i]) {
@@ -46,8 +52,14 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 	if loc.parent.Len() > 0 {
 		s.text = append(s.text, ',')
 	}
+	entryStart := s.start + len(s.text)
 	s.text = appendNested(s.text, path[len(path)-missingNames:], canonical.Text(), loc.parent.Kind() == Object)
-	return s.apply(d)
+	name := path[len(path)-1]
+	if loc.missingCount > 1 || needsEscape(name) {
+		return s.apply(d)
+	}
+	edit := entryEdit{splice: s, value: canonical, entryStart: entryStart, fingerprint: fingerprintString(name)}
+	return edit.apply(d, path)
 }
 
 // Remove returns a copy of d without the field or element at path, which is interpreted as in Set.
@@ -69,7 +81,8 @@ func Remove(d Doc, path []string) (Doc, error) {
 	case text[s.start-1] == ',':
 		s.start--
 	}
-	return s.apply(d)
+	edit := entryEdit{splice: s}
+	return edit.apply(d, path)
 }
 
 // A location describes where a path leads in the text of a document.
@@ -173,50 +186,5 @@ func (s splice) apply(d Doc) (Doc, error) {
 	return Parse(slices.Concat(old[:s.start], s.text, old[s.end:]))
 }
 
-// applyWithoutParsing is a fast path for apply. It requires that neither the old nor the new value
-// has a table, so that the index keeps its structure and only the offsets after the value shift. It
-// returns false if d is nil, or if the new text needs a different offset width or is too large.
-func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
-	if len(d) == 0 {
-		return nil, false
-	}
-	delta := len(s.text) - (s.end - s.start)
-	textBytes := d.textBytes() + delta
-	if minOffsetWidth(textBytes) != minOffsetWidth(d.textBytes()) || textBytes > TextBytesMax {
-		return nil, false
-	}
-	base := d.textOff()
-	out := slices.Concat(d[:base+s.start], Doc(s.text), d[base+s.end:])
-	if delta != 0 {
-		putUint(out[headerFixedBytes:], uint32(textBytes), d.width())
-		out.shiftOffsets(d.Root(), base+s.start, delta)
-	}
-	return out, true
-}
-
-// shiftOffsets updates the index of d after a splice that changed the length of the text by delta,
-// which may be negative. It adds delta to the stored start of each entry within v, at any depth,
-// that starts after spliceStart. spliceStart is an offset in the whole document, not in its text.
-//
-// v belongs to the old document, from which the offsets are read. d is the spliced copy, to which
-// they are written, and in which each table is delta bytes later.
-func (d Doc) shiftOffsets(v Value, spliceStart, delta int) {
-	if v.table == 0 || int(v.end) <= spliceStart {
-		return
-	}
-	width, t := v.doc.width(), v.layout()
-	base := headerFixedBytes + width
-	for i := range t.n {
-		off := t.slots + i*width
-		start, table := v.readSlot(t.slots, i)
-		if table > 0 {
-			_, child := v.Entry(i)
-			d.shiftOffsets(child, spliceStart, delta)
-			_, off = v.doc.tableCount(table)
-			off -= width // an entry with a table has its start in that table, before the count
-		}
-		if start > spliceStart {
-			putUint(d[off+delta:], uint32(start-base+delta), width)
-		}
-	}
-}
+// delta returns the number of bytes by which the text grows, which may be negative.
+func (s splice) delta() int { return len(s.text) - (s.end - s.start) }

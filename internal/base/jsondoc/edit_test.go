@@ -181,6 +181,69 @@ func TestSet_MatchesParse(t *testing.T) {
 	})
 }
 
+// Each edit must produce the bytes that parsing its text produces. The sizes are close to the limits
+// at which the layout of a table changes.
+func TestEdits_MatchParse(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var fields strings.Builder
+		n := rapid.SampledFrom([]int{0, 1, 126, 127, 128, 253, 254}).Draw(t, "entries")
+		for i := range n {
+			fmt.Fprintf(&fields, `"f%d":[%d],`, i, i)
+		}
+		pad := strings.Repeat("x", rapid.SampledFrom([]int{0, 1<<15 - 100, 1 << 15}).Draw(t, "pad"))
+		doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"a":%s,"pad":%q,"object":{%s"z":{}},"array":[%s[]],"b":%s}`,
+			drawText(t), pad, &fields, strings.Repeat(`{"y":1},`, n), drawText(t)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 8 {
+			path := drawPath(t, doc.Root())
+			if rapid.IntRange(0, 2).Draw(t, "operation") == 2 {
+				doc, err = jsondoc.Remove(doc, path)
+			} else {
+				doc, err = jsondoc.Set(doc, path, drawText(t))
+			}
+			if err == nil {
+				_, err = jsondoc.Check(doc)
+			}
+			if err != nil {
+				t.Fatalf("after an edit of %q: %v", path, err)
+			}
+		}
+	})
+}
+
+// drawPath returns the path of an existing or new entry at any depth in v, an array or object.
+func drawPath(t *rapid.T, v jsondoc.Value) []string {
+	i := rapid.IntRange(0, v.Len()).Draw(t, "entry")
+	path := []string{strconv.Itoa(i)}
+	if i == v.Len() {
+		if v.Kind() == jsondoc.Object {
+			path[0] = drawString(t)
+		}
+		return path
+	}
+	name, child := v.Entry(i)
+	if v.Kind() == jsondoc.Object {
+		path[0] = name.Str()
+	}
+	if (child.Kind() == jsondoc.Array || child.Kind() == jsondoc.Object) && rapid.Bool().Draw(t, "deeper") {
+		return append(path, drawPath(t, child)...)
+	}
+	return path
+}
+
+func TestSet_RejectsTooDeepValue(t *testing.T) {
+	doc, err := jsondoc.Parse([]byte(`{"a":1}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	value := strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax)
+	if _, err := jsondoc.Set(doc, []string{"a"}, []byte(value)); err == nil {
+		t.Error("Set returned a document that is deeper than DepthMax")
+	}
+}
+
 // valueAt returns the value at path.
 func valueAt(v jsondoc.Value, path []string) jsondoc.Value {
 	for _, name := range path {

@@ -75,13 +75,19 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 	large := object && t.n > linearFieldsMax
 	switch {
 	case large:
-		p.names = p.names[:0]
-		for i := range t.n {
-			p.names = append(p.names, nameRef{field: int32(d.loadUint(t.names+i*w, w))})
-		}
+		p.copyNameOrder(d, t)
 	case object:
 		copy(p.fingerprints[base:], d[t.names:t.names+t.n])
 	}
 	p.appendTable(base, t.n, object, large, start)
 	p.top = base
+}
+
+// copyNameOrder sets p.names to the sorted order of the fields in t, the table of a large object.
+func (p *Parser) copyNameOrder(d Doc, t tableLayout) {
+	w := d.width()
+	p.names = p.names[:0]
+	for i := range t.n {
+		p.names = append(p.names, nameRef{field: int32(d.loadUint(t.names+i*w, w))})
+	}
 }

@@ -77,15 +77,25 @@ func getUint(d []byte, off, width int) int {
 
 // appendUint appends n as an integer of width bytes.
 func appendUint(dst []byte, n uint32, width int) []byte {
-	dst = append(dst, byte(n), byte(n>>8))
-	for k := 2; k < width; k++ {
-		dst = append(dst, byte(n>>(8*k)))
+	switch width {
+	case 2:
+		return append(dst, byte(n), byte(n>>8))
+	case 3:
+		return append(dst, byte(n), byte(n>>8), byte(n>>16))
 	}
-	return dst
+	return append(dst, byte(n), byte(n>>8), byte(n>>16), byte(n>>24))
 }
 
 // putUint writes n to the first width bytes of d.
-func putUint(d []byte, n uint32, width int) { appendUint(d[:0], n, width) }
+func putUint(d []byte, n uint32, width int) {
+	binary.LittleEndian.PutUint16(d, uint16(n))
+	if width > 2 {
+		d[2] = byte(n >> 16)
+	}
+	if width > 3 {
+		d[3] = byte(n >> 24)
+	}
+}
 
 func le64(b []byte) uint64 { return binary.LittleEndian.Uint64(b) }
 func le32(b []byte) uint32 { return binary.LittleEndian.Uint32(b) }

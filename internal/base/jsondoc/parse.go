@@ -3,6 +3,8 @@ package jsondoc
 import (
 	"slices"
 	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 )
 
 // padBytes is the number of zero bytes that follow the text while it is scanned. The padding allows
@@ -62,7 +64,12 @@ var parsers = sync.Pool{New: func() any { return new(Parser) }}
 func Parse(text []byte) (Doc, error) {
 	p := parsers.Get().(*Parser)
 	defer parsers.Put(p)
-	out, err := p.Append(p.out[:0], text)
+	scratch := p.out[:0]
+	if n := estimateBytes(len(text)); n > scratchBytesMax && bufpool.IsPooled(n) {
+		scratch = bufpool.Get(n)
+		defer bufpool.Put(scratch)
+	}
+	out, err := p.Append(scratch, text)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +78,18 @@ func Parse(text []byte) (Doc, error) {
 		p.out = out
 	}
 	return doc, nil
+}
+
+// ParsePooled is like Parse, but saves a copy of a large document by encoding it in a buffer from
+// bufpool, which has spare capacity. The caller should pass the document to bufpool.Put when done.
+func ParsePooled(text []byte) (Doc, error) {
+	n := estimateBytes(len(text))
+	if !bufpool.IsPooled(n) {
+		return Parse(text)
+	}
+	p := parsers.Get().(*Parser)
+	defer parsers.Put(p)
+	return p.Append(bufpool.Get(n), text)
 }
 
 // Append encodes text as a document and appends it to dst. Any JSON value may be the root. On
@@ -113,13 +132,11 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 // tryWidth appends the document with the given offset width. ok is false if the index is too large
 // for that width.
 //
-// It copies the text to its final place in out, and makes it canonical there. It reserves a quarter
-// of the text's length plus 16 bytes as an estimate for the index, so that appending the index
-// rarely allocates.
+// It copies the text to its final place in out, and makes it canonical there.
 func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err error) {
 	header := len(dst)
 	start := header + headerFixedBytes + width
-	out = slices.Grow(dst, headerFixedBytes+width+len(text)+len(text)/4+padBytes+16)[:start+len(text)+padBytes]
+	out = slices.Grow(dst, estimateBytes(len(text)))[:start+len(text)+padBytes]
 	copy(out[start:], text)
 	clear(out[start+len(text):])
 	p.reset(text, out[start:], width)
@@ -137,6 +154,10 @@ func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err
 	appendUint(out[:header+headerFixedBytes], uint32(textBytes), width)
 	return append(out[:start+textBytes], p.index...), true, nil
 }
+
+// estimateBytes returns the space to reserve for encoding a text of n bytes. It allows a quarter of
+// the text's length plus 16 bytes for the index, so that appending the index rarely allocates.
+func estimateBytes(n int) int { return headerFixedBytes + widthMax + n + n/4 + padBytes + 16 }
 
 func (p *Parser) reset(text, buf []byte, width int) {
 	p.input, p.buf, p.inputBytes = text, buf, len(text)

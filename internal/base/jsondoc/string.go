@@ -26,15 +26,16 @@ func specialBytes(x uint64) uint64 {
 // closing quote.
 func (p *Parser) scanString(i int) (int, error) {
 	start := i
+	buf := p.buf
 	i++
 	for {
-		m := specialBytes(le64(p.buf[i:]))
+		m := specialBytes(le64(buf[i : i+8]))
 		if m == 0 {
 			i += 8
 			continue
 		}
 		i += bits.TrailingZeros64(m) / 8
-		switch c := p.buf[i]; {
+		switch c := buf[i]; {
 		case c == '"':
 			return i + 1, nil
 		case c >= utf8.RuneSelf:
