@@ -6,7 +6,8 @@
 // Start at Encoder.Append (encoder.go) and Decoder.Append (decoder.go). The stored formats are
 // described in format.go, and training is in train.go. Copies (copies.go) is the file format that
 // backs up the dictionaries next to an environment, and Set (set.go) reads values with the
-// dictionaries from such a file.
+// dictionaries from such a file. EncodeFast (fast.go) needs no dictionary, and divides long values
+// into segments that can be reused after a change (segment.go).
 //
 // The package is pure: it uses no files, clock, randomness or trees, and starts no goroutines of
 // its own. It can therefore be used both by package compression, which decides which dictionary

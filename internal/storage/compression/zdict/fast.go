@@ -17,6 +17,10 @@ func EncodeFast(dst, value []byte) []byte {
 	if len(value) < CompressBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)
 	}
+	if len(value) >= SegmentedBytesMin {
+		// Most values shrink to less than half, so the buffer rarely has to grow again.
+		return ReencodeFast(slices.Grow(dst, len(value)/2), value, Previous{})
+	}
 	start := len(dst)
 	dst = append(slices.Grow(dst, 1+s2.MaxEncodedLen(len(value))), kindFast)
 	block := s2.Encode(dst[start+1:cap(dst)], value)

@@ -28,6 +28,32 @@ const (
 	kindFast       = 0xC2
 )
 
+// The S2 block of a long value may consist of segments, none of which refers to another. S2 has no
+// element for metadata or padding, but the tag of a short literal can be written in 1 to 5 bytes.
+// A segment stores its first bytes as literals, and uses the sizes of their tags for both purposes.
+//
+//	off   bytes  field
+//	  0       6  marker: a one-byte literal with a tag of 5 bytes, which s2.Encode never writes
+//	  6     119  17 digits in base 4, lowest first. Digit d is two one-byte literals, with tags
+//	             of 1+d and 4-d bytes. The low 17 bits are the decoded length of the segment,
+//	             and the high 17 bits are its stored length.
+//	125  61…360  60 bytes in as many literals as the padding requires
+//	  …       …  the elements that s2.Encode writes for the remaining bytes
+const (
+	tagBytesMax          = 5
+	shortLiteralBytesMax = 60 // the longest literal whose length fits in a tag of one byte
+
+	segmentMarker      = "\xFC\x00\x00\x00\x00"
+	segmentLengthBits  = 17
+	headerDigits       = segmentLengthBits // two lengths, at two bits per digit
+	digitBytes         = 7
+	segmentHeaderBytes = len(segmentMarker) + 1 + headerDigits*digitBytes
+
+	// headerLiterals and paddingLiterals count the value's bytes in the header and in the padding.
+	headerLiterals  = 1 + 2*headerDigits
+	paddingLiterals = shortLiteralBytesMax
+)
+
 // A dictionary record is an encoded Dictionary, as package compression stores it in the
 // environment, and as it appears in a file of copies (see below). Integers are little-endian.
 //

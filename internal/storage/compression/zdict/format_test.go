@@ -14,7 +14,7 @@ import (
 
 // The offsets in docs/internals/format/compression.md must match the constants in the code. want
 // lists the document's tables in order: a plain value, a compressed value, a fast value, a
-// dictionary record, a file of copies, and that file's body.
+// segment, a dictionary record, a file of copies, and that file's body.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/internals/format/compression.md")
 	if err != nil {
@@ -25,6 +25,10 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 		{row(0, 1, "kind"), "1 … value"},
 		{row(0, 1, "kind"), "1 1…5 dictionary", "… 1…4 length", "… … blocks"},
 		{row(0, 1, "kind"), "1 1…4 length", "… … rest"},
+		{
+			row(0, len(segmentMarker)+1, "marker"), row(len(segmentMarker)+1, headerDigits*digitBytes, "lengths"),
+			fmt.Sprintf("%d %d…%d padding", segmentHeaderBytes, 1+paddingLiterals, paddingLiterals*(1+tagBytesMax)), "… … ordinary",
+		},
 		{
 			row(recordVersionOff, 1, "version"), row(recordZeroOff, 3, "zero"), row(recordIDOff, 4, "id"), row(recordTrainedOff, 8, "time"),
 			row(recordSamplesOff, 4, "samples"), row(recordRatioOff, 4, "ratio"), row(recordNameBytesOff, 4, "name"),

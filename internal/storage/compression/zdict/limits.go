@@ -33,6 +33,15 @@ const (
 	// dictionary.
 	SamplesMin = 64
 
+	// SegmentedBytesMin is the shortest value that EncodeFast divides into segments.
+	SegmentedBytesMin = 2 * segmentBytesMax
+	// segmentBytesMax limits the part of a value in one segment. Up to this size, S2 needs only two
+	// bytes for an offset. segmentBytesMin keeps repeated changes from fragmenting a value.
+	segmentBytesMax = 64 << 10
+	segmentBytesMin = 16 << 10
+	// paddingReserveBytes is the padding of a changed segment that could not keep its stored length.
+	paddingReserveBytes = 128
+
 	// savingsDivisor sets the minimum saving, one eighth of the value, that justifies decompressing
 	// it on every read.
 	savingsDivisor = 8

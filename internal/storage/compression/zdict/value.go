@@ -73,3 +73,6 @@ func appendHeader(dst []byte, id uint32, rawBytes int) []byte {
 func corruptValueError(reason string) error {
 	return &CorruptError{What: "compressed value", Reason: reason}
 }
+
+// DecodeBufferBytes returns the capacity that a buffer needs to decode the value without growing.
+func (h Header) DecodeBufferBytes() int { return h.RawBytes + decodeSlackBytes }
