@@ -24,8 +24,8 @@
 // of its fields into ordinary properties. Printing (print.go) converts values back to JSON. It
 // copies unmodified parts as text, so numbers keep their original spelling.
 //
-// Programs that only assign to fields or do simple arithmetic on them run without the engine
-// (fast_path.go).
+// Programs that only assign to fields, delete them, do simple arithmetic on them or push onto arrays
+// run without the engine (fast_path.go).
 //
 // QuickJS is translated from C to Go, and its memory is outside the Go heap. Only runtime.go,
 // value32.go and value64.go depend on its memory layout. A runtime serves one goroutine at a time.

@@ -3,23 +3,27 @@ package script
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
 // This file implements the fast path for simple patches. Most patches are the statements that
-// client libraries generate to set a field or add to it, or the same statements in a patch by
-// query. A program that consists only of such statements is applied directly to the document's
-// text, without the engine, provided that the result is identical byte for byte. If it might
+// client libraries generate to set, increment or delete a field or to append to an array, or the
+// same statements in a patch by query.
+//
+// A program that consists only of such statements is applied directly to the document's text,
+// without the engine, provided that the result is identical byte for byte. If it might
 // differ, for example because a value is missing or has another type, the engine runs the program.
 // TestRun_FastPathMatchesEngine compares the two.
 
 // fastStatement is one statement of a fast-path program.
 type fastStatement struct {
-	op      fastOp
-	path    []string // path of the field, relative to `this`
-	operand fastOperand
+	op       fastOp
+	path     []string // path of the field, relative to `this`
+	operand  fastOperand
+	elements []fastOperand // the arguments of opPush
 }
 
 // fastOperand is the right-hand operand of a statement: a field of args, or a literal.
@@ -39,15 +43,18 @@ const (
 	opSubtract fastOp = '-'
 	opMultiply fastOp = '*'
 	opDivide   fastOp = '/'
+	opPush     fastOp = 'p' // this.path.push(element, ...)
+	opDelete   fastOp = 'd' // delete this.path
 
 	// fastDigitsMax is the maximum length of a number that the fast path calculates with. A float64
 	// holds all digits of such a number.
 	fastDigitsMax = exactDigitsMax
-	// fastDocumentBytesMax and fastStatementsMax limit the use of the fast path, which rewrites the
-	// document for each statement. The engine prints it only once, which is better for larger
-	// documents and longer programs.
-	fastDocumentBytesMax = 1 << 20
-	fastStatementsMax    = 8
+	// fastEditsMax limits the statements of a program, where each pushed element counts as one. The
+	// fast path copies the document for each, while the engine prints it only once.
+	fastEditsMax = 8
+	// uncheckedDocumentBytesMax is the largest document for which the fast path ignores
+	// Limits.ResultBytes, and does not look for the spelling of a long result; see Program.runFast.
+	uncheckedDocumentBytesMax = 1 << 20
 )
 
 const (
@@ -69,6 +76,9 @@ var (
 	incrementStatement      = regexp.MustCompile(`^` + pathPattern + `(\+\+|--)$`)
 	compoundAssignStatement = regexp.MustCompile(`^` + pathPattern + ` ?([-+*/])= ?` + operandPattern + `$`)
 	arithmeticStatement     = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + pathPattern + ` ?([-+*/]) ?` + operandPattern + `$`)
+	deleteStatement         = regexp.MustCompile(`^delete ` + pathPattern + `$`)
+	pushStatement           = regexp.MustCompile(`^` + pathPattern + `\.push\((` + operandPattern + `(?:, ?` + operandPattern + `)*)\)$`)
+	pushArgument            = regexp.MustCompile(operandPattern)
 )
 
 // fastConstants maps the constants that a program declares to their values: `this`, or a field of
@@ -80,6 +90,7 @@ type fastConstants map[string]string
 func parseFastStatements(source string) []fastStatement {
 	var statements []fastStatement
 	constants := fastConstants{}
+	edits := 0
 	for statement := range strings.FieldsFuncSeq(unwrapBlock(source), func(c rune) bool { return c == ';' || c == '\n' }) {
 		statement = strings.Trim(statement, " \r\t")
 		if statement == "" {
@@ -92,7 +103,8 @@ func parseFastStatements(source string) []fastStatement {
 			continue
 		}
 		parsed, ok := constants.parseStatement(statement)
-		if !ok || len(statements) == fastStatementsMax || slices.ContainsFunc(statements, parsed.overlaps) {
+		edits += max(1, len(parsed.elements))
+		if !ok || edits > fastEditsMax || slices.ContainsFunc(statements, parsed.overlaps) {
 			return nil
 		}
 		statements = append(statements, parsed)
@@ -138,7 +150,26 @@ func (consts fastConstants) parseStatement(statement string) (fastStatement, boo
 	if m := addOrSetStatement.FindStringSubmatch(statement); m != nil && m[1] == m[2] && m[1] == m[3] && m[4] == m[5] {
 		return consts.makeStatement(opAddOrSet, m[1], m[4])
 	}
+	if m := deleteStatement.FindStringSubmatch(statement); m != nil {
+		return consts.makeStatement(opDelete, m[1], "null")
+	}
+	if m := pushStatement.FindStringSubmatch(statement); m != nil {
+		return consts.makePush(m[1], pushArgument.FindAllString(m[2], fastEditsMax+1))
+	}
 	return fastStatement{}, false
+}
+
+func (consts fastConstants) makePush(path string, arguments []string) (fastStatement, bool) {
+	push := fastStatement{op: opPush}
+	for _, argument := range arguments {
+		single, ok := consts.makeStatement(opPush, path, argument)
+		if !ok {
+			return fastStatement{}, false
+		}
+		push.path = single.path
+		push.elements = append(push.elements, single.operand)
+	}
+	return push, true
 }
 
 func (consts fastConstants) makeStatement(op fastOp, path, operand string) (statement fastStatement, ok bool) {
@@ -188,15 +219,20 @@ func isInherited(name string) bool {
 //
 // If no statement changes anything, the resulting document is still in.Document, at the same
 // address. runFast then returns a copy of its text, because a Result must own its memory.
+//
+// Two rare results are left to the engine: a document above Limits.ResultBytes, and a computed
+// number with so many digits that the engine might copy its spelling from another field (see
+// run.exactText). For compatibility, assignments to a small document are exempt from both checks.
 func (p *Program) runFast(in *Input) (Result, bool) {
-	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
-		in.Document.Root().Kind() != jsondoc.Object {
+	if len(p.fastStatements) == 0 || len(in.Document) == 0 || in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
 	}
+	checked := len(in.Document) > uncheckedDocumentBytesMax ||
+		slices.ContainsFunc(p.fastStatements, func(s fastStatement) bool { return s.op == opPush || s.op == opDelete })
 	doc := in.Document
 	for i := range p.fastStatements {
-		next, ok := p.fastStatements[i].apply(doc, in.Args)
-		if !ok {
+		next, ok := p.fastStatements[i].apply(doc, in.Args, checked)
+		if !ok || checked && len(next.Text()) > in.Limits.WithDefaults().ResultBytes {
 			return Result{}, false
 		}
 		doc = next
@@ -212,8 +248,8 @@ func (p *Program) runFast(in *Input) (Result, bool) {
 }
 
 // apply returns doc with the statement applied. It returns doc itself if nothing changes, and false
-// if the statement needs the engine.
-func (s *fastStatement) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
+// if the statement needs the engine. Program.runFast explains checked.
+func (s *fastStatement) apply(doc, args jsondoc.Doc, checked bool) (jsondoc.Doc, bool) {
 	parent := doc.Root()
 	for _, name := range s.path[:len(s.path)-1] {
 		parent, _ = parent.Field(name)
@@ -222,6 +258,13 @@ func (s *fastStatement) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 		}
 	}
 	old, exists := parent.Field(s.path[len(s.path)-1])
+	if s.op == opDelete {
+		next, err := jsondoc.Remove(doc, s.path)
+		return next, err == nil
+	}
+	if s.op == opPush {
+		return s.push(doc, args, old)
+	}
 	operand, ok := s.operand.value(args)
 	if !ok {
 		return nil, false
@@ -234,8 +277,47 @@ func (s *fastStatement) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 	if exists && string(text) == string(old.Raw()) {
 		return doc, true
 	}
+	if _, computed := shortNumber(operand); checked && computed && !hasFixedSpelling(text) {
+		return nil, false
+	}
 	next, err := jsondoc.Set(doc, s.path, text)
 	return next, err == nil
+}
+
+// hasFixedSpelling reports whether the engine prints a number as text, the result of appendNumber,
+// regardless of the long numbers that it has read; see printer.number.
+func hasFixedSpelling(text []byte) bool { return tracksNumberSources && len(text) <= fastDigitsMax }
+
+// push returns doc with the elements appended to array, or false if the statement needs the engine.
+func (s *fastStatement) push(doc, args jsondoc.Doc, array jsondoc.Value) (jsondoc.Doc, bool) {
+	if array.Kind() != jsondoc.Array {
+		return nil, false
+	}
+	for i := range s.elements {
+		element, ok := s.elements[i].value(args)
+		if !ok || element.Kind() == jsondoc.Number && !keepsSpelling(element, array) {
+			return nil, false
+		}
+		path := append(slices.Clip(s.path), strconv.Itoa(array.Len()+i))
+		var err error
+		if doc, err = jsondoc.Set(doc, path, element.Raw()); err != nil {
+			return nil, false
+		}
+	}
+	return doc, true
+}
+
+// keepsSpelling reports whether the engine prints number unchanged after pushing it onto array. The
+// engine prefers the spelling of an equal element; see originalElement.
+func keepsSpelling(number, array jsondoc.Value) bool {
+	f, _ := number.Float64()
+	text := appendNumber(nil, f)
+	for element := range array.Items() {
+		if equalsNumber(element, f) && string(element.Raw()) != string(text) {
+			return false
+		}
+	}
+	return string(text) == string(number.Raw()) && hasFixedSpelling(text)
 }
 
 // value returns the value of the operand, or false if it is undefined.

@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
@@ -17,20 +18,44 @@ import (
 // moves numeric names to the front; the name toString, which no document has but every object
 // inherits; and numbers with unusual or very long text.
 func TestRun_FastPathMatchesEngine(tt *testing.T) {
-	e := newEngine(tt, 1)
+	rapid.Check(tt, fastPathMatchesEngine(tt))
+}
+
+func FuzzFastPath(f *testing.F) {
+	f.Add([]byte(strings.Repeat("a seed for the random choices", 40)))
+	f.Fuzz(rapid.MakeFuzz(fastPathMatchesEngine(f)))
+}
+
+func fastPathMatchesEngine(tb testing.TB) func(*rapid.T) {
+	tb.Helper()
+	e := newEngine(tb, 1)
 	values := []string{
 		"0", "0.0", "1", "1.0", "1.50", "-0", "7e2", "2147483647", "9007199254740993", "0.1", "0.2", "1e-7", "12345678901234567890.5", "1e300",
 		"null", "true", "false", `""`, `"x"`, `"é\n"`, `[]`, `[1.0,2]`, `{}`, `{"a":1.0}`, `{"b":{"a":2.0}}`,
 	}
 	names := []string{"a", "b", "c", "$d", "toString"}
 	literals := []string{
-		"0", "-1", "1.50", "0.1", "123456789012345678", "1e3", "'x'", `"é"`, `"it's"`, `'\n'`, "'a;b'", "''", "true", "null", "undefined", "[1]",
+		"0", "-1", "1.50", "0.1", "123456789012345678", "1e3", "'x'", `"é"`, `"it's"`, `'\n'`, "'a;b'", "'a,b'", "''", "true", "null", "undefined", "[1]",
 	}
 	operators := []string{"+", "-", "*", "/"}
-	rapid.Check(tt, func(t *rapid.T) {
+	return func(t *rapid.T) {
+		parse := func(text string) jsondoc.Doc {
+			doc, err := jsondoc.Parse([]byte(text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return doc
+		}
+		run := func(source string, in script.Input) (script.Result, error) {
+			program, err := e.Compile(source, script.PatchBody)
+			if err != nil {
+				return script.Result{}, err
+			}
+			return e.Run(t.Context(), program, in)
+		}
 		draw := func(list []string) string { return rapid.SampledFrom(list).Draw(t, "") }
 		object := func() string {
-			fields := []string{`"2":1.0`}
+			fields := []string{`"2":1.0`, fmt.Sprintf(`"list":[%s,%s]`, draw(values), draw(values))}
 			for _, name := range names[:4] {
 				if rapid.IntRange(0, 3).Draw(t, "") > 0 {
 					fields = append(fields, fmt.Sprintf("%q:%s", name, draw(values)))
@@ -47,7 +72,8 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 			statements = append(statements, draw([]string{
 				fmt.Sprintf("%s = %s", path, arg), fmt.Sprintf("%s = %s ? %s + %s : %s", path, path, path, arg, arg),
 				fmt.Sprintf("%s %s= %s", path, draw(operators), arg), fmt.Sprintf("%s = %s %s %s", path, path, draw(operators), arg),
-				path + "++", path + "--",
+				path + "++", path + "--", "delete " + path,
+				fmt.Sprintf("%s.push(%s)", path, arg), fmt.Sprintf("this.list.push(%s, %s)", arg, draw(literals)),
 			}))
 		}
 		source := strings.Join(statements, draw([]string{";", "\n", "; ", ";\n"}))
@@ -55,14 +81,14 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 			source = draw([]string{"", "o.e = 1", "const o=args.a;"}) + "{" + source + draw([]string{"", ";const o=this"}) + "}"
 		}
 		source = "const o=this;const $p=args.a;\n" + source
-		in := script.Input{Document: parseDoc(tt, object()), Args: parseDoc(tt, object())}
-		got, err := runPatch(tt, e, source, in)
-		want, wantErr := runPatch(tt, e, "0;"+source, in)
+		in := script.Input{Document: parse(object()), Args: parse(object())}
+		got, err := run(source, in)
+		want, wantErr := run("0;"+source, in)
 		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || got.Changed != want.Changed {
 			t.Fatalf("%s\non %s\nwith %s:\n got %s, %v, %v\nwant %s, %v, %v", source, in.Document.Text(), in.Args.Text(),
 				got.Document, got.Changed, err, want.Document, want.Changed, wantErr)
 		}
-	})
+	}
 }
 
 // The most common patches of client libraries and of patches by query must take the fast path. Only
@@ -81,4 +107,23 @@ func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 	wantFastPath("const o=this;const $p=args.p;\n{ o.a = $p; o.b.c = o.b.c * 1.5; }", `{"a":5,"b":{"c":3}}`)
 	wantFastPath(`this.a = 'it'; this.b.d = null`, `{"a":"it","b":{"c":2,"d":null}}`)
 	wantFastPath("this.a = this.a ? this.a + args.p : args.p\nthis.b.c--", `{"a":6,"b":{"c":1}}`)
+}
+
+// The fast path handles pushes, deletes and large documents, unless the engine's result differs.
+func TestRun_FastPathLeavesSpecialCasesToEngine(t *testing.T) {
+	e := newEngine(t, 1)
+	doc := parseDoc(t, `{"n":0.1,"long":0.300000000000000044,"list":[1.0],"text":"`+strings.Repeat("x", 1<<20)+`"}`)
+	f := func(source string, resultBytes int, wantFast bool) {
+		t.Helper()
+		in := script.Input{Document: doc, Args: parseDoc(t, `{"p":{"q":1.0}}`), Limits: script.Limits{ResultBytes: resultBytes}}
+		got, err := runPatch(t, e, source, in)
+		want, wantErr := runPatch(t, e, "0;"+source, in)
+		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || (got.Parsed != nil) != wantFast {
+			t.Errorf("%s: got %.80s, %v, fast path: %v; want %.80s, %v, %v", source, got.Document, err, got.Parsed != nil, want.Document, wantErr, wantFast)
+		}
+	}
+	f("this.n = args.p; delete this.long; this.list.push(args.p,'a,b')", 0, true)
+	f("this.list.push(1)", 0, false)
+	f("this.n += 0.2", 0, false)
+	f("this.n = args.p", 1<<20, false)
 }
