@@ -57,6 +57,7 @@ func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 			return err
 		}
 		err := db.commit(ctx, cmd)
+		releasePlans(cmd)
 		slow, isSlow := errors.AsType[*SlowPatchError](err)
 		if !isSlow {
 			return err
@@ -64,6 +65,20 @@ func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 		if attempt == planAttemptsMax {
 			// A script that also fails on the snapshot is best described by its own error.
 			return cmp.Or(slow.planErr, err)
+		}
+	}
+}
+
+// releasePlans releases the plans of the patches in cmd, which has been committed or rejected.
+func releasePlans(cmd Command) {
+	switch cmd := cmd.(type) {
+	case *Patch:
+		if cmd.plan != nil {
+			cmd.plan.Release()
+		}
+	case *Batch:
+		for _, inner := range cmd.Commands {
+			releasePlans(inner)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package docstore
 import (
 	"fmt"
 
+	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
@@ -66,6 +67,18 @@ func (w *write) compress(body []byte, useDictionary bool) storedBody {
 	return stored
 }
 
+// compressInput returns the stored form of the input document.
+func (w *write) compressInput(useDictionary bool) storedBody {
+	if useDictionary || !zdict.IsCompressed(w.input.compressed) {
+		return w.compress(w.input.data, useDictionary)
+	}
+	if invariant.Enabled {
+		plain, err := zdict.DecodeFast(nil, w.input.compressed)
+		invariant.Assert(err == nil && string(plain) == string(w.input.data), "Put.Compressed differs from Put.Data")
+	}
+	return storedBody{bytes: w.input.compressed, savedBytes: int64(len(w.input.data) - len(w.input.compressed))}
+}
+
 // reuseOrCompress returns the stored form of body for a second row, such as a revision. stored is
 // its form in the first row, and is reused if it was made with the same useDictionary.
 func (w *write) reuseOrCompress(stored storedBody, body []byte, useDictionary bool) storedBody {
@@ -98,13 +111,13 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 	return h.Dictionary, int64(h.RawBytes - len(field)), err
 }
 
-// plainBody returns the uncompressed body for a stored field: the field itself, or a newly
-// allocated copy if it is compressed.
-func (s *Store) plainBody(tx storage.Tx, field []byte) ([]byte, error) {
+// plainBody returns the uncompressed body for a stored field: the field itself, or a copy if it is
+// compressed. The copy uses buf if that is large enough.
+func (s *Store) plainBody(buf []byte, tx storage.Tx, field []byte) ([]byte, error) {
 	if !zdict.IsCompressed(field) {
 		return field, nil
 	}
-	return s.appendBody(nil, tx, field)
+	return s.appendBody(buf[:0], tx, field)
 }
 
 // appendBody appends the plain body for a stored field to dst.

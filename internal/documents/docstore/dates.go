@@ -200,7 +200,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			continue
 		}
-		body, err := s.plainBody(tx, row.Field(fieldData))
+		body, err := s.plainBody(nil, tx, row.Field(fieldData))
 		if err != nil {
 			return last, false, err
 		}
@@ -241,7 +241,7 @@ func (c *checker) checkSchedules() {
 		if !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			continue
 		}
-		body, err := c.store.plainBody(c.tx, row.Field(fieldData))
+		body, err := c.store.plainBody(nil, c.tx, row.Field(fieldData))
 		if err != nil {
 			continue // the check of the bodies has reported the error
 		}

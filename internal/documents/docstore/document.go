@@ -57,10 +57,15 @@ func ticksToTime(ticks int64) time.Time { return docrow.TicksToTime(ticks) }
 // decodeDocument decodes a row that was read in tx. If the row's ID equals knownID, it reuses that
 // string. A compressed body is decompressed into newly allocated memory.
 func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, knownID string) (Document, error) {
+	return s.decodeDocumentInto(nil, tx, row, knownID)
+}
+
+// decodeDocumentInto is like decodeDocument, but decompresses into buf if it is large enough.
+func (s *Store) decodeDocumentInto(buf []byte, tx storage.Tx, row *table.Row, knownID string) (Document, error) {
 	if err := checkLengths(documentsTable, row); err != nil {
 		return Document{}, err
 	}
-	data, err := s.plainBody(tx, row.Field(fieldData))
+	data, err := s.plainBody(buf, tx, row.Field(fieldData))
 	if err != nil {
 		return Document{}, err
 	}

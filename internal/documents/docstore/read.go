@@ -18,16 +18,34 @@ import (
 // an *InConflictError if the document is in conflict. Other errors are a *CorruptDocumentError or
 // come from the packages storage and table.
 func (s *Store) Get(tx storage.Tx, id string) (Document, bool, error) {
-	var buf [128]byte // longer IDs are allocated on the heap
-	row, ok, err := s.documents.Get(tx, appendFolded(buf[:0], id))
-	if err == nil && !ok {
-		err = s.checkConflict(tx, id)
-	}
-	if err != nil || !ok {
+	row, ok, err := s.findRow(tx, id)
+	if !ok {
 		return Document{}, false, err
 	}
 	d, err := s.decodeDocument(tx, &row, id)
 	return d, err == nil, err
+}
+
+// findRow returns the row of a document. ok is false if there is none, and after an error.
+func (s *Store) findRow(tx storage.Tx, id string) (row table.Row, ok bool, err error) {
+	var buf [128]byte // longer IDs are allocated on the heap
+	row, ok, err = s.documents.Get(tx, appendFolded(buf[:0], id))
+	if err == nil && !ok {
+		err = s.checkConflict(tx, id)
+	}
+	return row, ok && err == nil, err
+}
+
+// DocumentEtag is like Get, but returns only the etag, or 0 if the document does not exist.
+func (s *Store) DocumentEtag(tx storage.Tx, id string) (int64, error) {
+	row, ok, err := s.findRow(tx, id)
+	if !ok {
+		return 0, err
+	}
+	if err := checkLengths(documentsTable, &row); err != nil {
+		return 0, err
+	}
+	return docrow.Etag(&row), nil
 }
 
 // StoredID returns id in the casing that its document was created with, or unchanged if the

@@ -27,6 +27,7 @@ func isServerOwned(name string) bool {
 // inputDocument is a document as the caller passed it to the store.
 type inputDocument struct {
 	data       jsondoc.Doc
+	compressed []byte        // see Put.Compressed; must be cleared when data is replaced
 	meta       jsondoc.Value // null if the document has no metadata
 	collection []byte        // points into data; nil if the document names no collection
 	needsStrip bool          // meta is empty, or has properties that are not stored

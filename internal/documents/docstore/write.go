@@ -15,6 +15,8 @@ type Put struct {
 	// Data is the document. Its collection is read from @metadata.@collection. It must not point
 	// into a page of the transaction.
 	Data jsondoc.Doc
+	// Compressed is nil, or the result of BorrowedDocument.CompressUpdate for Data.
+	Compressed []byte
 	// SaveBefore saves the existing document as a revision before the write, regardless of the
 	// policy. If the document does not exist, Put returns an *MissingRevisionSourceError, except in
 	// a cluster-wide transaction.

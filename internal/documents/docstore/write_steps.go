@@ -15,6 +15,7 @@ import (
 func (w *write) parseInput(in Put) {
 	if w.err == nil {
 		w.input, w.err = parseInput(in.ID, in.Data)
+		w.input.compressed = in.Compressed
 		w.dates = w.input.dates
 	}
 }
@@ -182,7 +183,7 @@ func (w *write) stripInput() {
 func (w *write) strip(collection string) {
 	w.text = w.input.appendStripped(w.text[:0], collection)
 	w.data, w.err = w.parser.Append(w.data[:0], w.text)
-	w.input.data = w.data
+	w.input.data, w.input.compressed = w.data, nil
 }
 
 // isUnchanged reports whether the stored body equals the input.
@@ -243,7 +244,7 @@ func (w *write) putRow() {
 	if w.err != nil {
 		return
 	}
-	w.stored = w.compress(w.input.data, w.store.compressionPolicy.Load().Compresses(w.collectionKey))
+	w.stored = w.compressInput(w.store.compressionPolicy.Load().Compresses(w.collectionKey))
 	if w.err != nil {
 		return
 	}

@@ -114,7 +114,9 @@ func (h *host) document(id string) (doc docstore.Document, exists bool, err erro
 		w := h.plan.writes[i]
 		return docstore.Document{ID: w.ID, Data: w.Data}, w.Data != nil, nil
 	}
-	return h.state.get(h.tx, h.store, id, h.plan)
+	// The script keeps using the document, so its buffer is left to the garbage collector.
+	borrowed, exists, err := h.state.get(h.tx, h.store, id, h.plan)
+	return borrowed.Document, exists, err
 }
 
 // load returns a document, or null if it does not exist. It also returns null if the ID is null,

@@ -8,6 +8,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/jsonpatch"
 	"github.com/rookerydb/rookery/internal/base/mutation"
@@ -44,7 +45,7 @@ type Plan struct {
 	usedEtags int // number of etags that the IDs of new documents have used or skipped
 
 	// original is the target as it was read, or the input of PlanScript. Plan.finish clears its
-	// Data and Extensions, which point into the storage pages of the transaction.
+	// Data and Extensions, which point into the pages of the transaction or a pooled buffer.
 	original docstore.Document
 	outcome  Outcome
 }
@@ -60,7 +61,8 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 	if err != nil {
 		return nil, err
 	}
-	p.original = doc
+	defer bufpool.Put(doc.Buffer)
+	p.original = doc.Document
 	// An earlier write of the same command changes the target, so the change vector to compare with
 	// is not known yet. The plan is made again in the writer.
 	if p.reads[0].pending && request.Expected != docstore.Any() {
@@ -77,6 +79,9 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 	switch {
 	case exists:
 		err = r.planChange(ctx, tx, p, &request.Change, state)
+		if w := p.targetWrite; w != nil {
+			w.compressed = doc.CompressUpdate(w.Data)
+		}
 	case request.Create != nil:
 		p.putDocument(request.Create)
 		p.finish(Created, exists)
@@ -277,6 +282,16 @@ func (p *Plan) finish(status Status, existed bool) {
 	p.original.Data, p.original.Extensions = nil, docstore.Extensions{}
 }
 
+// Release makes the memory of a large patched document available for reuse. Calling it is optional.
+// Afterwards, neither the plan nor a later plan with the same PlanState may be used.
+func (p *Plan) Release() {
+	if w := p.targetWrite; w != nil && w.compressed != nil {
+		bufpool.Put(w.Data)
+		bufpool.Put(w.compressed)
+		p.targetWrite = nil
+	}
+}
+
 // SizeBytes returns approximately how many bytes Apply will write.
 func (p *Plan) SizeBytes() int { return p.sizeBytes }
 
@@ -303,8 +318,7 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 		return !p.needsReplan, nil
 	}
 	for _, r := range p.reads {
-		doc, _, err := store.Get(tx, r.id)
-		if err != nil || !r.matches(&doc) {
+		if ok, err := r.isCurrent(tx, store); err != nil || !ok {
 			return false, err
 		}
 	}

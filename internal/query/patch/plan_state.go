@@ -45,24 +45,26 @@ type documentRead struct {
 	data    jsondoc.Doc // nil for a pending delete
 }
 
-// matches reports whether doc is the version that was read.
-func (r *documentRead) matches(doc *docstore.Document) bool {
+// isCurrent reports whether tx has the version that was read.
+func (r *documentRead) isCurrent(tx storage.Tx, store *bundle.Store) (bool, error) {
 	if r.pending {
-		return bytes.Equal(r.data, doc.Data)
+		doc, _, err := store.Get(tx, r.id)
+		return bytes.Equal(r.data, doc.Data), err
 	}
-	return r.etag == doc.Etag
+	etag, err := store.DocumentEtag(tx, r.id)
+	return r.etag == etag, err
 }
 
 // get returns a document as it will be just before p is applied: the version that the command
 // writes earlier, if any, and otherwise the stored one. It records the read in p.
-func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
+func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.BorrowedDocument, exists bool, err error) {
 	if len(s.pending) > 0 {
 		if data, ok := s.pending[string(foldID(id))]; ok {
 			p.reads = append(p.reads, documentRead{id: id, pending: true, data: data})
-			return docstore.Document{ID: id, Data: data}, data != nil, nil
+			return docstore.BorrowedDocument{Document: docstore.Document{ID: id, Data: data}}, data != nil, nil
 		}
 	}
-	doc, exists, err = store.Get(tx, id)
+	doc, exists, err = store.Borrow(tx, id)
 	p.reads = append(p.reads, documentRead{id: id, etag: doc.Etag})
 	return doc, exists, err
 }

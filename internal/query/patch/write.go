@@ -19,6 +19,8 @@ type Write struct {
 	Series           *bundle.SeriesChange
 	DeleteAttachment string                     // name of the attachment to delete
 	CopyAttachment   *bundle.AttachmentTransfer // attachment to copy to the document
+
+	compressed []byte // see docstore.Put.Compressed
 }
 
 // IsDocument reports whether w puts or deletes the document itself, as opposed to one of its
@@ -49,7 +51,7 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 	case w.Data == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:
-		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data})
+		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed})
 	}
 	return doc, err
 }
