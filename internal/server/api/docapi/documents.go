@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -171,7 +172,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 // loadOne is the fast path of loadDocuments for the most common request: one ID and no includes.
 // The ETag is the document's change vector.
 func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id string, metadataOnly bool) error {
-	doc, ok, err := render.GetDocument(tx, store, id)
+	doc, ok, err := render.BorrowDocument(tx, store, id)
 	if err != nil {
 		return err
 	}
@@ -182,6 +183,7 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 		return nil
 	}
 	if r.NotModified(doc.ChangeVector) {
+		bufpool.Put(doc.Buffer)
 		return nil
 	}
 	const begin, end = `{"Results":[`, `],"Includes":{}}`
@@ -189,14 +191,17 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 	switch {
 	case metadataOnly:
 		r.Buf = doc.AppendMetadataOnly(r.Buf)
-	case r.IsLarge(doc):
+		bufpool.Put(doc.Buffer)
+	case r.IsLarge(doc.Document):
 		text := web.NewLargeText(doc.JSONParts(nil, nil))
+		text.Buffer = doc.Buffer
 		r.BeginStream(len(begin) + text.Len() + len(end))
 		if err := r.StreamLarge(text, doc.ID, nil, web.RereadFrom(tx, store)); err != nil {
 			return err
 		}
 	default:
 		r.Buf = doc.AppendJSON(r.Buf)
+		bufpool.Put(doc.Buffer)
 	}
 	r.Str(end)
 	return nil
@@ -275,7 +280,7 @@ func (h *handler) putDocument(r *web.Request) error {
 	}
 	var doc jsondoc.Doc
 	err := r.ParseBody(func(text []byte) (err error) {
-		doc, err = jsondoc.Parse(text)
+		doc, err = jsondoc.ParsePooled(text)
 		return err
 	})
 	if err != nil {
@@ -285,6 +290,7 @@ func (h *handler) putDocument(r *web.Request) error {
 	if err := h.executor.Do(r.HTTP.Context(), r.DB, &cmd); err != nil {
 		return err
 	}
+	bufpool.Put(doc)
 	r.Status = http.StatusCreated
 	r.Str(`{"Id":`)
 	r.Quote(cmd.Out.ID)

@@ -63,3 +63,35 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	checkPath("/databases/db1/queries?query=from+@all_docs")
 	checkPath("/databases/db1/streams/docs?startsWith=l")
 }
+
+// Concurrent requests share pooled buffers, and each must see only its own document. The sizes
+// cover a buffered response, a streamed response, and a request body that outgrows its first buffer.
+func TestLargeDocuments_KeepContentsInPooledBuffers(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i, size := range []int{40 << 10, 300 << 10, 300 << 10, 1 << 20} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			t.Parallel()
+			url := fmt.Sprint(n.URL, apitest.DocsPath, "?id=", i)
+			f := func(method, body, want string) {
+				t.Helper()
+				req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
+				if err != nil {
+					t.Fatal(err)
+				}
+				resp, err := n.Client.Do(req)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer resp.Body.Close()
+				if got, err := io.ReadAll(resp.Body); err != nil || !strings.Contains(string(got), want) {
+					t.Fatalf("%s: got %.100q, %v, want %.100q in it", method, got, err, want)
+				}
+			}
+			text := `"Text":"` + strings.Repeat(fmt.Sprint(i), size) + `"`
+			f("PUT", `{"N":9,`+text+`}`, "ChangeVector")
+			f("PATCH", `{"Patch":{"Script":"this.N++"}}`, `{"N":10,`+text)
+			f("GET", "", `{"N":10,`+text)
+		})
+	}
+}

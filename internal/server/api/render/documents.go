@@ -18,6 +18,14 @@ func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Docu
 	return store.Get(tx, id)
 }
 
+// BorrowDocument is like GetDocument, but reads the document with docstore.Store.Borrow.
+func BorrowDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.BorrowedDocument, bool, error) {
+	if id == "" {
+		return docstore.BorrowedDocument{}, false, nil
+	}
+	return store.Borrow(tx, id)
+}
+
 // DocumentOrNull appends the document with the given ID in db, or null if it is missing or db is
 // nil. It does not flush, so no transaction waits for the client. It appends nothing if it fails.
 func DocumentOrNull(r *web.Response, db *database.DB, id string, metadataOnly bool) (found bool, err error) {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -17,7 +18,11 @@ func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(nil) }
 func (r *Request) ParseBody(parse func(text []byte) error) error {
 	buf := GetBuffer()
 	err := r.parseBodyWithBuffer(buf, parse)
-	PutBuffer(buf, *buf)
+	if cap(*buf) > PooledBytesMax {
+		bufpool.Put(*buf)
+	} else {
+		PutBuffer(buf, *buf)
+	}
 	return err
 }
 
@@ -96,10 +101,13 @@ func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	length := int(r.ContentLength)
 	body := buf[:0:min(length, cap(buf))]
 	if cap(body) < min(length, bodyPreallocBytes) {
-		body = make([]byte, 0, min(length, bodyPreallocBytes))
+		body = bufpool.Get(min(length, bodyPreallocBytes))
+		if length > cap(body) { // the body will move to a larger buffer
+			defer bufpool.Put(body)
+		}
 	}
 	for {
-		n, err := io.ReadFull(in, body[len(body):cap(body)])
+		n, err := io.ReadFull(in, body[len(body):min(length, cap(body))])
 		body = body[:len(body)+n]
 		// io.ReadFull returns io.EOF if it read nothing, but the body is still incomplete.
 		if errors.Is(err, io.EOF) {
@@ -142,13 +150,13 @@ func (r *Request) ReadAll(src io.Reader, buf []byte) ([]byte, error) {
 	}
 }
 
-// grow returns a copy of b with capacity size. It first acquires the memory from the receive budget
-// that all requests share.
+// grow returns a copy of b with a capacity of at least size. It first acquires the memory from the
+// receive budget that all requests share.
 func (r *Request) grow(b []byte, size int) ([]byte, error) {
 	if err := r.reserveReceiveMemory(int64(size)); err != nil {
 		return nil, err
 	}
-	return append(make([]byte, 0, size), b...), nil
+	return append(bufpool.Get(size), b...), nil
 }
 
 // ReadObject reads the body as a JSON object.

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"weak"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -31,11 +32,15 @@ func NewResponseBudget(memoryBytes int64) *ResponseBudget {
 // LargeText is the JSON text of a large document, in the three parts that
 // docstore.Document.JSONParts returns: the text before the metadata, the metadata, and the text
 // after it. Joining the parts would copy the document.
-type LargeText struct{ parts [3][]byte }
+type LargeText struct {
+	parts [3][]byte
+	// Buffer is nil, or the pooled buffer that the parts point into. StreamLarge releases it.
+	Buffer []byte
+}
 
 // NewLargeText returns the text that consists of the three parts. It does not copy them.
 func NewLargeText(head, middle, tail []byte) *LargeText {
-	return &LargeText{[3][]byte{head, middle, tail}}
+	return &LargeText{parts: [3][]byte{head, middle, tail}}
 }
 
 // Len returns the length of the text in bytes.
@@ -66,11 +71,13 @@ type RereadFunc func(id string, extraMetadata []byte) (*LargeText, error)
 // RereadFrom returns a RereadFunc that reads from store in tx.
 func RereadFrom(tx *storage.ReadTx, store *docstore.Store) RereadFunc {
 	return func(id string, extraMetadata []byte) (*LargeText, error) {
-		d, _, err := store.Get(tx, id)
+		d, _, err := store.Borrow(tx, id)
 		if err != nil {
 			return nil, err
 		}
-		return NewLargeText(d.JSONParts(nil, extraMetadata)), nil
+		text := NewLargeText(d.JSONParts(nil, extraMetadata))
+		text.Buffer = d.Buffer
+		return text, nil
 	}
 }
 
@@ -122,6 +129,9 @@ func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte,
 		if err := r.flushBuffer(); err != nil {
 			return err
 		}
+	}
+	if sent := weakText.Value(); sent != nil {
+		bufpool.Put(sent.Buffer)
 	}
 	return nil
 }
