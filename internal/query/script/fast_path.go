@@ -52,6 +52,8 @@ const (
 	// fastEditsMax limits the statements of a program, where each pushed element counts as one. The
 	// fast path copies the document for each, while the engine prints it only once.
 	fastEditsMax = 8
+	// fastDocumentBytesMax bounds the time of the fast path, which cannot be interrupted.
+	fastDocumentBytesMax = 4 << 20
 	// uncheckedDocumentBytesMax is the largest document for which the fast path ignores
 	// Limits.ResultBytes, and does not look for the spelling of a long result; see Program.runFast.
 	uncheckedDocumentBytesMax = 1 << 20
@@ -224,7 +226,8 @@ func isInherited(name string) bool {
 // number with so many digits that the engine might copy its spelling from another field (see
 // run.exactText). For compatibility, assignments to a small document are exempt from both checks.
 func (p *Program) runFast(in *Input) (Result, bool) {
-	if len(p.fastStatements) == 0 || len(in.Document) == 0 || in.Document.Root().Kind() != jsondoc.Object {
+	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
+		in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
 	}
 	checked := len(in.Document) > uncheckedDocumentBytesMax ||
