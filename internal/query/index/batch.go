@@ -65,6 +65,7 @@ func (x *Index) newBatch() *batch {
 func (b *batch) run(ctx context.Context) (more bool, err error) {
 	b.spans = b.x.set.opts.TracedCommits.NewBatch("index", trace.Internal)
 	err = b.indexChanges(ctx)
+	b.x.pacer.EndBatch() // Queries need not wait for output documents.
 	b.spans.SetString("rookery.index", b.x.Name())
 	b.spans.End(err)
 	if err != nil {
@@ -250,7 +251,7 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	case ctx.Err() != nil:
 		end = EndClose
 	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.Max(),
-		b.itemCount == pacing.LargeBatchItems && !b.x.account.TryAcquireSlot():
+		b.itemCount == pacing.LargeBatchItems && b.x.spec.Load().priority() != PriorityHigh && !b.x.account.TryAcquireSlot():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because

@@ -140,6 +140,7 @@ func (x *Index) run(ctx context.Context) {
 		x.account.WaitForSlot(ctx)
 		x.pacer.BeginBatch()
 		more, err := x.runBatch(ctx)
+		x.pacer.EndBatch()
 		x.account.ReleaseSlot()
 		if err == nil {
 			x.backoff = 0

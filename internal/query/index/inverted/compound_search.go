@@ -85,13 +85,17 @@ func (s *searcher) countKeys(plan *compoundPlan, from, to []byte) (total int, er
 
 // findMatches returns all matches.
 func (c *compoundSearch) findMatches() (rowSet, error) {
+	total, err := c.countMatches(c.compoundPlan) // The search may have skipped its total.
+	if err != nil {
+		return rowSet{}, err
+	}
 	// Posting lists are more compact than keys, but a range on them also reads the rows that the
 	// equalities exclude.
-	if len(c.plans) > 1 || !c.hasRange || len(c.equalities) == 0 || c.total > c.RowCount()/8 {
+	if len(c.plans) > 1 || !c.hasRange || len(c.equalities) == 0 || total > c.RowCount()/8 {
 		return c.evalQuery(c.request.Query)
 	}
 	builder := newRowSetBuilder(c.rowLimit)
-	err := c.mergeRanges(c.from, c.to, func(_ []byte, row uint32) (bool, error) {
+	err = c.mergeRanges(c.from, c.to, func(_ []byte, row uint32) (bool, error) {
 		builder.add(row)
 		return true, nil
 	})

@@ -9,7 +9,7 @@ import (
 
 // A filter scan reads all rows in sort order, and tests the query on the record of each until the
 // page is full. Its cost depends on the share of the rows that match, and not on their number. It
-// serves the queries whose total is either not needed, or is a sum of the totals of terms.
+// serves the queries whose total is a sum of the totals of terms, so that this share is known.
 
 // errSortCheaper aborts a lazy scan that has become more expensive than sorting all matches.
 var errSortCheaper = errors.New("scanning costs more than sorting the matches")
@@ -58,7 +58,7 @@ func (s *searcher) searchByFilterScan(req *Request, order ordering) (*Result, er
 	if len(order) == 0 || !order.canScan() {
 		return nil, nil
 	}
-	candidates := s.sortByScan(rowSet{isUniversal: true, count: s.RowCount()}, order)
+	candidates := s.sortByScan(rowSet{isUniversal: true, count: s.RowCount()}, slices.Clone(order))
 	if _, isAll := req.Query.(All); isAll || req.Query == nil {
 		return s.newLazyResult(req, order, s.RowCount(), func(yield func(uint32) bool) error {
 			for row, err := range candidates {
@@ -69,41 +69,30 @@ func (s *searcher) searchByFilterScan(req *Request, order ordering) (*Result, er
 			return nil
 		})
 	}
-	if _, isAnd := req.Query.(And); isAnd && !req.SkipTotal {
-		return nil, nil
-	}
 	p := planner{searcher: s}
-	total, recordsMax := p.estimateFilterScan(req.Query, req.ExpectedHits)
-	if recordsMax == 0 || total == UnknownTotal && !req.SkipTotal || p.err != nil {
+	e, ok := p.newEquality(req.Query)
+	if !ok || len(e.terms) > 1 && p.isMultiValued(e.field) || order[0].field != nil && p.isMultiValued(order[0].field) {
 		return nil, p.err
 	}
-	accept := p.newPredicate(req.Query)
-	if accept == nil {
-		return nil, nil
+	total, recordsMax := p.estimateFilterScan(e, req.ExpectedHits)
+	if recordsMax == 0 || p.err != nil {
+		return nil, p.err
 	}
+	terms := make(map[string]bool, len(e.terms))
+	for _, term := range e.terms {
+		terms[string(term)] = true
+	}
+	accept := anyTerm(e.field, func(term []byte) bool { return terms[string(term)] })
 	return s.newLazyResult(req, order, total, func(yield func(uint32) bool) error {
 		return s.filterCandidates(candidates, accept, recordsMax, yield)
 	})
 }
 
-// estimateFilterScan returns the total of q if it is cheap to count, and the number of records that
-// cost as much as the set of its matches. That number is 0 if a scan for hits would exceed it.
-func (p *planner) estimateFilterScan(q Query, hits int) (total, recordsMax int) {
+// estimateFilterScan returns the total of e, and the number of records that cost as much as the set
+// of its matches. That number is 0 if a scan for hits would exceed it.
+func (p *planner) estimateFilterScan(e equality, hits int) (total, recordsMax int) {
 	const postingsPerRecord, blocksPerRecord, bitmapDensity = 64, 8, 16
 	rows := p.RowCount()
-	if hits > shortPageHitsMax {
-		return UnknownTotal, 0
-	}
-	e, ok := p.newEquality(q)
-	if !ok || len(e.terms) > 1 && p.isMultiValued(e.field) {
-		and, _ := q.(And)
-		for _, operand := range and.Terms {
-			if _, recordsMax := p.estimateFilterScan(operand, hits); recordsMax == 0 {
-				return UnknownTotal, 0
-			}
-		}
-		return UnknownTotal, min(2*hits+rows/bitmapDensity/postingsPerRecord, candidateRecordsMax)
-	}
 	for _, term := range e.terms {
 		n, err := p.countPostings(postingKeyPrefix(e.field.number, term))
 		p.err = cmp.Or(p.err, err)
@@ -150,62 +139,6 @@ func (s *searcher) filterCandidates(candidates iter.Seq2[uint32, error], accept 
 
 // A predicate reports whether a record matches a query.
 type predicate func(*record) (bool, error)
-
-// newPredicate compiles q. It returns nil if q has scores, or cannot be tested on a record.
-func (p *planner) newPredicate(q Query) predicate {
-	if e, ok := p.newEquality(q); ok {
-		set := make(map[string]bool, len(e.terms))
-		for _, term := range e.terms {
-			set[string(term)] = true
-		}
-		return anyTerm(e.field, func(term []byte) bool { return set[string(term)] })
-	}
-	switch q := q.(type) {
-	case And:
-		return p.combinePredicates(q.Terms, false)
-	case Or:
-		return p.combinePredicates(q.Terms, true)
-	case Not:
-		if operand := p.newPredicate(q.Term); operand != nil {
-			return func(r *record) (bool, error) {
-				ok, err := operand(r)
-				return !ok, err
-			}
-		}
-	case Exists:
-		if f := p.plainField(q.Field); f != nil {
-			return anyTerm(f, func([]byte) bool { return true })
-		}
-	case Range, Match:
-		// The general search reports an invalid pattern.
-		if matcher, f, err := p.newTermMatcher(q); err == nil && f != nil && p.plainField(f.Name) != nil {
-			return anyTerm(f, matcher.matches)
-		}
-	}
-	return nil
-}
-
-// combinePredicates compiles a disjunction if the decisive result of an operand is true, and a
-// conjunction if it is false.
-func (p *planner) combinePredicates(queries []Query, decisive bool) predicate {
-	if len(queries) > compoundListMax {
-		return nil
-	}
-	operands := make([]predicate, len(queries))
-	for i, q := range queries {
-		if operands[i] = p.newPredicate(q); operands[i] == nil {
-			return nil
-		}
-	}
-	return func(r *record) (bool, error) {
-		for _, operand := range operands {
-			if ok, err := operand(r); ok == decisive || err != nil {
-				return ok, err
-			}
-		}
-		return !decisive, nil
-	}
-}
 
 // anyTerm returns the predicate that some term of f satisfies match.
 func anyTerm(f *Field, match func(term []byte) bool) predicate {

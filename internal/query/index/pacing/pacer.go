@@ -47,12 +47,14 @@ func (p *Pacer) BeginBatch() {
 	}
 }
 
+// EndBatch must be called once a batch has committed, has failed, or was skipped.
+func (p *Pacer) EndBatch() { p.isPostponed.Store(false) }
+
 // RecordCommit sets the delay after a batch that has committed the given number of items, in a
 // database with the given number of indexes.
 func (p *Pacer) RecordCommit(items int, took time.Duration, indexes int) {
 	now := time.Now()
 	p.lastCommit = now
-	p.isPostponed.Store(false)
 	if p.streakCommits == 0 || p.idleTime > time.Duration(items)*sustainedIntervalMax {
 		p.streakCommits, p.streakStart = 0, now
 	}
@@ -74,7 +76,6 @@ func (p *Pacer) RecordCommit(items int, took time.Duration, indexes int) {
 
 // Wait blocks until the delay has passed, or ctx is canceled.
 func (p *Pacer) Wait(ctx context.Context) {
-	p.isPostponed.Store(false)
 	if p.sleep(ctx, p.delayMin, nil) && p.delay > p.delayMin && !tryReceive(p.shortenCh) {
 		p.isPostponed.Store(true)
 		p.sleep(ctx, p.delay-p.delayMin, p.shortenCh)
