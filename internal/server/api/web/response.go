@@ -72,6 +72,9 @@ func GetBuffer() *[]byte {
 }
 
 // PutBuffer returns buf to the pool. body is the slice that *buf has grown into.
+//
+// PutBuffer is safe even after a write of body has failed. An HTTP/2 write can return while one of
+// its frames is still being sent, but net/http sends a copy (https://go.dev/issue/58446).
 func PutBuffer(buf *[]byte, body []byte) {
 	if cap(body) > PooledBytesMax {
 		return
