@@ -53,8 +53,10 @@ func (d directory) list(subdirectory string) ([]string, error) {
 	if subdirectory != "." {
 		return names, err
 	}
-	// The root of an empty ext4 volume has the directory lost+found.
-	return slices.DeleteFunc(names, func(name string) bool { return name == lockName || name == "lost+found" }), err
+	// The root of an empty ext4 volume has the directory lost+found. An attempt that fails or
+	// crashes while it creates its pending file can leave the temporary file of vfs.WriteFileDurable.
+	ignored := []string{lockName, "lost+found", pendingName + ".new"}
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ignored, name) }), err
 }
 
 func (d directory) checkEmpty(subdirectory string) error {
@@ -79,19 +81,19 @@ func (d directory) withLock(f func() error) error {
 }
 
 // create saves the settings, unless another process has used the directory since the page opened.
-func (d directory) create(settings map[string]string) error {
-	return d.withLock(func() error {
+// It reports whether it has begun to write, in which case a failed attempt needs a [RollBack].
+func (d directory) create(settings map[string]string) (modified bool, err error) {
+	err = d.withLock(func() error {
 		if err := d.checkEmpty("."); err != nil {
 			return err
 		}
+		modified = true
 		if err := vfs.WriteFileDurable(d.fs, path.Join(d.path, pendingName), nil); err != nil {
 			return err
 		}
-		if err := d.save(settings); err != nil {
-			return errors.Join(err, d.remove(settingsName, pendingName))
-		}
-		return nil
+		return d.save(settings)
 	})
+	return modified, err
 }
 
 func (d directory) save(settings any) error {
@@ -141,8 +143,12 @@ func Commit(fsys vfs.FS, dataDir string) error {
 func RollBack(fsys vfs.FS, dataDir string) error {
 	d := directory{fs: fsys, path: dataDir}
 	return d.withLock(func() error {
-		if PendingFile(fsys, dataDir) == "" {
-			return nil // Another process has finished the attempt.
+		_, err := fsys.Stat(path.Join(dataDir, pendingName))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // The attempt has written nothing, or another process has finished it.
+		}
+		if err != nil {
+			return err
 		}
 		if err := d.checkEmpty(databasesName); err != nil {
 			return err

@@ -53,6 +53,10 @@ type Handler struct {
 	dir  directory
 	code string
 	used atomic.Bool // an attempt is running or has succeeded
+
+	// needsRollBack is set while the directory may hold the files of a failed attempt. Only the
+	// request that has set used accesses it.
+	needsRollBack bool
 }
 
 // NewHandler returns a handler, or an error if the page must not be offered on this server.
@@ -141,12 +145,15 @@ func (h *Handler) apply(w http.ResponseWriter, r *http.Request) (Result, error) 
 	if err != nil {
 		return Result{}, err
 	}
-	if err := h.dir.create(settings); err != nil {
-		return Result{}, err
+	if err := h.rollBack(); err != nil {
+		return Result{}, fmt.Errorf("remove the files of the previous attempt: %w", err)
+	}
+	if h.needsRollBack, err = h.dir.create(settings); err != nil {
+		return Result{}, errors.Join(err, h.rollBack())
 	}
 	result, err := h.opts.Start()
 	if err != nil {
-		return Result{}, errors.Join(err, RollBack(h.dir.fs, h.dir.path))
+		return Result{}, errors.Join(err, h.rollBack())
 	}
 	result.SettingsFile = SettingsFile(h.dir.fs, h.dir.path)
 	if err := Commit(h.dir.fs, h.dir.path); err != nil {
@@ -155,6 +162,17 @@ func (h *Handler) apply(w http.ResponseWriter, r *http.Request) (Result, error) 
 		result.Warnings = append(result.Warnings, warning)
 	}
 	return result, nil
+}
+
+// rollBack removes the files of this handler's failed attempt, if there are any. A disk error that
+// fails an attempt often fails its rollback too, so the next attempt calls rollBack again.
+func (h *Handler) rollBack() error {
+	if !h.needsRollBack {
+		return nil
+	}
+	err := RollBack(h.dir.fs, h.dir.path)
+	h.needsRollBack = err != nil
+	return err
 }
 
 func sendError(w http.ResponseWriter, status int, message string) {

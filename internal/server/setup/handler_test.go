@@ -2,12 +2,14 @@ package setup_test
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/setup"
@@ -138,6 +140,50 @@ func TestHandler_RollsBackFailedAttemptButKeepsDatabases(t *testing.T) {
 		if _, err := f.fs.Stat(dir); (err == nil) != (dir == "data/Databases/Shop") {
 			t.Errorf("Stat(%s) = %v after the rollback", dir, err)
 		}
+	}
+}
+
+// Each file operation of an attempt fails in turn, either alone or with all later ones, so that the
+// rollback fails too. Once the disk works again, the next attempt must succeed.
+func TestHandler_AllowsAnotherAttemptAfterDiskError(t *testing.T) {
+	rules := map[string]func(int, error, ...errorfs.Kind) errorfs.Rule{"only": errorfs.Nth, "from": errorfs.From}
+	for name, rule := range rules {
+		for n, injected := 0, true; injected; n++ {
+			t.Run(fmt.Sprint(name, n), func(t *testing.T) {
+				injected = false
+				disk := errorfs.New(memfs.New())
+				f := &fixture{t: t, fs: disk}
+				if err := f.open(); err != nil {
+					t.Fatal(err)
+				}
+				f.start = func() error { return errors.Join(errors.New("join failed"), disk.MkdirAll("data/System")) }
+				before := disk.OpCount()
+				// Closing cannot be retried, so an injected error would leave the directory locked.
+				fail := rule(n, errors.New("disk error"))
+				disk.Fail(func(op errorfs.Op) error {
+					if op.Kind == errorfs.Close {
+						return nil
+					}
+					return fail(op)
+				})
+				f.want(f.request("POST", validRequest), 400, "")
+				injected = n < disk.OpCount()-before
+
+				disk.Fail(nil)
+				f.start = func() error { return nil }
+				f.want(f.request("POST", validRequest), 200, "setup.json")
+			})
+		}
+	}
+}
+
+func TestNewHandler_IgnoresPartialPendingFile(t *testing.T) {
+	f := newFixture(t)
+	if err := errors.Join(f.fs.MkdirAll("data"), vfs.WriteFileDurable(f.fs, "data/setup.pending.new", nil)); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.open(); err != nil {
+		t.Error(err)
 	}
 }
 
