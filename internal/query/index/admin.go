@@ -77,11 +77,7 @@ func (s *Set) Check(d *Definition) error {
 }
 
 // resolveSpec returns the spec for d with the database's current analyzers.
-func (s *Set) resolveSpec(d *Definition) spec {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.analyzers.resolve(spec{static: d})
-}
+func (s *Set) resolveSpec(d *Definition) spec { return s.withAnalyzers(spec{static: d}) }
 
 // assemblyError returns the error for a definition that has AdditionalAssemblies. These are .NET
 // libraries, which the server cannot load; the message names the first one. Clients match on the
@@ -103,12 +99,14 @@ func (d *Definition) assemblyError() error {
 // mode is LockIgnore. If the current lock mode is LockError, it omits a definition that produces
 // the same entries, and returns a *LockedError for any other.
 func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	for _, d := range list {
-		current := s.desiredSpecs[foldName(d.Name)].static
+		desired, _ := s.desiredSpec(d.Name)
+		current := desired.static
 		switch {
 		case current == nil:
+		case current.Equal(d) && !s.isListed(d.Name, desired):
+			// The index is still being opened. Writing the definition again makes the caller wait
+			// until the index can be queried.
 		case current.Equal(d), current.LockMode == LockIgnore, current.LockMode == LockError && current.SameEntries(d):
 			// applications put the same definitions again on every start, which must not fail on a
 			// locked index
@@ -121,13 +119,19 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 	return changed, nil
 }
 
+// isListed reports whether the named index or its replacement has been opened for sp.
+func (s *Set) isListed(name string, sp spec) bool {
+	byName := s.list.Load().byName
+	return slices.ContainsFunc([]*Index{byName[foldName(name)], byName[foldName(ReplacementPrefix+name)]}, func(x *Index) bool {
+		return x != nil && x.spec.Load().static != nil && x.spec.Load().static.SameEntries(sp.static)
+	})
+}
+
 // DesiredDefinition returns the definition of an index in the database record. It may differ from
 // the definition of an open index that has not been replaced yet. Exactly one of the two results is
 // set, unless the error is a *MissingError.
 func (s *Set) DesiredDefinition(name string) (*Definition, *AutoDefinition, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	sp, ok := s.desiredSpecs[foldName(name)]
+	sp, ok := s.desiredSpec(name)
 	if !ok {
 		return nil, nil, &MissingError{Name: name}
 	}
@@ -163,7 +167,7 @@ func (s *Set) reset(name string, sideBySide bool) error {
 			old = replacement
 		}
 	}
-	x := s.createIndex(s.analyzers.resolve(*old.spec.Load()))
+	x := s.createIndex(s.withAnalyzers(*old.spec.Load()))
 	x.isReplacement.Store(sideBySide || old.isReplacement.Load())
 	indexes := append([]*Index{x}, list.all...)
 	if sideBySide && !old.isReplacement.Load() {

@@ -66,6 +66,10 @@
 // finished replacements, removes retired indexes and retries failed opens. Set.Close stops all of
 // them and waits for them.
 //
-// Set.mu is held while indexes are opened and closed, and so also while waiting for a loop to stop.
-// A loop must therefore never acquire it. Index.mu is acquired after Set.mu and held only briefly.
+// Set.mu orders the operations that change the list of indexes or pause them. It is held while
+// indexes are opened and closed, and so also while waiting for a loop to stop. A loop must therefore
+// never acquire it. Readers use immutable snapshots of the list, the definitions and the analyzers,
+// so a query waits for Set.mu only if it has to create an index. Set.Followers and Set.WaitForBuild
+// wait for it too, because they must not overlook an index that is running but not listed yet.
+// Index.mu is acquired after Set.mu and held only briefly.
 package index

@@ -25,6 +25,8 @@ const (
 )
 
 func (s *Set) storageOptions(dir string) storage.Options {
+	s.randMu.Lock()
+	defer s.randMu.Unlock()
 	o := s.opts.Storage
 	return storage.Options{
 		FS: s.opts.FS, Dir: path.Join(s.opts.Dir, dir), Logger: s.opts.Logger, Now: s.opts.Now,

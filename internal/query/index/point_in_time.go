@@ -12,8 +12,7 @@ import (
 
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
 // reads the documents from documentSource, which may provide an older snapshot. The index has a
-// file system of its own, so the name of its directory is arbitrary. s.mu is acquired because
-// storageOptions uses Options.Rand.
+// file system of its own, so the name of its directory is arbitrary.
 func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, error) {
 	private := &Set{opts: s.opts, store: s.store}
 	private.opts.Documents, private.opts.Changes = documentSource, nil
@@ -23,9 +22,7 @@ func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, erro
 		set:   private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
 	}
 	close(x.stopped)
-	s.mu.Lock()
 	o := s.storageOptions("aside")
-	s.mu.Unlock()
 	o.FS, o.ManualFlush = memfs.New(memfs.WithoutCrashTracking()), true
 	return x, s.openEnvironment(x, sp, o)
 }

@@ -36,7 +36,7 @@ func (s *Set) EnsureProvisional(req Requirements) (*Index, error) {
 		if len(desired) == provisionalMax {
 			return nil, nil
 		}
-		desired[name] = s.analyzers.resolve(spec{automatic: a, provisional: true})
+		desired[name] = s.withAnalyzers(spec{automatic: a, provisional: true})
 		maps.Copy(desired, s.desiredSpecs)
 		s.desiredSpecs = desired
 	}

@@ -23,7 +23,7 @@ func (s *Set) ApplyDefinitions(static, automatic []byte) error {
 		return nil
 	}
 	for name, sp := range desired {
-		desired[name] = s.analyzers.resolve(sp)
+		desired[name] = s.withAnalyzers(sp)
 	}
 	maps.Copy(desired, s.provisionalSpecsLocked())
 	s.desiredSpecs = desired
@@ -36,10 +36,26 @@ func (s *Set) ApplyDefinitions(static, automatic []byte) error {
 // The error lists the invalid analyzers. All others are set.
 func (s *Set) SetAnalyzers(object []byte) error {
 	analyzers, err := parseAnalyzers(object)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.analyzers = analyzers
+	s.analyzers.Store(&analyzers)
 	return err
+}
+
+// withAnalyzers returns sp with the database's current analyzers.
+func (s *Set) withAnalyzers(sp spec) spec {
+	var current customAnalyzers
+	if stored := s.analyzers.Load(); stored != nil {
+		current = *stored
+	}
+	return current.resolve(sp)
+}
+
+// desiredSpec returns the desired spec with the given case-insensitive name. Its index may still be
+// opening.
+func (s *Set) desiredSpec(name string) (sp spec, ok bool) {
+	if specs := s.definitions.Load(); specs != nil {
+		sp, ok = (*specs)[foldName(name)]
+	}
+	return sp, ok
 }
 
 func parseSpecs(static, automatic []byte) (map[string]spec, error) {
@@ -72,6 +88,7 @@ func parseSpecs(static, automatic []byte) (map[string]spec, error) {
 
 // reconcileLocked opens, replaces and removes indexes until they match s.desiredSpecs.
 func (s *Set) reconcileLocked() error {
+	s.definitions.Store(new(maps.Clone(s.desiredSpecs)))
 	indexes := slices.Clone(s.list.Load().all)
 	if !s.opened {
 		found, err := s.openExisting()

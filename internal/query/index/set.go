@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -98,7 +99,15 @@ type Set struct {
 	maintenance   sync.WaitGroup
 	inMemorySlots chan struct{} // semaphore for dry runs and point-in-time builds
 
-	mu             sync.Mutex // held while indexes are opened, closed and removed; acquired before Index.mu
+	// analyzers and definitions are immutable snapshots, so that readers do not wait for mu.
+	analyzers   atomic.Pointer[customAnalyzers] // nil until SetAnalyzers is called
+	definitions atomic.Pointer[map[string]spec] // a copy of desiredSpecs; nil until it is set
+
+	randMu sync.Mutex // guards opts.Rand
+
+	// mu serializes changes to the list of indexes, and guards the fields below. Its holder may wait
+	// for the disk; see the package comment.
+	mu             ctxsync.Mutex
 	closed         bool
 	opened         bool     // ApplyDefinitions has been called
 	lastGeneration int      // the highest generation of any directory
@@ -107,7 +116,6 @@ type Set struct {
 	desiredSpecs       map[string]spec
 	droppedProvisional map[string]bool // lowercase names of the provisional indexes that were dropped as unused
 	pendingNames       map[string]bool // lowercase; see SetPending
-	analyzers          customAnalyzers
 }
 
 // indexList is an immutable list of the open indexes. Every change publishes a new one.

@@ -47,3 +47,33 @@ func TestApplyDefinitions_IndexesWriteBeforeIndexIsListed(t *testing.T) {
 		}
 	})
 }
+
+// The calls run while ApplyDefinitions waits for the disk, so they would deadlock if they needed it
+// to finish.
+func TestApplyDefinitions_DoesNotBlockReaders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		onCreate := func() {}
+		db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.FS = interceptedFS{o.FS, func() { onCreate() }} })
+		defer db.close()
+		db.define("A", indexOnN)
+		const textB = `{"Name":"B","Maps":["from o in docs.Orders select new { o.Total }"]}`
+		a, b := parseDefinition(t, indexOnN), parseDefinition(t, textB)
+		called := false
+		onCreate = func() {
+			called = true
+			must(t, db.indexes.Check(b))
+			must(t, db.indexes.DryRun(t.Context(), b, index.Sample{}, func(*index.DryRun) error { return nil }))
+			_, _, err := db.indexes.DesiredDefinition("A")
+			must(t, err)
+			// A caller that puts B again must not be told that it exists before it can be queried.
+			changed, err := db.indexes.FilterChanged([]*index.Definition{a, b})
+			if err != nil || len(changed) != 1 || changed[0] != b {
+				t.Errorf("FilterChanged = %v, %v; want only B", changed, err)
+			}
+		}
+		must(t, db.indexes.ApplyDefinitions([]byte(`{"A":`+indexOnN+`,"B":`+textB+`}`), nil))
+		if !called {
+			t.Error("no index was created")
+		}
+	})
+}

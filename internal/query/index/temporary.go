@@ -16,7 +16,7 @@ func (s *Set) CreateTemporary(a *AutoDefinition) error {
 		return nil
 	}
 	s.opts.Logger.Warn("building a temporary auto-index, as this node has no contact with a leader of the cluster", "index", a.Name)
-	desired := map[string]spec{foldName(a.Name): s.analyzers.resolve(spec{automatic: a, temporary: true})}
+	desired := map[string]spec{foldName(a.Name): s.withAnalyzers(spec{automatic: a, temporary: true})}
 	maps.Copy(desired, s.desiredSpecs)
 	s.desiredSpecs = desired
 	return s.reconcileLocked()
