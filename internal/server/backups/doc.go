@@ -14,5 +14,5 @@
 // The server runs one loop of this package, RunWatcher, and calls WatchRestore for each database
 // that is being restored. Backups run in the goroutines of their jobs, and restores in goroutines
 // of the operation registry. There are two locks, restoreRegistry.mu and the restoreReads.mu of
-// each restore; neither is acquired while the other is held.
+// each restore; neither is held during a wait, or acquired while the other is held.
 package backups

@@ -38,6 +38,10 @@ const (
 	// restore.
 	abandonRetryInterval = 2 * time.Second
 
+	// restoreReadersMax limits the concurrent reads of a database that is being restored. Each can
+	// have a request of several megabytes in progress, which competes with the restore itself.
+	restoreReadersMax = 16
+
 	// watchInterval is how often the backup tasks of this node are checked for problems.
 	watchInterval = time.Second
 )

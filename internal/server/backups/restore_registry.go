@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -26,9 +27,9 @@ type restoreRegistry struct {
 type runningRestore struct {
 	stopCtx    context.Context //nolint:containedctx // ends when the database is deleted
 	stop       context.CancelFunc
-	writesDone chan struct{} // closed when the restore has closed its files and stopped writing
-	ended      chan struct{} // closed when the restore will propose no more commands
-	reads      restoreReads
+	writesDone chan struct{}                // closed when the restore has closed its files and stopped writing
+	ended      chan struct{}                // closed when the restore will propose no more commands
+	reads      atomic.Pointer[restoreReads] // nil until reads are enabled
 }
 
 // begin registers a restore. It must be called before the database is proposed to the cluster, so

@@ -13,5 +13,6 @@
 // Recover (recover.go) writes documents from a restore point into a running database, as new
 // versions. That database and its documents are called live.
 //
-// Lock order: remoteFS.mu, then pageReader.mu.
+// No lock is held during a request to the target. Readers that need the same frame share one
+// request, and other readers do not wait for it.
 package browse

@@ -3,6 +3,7 @@ package browse
 import (
 	"container/list"
 	"context"
+	"io"
 	"slices"
 	"sync"
 
@@ -20,7 +21,12 @@ type pageReader struct {
 	key    *archive.Key
 	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
-	mu sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
+	// mu guards the fields below, and the read-ahead state of the open parts. It is not held during
+	// a request.
+	mu sync.Mutex
+	// requests holds the requests in progress, under each frame that they fetch, so that no frame is
+	// fetched twice.
+	requests map[frameID]*request
 	// openParts holds the parts whose archive.PartIndex has been fetched, by their position in
 	// parts.
 	openParts map[int]*openPart
@@ -41,8 +47,20 @@ type frame struct {
 	bytes []byte
 }
 
+// indexFrame is the frame number under which the request for the index of a part is registered.
+const indexFrame = -1
+
+// request is a request to the target, for which other readers can wait.
+type request struct {
+	done chan struct{}
+	err  error // set before done is closed
+}
+
 func newPageReader(ctx context.Context, t objstore.Target, key *archive.Key, parts []archive.Part) *pageReader {
-	return &pageReader{ctx: ctx, target: t, key: key, parts: parts, openParts: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
+	return &pageReader{
+		ctx: ctx, target: t, key: key, parts: parts,
+		requests: map[frameID]*request{}, openParts: map[int]*openPart{}, frames: map[frameID]*list.Element{},
+	}
 }
 
 // readPage fills p with the page numbered no. A page that no part contains was free, and reads as
@@ -54,12 +72,12 @@ func (r *pageReader) readPage(p []byte, no storage.PageNo) error {
 		if no < r.parts[i].First || no > r.parts[i].Last {
 			continue
 		}
-		part, err := r.loadPartIndex(i)
+		part, err := r.loadPartIndexLocked(i)
 		if err != nil {
 			return err
 		}
 		if number, off, ok := part.Locate(no); ok {
-			b, err := r.loadFrame(part, frameID{i, number})
+			b, err := r.loadFrameLocked(part, frameID{i, number})
 			if err == nil {
 				copy(p, b[off:])
 			}
@@ -70,21 +88,38 @@ func (r *pageReader) readPage(p []byte, no storage.PageNo) error {
 	return nil
 }
 
-// loadPartIndex returns part i, and fetches its index on first use.
-func (r *pageReader) loadPartIndex(i int) (*openPart, error) {
-	if r.openParts[i] == nil {
-		index, err := archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
-		if err != nil {
-			return nil, err
-		}
-		r.openParts[i] = &openPart{PartIndex: index}
+// loadPartIndexLocked returns part i, and fetches its index on first use. It releases r.mu while it
+// waits for the target.
+func (r *pageReader) loadPartIndexLocked(i int) (*openPart, error) {
+	if part := r.openParts[i]; part != nil {
+		return part, nil
 	}
+	id := frameID{i, indexFrame}
+	if req := r.requests[id]; req != nil {
+		err := r.waitLocked(req)
+		return r.openParts[i], err
+	}
+	var index *archive.PartIndex
+	err := r.fetchLocked(id, 1, func() (err error) {
+		index, err = archive.OpenPart(r.ctx, r.target, r.key, r.parts[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.openParts[i] = &openPart{PartIndex: index}
 	return r.openParts[i], nil
 }
 
-// loadFrame returns the pages of a frame. On a cache miss it also fetches some of the following
-// frames. The read-ahead doubles while reads are sequential.
-func (r *pageReader) loadFrame(part *openPart, id frameID) ([]byte, error) {
+// loadFrameLocked returns the pages of a frame. On a cache miss it also fetches some of the following
+// frames. The read-ahead doubles while reads are sequential. It releases r.mu while it waits for the
+// target.
+func (r *pageReader) loadFrameLocked(part *openPart, id frameID) ([]byte, error) {
+	for r.requests[id] != nil {
+		if err := r.waitLocked(r.requests[id]); err != nil {
+			return nil, err
+		}
+	}
 	if e := r.frames[id]; e != nil {
 		r.lru.MoveToFront(e)
 		return e.Value.(*frame).bytes, nil
@@ -94,10 +129,14 @@ func (r *pageReader) loadFrame(part *openPart, id frameID) ([]byte, error) {
 	}
 	part.readAhead = min(max(2*part.readAhead, readAheadFramesMin), readAheadFramesMax)
 	count := 1
-	for count < part.readAhead && r.frames[frameID{id.part, id.number + count}] == nil {
+	for count < part.readAhead && r.isMissingLocked(frameID{id.part, id.number + count}) {
 		count++
 	}
-	fetched, err := part.ReadFrames(r.ctx, r.target, id.number, count)
+	var fetched [][]byte
+	err := r.fetchLocked(id, count, func() (err error) {
+		fetched, err = part.ReadFrames(r.ctx, r.target, id.number, count)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -110,4 +149,37 @@ func (r *pageReader) loadFrame(part *openPart, id frameID) ([]byte, error) {
 		delete(r.frames, r.lru.Remove(r.lru.Back()).(*frame).id)
 	}
 	return fetched[0], nil
+}
+
+// isMissingLocked reports whether a frame is neither cached nor being fetched.
+func (r *pageReader) isMissingLocked(id frameID) bool {
+	return r.frames[id] == nil && r.requests[id] == nil
+}
+
+// fetchLocked calls fetch with r.mu released, as the request for count frames from first. The caller
+// must store the result before it releases r.mu again, because waiting readers then expect it.
+func (r *pageReader) fetchLocked(first frameID, count int, fetch func() error) error {
+	// The initial error remains if fetch panics.
+	req := &request{done: make(chan struct{}), err: io.ErrUnexpectedEOF}
+	for i := range count {
+		r.requests[frameID{first.part, first.number + i}] = req
+	}
+	r.mu.Unlock()
+	defer func() {
+		r.mu.Lock()
+		for i := range count {
+			delete(r.requests, frameID{first.part, first.number + i})
+		}
+		close(req.done)
+	}()
+	req.err = fetch()
+	return req.err
+}
+
+// waitLocked waits with r.mu released for the request of another reader, and returns its error.
+func (r *pageReader) waitLocked(req *request) error {
+	r.mu.Unlock()
+	defer r.mu.Lock()
+	<-req.done
+	return req.err
 }

@@ -60,18 +60,27 @@ func forEachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) er
 }
 
 func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
-	f.mu.RLock()
-	defer f.mu.RUnlock()
 	return forEachPage(p, off, func(page []byte, no storage.PageNo) error {
-		if int64(no)*pageBytes >= f.size {
-			return io.EOF
-		}
-		if offset, ok := f.scratchOffsets[no]; ok {
-			_, err := f.scratch.ReadAt(page, offset)
+		if isLocal, err := f.readLocalPage(page, no); isLocal {
 			return err
 		}
 		return hideEOF(f.backup.readPage(page, no))
 	})
+}
+
+// readLocalPage reads a page that is in the scratch file or beyond the end of the data file. It
+// reports false for any other page, which must be read from the backup.
+func (f *remoteFile) readLocalPage(page []byte, no storage.PageNo) (isLocal bool, err error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if int64(no)*pageBytes >= f.size {
+		return true, io.EOF
+	}
+	offset, ok := f.scratchOffsets[no]
+	if ok {
+		_, err = f.scratch.ReadAt(page, offset)
+	}
+	return ok, err
 }
 
 // hideEOF converts an io.EOF from the target into io.ErrUnexpectedEOF. Otherwise a broken
