@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -30,7 +31,7 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 	if err != nil {
 		return result, err
 	}
-	if _, err = s.awaitReplicaMap(ctx, result.Index); err != nil {
+	if err = s.awaitApplied(ctx, result.Index, affectedDatabases(cmd)); err != nil {
 		err = fmt.Errorf("%s is committed, but has not taken effect on this node yet: %w", cmd.Type(), err)
 	}
 	return result, err
@@ -244,12 +245,81 @@ func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, c
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
-	_, err := s.awaitReplicaMap(ctx, index)
-	return err
+	return s.awaitApplied(ctx, index, nil)
+}
+
+// awaitApplied waits until the named databases have applied their records from the cluster state at
+// the given Raft index. If names is empty, it waits for all databases.
+func (s *Server) awaitApplied(ctx context.Context, index uint64, names []string) error {
+	m, err := s.awaitReplicaMap(ctx, index)
+	if err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		names = slices.Collect(maps.Keys(m.byName))
+	}
+	for _, name := range names {
+		if r, ok := m.find(name); ok {
+			if err := r.awaitRecordApplied(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// affectedDatabases returns the databases whose records cmd can change, or nil if it may change any.
+// Nil is always correct, but makes the proposer wait for unrelated databases.
+func affectedDatabases(cmd state.Command) []string {
+	var name string
+	switch cmd := cmd.(type) {
+	case state.DeleteDatabases:
+		return cmd.Names
+	case state.SetDisabled:
+		return cmd.Names
+	case state.SetLockMode:
+		return cmd.Names
+	case state.CreateDatabase:
+		name = cmd.Name
+	case state.UpdateDatabase:
+		name = cmd.Name
+	case state.PutSettings:
+		name = cmd.Name
+	case state.PutRecordFields:
+		name = cmd.Name
+	case state.PutIndexes:
+		name = cmd.Name
+	case state.FinishIndexDeployment:
+		name = cmd.Name
+	case state.AddReplica:
+		name = cmd.Name
+	case state.PromoteReplica:
+		name = cmd.Name
+	case state.CreateSubscription:
+		name = cmd.Name
+	case state.UpdateSubscription:
+		name = cmd.Name
+	case state.DeleteSubscription:
+		name = cmd.Name
+	case state.PutOngoingTask:
+		name = cmd.Name
+	case state.DeleteOngoingTask:
+		name = cmd.Name
+	case state.PutBackup:
+		name = cmd.Name
+	case state.DeleteBackup:
+		name = cmd.Name
+	case state.PutCode:
+		name = cmd.Name
+	}
+	if name == "" {
+		return nil
+	}
+	return []string{name}
 }
 
 // awaitReplicaMap waits for a replicaMap that reflects the cluster state at the given Raft index or
-// a later one.
+// a later one. Its open databases may still be applying their records; see awaitApplied.
 func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
 		m := s.replicas.Load()

@@ -1,6 +1,10 @@
 package server
 
 import (
+	"cmp"
+	"context"
+	"fmt"
+
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -17,7 +21,7 @@ func (r *localReplica) update(s *Server, st *state.State, record *state.Database
 	upgraded := r.clusterVersion.Swap(int64(st.ClusterVersion())) != int64(st.ClusterVersion())
 	if old := r.SwapLatestRecord(record); upgraded || old == nil || old.Etag != record.Etag ||
 		old.SubscriptionsEtag != record.SubscriptionsEtag || oldCodeEtag != st.CodeEtag {
-		r.applyRecordIfSettled(s)
+		r.startApplyRecord(s)
 	}
 	if tasks := r.ongoing.Load(); tasks != nil {
 		tasks.Reconcile(st, record)
@@ -37,26 +41,52 @@ func (r *localReplica) notifyValuesChanged() {
 	}
 }
 
-// applyRecordIfSettled calls applyRecord, unless the database is still being opened. It is called
-// both after a new record is stored and after the replica has settled. The two events can race, and
-// whichever comes second applies the record.
-func (r *localReplica) applyRecordIfSettled(s *Server) {
-	select {
-	case <-r.settled:
-	default:
+// startApplyRecord calls applyRecord in the background, because opening indexes waits for the disk,
+// and the reconcile loop serves all databases. Only that loop calls it, after it has stored a new
+// record. Records that arrive while an earlier one is being applied share one further call.
+//
+// It does nothing before the replica has settled, because localReplica.run then applies the record.
+func (r *localReplica) startApplyRecord(s *Server) {
+	if !r.isSettled() || r.DB == nil || r.applyQueued.Swap(true) {
 		return
 	}
-	r.applyRecord(s)
+	applied := make(chan struct{})
+	previous := cmp.Or(r.recordApplied.Swap(&applied), &r.ended)
+	s.replicaWork.Go(func() {
+		defer close(applied)
+		<-*previous
+		r.applyQueued.Store(false)
+		r.applyRecord(s)
+	})
+}
+
+// awaitRecordApplied waits until the records that have been passed to r.update are in effect, unless
+// the database is still being opened.
+func (r *localReplica) awaitRecordApplied(ctx context.Context) error {
+	applied := r.recordApplied.Load()
+	if applied == nil {
+		return nil
+	}
+	select {
+	case <-*applied:
+		return nil
+	default:
+	}
+	select {
+	case <-*applied:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for database %q to apply its record: %w", r.Record.Name, ctx.Err())
+	}
 }
 
 // applyRecord configures the database, its replication links and its jobs from the latest record.
-// It does nothing if the database is not open.
+// It does nothing if the database is not open. Calls must not overlap: localReplica.run makes the
+// first ones, and startApplyRecord all later ones.
 func (r *localReplica) applyRecord(s *Server) {
 	if r.DB == nil {
 		return
 	}
-	r.configMu.Lock()
-	defer r.configMu.Unlock()
 	record, store := r.LatestRecord(), r.DB.Store()
 	store.SetStoresOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// An invalid property is only logged. The cluster stores records without validating them (see

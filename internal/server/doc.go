@@ -37,9 +37,9 @@
 // On disk (layout.go), DataDir/lock excludes other servers, DataDir/System holds the Raft log and
 // the cluster state, and DataDir/Databases/<name> holds a database.
 //
-// DESIGN.md lists the goroutines and what each of them waits for. To apply a changed database
-// record, a localReplica holds its mutex configMu while it calls into its database, replication
-// links and jobs. The server holds no other lock across calls.
+// DESIGN.md lists the goroutines and what each of them waits for. Each open database applies a
+// changed record in a goroutine of its own (configure.go), so that a database that waits for the
+// disk does not delay the others. The server holds no lock across calls.
 //
 // All databases share the server's script engine, so its runtimes and compiled programs are bounded
 // for the node as a whole.

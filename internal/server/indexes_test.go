@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
@@ -116,4 +118,41 @@ func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	if st, err := idx.Stats(); err != nil || st.Entries != 1 || st.Attempts != 1 {
 		t.Errorf("Stats() = %d entries, %d attempts, %v; want 1 and 1", st.Entries, st.Attempts, err)
 	}
+}
+
+// While one database waits for the disk to create an index, commands on other databases take effect.
+func TestPutIndexes_DoesNotDelayOtherDatabases(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
+		s := mustOpen(t, testOptions(disk))
+		slow := mustCreate(t, s, "Slow")
+		putIndex := func(db *database.DB, name string) {
+			text := `{"` + name + `":{"Name":"` + name + `","Maps":["from o in docs.Orders select new { o.N }"]}}`
+			_, err := s.PutIndexes(t.Context(), "", state.PutIndexes{Name: db.Name(), Static: []byte(text)})
+			if err == nil {
+				_, err = db.Indexes().Index(name)
+			}
+			if err != nil {
+				t.Errorf("put index %s: %v", name, err)
+			}
+		}
+		gate := disk.BlockNext(func(op errorfs.Op) bool { return strings.Contains(op.Name, "Indexes") })
+		var puts sync.WaitGroup
+		for _, name := range []string{"A", "B", "C"} {
+			puts.Go(func() { putIndex(slow, name) })
+			synctest.Wait()
+		}
+		<-gate.Reached
+
+		if _, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "Other"}); err != nil {
+			t.Error(err)
+		} else {
+			putIndex(mustDatabase(t, s, "Other"), "A")
+		}
+		gate.Release <- nil
+		puts.Wait()
+		wantIndexes(t, slow, "A", "B", "C")
+		mustClose(t, s)
+	})
 }

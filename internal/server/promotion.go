@@ -112,7 +112,7 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 	r.recordProgress(s, p)
 	// record.Etag is the Raft index of the record's last change. Once this node has acted on that
 	// change, the database has all query indexes that the record defines.
-	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
+	if err := s.awaitApplied(ctx, record.Etag, []string{record.Name}); err != nil {
 		return err
 	}
 	if err := r.awaitPositionOf(ctx, s, s.cluster.State().Mentor(record, s.NodeTag())); err != nil {

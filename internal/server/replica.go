@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -57,7 +56,11 @@ type localReplica struct {
 	untrackQueries func() // makes the executor release Replica.Queries
 
 	codeEtag atomic.Uint64 // CodeEtag of the last applied cluster state
-	configMu sync.Mutex    // serializes applyRecord
+
+	// recordApplied is closed when the latest call of startApplyRecord has taken effect. It is nil
+	// before the first call.
+	recordApplied atomic.Pointer[chan struct{}]
+	applyQueued   atomic.Bool // a goroutine of startApplyRecord has not read the record yet
 
 	clusterVersion atomic.Int64 // cluster version of the last applied state
 
@@ -148,7 +151,7 @@ func (r *localReplica) run(ctx context.Context, s *Server) {
 		r.clusterTx.CatchUp(ctx)
 	}
 	close(r.settled)
-	r.applyRecordIfSettled(s) // apply a record that arrived before the replica settled
+	r.applyRecord(s) // apply a record that arrived before the replica settled
 	close(r.ended)
 }
 
@@ -211,6 +214,9 @@ func (r *localReplica) closeOnce() error {
 	defer close(r.closed)
 	if r.DB == nil {
 		return nil
+	}
+	if applied := r.recordApplied.Load(); applied != nil {
+		<-*applied
 	}
 	r.ongoing.Load().Close()
 	r.Links.Close()
