@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -87,33 +89,73 @@ func setTimeout(conn net.Conn, d time.Duration) {
 func join(a, b net.Conn) {
 	_ = a.SetDeadline(time.Time{})
 	_ = b.SetDeadline(time.Time{})
+	left, right := newJoinedConn(a), newJoinedConn(b)
 	var wg sync.WaitGroup
-	wg.Go(func() { forward(a, b) })
-	forward(b, a)
+	wg.Go(func() { forward(left, right) })
+	forward(right, left)
 	wg.Wait()
+}
+
+// joinedConn is a connection that one goroutine reads and another writes.
+//
+// The kernel reports a reset only to the first operation on a socket. If that is a write, reads
+// report an ordinary end of the data, so the writer has to pass the reset on to the reader.
+type joinedConn struct {
+	conn    net.Conn
+	writing chan struct{} // has an element during a write
+	isReset atomic.Bool   // a write has failed with ECONNRESET
+}
+
+func newJoinedConn(conn net.Conn) *joinedConn {
+	return &joinedConn{conn: conn, writing: make(chan struct{}, 1)}
+}
+
+// write calls op, which writes to c.conn, and records whether it has seen a reset. EPIPE does not
+// count, because it also follows an orderly close.
+func (c *joinedConn) write(op func() error) error {
+	c.writing <- struct{}{}
+	defer func() { <-c.writing }()
+	err := op()
+	if errors.Is(err, syscall.ECONNRESET) {
+		c.isReset.Store(true)
+	}
+	return err
+}
+
+// wasReset reports whether the io.EOF that a read has just returned hides a reset. It waits for a
+// write in progress, which may have seen the reset without having returned yet.
+func (c *joinedConn) wasReset() bool {
+	select {
+	case c.writing <- struct{}{}:
+		<-c.writing
+	case <-time.After(resetWaitMax):
+	}
+	return c.isReset.Load()
 }
 
 // forward copies src to dst, and passes on how src ended: with a half-close or with a reset.
 //
 // It avoids io.Copy, which on Linux holds a pipe, and thus two more file descriptors, for as long
 // as it waits for a socket.
-func forward(dst, src net.Conn) {
+func forward(dst, src *joinedConn) {
 	buf := make([]byte, bufferBytesMin)
 	for {
-		n, err := src.Read(buf)
-		if n > 0 {
-			if _, err := dst.Write(buf[:n]); err != nil {
-				// The opposite direction may still be delivering the last response from dst.
-				setTimeout(src, drainTimeout)
-				return
-			}
+		n, err := src.conn.Read(buf)
+		send := func() error {
+			_, err := dst.conn.Write(buf[:n])
+			return err
+		}
+		if n > 0 && dst.write(send) != nil {
+			// The opposite direction may still be delivering the last response from dst.
+			setTimeout(src.conn, drainTimeout)
+			return
 		}
 		switch {
-		case errors.Is(err, io.EOF):
-			closeWrite(dst)
+		case errors.Is(err, io.EOF) && !src.wasReset():
+			_ = dst.write(func() error { return closeWrite(dst.conn) }) // closeWrite handles its failure
 			return
 		case err != nil:
-			reset(dst)
+			reset(dst.conn)
 			return
 		case n == len(buf) && n < bufferBytesMax:
 			buf = make([]byte, 2*n)
@@ -122,10 +164,12 @@ func forward(dst, src net.Conn) {
 }
 
 // closeWrite ends the outgoing direction of a TCP or TLS connection.
-func closeWrite(conn net.Conn) {
-	if conn.(interface{ CloseWrite() error }).CloseWrite() != nil {
+func closeWrite(conn net.Conn) error {
+	err := conn.(interface{ CloseWrite() error }).CloseWrite()
+	if err != nil {
 		setTimeout(conn, drainTimeout) // the peer will not see the end, so do not wait for it
 	}
+	return err
 }
 
 // reset closes conn so that its peer gets an error instead of the end of the data.

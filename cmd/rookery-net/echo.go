@@ -15,7 +15,8 @@ func runEcho(ctx context.Context, c *command) error {
 		return err
 	}
 	serve(ctx, l, c.log, func(_ context.Context, conn net.Conn) error {
-		forward(conn, conn)
+		joined := newJoinedConn(conn)
+		forward(joined, joined)
 		return nil
 	})
 	return nil

@@ -20,6 +20,9 @@ const (
 	handshakeTimeout = 10 * time.Second
 	// drainTimeout limits the delivery of the last data of a peer that has closed its connection.
 	drainTimeout = 5 * time.Second
+	// resetWaitMax limits how long a half-close waits for a write in the opposite direction. A reset
+	// ends a write at once, so a write that takes longer is only waiting for a slow reader.
+	resetWaitMax = 250 * time.Millisecond
 	// acceptRetryDelay is the delay after Accept fails, for example with too many open files.
 	acceptRetryDelay = time.Second
 	// backendRetryDelay is how long the proxy avoids a backend after a failure to connect.

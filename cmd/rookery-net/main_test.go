@@ -90,7 +90,7 @@ func wantEcho(t *testing.T, address string) {
 		rand.Read(want)
 		wg.Go(func() {
 			_, _ = conn.Write(want)
-			closeWrite(conn)
+			_ = closeWrite(conn)
 		})
 		wg.Go(func() {
 			if got, err := io.ReadAll(conn); err != nil || !bytes.Equal(got, want) {

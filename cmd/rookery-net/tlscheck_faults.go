@@ -30,9 +30,10 @@ type fault struct {
 
 func allFaults() []fault {
 	firstHalf := func(r []byte) []byte { return r[:len(r)/2] }
+	halfClose := func(conn net.Conn) { _ = closeWrite(conn) } // closeWrite handles its failure
 	return []fault{
-		{name: "close", mutate: func([]byte) []byte { return nil }, end: closeWrite},
-		{name: "truncate", mutate: firstHalf, end: closeWrite},
+		{name: "close", mutate: func([]byte) []byte { return nil }, end: halfClose},
+		{name: "truncate", mutate: firstHalf, end: halfClose},
 		{name: "reset", mutate: firstHalf, end: reset},
 		{name: "stall", mutate: firstHalf, end: func(net.Conn) {}},
 		{name: "corrupt", mutate: func(r []byte) []byte {
