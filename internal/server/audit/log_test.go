@@ -296,6 +296,39 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 	}
 }
 
+// A listing that waits for the disk postpones the deletion of old files. It blocks neither Maintain
+// nor other listings.
+func TestRetention_DoesNotWaitForReader(t *testing.T) {
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
+	fx := newFixture(t, disk)
+	for range 3 {
+		fx.recordEntries(2)
+		fx.maintain()
+		fx.now = fx.now.Add(15 * day)
+	}
+	oldest := fx.files()[0]
+	gate := disk.BlockNext(func(op errorfs.Op) bool { return op.Kind == errorfs.ReadAt })
+	listed := make(chan error)
+	go func() {
+		_, err := fx.List(t.Context(), 0, 100)
+		listed <- err
+	}()
+	<-gate.Reached
+
+	fx.maintain()
+	fx.list(0, 1)
+	if fx.files()[0] != oldest {
+		t.Errorf("%s was deleted during a listing", oldest)
+	}
+	gate.Release <- nil
+	fx.must(<-listed)
+	fx.maintain()
+	if fx.files()[0] == oldest {
+		t.Errorf("%s still exists after the listing", oldest)
+	}
+	fx.checkProblems("")
+}
+
 func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
 	// checkFlood records a refusal every three seconds for a whole day, from the addresses that the
 	// function from returns, and one refusal of an authenticated user halfway through. The log must
