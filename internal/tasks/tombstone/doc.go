@@ -8,4 +8,8 @@
 // existed at the previous pass and that all consumers of the change feed have seen. A reader whose
 // snapshot was taken after the previous pass therefore still finds all tombstones newer than its
 // snapshot.
+//
+// The first pass after a database is opened has no previous pass, and removes nothing. So that a
+// process that keeps restarting still purges tombstones, the job then calls Cleaner.RemoveBacklog,
+// which removes a large backlog of old tombstones by their time of deletion.
 package tombstone
