@@ -59,6 +59,7 @@ func Put(buf []byte) {
 		return
 	}
 	if invariant.Enabled {
+		buf = buf[:capacity]
 		for i := range buf {
 			buf[i] = poisonByte
 		}

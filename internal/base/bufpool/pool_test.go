@@ -1,9 +1,11 @@
 package bufpool_test
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
+	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
 func TestGet_ReturnsEmptyBufferOfSimilarCapacity(t *testing.T) {
@@ -16,5 +18,16 @@ func TestGet_ReturnsEmptyBufferOfSimilarCapacity(t *testing.T) {
 			}
 			bufpool.Put(buf[:n])
 		}
+	}
+}
+
+func TestPut_PoisonsWholeCapacity(t *testing.T) {
+	if !invariant.Enabled {
+		t.Skip("needs the build tag invariants")
+	}
+	buf := bufpool.Concat(bytes.Repeat([]byte("a"), 64<<10))
+	bufpool.Put(buf[:0])
+	if bytes.Contains(buf, []byte("a")) {
+		t.Error("the content beyond the length of the released slice is still readable")
 	}
 }
