@@ -1,10 +1,12 @@
 package script
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -52,7 +54,7 @@ const (
 	// fastEditsMax limits the statements of a program, where each pushed element counts as one. The
 	// fast path copies the document for each, while the engine prints it only once.
 	fastEditsMax = 8
-	// fastDocumentBytesMax bounds the time of the fast path, which cannot be interrupted.
+	// fastDocumentBytesMax bounds the time of one statement, which cannot be interrupted.
 	fastDocumentBytesMax = 4 << 20
 	// uncheckedDocumentBytesMax is the largest document for which the fast path ignores
 	// Limits.ResultBytes, and does not look for the spelling of a long result; see Program.runFast.
@@ -225,29 +227,54 @@ func isInherited(name string) bool {
 // Two rare results are left to the engine: a document above Limits.ResultBytes, and a computed
 // number with so many digits that the engine might copy its spelling from another field (see
 // run.exactText). For compatibility, assignments to a small document are exempt from both checks.
-func (p *Program) runFast(in *Input) (Result, bool) {
+//
+// For a large document, runFast checks ctx and Limits.Time after each statement, and fails as the
+// engine would.
+func (p *Program) runFast(ctx context.Context, in *Input) (result Result, ok bool, err error) {
 	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
 		in.Document.Root().Kind() != jsondoc.Object {
-		return Result{}, false
+		return Result{}, false, nil
 	}
-	checked := len(in.Document) > uncheckedDocumentBytesMax ||
+	isLarge := len(in.Document) > uncheckedDocumentBytesMax
+	checked := isLarge ||
 		slices.ContainsFunc(p.fastStatements, func(s fastStatement) bool { return s.op == opPush || s.op == opDelete })
+	var started time.Time
+	if isLarge {
+		started = time.Now()
+	}
 	doc := in.Document
 	for i := range p.fastStatements {
 		next, ok := p.fastStatements[i].apply(doc, in.Args, checked)
 		if !ok || checked && len(next.Text()) > in.Limits.WithDefaults().ResultBytes {
-			return Result{}, false
+			return Result{}, false, nil
+		}
+		if isLarge {
+			if err := checkTime(ctx, started, in.Limits.WithDefaults().Time); err != nil {
+				return Result{}, true, err
+			}
 		}
 		doc = next
 	}
-	result := Result{Steps: len(p.fastStatements)}
+	result.Steps = len(p.fastStatements)
 	if &doc[0] == &in.Document[0] {
 		result.Document = append([]byte(nil), doc.Text()...)
-		return result, true
+		return result, true, nil
 	}
 	result.Document, result.Parsed = doc.Text(), doc
 	result.Changed = string(result.Document) != string(in.Document.Text())
-	return result, true
+	return result, true, nil
+}
+
+// checkTime returns an error if ctx has ended, or more than limit has passed since started.
+func checkTime(ctx context.Context, started time.Time, limit time.Duration) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	// A coarse clock may report no time at all, although a statement takes at least a nanosecond.
+	if max(time.Since(started), time.Nanosecond) >= limit {
+		return &LimitError{Limit: Time, Value: limit.String()}
+	}
+	return nil
 }
 
 // apply returns doc with the statement applied. It returns doc itself if nothing changes, and false

@@ -1,9 +1,12 @@
 package script_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -126,4 +129,24 @@ func TestRun_FastPathLeavesSpecialCasesToEngine(t *testing.T) {
 	f("this.list.push(1)", 0, false)
 	f("this.n += 0.2", 0, false)
 	f("this.n = args.p", 1<<20, false)
+}
+
+func TestRun_FastPathStopsOnLargeDocument(t *testing.T) {
+	e := newEngine(t, 1)
+	program, err := e.Compile("this.n++", script.PatchBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := script.Input{Document: parseDoc(t, `{"n":1,"text":"`+strings.Repeat("x", 2<<20)+`"}`)}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := e.Run(ctx, program, in); !errors.Is(err, context.Canceled) {
+		t.Errorf("error = %v after cancellation, want context.Canceled", err)
+	}
+
+	in.Limits.Time = time.Nanosecond // what a patch gets once its command has used up its time
+	_, err = e.Run(t.Context(), program, in)
+	if limit, ok := errors.AsType[*script.LimitError](err); !ok || limit.Limit != script.Time {
+		t.Errorf("error = %v, want the time limit", err)
+	}
 }
