@@ -75,6 +75,7 @@ func releasePlans(cmd Command) {
 	case *Patch:
 		if cmd.plan != nil {
 			cmd.plan.Release()
+			cmd.plan = nil
 		}
 	case *Batch:
 		for _, inner := range cmd.Commands {

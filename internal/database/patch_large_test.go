@@ -1,6 +1,7 @@
 package database_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -108,6 +109,36 @@ func TestPatch_LargeDocumentTwiceInBatch(t *testing.T) {
 	if stats, err := db.Stats(); err != nil || stats.Documents.Revisions != 3 {
 		t.Errorf("got %d revisions, %v, want 3", stats.Documents.Revisions, err)
 	}
+}
+
+// A plan holds pooled buffers, so a command must not refer to it once Do has released them.
+func TestPatch_DropsPlanAfterCommit(t *testing.T) {
+	t.Parallel()
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
+	must(t, db.Do(t.Context(), newPut("a", `{"n":1,"lines":[`+largeLines(130<<10)+`]}`)))
+	cmd := newPatch("a", `this.n++`)
+	want := cmd.SizeBytes()
+	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{cmd}}))
+	if got := cmd.SizeBytes(); got != want {
+		t.Errorf("SizeBytes() = %d after Do, want %d, the size without a plan", got, want)
+	}
+}
+
+func TestBatch_PlannedBytesIncludeCompressedCopy(t *testing.T) {
+	t.Parallel()
+	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
+	put := newPut("a", `{"n":1,"lines":[`+largeLines(200<<10)+`]}`)
+	must(t, db.Do(t.Context(), put))
+	patchWithin := func(limitBytes int) error {
+		commands := []database.Command{newPatch("a", `this.n++`)}
+		return db.Do(t.Context(), &database.Batch{Commands: commands, PlannedBytesMax: int64(limitBytes)})
+	}
+	plainBytes := len(put.In.Data)
+	err := patchWithin(plainBytes + 1000)
+	if _, ok := errors.AsType[*database.PatchOutputError](err); !ok {
+		t.Errorf("error = %v with a limit for only the plain document, want a *PatchOutputError", err)
+	}
+	must(t, patchWithin(2*plainBytes))
 }
 
 func BenchmarkPatch_Large(b *testing.B) {

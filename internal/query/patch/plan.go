@@ -81,6 +81,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 		err = r.planChange(ctx, tx, p, &request.Change, state)
 		if w := p.targetWrite; w != nil {
 			w.compressed = doc.CompressUpdate(w.Data)
+			p.sizeBytes += len(w.compressed)
 		}
 	case request.Create != nil:
 		p.putDocument(request.Create)
@@ -292,7 +293,8 @@ func (p *Plan) Release() {
 	}
 }
 
-// SizeBytes returns approximately how many bytes Apply will write.
+// SizeBytes returns the approximate memory of the pending writes. For a large document, that
+// includes its compressed copy.
 func (p *Plan) SizeBytes() int { return p.sizeBytes }
 
 // Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
