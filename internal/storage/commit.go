@@ -42,7 +42,7 @@ func (tx *WriteTx) CommitAsync() (*PendingCommit, error) {
 		return nil, w.err
 	}
 	prev := w.pending
-	if w.isEmpty() {
+	if w.isEmpty() && w.base.deferred == nil {
 		tx.committed, tx.commit = true, prev
 		w.end()
 		tx.end()
@@ -70,13 +70,17 @@ func (tx *WriteTx) CommitAsync() (*PendingCommit, error) {
 	return p, nil
 }
 
-// encodeEarly builds the payload now, rather than when the record is written, in two cases. If the
+// encodeEarly builds the payload now, rather than when the record is written, in three cases. If the
 // previous commit is still being written, the writer would otherwise be idle. If the payload might
 // exceed the record size limit, the error must surface before another transaction builds on this
-// one.
+// one. The changes of deferred commits can only be read with the writer lock.
 func (w *writer) encodeEarly() error {
 	const riskyBytesMin = journal.PayloadBytesMax / 2 // a payload is less than twice the size of its pages
-	if w.pending.Done() && w.bytes < riskyBytesMin {
+	if w.base.deferred != nil {
+		if err := w.encodeWithDeferred(); err != nil {
+			return err
+		}
+	} else if w.pending.Done() && w.bytes < riskyBytesMin {
 		return nil
 	}
 	w.encode()

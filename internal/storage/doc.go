@@ -15,7 +15,8 @@
 // Start at Open (open.go). The write path leads from Env.Update (write_tx.go) to WriteTx.Commit
 // (commit.go), and the read path from Env.View (read_tx.go) to ReadTx.Page. Flush and sync are in
 // flush.go, crash recovery in recover.go, compaction in compaction.go, and space usage reports in
-// report.go. DESIGN.md describes the whole design, including the outcome of a crash at each step.
+// report.go. Commits that do not wait for the disk are in deferred.go. DESIGN.md describes the whole
+// design, including the outcome of a crash at each step.
 //
 // This package is responsible for durability, isolation and recovery. It knows nothing about
 // tables, documents or indexes, and it leaves the byte layouts of journals, pages and trees to its

@@ -117,7 +117,7 @@ func (e *Env) failIfCorrupt(err error) error {
 // idempotent.
 //
 // Committed data is safe whatever Close returns: anything that it could not flush is in the
-// journals.
+// journals. Only deferred commits may be lost after an error.
 func (e *Env) Close() error {
 	e.writerMu.Lock()
 	if e.closed {
@@ -126,12 +126,17 @@ func (e *Env) Close() error {
 	}
 	e.closed = true
 	e.writer.waitPending()
-	e.writerMu.Unlock()
+	var persistErr error
+	if e.chain.current.Load().deferred != nil && e.Failed() == nil {
+		persistErr = e.persistAndUnlock()
+	} else {
+		e.writerMu.Unlock()
+	}
 
 	e.background.stop()
 	e.initMu.Lock() // waits for a running initWritable; none can start later
 	defer e.initMu.Unlock()
-	err := e.flushAndSync()
+	err := errors.Join(persistErr, e.flushAndSync())
 	// Lock before closing e.chain, the chain of snapshots, because a running flush could otherwise
 	// publish a snapshot, which would make the chain open again.
 	e.flushMu.Lock()

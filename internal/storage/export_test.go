@@ -26,3 +26,6 @@ const MappingForbidden = mappingForbidden
 // DropWindow discards the export's read-ahead buffer, so that it sees later changes of the file.
 // The files of tests fit into one window, whereas a real export refills it constantly.
 func (x *Export) DropWindow() { x.window = x.window[:0] }
+
+// FlushWithoutPersist flushes as the background flusher does, leaving deferred commits as they are.
+func (e *Env) FlushWithoutPersist() error { return e.flush() }

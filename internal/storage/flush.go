@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -11,11 +12,16 @@ import (
 )
 
 // Flush writes committed pages to the data file, up to the oldest snapshot that has readers. Their
-// records stay in the journals until Sync.
+// records stay in the journals until Sync. It first makes deferred commits durable.
 //
 // If the file cannot grow, Flush returns a *DiskFullError; nothing is lost, and the call may be
 // retried. It may also return a *FailedError or *ClosedError.
-func (e *Env) Flush() error { return e.runIfWritable(e.flush) }
+func (e *Env) Flush() error {
+	return e.runIfWritable(func() error {
+		persistErr := e.Persist() // Flush even after an error, because that may make space for the record.
+		return cmp.Or(e.flush(), persistErr)
+	})
+}
 
 // Sync makes the flushed pages durable, and frees the journals that recovery no longer needs.
 //
@@ -135,7 +141,7 @@ func (e *Env) publishFlushed(written []*buffer) {
 	e.lastOwnerID++
 	next := &snapshot{
 		commitState: current.commitState, number: current.number + 1,
-		table: current.table, tableBytes: current.tableBytes, file: e.data.view,
+		table: current.table, tableBytes: current.tableBytes, file: e.data.view, deferred: current.deferred,
 	}
 	var garbage []*buffer
 	for _, b := range written {

@@ -10,14 +10,14 @@ import "time"
 // A pacer spreads the writes of one flush over time.
 type pacer struct {
 	env                          *Env
-	totalBytes                   int64 // upper bound on the bytes that the flush writes
-	startInUseBytes, startOffset int64 // page version memory and journal offset when the flush started
-	lastTx                       TxID  // the newest commit at the previous check
+	totalBytes                   int64  // upper bound on the bytes that the flush writes
+	startInUseBytes, startOffset int64  // page version memory and journal offset when the flush started
+	lastSnapshot                 uint64 // number of the newest snapshot at the previous check
 	totalPause                   time.Duration
 }
 
 func (e *Env) newPacer(snap *snapshot) *pacer {
-	return &pacer{env: e, totalBytes: snap.tableBytes, startInUseBytes: e.pool.inUseBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
+	return &pacer{env: e, totalBytes: snap.tableBytes, startInUseBytes: e.pool.inUseBytes.Load(), startOffset: snap.journalOffset, lastSnapshot: snap.number}
 }
 
 // pause waits for as long as the flush, having written the given number of bytes, is ahead of
@@ -42,10 +42,10 @@ func (p *pacer) pause(written int64) {
 func (p *pacer) mayPause(written int64) bool {
 	e := p.env
 	current := e.chain.current.Load()
-	if current == nil || current.tx == p.lastTx || e.flushWaiters.Load() > 0 || len(e.background.flushCh) > 0 || e.UnderMemoryPressure() {
+	if current == nil || current.number == p.lastSnapshot || e.flushWaiters.Load() > 0 || len(e.background.flushCh) > 0 || e.UnderMemoryPressure() {
 		return false
 	}
-	p.lastTx = current.tx
+	p.lastSnapshot = current.number
 	targetFraction := max(
 		float64(e.pool.inUseBytes.Load()-p.startInUseBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
 		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),

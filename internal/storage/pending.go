@@ -104,11 +104,7 @@ func (p *PendingCommit) publish(written journal.AppendResult) {
 func (w *writer) makePending() *PendingCommit {
 	w.retirePending()
 	w.env.commitStatus.copyFrom(&w.env.writeTxStatus)
-	w.pendingSnap = &snapshot{
-		commitState: commitState{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
-		number:      w.base.number + 1,
-		table:       w.table, tableBytes: w.tableBytes, file: w.base.file,
-	}
+	w.pendingSnap = w.newSnapshot()
 	w.pending = &PendingCommit{env: w.env, changes: w.changeSet, snap: w.pendingSnap, garbage: w.garbage}
 	if w.changeSet == &w.sets[0] {
 		w.changeSet = &w.sets[1]

@@ -79,6 +79,9 @@ func (tx *ReadTx) Close() {
 // ID returns the ID of the last write transaction that tx sees.
 func (tx *ReadTx) ID() TxID { return tx.snap.tx }
 
+// SnapshotNo returns the number of the snapshot that tx reads.
+func (tx *ReadTx) SnapshotNo() SnapshotNo { return SnapshotNo(tx.snap.number) }
+
 // Page returns page no, or the overflow run that starts there; see btree.Reader. It returns a
 // *CorruptError if the page is corrupt.
 func (tx *ReadTx) Page(no PageNo) ([]byte, error) {

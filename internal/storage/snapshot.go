@@ -12,8 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// A TxID identifies a write transaction. IDs start at 1 and follow commit order.
+// A TxID identifies a write transaction. IDs start at 1 and follow commit order. Deferred commits
+// share the ID of the commit that makes them durable.
 type TxID uint64
+
+// A SnapshotNo identifies a state of an open environment. Every commit, deferred or not, increases
+// it, and so does a flush. It starts again at each Open.
+type SnapshotNo uint64
 
 // commitState describes the environment after a commit, and the position at which the log
 // continues. A header file stores one.
@@ -39,6 +44,7 @@ type snapshot struct {
 	table        pageTable
 	tableBytes   int64 // total size of the versions in table
 	file         *fileView
+	deferred     *deferral                    // nil if the snapshot is durable
 	catalogCache atomic.Pointer[catalogCache] // nil until the first lookup
 
 	_       [64]byte // keeps the readers counter off the cache lines that readers only load
@@ -47,6 +53,7 @@ type snapshot struct {
 
 	// The fields below are guarded by snapshotChain.mu.
 	older, newer *snapshot
+	dependents   int       // deferred snapshots in the chain whose durable base this is
 	garbage      []*buffer // page versions that older snapshots contain and this one does not
 	publishedAt  time.Time
 	replacedAt   time.Time // when a newer transaction was published; zero until then
@@ -85,12 +92,15 @@ func (c *snapshotChain) acquire() *snapshot {
 }
 
 // acquireOldest adds a reader to the oldest snapshot that has readers, or else to the current one,
-// and returns it.
+// and returns it. If that snapshot is deferred, its durable base takes its place.
 func (c *snapshotChain) acquireOldest() *snapshot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for s := c.oldest; s != nil; s = s.newer {
 		if s.newer == nil || (s.readers.Load() > 0 && !mutation.Is(mutation.FlushPastReader)) {
+			if s.deferred != nil {
+				s = s.deferred.durable
+			}
 			s.readers.Add(1)
 			return s
 		}
@@ -107,6 +117,9 @@ func (c *snapshotChain) publish(s *snapshot, garbage []*buffer) {
 	prev := c.current.Load()
 	s.garbage, s.publishedAt = garbage, now
 	s.file.refs.Add(1)
+	if s.deferred != nil {
+		s.deferred.durable.dependents++
+	}
 	s.older = prev
 	if prev != nil {
 		if s.number != prev.number+1 { // tested first, because a call of Assert allocates
@@ -156,11 +169,20 @@ func (c *snapshotChain) reapLocked() reapList {
 	var dead reapList
 	current := c.current.Load()
 	for s := c.oldest; s != nil; s = s.newer {
-		if s != current && s.readers.Load() == 0 {
-			c.removeLocked(s, &dead)
-		}
+		c.removeIfUnusedLocked(s, current, &dead)
 	}
 	return dead
+}
+
+func (c *snapshotChain) removeIfUnusedLocked(s, current *snapshot, dead *reapList) {
+	if s == current || s.readers.Load() != 0 || s.dependents > 0 {
+		return
+	}
+	c.removeLocked(s, dead)
+	if s.deferred != nil {
+		s.deferred.durable.dependents--
+		c.removeIfUnusedLocked(s.deferred.durable, current, dead)
+	}
 }
 
 // removeLocked unlinks s from the chain, and adds the page versions that only s contained to the

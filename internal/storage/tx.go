@@ -18,6 +18,8 @@ type Tx interface {
 	// ID returns the ID of the transaction whose state is read. For a write transaction, that is
 	// its own ID.
 	ID() TxID
+	// SnapshotNo is like ID, but also distinguishes the states after deferred commits.
+	SnapshotNo() SnapshotNo
 	// Tree returns the named tree, or false if there is no structure of that name and kind.
 	// FixedTree and Sections do the same for the other kinds. If the catalog is corrupt, they
 	// return a view that fails with the *CorruptError on first use.

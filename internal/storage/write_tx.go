@@ -113,6 +113,9 @@ func (tx *WriteTx) end() {
 // ID returns the ID that the transaction will have once it commits.
 func (tx *WriteTx) ID() TxID { return tx.w.id }
 
+// SnapshotNo returns the number of the snapshot that the transaction's commit will publish.
+func (tx *WriteTx) SnapshotNo() SnapshotNo { return SnapshotNo(tx.w.base.number + 1) }
+
 // ChangeCount returns a counter that increases whenever a page is allocated, opened for
 // modification or freed. If two calls return the same value, nothing was changed in between.
 func (tx *WriteTx) ChangeCount() uint64 { return tx.w.changeCount }

@@ -57,10 +57,22 @@ func (w *writer) begin(e *Env) {
 	w.frames.source = &e.frameSource
 	w.frames.evictionSampler.Advance()
 	w.base, w.id, w.owner = base, base.tx+1, e.lastOwnerID
+	if base.deferred != nil {
+		w.id = base.tx
+	}
 	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
 	w.space = freespace.New(w, base.nextPage, &w.hints)
 	if w.catalog == nil {
 		w.catalog = btree.New(w, base.catalog)
+	}
+}
+
+// newSnapshot returns the transaction's state, without a position in the log.
+func (w *writer) newSnapshot() *snapshot {
+	return &snapshot{
+		commitState: commitState{tx: w.id, nextPage: w.space.NextPage(), catalog: w.catalog.State()},
+		number:      w.base.number + 1,
+		table:       w.table, tableBytes: w.tableBytes, file: w.base.file,
 	}
 }
 
@@ -250,7 +262,7 @@ func (w *writer) Free(no PageNo) error {
 	}
 	pages := len(p) / pageBytes
 	old := w.table.remove(w.owner, no)
-	if old == nil || old.owner != w.owner || old.prevData != nil {
+	if old == nil || old.createdTx != w.id {
 		w.freed = append(w.freed, freedRun{no, pages})
 	}
 	w.supersede(old)

@@ -32,6 +32,7 @@ type batch struct {
 	indexedEtag  int64    // all changes up to this etag are indexed; 0 if unknown
 	changed      bool     // there is something to commit
 	committed    bool
+	isDeferred   bool // the commit did not wait for the disk; see durability.go
 	full         bool // the batch hit a limit, so more work remains
 	itemCount    int  // number of items processed so far
 	entries      []entry.Entry
@@ -251,7 +252,7 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	case ctx.Err() != nil:
 		end = EndClose
 	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.Max(),
-		b.itemCount == pacing.LargeBatchItems && b.x.spec.Load().priority() != PriorityHigh && !b.x.account.TryAcquireSlot():
+		b.isLarge() && b.x.spec.Load().priority() != PriorityHigh && !b.x.account.TryAcquireSlot():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because
@@ -266,6 +267,11 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	}
 	b.stats.EndReason, b.full = end, end != EndDone
 	return b.full
+}
+
+// isLarge reports whether the batch needs a slot of the pacing.Budget to continue.
+func (b *batch) isLarge() bool {
+	return b.itemCount >= pacing.LargeBatchItems || b.pipeline.bytes+b.x.sink.bytes() >= pacing.LargeBatchBytes
 }
 
 // mapDocument rebuilds the entries of a document or, for an index on counters or time series, of
@@ -370,7 +376,7 @@ func (b *batch) commit(ctx context.Context) error {
 	}
 	if b.changed || b.stats.Bytes > 0 {
 		// Index.etag derives from this, so it must be set before any reader can see the commit.
-		x.lastChangeTx.Store(uint64(tx.ID()))
+		x.lastChange.Store(uint64(tx.SnapshotNo()))
 	}
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
@@ -382,7 +388,7 @@ func (b *batch) commit(ctx context.Context) error {
 	}
 	b.timer.lap(StepWrite)
 	x.batchLimit.RecordCommit(b.itemCount, tx.MemoryShare())
-	if err := tx.Commit(); err != nil {
+	if err := b.commitTransaction(tx); err != nil {
 		return err
 	}
 	b.timer.lap(StepCommit)

@@ -24,9 +24,9 @@
 // Index.run (index.go) is the indexing loop. A batch (batch.go) takes a snapshot of the documents,
 // reads the changes since the previous batch, and runs the maps on them. The index's sink (sink.go)
 // buffers the resulting entries. The batch commits them together with its progress, in one
-// transaction of the index's own storage environment. After a crash at any point, the index
-// therefore repeats at most one batch. The progress (progress.go) has a cursor for each collection:
-// the etags up to which the collection's documents and tombstones have been processed.
+// transaction of the index's own storage environment. After a crash, the index therefore continues
+// from the last batch that was durable (durability.go). The progress (progress.go) has a cursor for
+// each collection: the etags up to which its documents and tombstones have been processed.
 //
 // The loop sleeps until Set.Notify reports a write to one of its collections. The notification is
 // only a hint; the etags in the progress determine what remains to be indexed. Package pacing

@@ -48,6 +48,7 @@ type Index struct {
 	batchLimit      pacing.ItemLimit
 	tuningLimit     pacing.ItemLimit // for the steps of tuneCompounds
 	tuningResumesAt time.Time        // no such step runs earlier
+	persistAt       time.Time        // when the deferred batches must be made durable; zero if there are none
 	progress        *progress        // written with mu held, so other goroutines may read it under mu
 	hasReferences   bool             // the maps have loaded other documents
 	outputCleaned   bool             // no output documents of previous indexes remain; see removeLeftoverOutput
@@ -64,7 +65,8 @@ type Index struct {
 	maxEntriesPerItem atomic.Int64 // the most entries that one item has produced
 	// irrelevantExtensions is the cache of hasExtensionChangesAfter.
 	irrelevantExtensions atomic.Pointer[etagRange]
-	lastChangeTx         atomic.Uint64 // the last transaction that changed entries, or is about to; see Index.etag
+	lastChange           atomic.Uint64 // the last snapshot with changed entries, possibly unpublished; see Index.etag
+	etagSeed             uint64
 
 	batchMu ctxsync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
@@ -137,11 +139,14 @@ func (x *Index) run(ctx context.Context) {
 	x.account = x.set.budget.NewAccount()
 	defer x.account.Close()
 	for ctx.Err() == nil {
-		x.account.WaitForSlot(ctx)
+		x.account.WaitForSlot(ctx, x.pacer)
 		x.pacer.BeginBatch()
 		more, err := x.runBatch(ctx)
 		x.pacer.EndBatch()
 		x.account.ReleaseSlot()
+		if err == nil {
+			err = x.persistIfDue()
+		}
 		if err == nil {
 			x.backoff = 0
 		} else if ctx.Err() == nil {
@@ -186,6 +191,8 @@ func (x *Index) waitForWork(ctx context.Context) bool {
 	select {
 	case <-x.wakeCh:
 		return true
+	case <-x.persistTimer():
+		return true
 	case <-ctx.Done():
 		return false
 	}
@@ -210,7 +217,10 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 		x.history.add(b.finalStats(err))
 	}
 	if b.committed && x.spec.Load().priority() != PriorityHigh && !x.isReplacement.Load() {
-		x.pacer.RecordCommit(b.itemCount, b.timer.steps[StepCommit], len(x.set.list.Load().all))
+		x.pacer.RecordCommit(b.itemCount, len(x.set.list.Load().all))
+		if !b.isDeferred {
+			x.pacer.RecordDiskWait(b.itemCount, b.timer.steps[StepCommit])
+		}
 	}
 	if err != nil {
 		return false, err

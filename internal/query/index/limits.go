@@ -27,6 +27,9 @@ const (
 	sharedBytesMax = 64 << 20
 	// slotMemoryFactor is the peak memory of a large batch, as a multiple of the size of its entries.
 	slotMemoryFactor = 4
+	// persistDelay limits the time for which a visible batch may not be durable, and so the work
+	// that is repeated after a crash.
+	persistDelay = 2 * time.Second
 	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
 	catchUpWaitMax = 100 * time.Millisecond
 	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes

@@ -109,7 +109,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 		x.program = &program{}
 		return err
 	}
-	if err = env.View(func(tx *storage.ReadTx) error { x.lastChangeTx.Store(uint64(tx.ID())); return nil }); err != nil {
+	if err = env.View(x.initEtag); err != nil {
 		return err
 	}
 	x.mapCtx.store = s.store

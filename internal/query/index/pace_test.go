@@ -35,7 +35,10 @@ func TestIndex_CommitsLessOftenOnSlowDisk(t *testing.T) {
 			must(t, db.indexes.ApplyDefinitions(fmt.Appendf(nil, definition, test.priority), nil))
 			x, err := db.indexes.Index("A")
 			must(t, err)
-			put := func(n int) { db.put("Orders", map[string]string{"orders/1": fmt.Sprintf(`{"N":%d}`, n)}) }
+			// Only a batch with a delete has to wait for the disk.
+			put := func(n int) {
+				db.put("Orders", map[string]string{fmt.Sprint("orders/", n): `{"N":1}`, fmt.Sprint("orders/", n-1): ""})
+			}
 
 			for n := range writes {
 				<-time.After(100 * ms)
@@ -54,7 +57,7 @@ func TestIndex_CommitsLessOftenOnSlowDisk(t *testing.T) {
 			// A waiting caller pays for one commit, and at most for a new journal file.
 			for n := range 3 {
 				start := time.Now()
-				put(n)
+				put(writes + n)
 				must(t, x.Wait(t.Context()))
 				if got, want := time.Since(start), 3*test.syncTime; got > want {
 					t.Errorf("%s: Wait took %v, want at most %v", test.name, got, want)

@@ -1,8 +1,12 @@
 package index
 
 import (
+	"fmt"
+	"math"
 	"strings"
 	"time"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -182,10 +186,17 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 
 // etag returns the value for Snapshot.Etag. It is equal for snapshots with the same entries, unless
 // a change to the entries is in progress or the index was reopened. Transactions that only record
-// progress do not change it. The creation time is mixed in, so that a replacement index has
-// different etags.
+// progress do not change it.
 func (x *Index) etag(tx *storage.ReadTx) int64 {
-	return int64(min(uint64(tx.ID()), x.lastChangeTx.Load())) ^ x.createdAt.UnixNano()
+	return int64((x.etagSeed + min(uint64(tx.SnapshotNo()), x.lastChange.Load())) & math.MaxInt64)
+}
+
+// initEtag prepares etag for an index that has just been opened. Snapshot numbers start again at
+// each open, so the seed must differ between opens, and between an index and its replacement.
+func (x *Index) initEtag(tx *storage.ReadTx) error {
+	x.etagSeed = xxh3.Hash(fmt.Append(nil, x.createdAt.UnixNano(), x.openedAt, tx.ID()))
+	x.lastChange.Store(uint64(tx.SnapshotNo()))
+	return nil
 }
 
 // collectionProgress returns the progress of the index in each of its collections. It counts the

@@ -63,23 +63,36 @@ func (w *Workload) Commit(env *storage.Env) error {
 // CommitAsync is like Commit, but does not wait for durability. After an error from it or from
 // Wait, the workload must not be used for further commits.
 func (w *Workload) CommitAsync(env *storage.Env) (*storage.PendingCommit, error) {
-	pending, err := w.commit(env)
-	if err != nil {
-		return nil, fmt.Errorf("commit %d: %w", w.commits+1, err)
-	}
-	w.commits++
-	return pending, nil
+	var pending *storage.PendingCommit
+	err := w.update(env, func(tx *storage.WriteTx) (err error) {
+		pending, err = tx.CommitAsync()
+		return err
+	})
+	return pending, err
 }
 
-// commit makes the changes of the next transaction and submits it. It also calls WriteTx.PreEncode,
+// CommitDeferred is like Commit, but uses WriteTx.CommitDeferred.
+func (w *Workload) CommitDeferred(env *storage.Env) error {
+	return w.update(env, (*storage.WriteTx).CommitDeferred)
+}
+
+func (w *Workload) update(env *storage.Env, commit func(*storage.WriteTx) error) error {
+	if err := w.submit(env, commit); err != nil {
+		return fmt.Errorf("commit %d: %w", w.commits+1, err)
+	}
+	w.commits++
+	return nil
+}
+
+// submit makes the changes of the next transaction and commits it. It also calls WriteTx.PreEncode,
 // which does some of the commit's encoding in advance and must not alter the result, at random
 // points. A separate generator chooses these points, so that they do not affect the changes.
-func (w *Workload) commit(env *storage.Env) (*storage.PendingCommit, error) {
+func (w *Workload) submit(env *storage.Env, commit func(*storage.WriteTx) error) error {
 	random := rand.New(rand.NewPCG(w.seed, uint64(w.commits)))
 	prepareRandom := rand.New(rand.NewPCG(w.seed, ^uint64(w.commits)))
 	tx, err := env.Write()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer tx.Rollback()
 	for range 1 + random.IntN(12) {
@@ -87,10 +100,10 @@ func (w *Workload) commit(env *storage.Env) (*storage.PendingCommit, error) {
 			tx.PreEncode()
 		}
 		if err := w.change(tx, random); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return tx.CommitAsync()
+	return commit(tx)
 }
 
 // change makes one random change, both in tx and in the expected state. The bounds in the switch

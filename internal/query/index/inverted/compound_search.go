@@ -62,11 +62,11 @@ func (s *searcher) countMatches(plan *compoundPlan) (total int, err error) {
 		return s.countKeys(plan, plan.from, plan.to)
 	}
 	key := fieldKey(plan.equalities[0].field.number, plan.prefixes[0])
-	if total, ok := s.totalCache.get(key, s.txID); ok {
+	if total, ok := s.totalCache.get(key, s.snapshotNo); ok {
 		return total, nil
 	}
 	if total, err = s.countKeys(plan, plan.from, plan.to); err == nil {
-		s.totalCache.put(key, s.txID, total)
+		s.totalCache.put(key, s.snapshotNo, total)
 	}
 	return total, err
 }

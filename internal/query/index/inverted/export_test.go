@@ -85,7 +85,7 @@ func (r *Reader) HasCachedTotal(q Equal) bool {
 	if f == nil || err != nil {
 		return false
 	}
-	_, ok := r.totalCache.get(postingKeyPrefix(f.number, f.appendQueryTerm(nil, q.Value)), r.txID)
+	_, ok := r.totalCache.get(postingKeyPrefix(f.number, f.appendQueryTerm(nil, q.Value)), r.snapshotNo)
 	return ok
 }
 

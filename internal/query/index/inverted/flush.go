@@ -15,9 +15,9 @@ import (
 
 // flushState holds the working memory of a Flush. The next Flush reuses it.
 type flushState struct {
-	w    *Writer
-	txID storage.TxID
-	err  error // the first error; once it is set, the remaining steps do nothing
+	w          *Writer
+	snapshotNo storage.SnapshotNo
+	err        error // the first error; once it is set, the remaining steps do nothing
 
 	fields, ids, rows, terms *btree.Tree
 	freeRows                 *btree.FixedTree
@@ -74,7 +74,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 }
 
 func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
-	f.w, f.txID, f.err = w, tx.ID(), nil
+	f.w, f.snapshotNo, f.err = w, tx.SnapshotNo(), nil
 	for name, tree := range map[string]**btree.Tree{fieldsName: &f.fields, idsName: &f.ids, rowsName: &f.rows, termsName: &f.terms} {
 		if f.err == nil {
 			*tree, f.err = tx.WriteTree(name)

@@ -109,7 +109,7 @@ func storedFrequency(n int) int {
 // writeBlocks applies changes to the posting list of the term with the given key prefix.
 func (f *flushState) writeBlocks(prefix []byte, changes []postingChange) {
 	if len(changes) > 0 {
-		f.w.totalCache.loadTable().invalidate(prefix, f.txID)
+		f.w.totalCache.loadTable().invalidate(prefix, f.snapshotNo)
 	}
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1

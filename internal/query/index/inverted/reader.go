@@ -17,7 +17,7 @@ type Reader struct {
 	rowLimit                 uint32 // all row numbers are less than this
 
 	totalCache *totalTable // cached number of rows per term, or nil; see TotalCache
-	txID       storage.TxID
+	snapshotNo storage.SnapshotNo
 	tx         storage.Tx
 	tuner      *Tuner // nil if searches use no compounds
 }

@@ -47,7 +47,7 @@ func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 
 // countPostings returns the number of rows of the term with the given key prefix.
 func (s *searcher) countPostings(key []byte) (int, error) {
-	rows, ok := s.totalCache.get(key, s.txID)
+	rows, ok := s.totalCache.get(key, s.snapshotNo)
 	if ok {
 		return rows, nil
 	}
@@ -59,7 +59,7 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 		rows, blocks = rows+countBlockRows(b.rows), blocks+1
 	}
 	if blocks > 1 { // caching rare terms would evict the terms that are expensive to count
-		s.totalCache.put(key, s.txID, rows)
+		s.totalCache.put(key, s.snapshotNo, rows)
 	}
 	return rows, nil
 }

@@ -13,10 +13,10 @@ import (
 // totals that searches request, each until its term changes. The cache is a table with a fixed
 // number of slots, and the hash of a term selects its slot.
 //
-// Before a transaction commits, the Writer stores the transaction's ID in the slot of each term
-// that it changes. A total that was counted in one snapshot is valid for another if the transaction
-// ID in the slot is not newer than either snapshot. Terms that share a slot invalidate each other,
-// which costs only a recount.
+// Before a transaction commits, the Writer stores the number of the new snapshot in the slot of
+// each term that it changes. A total that was counted in one snapshot is valid for another if the
+// number in the slot is not newer than either snapshot. Terms that share a slot invalidate each
+// other, which costs only a recount.
 
 // TotalCache caches the number of rows per term. It is shared by the Writers and Readers of one
 // open environment. The zero value is ready to use, and takes no memory while the index is small.
@@ -26,19 +26,19 @@ type TotalCache struct {
 }
 
 type totalTable struct {
-	since storage.TxID // changes up to this transaction were not recorded
+	since storage.SnapshotNo // changes up to this transaction were not recorded
 	slots [totalCacheSlots]totalSlot
 }
 
 type totalSlot struct {
-	changedTxID atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
-	total       atomic.Pointer[cachedTotal]
+	changedIn atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
+	total     atomic.Pointer[cachedTotal]
 }
 
 type cachedTotal struct {
-	key  string // from postingKeyPrefix
-	rows int
-	txID storage.TxID // the snapshot in which the rows were counted
+	key        string // from postingKeyPrefix
+	rows       int
+	snapshotNo storage.SnapshotNo // the snapshot in which the rows were counted
 }
 
 // UseCache makes w invalidate entries of c. tx is the transaction that w was created from. From
@@ -50,7 +50,7 @@ func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 
 // UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) {
-	r.totalCache, r.txID = c.loadTable(), tx.ID()
+	r.totalCache, r.snapshotNo = c.loadTable(), tx.SnapshotNo()
 }
 
 // enableIfIndexIsLarge allocates the table once the index is large enough. The caller must ensure that
@@ -61,7 +61,7 @@ func (c *TotalCache) enableIfIndexIsLarge(tx storage.Tx) {
 		return
 	}
 	if rows, _ := tx.Tree(rowsName); c.eager || rows.Entries() >= totalCacheRowsMin {
-		c.table.Store(&totalTable{since: tx.ID()})
+		c.table.Store(&totalTable{since: tx.SnapshotNo()})
 	}
 }
 
@@ -76,40 +76,40 @@ func (c *TotalCache) loadTable() *totalTable {
 func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key)%totalCacheSlots] }
 
 // invalidate records that a transaction changes the rows of a term.
-func (t *totalTable) invalidate(key []byte, txID storage.TxID) {
+func (t *totalTable) invalidate(key []byte, snapshotNo storage.SnapshotNo) {
 	if t != nil {
-		t.slot(key).changedTxID.Store(uint64(txID))
+		t.slot(key).changedIn.Store(uint64(snapshotNo))
 	}
 }
 
 // get returns the number of rows that a term has in a snapshot, if a valid total is cached.
-func (t *totalTable) get(key []byte, txID storage.TxID) (rows int, ok bool) {
+func (t *totalTable) get(key []byte, snapshotNo storage.SnapshotNo) (rows int, ok bool) {
 	if t == nil {
 		return 0, false
 	}
 	slot := t.slot(key)
-	// Load the total before changedTxID. In the opposite order, a writer could change the term and
-	// a newer snapshot cache its total between the two loads, and the outdated changedTxID would
+	// Load the total before changedIn. In the opposite order, a writer could change the term and
+	// a newer snapshot cache its total between the two loads, and the outdated changedIn would
 	// make that total look valid.
 	cached := slot.total.Load()
-	if cached == nil || cached.key != string(key) || !t.isUnchangedSinceTx(slot, min(txID, cached.txID)) {
+	if cached == nil || cached.key != string(key) || !t.isUnchangedSince(slot, min(snapshotNo, cached.snapshotNo)) {
 		return 0, false
 	}
 	return cached.rows, true
 }
 
 // put caches a total, unless it may already be outdated.
-func (t *totalTable) put(key []byte, txID storage.TxID, rows int) {
+func (t *totalTable) put(key []byte, snapshotNo storage.SnapshotNo, rows int) {
 	if t == nil {
 		return
 	}
-	if slot := t.slot(key); t.isUnchangedSinceTx(slot, txID) {
-		slot.total.Store(&cachedTotal{key: string(key), rows: rows, txID: txID})
+	if slot := t.slot(key); t.isUnchangedSince(slot, snapshotNo) {
+		slot.total.Store(&cachedTotal{key: string(key), rows: rows, snapshotNo: snapshotNo})
 	}
 }
 
-// isUnchangedSinceTx reports whether it is certain that no transaction after txID has changed a
+// isUnchangedSince reports whether it is certain that no transaction after snapshotNo has changed a
 // term in slot.
-func (t *totalTable) isUnchangedSinceTx(slot *totalSlot, txID storage.TxID) bool {
-	return max(t.since, storage.TxID(slot.changedTxID.Load())) <= txID
+func (t *totalTable) isUnchangedSince(slot *totalSlot, snapshotNo storage.SnapshotNo) bool {
+	return max(t.since, storage.SnapshotNo(slot.changedIn.Load())) <= snapshotNo
 }

@@ -43,13 +43,15 @@ func (a *Account) TryAcquireSlot() bool {
 }
 
 // WaitForSlot waits for a slot if the last batch lacked one. Indexes get slots in order of arrival.
-func (a *Account) WaitForSlot(ctx context.Context) {
+// The wait ends early if a caller waits for the index (Pacer.SkipDelay), which then runs small batches.
+func (a *Account) WaitForSlot(ctx context.Context, p *Pacer) {
 	if !a.needsSlot {
 		return
 	}
 	select {
 	case a.budget.slots <- struct{}{}:
 		a.hasSlot, a.needsSlot = true, false
+	case <-p.skipCh:
 	case <-ctx.Done():
 	}
 }
@@ -63,10 +65,11 @@ func (a *Account) ReleaseSlot() {
 }
 
 // Retain reports whether the index may keep the given memory until its next batch. It may not if
-// the budget is exceeded, and the index has more than an equal share among the given number of
-// indexes. The caller must then release all of that memory.
+// the budget is exceeded, the index has more than an equal share among the given number of indexes,
+// and the other indexes need memory too. The caller must then release all of that memory.
 func (a *Account) Retain(bytes int64, indexes int) bool {
-	if a.setRetained(bytes) <= a.budget.bytesMax || bytes*int64(indexes) <= a.budget.bytesMax || indexes <= 1 {
+	total, bytesMax := a.setRetained(bytes), a.budget.bytesMax
+	if total <= bytesMax || bytes*int64(indexes) <= bytesMax || total-bytes <= bytesMax/minorShareDivisor {
 		return true
 	}
 	a.setRetained(0)

@@ -26,9 +26,17 @@ const (
 	// and at most sustainedDelayMax. A query shortens the wait to delayPerIndex.
 	delayPerIndex     = 10 * time.Millisecond
 	sustainedDelayMax = 500 * time.Millisecond
+	// recentQueryTime is how long a query keeps the delay short, so that regular queries never wait
+	// for a postponed batch.
+	recentQueryTime = time.Second
 
 	// LargeBatchItems is the number of items from which a batch needs a slot of the Budget.
 	LargeBatchItems = 2048
+	// LargeBatchBytes is the size of its entries from which it does.
+	LargeBatchBytes = 1 << 20
+	// minorShareDivisor gives the part of the Budget that the other indexes may retain while one
+	// index exceeds it.
+	minorShareDivisor = 4
 	// slotsMin keeps one slow map from delaying all other builds on a single core.
 	slotsMin = 2
 )

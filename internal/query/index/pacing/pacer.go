@@ -9,11 +9,11 @@ import (
 // A Pacer spaces out the commits of one index, so that each covers many changes.
 //
 // An index that keeps up with the writes commits once for each commit of the documents. Most of a
-// small commit's cost is fixed: it copies a few pages, and syncs the disk. A Pacer adds a delay
+// small commit's cost is fixed: it copies a few pages, and may sync the disk. A Pacer adds a delay
 // between batches in two cases:
 //
 //   - Writes are sustained. The delay then grows with the number of indexes, so that their total
-//     rate of commits stays about the same. An index that is being queried has the shortest delay.
+//     rate of commits stays about the same. A recently queried index has the shortest delay.
 //   - The disk is slow, and writes of documents would queue behind the syncs of the indexes. The
 //     delay is then proportional to the time of the last commit, which includes the disk's queue.
 //
@@ -27,6 +27,7 @@ type Pacer struct {
 	streakCommits   int
 	streakStart     time.Time
 	lastCommit      time.Time
+	lastQuery       time.Time
 	idleTime        time.Duration // from lastCommit to the start of the current batch
 	delay, delayMin time.Duration // before the next batch, without and with ShortenDelay
 }
@@ -40,7 +41,7 @@ func NewPacer() *Pacer {
 // are already waiting.
 func (p *Pacer) BeginBatch() {
 	p.delay, p.delayMin = 0, 0
-	tryReceive(p.shortenCh)
+	p.noteQueries()
 	p.idleTime = time.Since(p.lastCommit)
 	if tryReceive(p.skipCh) || p.idleTime > 2*sustainedDelayMax {
 		p.streakCommits = 0
@@ -52,7 +53,7 @@ func (p *Pacer) EndBatch() { p.isPostponed.Store(false) }
 
 // RecordCommit sets the delay after a batch that has committed the given number of items, in a
 // database with the given number of indexes.
-func (p *Pacer) RecordCommit(items int, took time.Duration, indexes int) {
+func (p *Pacer) RecordCommit(items, indexes int) {
 	now := time.Now()
 	p.lastCommit = now
 	if p.streakCommits == 0 || p.idleTime > time.Duration(items)*sustainedIntervalMax {
@@ -63,7 +64,11 @@ func (p *Pacer) RecordCommit(items int, took time.Duration, indexes int) {
 		p.delayMin = delayPerIndex
 		p.delay = min(time.Duration(max(indexes, 1))*delayPerIndex, sustainedDelayMax)
 	}
+}
 
+// RecordDiskWait extends the delay if the disk is slow. The caller calls it after RecordCommit, for
+// a commit that has waited for the disk.
+func (p *Pacer) RecordDiskWait(items int, took time.Duration) {
 	p.slowCommits = min(p.slowCommits+1, slowCommitsMin)
 	if took < slowCommitTime || items > slowItemsMax {
 		p.slowCommits = 0
@@ -76,14 +81,22 @@ func (p *Pacer) RecordCommit(items int, took time.Duration, indexes int) {
 
 // Wait blocks until the delay has passed, or ctx is canceled.
 func (p *Pacer) Wait(ctx context.Context) {
-	if p.sleep(ctx, p.delayMin, nil) && p.delay > p.delayMin && !tryReceive(p.shortenCh) {
+	if p.sleep(ctx, p.delayMin, nil) && p.delay > p.delayMin && !p.noteQueries() {
 		p.isPostponed.Store(true)
 		p.sleep(ctx, p.delay-p.delayMin, p.shortenCh)
 	}
 }
 
+// noteQueries takes the signal of ShortenDelay, and reports whether the index was queried recently.
+func (p *Pacer) noteQueries() bool {
+	if tryReceive(p.shortenCh) {
+		p.lastQuery = time.Now()
+	}
+	return time.Since(p.lastQuery) < recentQueryTime
+}
+
 // sleep reports whether it has slept for all of d.
-func (p *Pacer) sleep(ctx context.Context, d time.Duration, interrupt <-chan struct{}) bool {
+func (p *Pacer) sleep(ctx context.Context, d time.Duration, queried <-chan struct{}) bool {
 	if d == 0 {
 		return true
 	}
@@ -92,7 +105,8 @@ func (p *Pacer) sleep(ctx context.Context, d time.Duration, interrupt <-chan str
 		return true
 	case <-p.skipCh:
 		p.streakCommits = 0
-	case <-interrupt:
+	case <-queried:
+		p.lastQuery = time.Now()
 	case <-ctx.Done():
 	}
 	return false

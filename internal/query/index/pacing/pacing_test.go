@@ -19,7 +19,7 @@ func TestPacer_DelaysOnlySustainedWrites(t *testing.T) {
 				<-time.After(ms)
 				p.BeginBatch()
 				during()
-				p.RecordCommit(12, 0, indexes)
+				p.RecordCommit(12, indexes)
 				start := time.Now()
 				p.Wait(t.Context())
 				got = time.Since(start)
@@ -33,6 +33,8 @@ func TestPacer_DelaysOnlySustainedWrites(t *testing.T) {
 		wantDelay("sustained", 20, 5, 50*ms, nothing)
 		wantDelay("many indexes", 2, 500, 500*ms, nothing)
 		wantDelay("queried", 1, 500, 10*ms, func() { p.ShortenDelay() })
+		wantDelay("recently queried", 80, 500, 10*ms, nothing)
+		wantDelay("no longer queried", 12, 500, 500*ms, nothing)
 		wantDelay("waiting caller", 1, 5, 0, p.SkipDelay)
 		wantDelay("after a waiting caller", 1, 5, 0, nothing)
 		wantDelay("sustained again", 110, 1, 10*ms, nothing)
@@ -48,11 +50,11 @@ func TestAccount_WaitsForSlotOnlyAfterLackingOne(t *testing.T) {
 		if !a.TryAcquireSlot() || !b.TryAcquireSlot() {
 			t.Fatal("a free slot was refused")
 		}
-		c.WaitForSlot(t.Context())
+		c.WaitForSlot(t.Context(), pacing.NewPacer())
 		if c.TryAcquireSlot() {
 			t.Fatal("got a third slot of two")
 		}
-		go c.WaitForSlot(t.Context())
+		go c.WaitForSlot(t.Context(), pacing.NewPacer())
 		synctest.Wait()
 		a.ReleaseSlot()
 		synctest.Wait()
@@ -69,9 +71,35 @@ func TestAccount_RetainsShareOfExceededBudget(t *testing.T) {
 		account *pacing.Account
 		bytes   int64
 		want    bool
-	}{{a, 90, true}, {b, 50, true}, {a, 90, false}, {b, 100, true}, {b, 101, false}} {
+	}{{a, 90, true}, {b, 50, true}, {a, 90, false}, {b, 100, true}, {a, 30, true}, {b, 101, false}} {
 		if got := step.account.Retain(step.bytes, 2); got != step.want {
 			t.Errorf("step %d: Retain(%d) = %v, want %v", i, step.bytes, got, step.want)
 		}
+	}
+}
+
+func TestAccount_StopsWaitingForAWaitingCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := pacing.NewBudget(2, 0)
+		budget.NewAccount().TryAcquireSlot()
+		budget.NewAccount().TryAcquireSlot()
+		account, pacer := budget.NewAccount(), pacing.NewPacer()
+		account.TryAcquireSlot()
+		go pacer.SkipDelay()
+		account.WaitForSlot(t.Context(), pacer)
+		if account.TryAcquireSlot() {
+			t.Error("got a third slot of two")
+		}
+	})
+}
+
+func TestAccount_LetsOneIndexExceedTheBudgetBesideIdleOnes(t *testing.T) {
+	budget := pacing.NewBudget(2, 100)
+	idle, build, secondBuild := budget.NewAccount(), budget.NewAccount(), budget.NewAccount()
+	if !idle.Retain(10, 3) || !build.Retain(150, 3) {
+		t.Error("the only busy index must release its memory")
+	}
+	if secondBuild.Retain(150, 3) {
+		t.Error("two indexes may exceed the budget")
 	}
 }
