@@ -65,7 +65,7 @@ func (x *Index) newBatch() *batch {
 // more output documents remain.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
 	b.spans = b.x.set.opts.TracedCommits.NewBatch("index", trace.Internal)
-	err = b.indexChanges(ctx)
+	err = b.indexOrMerge(ctx)
 	b.x.pacer.EndBatch() // Queries need not wait for output documents.
 	b.spans.SetString("rookery.index", b.x.Name())
 	b.spans.End(err)

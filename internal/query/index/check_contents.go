@@ -56,7 +56,7 @@ func checkMetadata(tx storage.Tx) iter.Seq[error] {
 		if len(created) != 8 {
 			createdErr = firstError(createdErr, &CorruptError{What: "creation time", Reason: "it is not 8 bytes long"})
 		}
-		_, progressErr := getProgress(tx)
+		progressErr := checkBulkBuild(tx)
 		_, exchangeErr := getExchangeIndex(tx)
 		_ = yield(definitionErr) && yield(createdErr) && yield(progressErr) && yield(exchangeErr)
 	}

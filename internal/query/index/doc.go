@@ -33,6 +33,9 @@
 // decides how long the loop waits between batches, and limits their memory. Between batches, the
 // loop builds the compounds that frequent queries need (compounds.go).
 //
+// A new index on many documents sorts its terms before it writes them (bulk_build.go), so that the
+// cost of the build is linear.
+//
 // Maps may run on counters or time series segments instead of documents (extension_items.go). They
 // may load other documents (references.go) and compare-exchange values (compare_exchange.go), and
 // are run again when those change; this is called a remap. Reduce results can also be written to a

@@ -45,6 +45,7 @@ type Index struct {
 	sinkPeakBytes   int64           // the largest batch since the sink was created
 	account         *pacing.Account // nil without a loop
 	mapCtx          mapContext
+	bulk            bulkBuild
 	batchLimit      pacing.ItemLimit
 	tuningLimit     pacing.ItemLimit // for the steps of tuneCompounds
 	tuningResumesAt time.Time        // no such step runs earlier

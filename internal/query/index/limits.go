@@ -22,6 +22,14 @@ const (
 	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
+	// bulkBuildDocumentsMin is the default size of the smallest bulk build. The terms of a smaller
+	// index fit in a few batches, so sorting them first saves nothing.
+	bulkBuildDocumentsMin = 100_000
+	// mergeFanInMax limits the runs in one merge; it covers 8 million documents. Their segments may
+	// also take at most mergeMemoryFactor times the size limit of a batch.
+	mergeFanInMax     = 1024
+	mergeMemoryFactor = 2
+
 	// sharedBytesMax limits the memory that all indexes of a database retain between batches. The
 	// limit for one transaction applies if it is lower.
 	sharedBytesMax = 64 << 20

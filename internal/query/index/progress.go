@@ -3,6 +3,8 @@ package index
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 	"time"
 )
 
@@ -14,6 +16,7 @@ type progress struct {
 	indexedAt     time.Time
 	extensionEtag int64 // etag of the last indexed counter or time series change, if the maps read those
 	cursors       []cursor
+	isBulkBuild   bool // the terms are still in sorted runs; see bulk_build.go
 }
 
 // attemptCounts counts attempts and the failures among them.
@@ -41,6 +44,10 @@ type cursor struct {
 // Version 1 had no counts for groups.
 const progressVersion = 2
 
+// bulkBuildEtag is the document etag of an additional cursor that is stored during a bulk build. A
+// release without bulk builds concludes that the index is ahead of the documents, and rebuilds it.
+const bulkBuildEtag = math.MaxInt64
+
 // appendProgress appends the encoding of p.
 func appendProgress(dst []byte, p *progress) []byte {
 	dst = append(dst, progressVersion)
@@ -50,7 +57,11 @@ func appendProgress(dst []byte, p *progress) []byte {
 	}
 	dst = binary.AppendVarint(dst, p.indexedAt.UnixNano())
 	dst = binary.AppendVarint(dst, p.extensionEtag)
-	for _, c := range p.cursors {
+	cursors := p.cursors
+	if p.isBulkBuild {
+		cursors = append(slices.Clip(cursors), cursor{documentEtag: bulkBuildEtag})
+	}
+	for _, c := range cursors {
 		dst = binary.AppendUvarint(dst, uint64(len(c.collection)))
 		dst = append(dst, c.collection...)
 		kind := byte(0)
@@ -82,6 +93,10 @@ func decodeProgress(src []byte) (*progress, error) {
 		c := cursor{collection: r.text()}
 		c.referenced = r.byte() == 1
 		c.documentEtag, c.tombstoneEtag = r.varint(), r.varint()
+		if c.documentEtag == bulkBuildEtag {
+			p.isBulkBuild = true
+			continue
+		}
 		p.cursors = append(p.cursors, c)
 	}
 	if r.failed {

@@ -23,3 +23,20 @@ func TestProgress_DecodesVersion1(t *testing.T) {
 		t.Errorf("(-got +want)\n%s", diff)
 	}
 }
+
+// Earlier releases rebuild an index that has a cursor beyond the last etag of the database.
+func TestProgress_StoresBulkBuildAsCursorAheadOfDocuments(t *testing.T) {
+	want := &progress{indexedAt: time.Unix(5, 0).UTC(), cursors: []cursor{{collection: "a", documentEtag: 4}}, isBulkBuild: true}
+	asEarlierRelease := &progress{indexedAt: want.indexedAt, cursors: []cursor{want.cursors[0], {documentEtag: 1<<63 - 1}}}
+	text := appendProgress(nil, want)
+	if diff := cmp.Diff(text, appendProgress(nil, asEarlierRelease)); diff != "" {
+		t.Errorf("encoding (-got +want)\n%s", diff)
+	}
+	got, err := decodeProgress(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(got, want, cmp.AllowUnexported(progress{}, attemptCounts{}, cursor{})); diff != "" {
+		t.Errorf("(-got +want)\n%s", diff)
+	}
+}

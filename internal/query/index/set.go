@@ -55,6 +55,9 @@ type Options struct {
 	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
 	// but use more memory. The default is 16 MiB.
 	BatchBytesMax int
+	// BulkBuildDocumentsMin is the number of documents from which a new map index is built from
+	// sorted runs, and has no results until that is finished. The default is 100,000.
+	BulkBuildDocumentsMin int64
 	// DryRunTimeMax limits the time for the maps of a dry run, and separately for its reduce. The
 	// default is 5 seconds.
 	DryRunTimeMax time.Duration
@@ -133,6 +136,7 @@ func Open(o Options) *Set {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	o.BatchBytesMax = cmp.Or(o.BatchBytesMax, batchBytesMax)
+	o.BulkBuildDocumentsMin = cmp.Or(o.BulkBuildDocumentsMin, bulkBuildDocumentsMin)
 	o.DryRunTimeMax = cmp.Or(o.DryRunTimeMax, dryRunTimeMax)
 	o.PointInTimeBytesMax = cmp.Or(o.PointInTimeBytesMax, pointInTimeBytesMax)
 	s := &Set{

@@ -24,6 +24,7 @@ type Snapshot struct {
 	progress    *progress
 	indexedEtag int64 // all changes up to at least this etag are indexed; 0 if unknown
 	groups      reduce.View
+	rowCount    int // includes the rows that Reader hides during a bulk build
 }
 
 // OpenSnapshot opens a snapshot of the index. Open it before the snapshot of the documents, so that
@@ -115,7 +116,7 @@ func (sn *Snapshot) Close() { sn.tx.Close() }
 // IsStale reports whether documentsTx, a snapshot of the database, contains changes that the index
 // has not processed. documentsTx must have been opened after the index snapshot.
 func (sn *Snapshot) IsStale(documentsTx storage.Tx) (bool, error) {
-	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
+	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 || sn.progress.isBulkBuild {
 		return true, nil
 	}
 	if sn.index.program.readsCompareExchange {

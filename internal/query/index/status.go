@@ -149,7 +149,7 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 	}
 	p := sn.progress
 	st.Attempts, st.Failures, st.ReduceAttempts, st.ReduceFailures = p.maps.attempts, p.maps.failures, p.groups.attempts, p.groups.failures
-	st.IndexedAt, st.Entries = p.indexedAt, sn.Reader.RowCount()
+	st.IndexedAt, st.Entries = p.indexedAt, sn.rowCount
 	if tree, ok := sn.tx.Tree(failuresTree); ok {
 		st.StoredFailures = int(tree.Entries())
 	}
@@ -179,6 +179,10 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 	}
 	sn.Reader.UseCache(x.totalCache, tx)
 	sn.Reader.UseTuner(x.tuner)
+	sn.rowCount = sn.Reader.RowCount()
+	if sn.progress.isBulkBuild {
+		sn.Reader = inverted.EmptyReader(tx)
+	}
 	sn.IndexedAt = sn.progress.indexedAt
 	sn.Etag = x.etag(tx)
 	return sn, nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/query/index/runs"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -24,6 +25,8 @@ func Check(tx storage.Tx) iter.Seq[error] {
 			return
 		}
 		c.Reader = r
+		c.isBulkBuild = runs.Exists(tx)
+		c.report(checkRuns(tx))
 		c.checkFields()
 		c.checkRows()
 		c.checkTerms()
@@ -52,6 +55,8 @@ type checker struct {
 	*Reader
 	yield   func(error) bool
 	stopped bool
+	// During a bulk build, only the meta terms can be compared with the rows.
+	isBulkBuild bool
 
 	fieldsByNumber map[uint16]*Field
 	// Expected totals, computed from the records.
@@ -173,6 +178,9 @@ func (c *checker) checkFieldData(row uint32, f *Field, data *fieldData) {
 
 // expectCount verifies the count that is stored for a row under a term.
 func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
+	if c.isBulkBuild && field != metaField {
+		return
+	}
 	c.counts++
 	block := countEntry{row: row}.block()
 	stored, _, err := c.terms.Get(appendBlockNumber(postingKeyPrefix(field, term), block|countsFlag))
@@ -187,6 +195,9 @@ func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 
 // expectPosting verifies that a row is in the posting list of a term.
 func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
+	if c.isBulkBuild && field != metaField {
+		return
+	}
 	c.postings++
 	stored, _, err := c.terms.Get(appendBlockNumber(postingKeyPrefix(field, term), row>>blockBits))
 	c.report(err)
@@ -226,7 +237,7 @@ func (c *checker) checkTerms() {
 		}
 	}
 	c.report(cursor.Err())
-	if !c.stopped && (postings != c.postings || counts != c.counts || len(c.lengths) > 0) {
+	if !c.stopped && !c.isBulkBuild && (postings != c.postings || counts != c.counts || len(c.lengths) > 0) {
 		c.reportf("terms", "found %d postings, expected %d from the rows; found %d counts, expected %d", postings,
 			c.postings, counts, c.counts)
 	}

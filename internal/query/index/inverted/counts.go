@@ -36,11 +36,15 @@ func appendCounts(dst, old []byte, changes []countEntry) []byte {
 			old = old[countBytes:]
 		}
 		if c.n > 0 {
-			v := offset | uint32(min(c.n, countMax))<<countBlockBits
-			dst = append(dst, byte(v), byte(v>>8), byte(v>>16))
+			dst = appendCount(dst, c)
 		}
 	}
 	return append(dst, old...)
+}
+
+func appendCount(dst []byte, c countEntry) []byte {
+	v := c.row&(1<<countBlockBits-1) | uint32(min(c.n, countMax))<<countBlockBits
+	return append(dst, byte(v), byte(v>>8), byte(v>>16))
 }
 
 // countOffset returns the position within its block of the row whose count is at the start of b.

@@ -30,6 +30,8 @@
 // cost depends only on the page. So does the cost of a filter scan (filter_scan.go), which serves
 // conditions that many rows match.
 //
+// During a bulk build (bulk_build.go), Flush writes the terms to sorted runs instead of their tree.
+//
 // The package knows nothing about stored documents, index definitions or RQL. Its only lock is
 // Tuner.mu, and it starts no goroutines.
 package inverted

@@ -60,7 +60,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.assignRowNumbers()
 	f.diffRows()
 	f.writeRows()
-	f.writeTerms()
+	f.writeTerms(tx)
 	f.writeCompounds(tx)
 	if f.err == nil {
 		w.totalCache.enableIfIndexIsLarge(tx)

@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+
+	"github.com/rookerydb/rookery/internal/query/index/runs"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// writeTerms updates the terms tree, in key order.
-func (f *flushState) writeTerms() {
+// writeTerms updates the terms tree, in key order. During a bulk build, it writes only the meta
+// terms there, and the others to a new run.
+func (f *flushState) writeTerms(tx *storage.WriteTx) {
 	for _, mark := range []struct {
 		mark    byte
 		changes func(*fieldChanges) []postingChange
@@ -26,16 +30,24 @@ func (f *flushState) writeTerms() {
 	for number := range f.changesByField {
 		f.writeLengths(uint16(number), &f.changesByField[number])
 	}
+	var run *runs.Writer
+	if f.err == nil && runs.Exists(tx) {
+		run, f.err = runs.NewWriter(tx)
+	}
 	for number := range f.changesByField {
 		if c := &f.changesByField[number]; len(c.termChanges) > 0 {
-			f.writeFieldPostings(fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
+			f.writeFieldPostings(run, fieldKey(uint16(number), nil), c, f.w.byNumber[number].isFullText())
 		}
+	}
+	if f.err == nil && run != nil {
+		f.err = run.Flush()
 	}
 }
 
 // writeFieldPostings updates the posting lists of the terms of one field, whose key prefix is
-// prefix. If withCounts is set, it also updates the term frequencies.
-func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCounts bool) {
+// prefix. If withCounts is set, it also updates the term frequencies. If run is not nil, the
+// changes go there instead of to the terms tree.
+func (f *flushState) writeFieldPostings(run *runs.Writer, prefix []byte, c *fieldChanges, withCounts bool) {
 	f.sortedTerms = c.terms.sortedNumbers(f.sortedTerms, f.w.arena)
 	next := uint32(0)
 	// A counting sort groups the changes by term. This loop turns each changeCount into the start
@@ -59,8 +71,13 @@ func (f *flushState) writeFieldPostings(prefix []byte, c *fieldChanges, withCoun
 		slices.Sort(changes)
 		f.computeNetChanges(changes)
 		prefix = append(prefix[:fieldNumberBytes], f.w.at(term.term)...)
-		f.writeBlocks(prefix, f.netPostings)
-		if withCounts {
+		if !withCounts {
+			f.netCounts = f.netCounts[:0]
+		}
+		if run != nil {
+			f.addToRun(run, prefix)
+		} else {
+			f.writeBlocks(prefix, f.netPostings)
 			f.writeCounts(prefix, f.netCounts)
 		}
 		if f.err != nil {

@@ -24,6 +24,7 @@ type Account struct {
 	budget        *Budget
 	hasSlot       bool
 	needsSlot     bool // the last batch has ended early for lack of a slot
+	mustWait      bool // its work cannot be done in small batches
 	retainedBytes int64
 }
 
@@ -38,7 +39,14 @@ func (a *Account) TryAcquireSlot() bool {
 		return true
 	}
 	a.hasSlot = a.hasSlot || trySend(a.budget.slots)
-	a.needsSlot = !a.hasSlot
+	a.needsSlot, a.mustWait = !a.hasSlot, false
+	return a.hasSlot
+}
+
+// RequireSlot is like TryAcquireSlot, for work that cannot be done in small batches. A waiting caller
+// then does not end WaitForSlot.
+func (a *Account) RequireSlot() bool {
+	a.mustWait = !a.TryAcquireSlot()
 	return a.hasSlot
 }
 
@@ -48,10 +56,14 @@ func (a *Account) WaitForSlot(ctx context.Context, p *Pacer) {
 	if !a.needsSlot {
 		return
 	}
+	skipCh := p.skipCh
+	if a.mustWait {
+		skipCh = nil
+	}
 	select {
 	case a.budget.slots <- struct{}{}:
 		a.hasSlot, a.needsSlot = true, false
-	case <-p.skipCh:
+	case <-skipCh:
 	case <-ctx.Done():
 	}
 }

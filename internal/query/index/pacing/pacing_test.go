@@ -93,6 +93,24 @@ func TestAccount_StopsWaitingForAWaitingCaller(t *testing.T) {
 	})
 }
 
+func TestAccount_WaitsForRequiredSlotDespiteWaitingCaller(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := pacing.NewBudget(2, 0)
+		other, account, pacer := budget.NewAccount(), budget.NewAccount(), pacing.NewPacer()
+		other.TryAcquireSlot()
+		budget.NewAccount().TryAcquireSlot()
+		account.RequireSlot()
+		pacer.SkipDelay()
+		go account.WaitForSlot(t.Context(), pacer)
+		synctest.Wait()
+		other.ReleaseSlot()
+		synctest.Wait()
+		if other.TryAcquireSlot() || !account.RequireSlot() {
+			t.Error("the released slot did not go to the waiting account")
+		}
+	})
+}
+
 func TestAccount_LetsOneIndexExceedTheBudgetBesideIdleOnes(t *testing.T) {
 	budget := pacing.NewBudget(2, 100)
 	idle, build, secondBuild := budget.NewAccount(), budget.NewAccount(), budget.NewAccount()
