@@ -215,7 +215,8 @@ func Open(o Options) (*Cluster, error) {
 // corrupt and everything after the corruption was discarded.
 func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
 	envOptions := storage.Options{
-		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter,
+		KeepFilesOpen: true, // the node must be able to vote while descriptors are short
+		FS:            o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter,
 		DeleteReserveBytesMax: reservedBytesMax,
 	}
 	env, err = storage.Open(envOptions)

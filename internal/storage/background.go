@@ -11,9 +11,9 @@ import (
 
 // background holds the state of the goroutines that flush, sync and prepare journals. There are
 // three so that a slow sync delays neither flushes nor the next journal. Each waits for a
-// notification or a timer, and exits when quit is closed.
+// notification or a timer, and exits when quit is closed or the environment is suspended.
 type background struct {
-	quit     chan struct{} // nil if the goroutines were not started
+	quit     chan struct{} // nil if the environment never has goroutines
 	stopOnce sync.Once
 	wg       sync.WaitGroup
 
@@ -26,7 +26,8 @@ type background struct {
 	lastWarning atomic.Int64 // time of the last warnWillRetry message, in Unix nanoseconds
 }
 
-// startBackground starts the goroutines, unless Options.ManualFlush or Options.ReadOnly is set.
+// startBackground starts the goroutines, unless Options.ManualFlush or Options.ReadOnly is set. If
+// recovery has left no work, the environment starts suspended instead.
 func (e *Env) startBackground() {
 	b := &e.background
 	b.flushCh, b.syncCh, b.journalCh = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
@@ -35,9 +36,23 @@ func (e *Env) startBackground() {
 		return
 	}
 	b.quit = make(chan struct{})
-	b.wg.Go(e.runFlusher)
-	b.wg.Go(e.runSyncer)
-	b.wg.Go(e.runJournalPreparer)
+	if !e.trySuspend() {
+		e.startGoroutines()
+	}
+}
+
+// startGoroutines starts the three goroutines. The ones from before a suspension may not have exited
+// yet, which is harmless: they serve a notification like their successors.
+func (e *Env) startGoroutines() {
+	b := &e.background
+	done := make(chan struct{})
+	b.wg.Go(func() {
+		defer close(done)
+		e.runFlusher()
+	})
+	b.wg.Go(func() { e.runSyncer(done) })
+	b.wg.Go(func() { e.runJournalPreparer(done) })
+	e.watchdog.start()
 }
 
 func (b *background) stop() {
@@ -73,11 +88,13 @@ func (e *Env) isFlushDue(snap *snapshot) bool {
 	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
 }
 
-// runFlusher flushes when notified, and after FlushEvery has passed without a commit.
+// runFlusher flushes when notified, and after FlushEvery has passed without a commit. It
+// returns when the environment is closed, or when it has suspended the environment.
 func (e *Env) runFlusher() {
 	ticker := time.NewTicker(e.opts.FlushEvery)
 	defer ticker.Stop()
 	var lastTx TxID
+	var idleFor time.Duration
 	for {
 		paced := false
 		select {
@@ -93,12 +110,32 @@ func (e *Env) runFlusher() {
 			idle := e.chain.current.Load().tx == lastTx
 			lastTx = e.chain.current.Load().tx
 			if !idle {
+				idleFor = 0
 				continue
+			}
+			idleFor += e.opts.FlushEvery
+			if idleFor >= e.opts.SyncEvery/suspendDivisor && e.advanceSuspension() {
+				return
 			}
 			e.pool.shrink()
 		}
 		e.flushInBackground(paced)
 	}
+}
+
+// advanceSuspension takes the next step toward suspending an idle environment, and reports
+// whether it is now suspended. The first step is a sync, which the syncer runs so that it cannot
+// delay a flush.
+func (e *Env) advanceSuspension() bool {
+	if e.flushed.Load().tx != e.synced.Load().tx {
+		notify(e.background.syncCh)
+		return false
+	}
+	if e.flushMu.TryLock() {
+		e.data.sealed, e.data.runs = nil, nil
+		e.flushMu.Unlock()
+	}
+	return e.trySuspend()
 }
 
 func (e *Env) flushInBackground(paced bool) {
@@ -114,13 +151,13 @@ func (e *Env) flushInBackground(paced bool) {
 	}
 }
 
-// runSyncer syncs when notified, and every SyncEvery.
-func (e *Env) runSyncer() {
+// runSyncer syncs when notified, and every SyncEvery, until done is closed.
+func (e *Env) runSyncer(done <-chan struct{}) {
 	ticker := time.NewTicker(e.opts.SyncEvery)
 	defer ticker.Stop()
 	for {
 		select {
-		case <-e.background.quit:
+		case <-done:
 			return
 		case <-e.background.syncCh:
 		case <-ticker.C:
@@ -138,11 +175,11 @@ func (e *Env) runSyncer() {
 	}
 }
 
-// runJournalPreparer prepares the next journal file when notified.
-func (e *Env) runJournalPreparer() {
+// runJournalPreparer prepares the next journal file when notified, until done is closed.
+func (e *Env) runJournalPreparer(done <-chan struct{}) {
 	for {
 		select {
-		case <-e.background.quit:
+		case <-done:
 			return
 		case <-e.background.journalCh:
 		}

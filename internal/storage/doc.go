@@ -23,9 +23,10 @@
 // subpackages. Calls of mutation.Is enable deliberate bugs for testing the tests, and return false
 // in normal builds.
 //
-// Unless Options.ManualFlush or Options.ReadOnly is set, an Env runs four goroutines until Close:
-// the flusher, the syncer and the journal preparer (background.go), and a watchdog that logs slow
-// I/O and old readers (watchdog.go).
+// Unless Options.ManualFlush or Options.ReadOnly is set, an Env runs four goroutines: the flusher,
+// the syncer and the journal preparer (background.go), and a watchdog that logs slow I/O and old
+// readers (watchdog.go). An Env without work is suspended until the next write (suspend.go): it
+// ends these goroutines and closes most of its files.
 //
 // Locks are acquired in this order:
 //   - Env.initMu

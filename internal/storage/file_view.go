@@ -36,9 +36,9 @@ type fileView struct {
 	refs      atomic.Int64 // references from the dataFile and from snapshots
 }
 
-// verifiedBlockPages is the number of pages that one block of verified bits covers: 512 MiB of the
+// verifiedBlockPages is the number of pages that one block of verified bits covers: 64 MiB of the
 // file. The views of a growing file share their blocks.
-const verifiedBlockPages = 1 << 16
+const verifiedBlockPages = 1 << 13
 
 type verifiedBits [verifiedBlockPages / 64]atomic.Uint64
 

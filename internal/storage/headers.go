@@ -7,17 +7,18 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
 )
 
 // headerFiles manages the two header files. Each records the state that the data file holds. A sync
 // writes them in turn, so after a crash one of them may still record the previous state.
 type headerFiles struct {
-	files    [2]vfs.File
+	files    [2]*lazyfile.File
 	valid    [2]bool
 	decoded  [2]header
-	raw      [2][headerBytes]byte // file contents at Open
-	newest   int                  // index of the newest valid header
-	keyCache *keyCache            // nil unless encrypted
+	raw      [2][]byte // file contents, until loadKeys has verified them
+	newest   int       // index of the newest valid header
+	keyCache *keyCache // nil unless encrypted
 }
 
 // openHeaders reads both header files. If one is missing or corrupt, the other is used, and the
@@ -70,7 +71,7 @@ func (h *headerFiles) authenticate(dir string, keys *keyCache) error {
 }
 
 func (h *headerFiles) read(i int, opts *Options, mode vfs.Mode) error {
-	file, err := opts.FS.Open(opts.path(headerNames[i]), mode)
+	file, err := lazyfile.Open(opts.FS, opts.path(headerNames[i]), mode)
 	if err != nil {
 		return err
 	}
@@ -82,10 +83,11 @@ func (h *headerFiles) read(i int, opts *Options, mode vfs.Mode) error {
 	if size != headerBytes {
 		return corruption(fmt.Sprintf("%d bytes long", size))
 	}
-	if _, err := file.ReadAt(h.raw[i][:], 0); err != nil {
+	h.raw[i] = make([]byte, headerBytes)
+	if _, err := file.ReadAt(h.raw[i], 0); err != nil {
 		return err
 	}
-	h.decoded[i], err = decodeHeader(h.raw[i][:])
+	h.decoded[i], err = decodeHeader(h.raw[i])
 	h.valid[i] = err == nil
 	return err
 }

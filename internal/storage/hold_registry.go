@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -29,8 +30,11 @@ type holdRegistry struct {
 	active             []*LogHold
 	exportStarts       []exportStart // start points of past exports, oldest first
 	firstNeededJournal uint64        // the first journal that recovery may read
-	hasRetained        bool          // journals before firstNeededJournal may still exist because of a hold
 	closed             bool
+
+	// hasRetained is set while journals before firstNeededJournal may still exist because of a hold.
+	// It is written under mu.
+	hasRetained atomic.Bool
 }
 
 // load reads the holds file after recovery has reached transaction last. It removes the file if it
@@ -199,7 +203,7 @@ func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 func (h *holdRegistry) retireReleased() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.hasRetained || h.closed {
+	if !h.hasRetained.Load() || h.closed {
 		return nil
 	}
 	return h.retireLocked()
@@ -218,7 +222,7 @@ func (h *holdRegistry) retireLocked() error {
 			first = min(first, hold.position.Journal)
 		}
 	}
-	h.hasRetained = first < h.firstNeededJournal
+	h.hasRetained.Store(first < h.firstNeededJournal)
 	return h.log.Retire(first)
 }
 
@@ -256,7 +260,7 @@ const reasonDiskFull = "it was removed because the disk was full"
 func (h *holdRegistry) reclaim() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.log == nil || h.closed || !h.hasRetained && len(h.active) == 0 || h.retainedBytesLocked(&LogHold{}) == 0 {
+	if h.log == nil || h.closed || !h.hasRetained.Load() && len(h.active) == 0 || h.retainedBytesLocked(&LogHold{}) == 0 {
 		return false
 	}
 	ended := h.endLocked(reasonDiskFull, func(hold *LogHold) bool { return h.retainedBytesLocked(hold) > 0 })

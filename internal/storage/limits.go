@@ -22,6 +22,10 @@ const (
 	// flushPauseStep. It is far below Options.OldReaderAfter, as the flush counts as a reader.
 	flushPauseMax  = 5 * time.Second
 	flushPauseStep = 4 * time.Millisecond
+	// An environment is suspended after Options.SyncEvery/suspendDivisor without commits, which is
+	// 10 s by default. Each suspension costs a sync, so occasional commits cause at most this many
+	// times as many syncs as constant commits.
+	suspendDivisor = 3
 	// growPagesMin is the size of a new data file in pages: 256 KiB, so that small environments
 	// stay small.
 	growPagesMin = 32

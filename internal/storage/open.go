@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/doublewrite"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -41,13 +42,13 @@ func Open(opts Options) (*Env, error) {
 // openLocked is like Open, for a caller that holds the directory lock. It takes ownership of lock,
 // even if it fails.
 func openLocked(opts Options, lock io.Closer) (*Env, error) {
-	e := &Env{opts: opts, lock: lock, io: iometrics.New(iometrics.Options{Now: opts.Now, SlowAfter: opts.SlowIOAfter})}
+	e := &Env{opts: opts, lock: lock}
+	e.io = iometrics.New(iometrics.Options{Now: opts.Now, SlowAfter: opts.SlowIOAfter, OnBegin: e.watchdog.start})
 	if !opts.unmetered {
 		e.opts.FS = newMeteredFS(&opts, e.io)
 	}
 	e.holds.env, e.holds.fs, e.holds.rawFS = e, e.opts.FS, opts.FS
 	e.opts.FS = reclaimingFS{FS: e.opts.FS, holds: &e.holds}
-	e.startWatchdog()
 	e.pool.bytesMax = opts.PoolBytesMax
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
 	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
@@ -58,6 +59,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 		e.memory = secretMemory{opts.Encryption.Memory}
 		e.pool.secret = e.memory
 	}
+	e.watchdog.init(e)
 	if err := e.open(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open environment %q: %w", opts.Dir, asDiskFull(err)), e.closeAfterFailedOpen())
 	}
@@ -112,9 +114,10 @@ func (e *Env) openFiles() (err error) {
 	if err := e.loadKeys(h); err != nil {
 		return err
 	}
+	e.headers.raw = [2][]byte{}
 	e.flushed.Store(&h.commitState)
 	e.synced.Store(&h.commitState)
-	file, err := e.opts.FS.Open(e.opts.path(dataName), dataMode)
+	file, err := e.openData(dataMode)
 	if err != nil {
 		return err
 	}
@@ -128,6 +131,15 @@ func (e *Env) openFiles() (err error) {
 		}
 	}
 	return nil
+}
+
+// openData opens the data file. A suspended environment can release it only if readers use a
+// mapping.
+func (e *Env) openData(mode vfs.Mode) (vfs.File, error) {
+	if e.opts.NoMmap {
+		return e.opts.FS.Open(e.opts.path(dataName), mode)
+	}
+	return lazyfile.Open(e.opts.FS, e.opts.path(dataName), mode)
 }
 
 // loadKeys checks the encryption options against header h, sets up the keys, and verifies them

@@ -36,7 +36,8 @@ type Options struct {
 	// their size. The default is 1 s.
 	FlushEvery time.Duration
 	// SyncEvery is the interval at which flushed pages are made durable, which frees journals. The
-	// default is 30 s.
+	// default is 30 s. After a third of this time without commits, the environment is synced and
+	// suspended; see Env.Suspended.
 	SyncEvery time.Duration
 	// SyncAboveBytes is the uncompressed size of journal records that forces a flush and a sync. It
 	// limits the replayed log and the journals' disk space to about twice this value. The default
@@ -98,6 +99,9 @@ type Options struct {
 	// transactions follow it. It is an administrator's last resort: the later transactions are
 	// lost, and reads may see pages that contain some of their changes.
 	IgnoreInvalidJournal bool
+	// KeepFilesOpen prevents a suspended environment from closing its files, so that a write does not
+	// depend on free file descriptors.
+	KeepFilesOpen bool
 	// ManualFlush disables the background goroutines. The caller then calls Flush and Sync, and a
 	// commit that needs a new journal file prepares it itself.
 	ManualFlush bool

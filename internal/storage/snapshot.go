@@ -146,6 +146,13 @@ func (c *snapshotChain) reap() {
 	dead.release(c.pool)
 }
 
+// hasOldSnapshots reports whether a snapshot other than the current one has yet to be reaped.
+func (c *snapshotChain) hasOldSnapshots() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.oldest != c.current.Load()
+}
+
 // close makes acquire fail. Snapshots that still have readers are released by a later call to reap.
 func (c *snapshotChain) close() {
 	c.current.Store(nil)

@@ -4,6 +4,9 @@ package storage
 // flush. It returns immediately. Trim is meant for when memory is low or the process is idle,
 // because the next transactions have to allocate their buffers again.
 func (e *Env) Trim() {
+	if e.Suspended() {
+		return // suspending has released everything
+	}
 	e.pool.drain()
 	if e.writable.Load() && e.writerMu.TryLock() {
 		e.trimWriterLocked()

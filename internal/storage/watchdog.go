@@ -2,6 +2,7 @@ package storage
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -17,46 +18,85 @@ const (
 )
 
 // watchdog logs slow writes and syncs, and long-running readers. It has its own goroutine, because
-// a goroutine that is blocked in I/O cannot report it. It starts before the environment's files are
-// opened, and stops after they are closed.
+// a goroutine that is blocked in I/O cannot report it. Every disk operation starts the goroutine if
+// necessary. It exits once the environment is suspended and nothing is left to watch or to log.
 type watchdog struct {
-	quit     chan struct{} // nil if the goroutine was not started
-	stopOnce sync.Once
-	wg       sync.WaitGroup
+	env  *Env
+	quit chan struct{} // nil if the environment has no watchdog
+	wg   sync.WaitGroup
+
+	// These two belong to the goroutine.
+	slowIO  slowIOLogger
+	readers readerMonitor
+
+	mu      sync.Mutex
+	running atomic.Bool // written under mu
+	stopped bool
 }
 
-// startWatchdog starts the goroutine, unless Options.ManualFlush or Options.ReadOnly is set.
-func (e *Env) startWatchdog() {
+// init enables the watchdog, unless Options.ManualFlush or Options.ReadOnly is set.
+func (w *watchdog) init(e *Env) {
 	if e.opts.ManualFlush || e.opts.ReadOnly {
 		return
 	}
-	e.watchdog.quit = make(chan struct{})
-	e.watchdog.wg.Go(e.runWatchdog)
+	w.env, w.quit = e, make(chan struct{})
+	w.slowIO = slowIOLogger{env: e, watch: e.io.Watch()}
+	w.readers = readerMonitor{env: e}
 }
 
-// stop stops the goroutine and waits for it to exit.
-func (w *watchdog) stop() {
-	if w.quit == nil {
+// start starts the goroutine unless it is running. The caller must first make its work visible to
+// tryExit.
+func (w *watchdog) start() {
+	if w.quit == nil || w.running.Load() {
 		return
 	}
-	w.stopOnce.Do(func() { close(w.quit) })
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.stopped && !w.running.Swap(true) {
+		w.wg.Go(w.run)
+	}
+}
+
+// stop stops the goroutine for good and waits for it to exit.
+func (w *watchdog) stop() {
+	w.mu.Lock()
+	if w.quit != nil && !w.stopped {
+		close(w.quit)
+	}
+	w.stopped = true
+	w.mu.Unlock()
 	w.wg.Wait()
 }
 
-func (e *Env) runWatchdog() {
+func (w *watchdog) run() {
 	ticker := time.NewTicker(watchdogInterval)
 	defer ticker.Stop()
-	slowIO, readers := slowIOLogger{env: e, watch: e.io.Watch()}, readerMonitor{env: e}
 	for {
 		select {
-		case <-e.watchdog.quit:
-			slowIO.check()
+		case <-w.quit:
+			w.slowIO.check()
 			return
 		case <-ticker.C:
-			slowIO.check()
-			readers.check()
+		}
+		lastEvent := w.env.io.Last()
+		w.slowIO.check()
+		w.readers.check()
+		if w.env.Suspended() && !w.slowIO.hasUnlogged() && w.tryExit(lastEvent) {
+			return
 		}
 	}
+}
+
+// tryExit marks the goroutine as ended, unless there has been activity since the I/O event with the
+// given number. It clears the flag first, so a concurrent start either sees the cleared flag or has
+// its work seen here.
+func (w *watchdog) tryExit(lastEvent uint64) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running.Store(false)
+	active := !w.env.Suspended() || len(w.env.io.Running()) > 0 || w.env.io.Last() != lastEvent
+	w.running.Store(active)
+	return !active
 }
 
 // slowIOLogger logs slow operations. Completed ones are logged at most once per slowLogInterval for
@@ -91,6 +131,16 @@ func (l *slowIOLogger) check() {
 			*ops = slowOps{loggedAt: now}
 		}
 	}
+}
+
+// hasUnlogged reports whether slow operations wait for the next message.
+func (l *slowIOLogger) hasUnlogged() bool {
+	for _, ops := range l.kinds {
+		if ops.count > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // add counts e toward the next message for its kind, which shows the longest operation.

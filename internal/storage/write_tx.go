@@ -25,7 +25,8 @@ type WriteTx struct {
 //
 // It may return a *ClosedError, *ReadOnlyError or *FailedError. If page versions are at their
 // memory limit and a flush cannot free any, it returns a *ReaderTooOldError or *DiskFullError, and
-// the caller may retry later.
+// the caller may retry later. A *DiskFullError also reports that there are no file descriptors to
+// resume a suspended environment.
 func (e *Env) Write() (*WriteTx, error) {
 	if e.opts.ReadOnly {
 		return nil, &ReadOnlyError{Dir: e.opts.Dir}
@@ -39,6 +40,10 @@ func (e *Env) Write() (*WriteTx, error) {
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
 	if err := e.Failed(); err != nil {
+		e.writerMu.Unlock()
+		return nil, err
+	}
+	if err := e.resumeLocked(); err != nil {
 		e.writerMu.Unlock()
 		return nil, err
 	}

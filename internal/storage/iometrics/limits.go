@@ -8,9 +8,9 @@ const (
 	// rate at which a disk can make individual commits durable, that is about one second's worth,
 	// so a reader that polls twice a second misses none.
 	EventsMax = 8192
-	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at 12 KiB per
-	// database on a node with hundreds of idle databases.
-	eventsMin = 256
+	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at a few KiB per
+	// environment on a node with hundreds of idle databases.
+	eventsMin = 32
 	// copyEventsMax is the maximum number of events that a reader copies each time it holds
 	// Recorder.mu.
 	copyEventsMax = 32

@@ -2,6 +2,7 @@ package iometrics
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -17,20 +18,22 @@ const DefaultSlowAfter = time.Second
 type Options struct {
 	Now       func() time.Time // should include a monotonic reading; otherwise durations follow the wall clock
 	SlowAfter time.Duration    // duration at which an operation counts as slow; 0 means DefaultSlowAfter
+	OnBegin   func()           // if set, called by Begin once Running lists the operation; must not block
 }
 
 // Recorder records the I/O operations of one environment. It is safe for concurrent use.
 type Recorder struct {
 	now       func() time.Time
 	slowAfter time.Duration
+	onBegin   func()        // may be nil
+	slowCount atomic.Uint64 // the sum of Totals.Slow over all kinds
 
-	mu      sync.Mutex // guards the fields below; never held longer than it takes to copy copyEventsMax events
-	ring    ring
-	stats   [kindEnd]kindStats
-	running runningOps
-	slow    slowList
-
+	mu        sync.Mutex // guards the fields below; never held longer than it takes to copy copyEventsMax events
 	aggregate *Aggregate // nil until Aggregate.Include
+	running   runningOps
+	ring      ring
+	stats     [kindEnd]kindStats
+	slow      slowList
 }
 
 // New returns an empty Recorder.
@@ -39,7 +42,7 @@ func New(o Options) *Recorder {
 	if o.SlowAfter == 0 {
 		o.SlowAfter = DefaultSlowAfter
 	}
-	return &Recorder{now: o.Now, slowAfter: o.SlowAfter}
+	return &Recorder{now: o.Now, slowAfter: o.SlowAfter, onBegin: o.OnBegin}
 }
 
 // Op is the handle of an operation in progress.
@@ -62,6 +65,9 @@ func (r *Recorder) Begin(kind Kind, file string, bytes int64) Op {
 	r.mu.Lock()
 	op.slot = r.running.add(&op)
 	r.mu.Unlock()
+	if r.onBegin != nil {
+		r.onBegin()
+	}
 	return op
 }
 
@@ -87,6 +93,7 @@ func (op Op) DoneBytes(bytes int64, err error) {
 	if took >= r.slowAfter && op.kind.IsSingleCall() {
 		if !countedAsSlow {
 			stats.totals.Slow++
+			r.slowCount.Add(1)
 		}
 		r.slow.add(r.ring.event(r.ring.last))
 	}

@@ -49,6 +49,9 @@ func (r *runningOps) remove(slot int8) (countedAsSlow bool) {
 func (r *Recorder) Running() []Running {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.running.used == 0 {
+		return nil
+	}
 	var list []Running
 	for i, op := range r.running.ops {
 		if r.running.used&(1<<i) != 0 {
@@ -61,11 +64,14 @@ func (r *Recorder) Running() []Running {
 // slowList is a ring buffer of the most recent slow operations that have completed. It is guarded
 // by Recorder.mu.
 type slowList struct {
-	events [SlowMax]Event
-	count  uint64 // total number of events ever added
+	events *[SlowMax]Event // nil until the first event
+	count  uint64          // total number of events ever added
 }
 
 func (l *slowList) add(e Event) {
+	if l.events == nil {
+		l.events = new([SlowMax]Event)
+	}
 	l.events[l.count%SlowMax] = e
 	l.count++
 }
@@ -92,14 +98,7 @@ func (r *Recorder) Slow() []Event {
 
 // SlowCount returns the number of slow operations so far. It includes operations that are still
 // running if a Watch.Poll has found them to be slow.
-func (r *Recorder) SlowCount() (n uint64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for i := range r.stats {
-		n += r.stats[i].totals.Slow
-	}
-	return n
-}
+func (r *Recorder) SlowCount() uint64 { return r.slowCount.Load() }
 
 // SlowAfter returns the duration at which an operation counts as slow.
 func (r *Recorder) SlowAfter() time.Duration { return r.slowAfter }
@@ -130,6 +129,7 @@ func (w *Watch) Poll() (hanging []Running, ended []Event) {
 		}
 		op.countedAsSlow = true
 		r.stats[op.kind].totals.Slow++
+		r.slowCount.Add(1)
 		hanging = append(hanging, Running{Kind: op.kind, File: op.file, Start: op.start.UTC(), Bytes: op.bytes, Slow: true})
 	}
 	ended = r.slow.since(w.seen)

@@ -2,6 +2,7 @@ package iometrics
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
@@ -41,8 +42,9 @@ type Minute struct {
 // kindStats holds the statistics of one kind of operation. It is guarded by Recorder.mu.
 type kindStats struct {
 	totals Totals
-	// indexed by unixMinute % MinutesMax; allocated on the first event, because most kinds are rare
-	minutes *[MinutesMax]minuteStats
+	// minutes has the last MinutesMax minutes with events, in the order of their first events. It
+	// grows on demand, because most kinds are rare and most environments are idle.
+	minutes []minuteStats
 }
 
 // minuteStats is a compact form of Minute. unixMinute is the start of the minute, in minutes since 1970.
@@ -64,18 +66,33 @@ func (k *kindStats) add(e *compactEvent) {
 	if e.failed {
 		t.Failed++
 	}
-	if k.minutes == nil {
-		k.minutes = new([MinutesMax]minuteStats)
-	}
-	unixMinute := (e.start + e.duration) / int64(time.Minute)
-	m := &k.minutes[uint64(unixMinute)%MinutesMax]
-	if m.unixMinute != unixMinute {
-		*m = minuteStats{unixMinute: unixMinute}
-	}
+	m := k.minute((e.start + e.duration) / int64(time.Minute))
 	m.count++
 	m.bytes += e.bytes
 	m.time += e.duration
 	m.longest = max(m.longest, e.duration)
+}
+
+// minute returns the statistics of a minute, which it adds if necessary.
+func (k *kindStats) minute(unixMinute int64) *minuteStats {
+	if m := k.findMinute(unixMinute); m != nil {
+		return m
+	}
+	if len(k.minutes) == MinutesMax {
+		k.minutes = slices.Delete(k.minutes, 0, 1)
+	}
+	k.minutes = append(k.minutes, minuteStats{unixMinute: unixMinute})
+	return &k.minutes[len(k.minutes)-1]
+}
+
+// findMinute returns the statistics of a minute, or nil. It tries the newest first.
+func (k *kindStats) findMinute(unixMinute int64) *minuteStats {
+	for i := len(k.minutes) - 1; i >= 0; i-- {
+		if k.minutes[i].unixMinute == unixMinute {
+			return &k.minutes[i]
+		}
+	}
+	return nil
 }
 
 // Totals returns the statistics of every kind that has a completed or a hanging operation, in the
@@ -117,10 +134,8 @@ func (r *Recorder) Minutes() []Minute {
 func (r *Recorder) loadMinute(kind Kind, unixMinute int64) (minuteStats, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	minutes := r.stats[kind].minutes
-	if minutes == nil {
-		return minuteStats{}, false
+	if m := r.stats[kind].findMinute(unixMinute); m != nil {
+		return *m, true
 	}
-	m := minutes[uint64(unixMinute)%MinutesMax]
-	return m, m.unixMinute == unixMinute && m.count > 0
+	return minuteStats{}, false
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
 )
 
 // Position is a location in the journals of one environment.
@@ -40,7 +41,7 @@ type Log struct {
 	pool *pool
 
 	// The following fields are used only by Append.
-	current vfs.File
+	current *lazyfile.File
 	// journal number of the current file
 	currentNumber uint64
 	size          int64 // size of current
@@ -142,6 +143,17 @@ func (l *Log) rotate(minBytes int64) error {
 
 // Trim releases the encoding buffer. It must not run concurrently with Append.
 func (l *Log) Trim() { l.buf = nil }
+
+// OpenFiles returns the current file, and the next one if it is prepared. The caller may release
+// them, but must reopen them before the next Append. OpenFiles must not run concurrently with Append.
+func (l *Log) OpenFiles() []*lazyfile.File {
+	l.pool.mu.Lock()
+	defer l.pool.mu.Unlock()
+	if l.pool.next == nil {
+		return []*lazyfile.File{l.current}
+	}
+	return []*lazyfile.File{l.current, l.pool.next.handle}
+}
 
 // Prepare creates the next file if it does not exist yet. Call it after an Append, from a goroutine
 // other than the writer. It is cheap when there is nothing to do.

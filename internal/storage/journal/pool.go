@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
 )
 
 // pool owns the files of a log: the files in use, the next file, and the spares.
@@ -38,7 +39,7 @@ type pool struct {
 // is durable.
 type preparedFile struct {
 	fileInfo
-	handle vfs.File
+	handle *lazyfile.File
 }
 
 // newPool takes over the files in the directory. Files up to Options.LastReplayedJournal count as
@@ -227,7 +228,7 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 		err = fmt.Errorf("sync the journal directory: %w", err)
 		return nil, &WriteError{At: Position{Journal: number}, Err: err}
 	}
-	handle, err := p.opts.FS.Open(name, vfs.Write|vfs.WriteThrough)
+	handle, err := lazyfile.Open(p.opts.FS, name, vfs.Write|vfs.WriteThrough)
 	if err != nil {
 		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("open journal %d: %w", number, err)
