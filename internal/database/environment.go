@@ -34,6 +34,9 @@ func (db *DB) Environments() []Environment {
 	return list
 }
 
+// Dir returns the directory of the documents' environment.
+func (db *DB) Dir() string { return db.options.Dir }
+
 // DiskBytes returns the size of the data files and journals of all the database's environments.
 func (db *DB) DiskBytes() int64 {
 	var total int64

@@ -51,7 +51,7 @@ func (s *Server) awaitTrigger(
 			return work, true
 		case <-retry:
 			s.pageMemory.Shrink()
-			for _, r := range s.replicas.Load().byName {
+			for _, r := range s.replicas.Load().list {
 				if r.isRetryable() {
 					return nil, true
 				}
@@ -67,7 +67,9 @@ func (s *Server) awaitTrigger(
 // has changed, which no localReplica depends on.
 func (s *Server) advanceIndex(index uint64) {
 	prev := s.replicas.Load()
-	s.replicas.Store(&replicaMap{index: index, byName: prev.byName, dropped: prev.dropped, superseded: make(chan struct{})})
+	s.replicas.Store(&replicaMap{
+		index: index, byName: prev.byName, list: prev.list, dropped: prev.dropped, superseded: make(chan struct{}),
+	})
 	close(prev.superseded)
 }
 
@@ -97,6 +99,7 @@ func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineW
 		}
 		next.byName[state.Key(record.Name)] = r
 		next.byName[record.Name] = r
+		next.list = append(next.list, r)
 	}
 	s.closeDropped(prev, next)
 	s.replicas.Store(next)

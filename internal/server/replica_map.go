@@ -20,6 +20,7 @@ type replicaMap struct {
 	// byName holds each replica both under the name with which its database was created and under
 	// state.Key of that name, so that the usual spelling is found without lower-casing it.
 	byName map[string]*localReplica
+	list   []*localReplica // each replica of byName once
 	// dropped holds the replicas of databases that are no longer in the cluster state, by
 	// state.Key, until they are closed.
 	dropped    map[string]*localReplica
@@ -141,9 +142,8 @@ func (s *Server) elsewhereError(name string) error {
 // particular order.
 func (m *replicaMap) settledReplicas() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
-		for key, r := range m.byName {
-			// Skip the second entry that the map may hold under the original spelling of the name.
-			if key == state.Key(r.Record.Name) && r.isSettled() && !yield(r) {
+		for _, r := range m.list {
+			if r.isSettled() && !yield(r) {
 				return
 			}
 		}

@@ -1,5 +1,7 @@
 package memory
 
+import "time"
+
 const (
 	// gcLimitPercent is the garbage collector's limit, as a percentage of the memory limit. The
 	// rest is for memory that the runtime does not count: mapped files, the binary, and the
@@ -21,6 +23,9 @@ const (
 	// the operating system, before a Scavenger decides to return memory again. Returning memory
 	// costs a garbage collection, which is not worthwhile for less.
 	scavengeBytesMin = 8 << 20
+	// idleScavengeInterval is the shortest time between two releases of a process that stays idle. It
+	// is just below the two minutes after which the Go runtime forces a collection anyway.
+	idleScavengeInterval = 115 * time.Second
 
 	// addressWarnPercent and addressClearPercent are the levels of address space usage at which a
 	// warning starts and ends.

@@ -150,3 +150,16 @@ func TestAllocatedBytes_Grows(t *testing.T) {
 
 // sink keeps the compiler from optimizing away the allocations and reads of tests.
 var sink []byte
+
+func TestScavenger_RarelyReleasesGarbageOfMonitoring(t *testing.T) {
+	s := memory.NewScavenger(5 * time.Second)
+	releases := 0
+	for i := range 300 {
+		if s.Step(uint64(i)<<20, stepTime(i)) {
+			releases++
+		}
+	}
+	if releases != 3 {
+		t.Errorf("%d releases in five minutes at 1 MiB/s, want 3", releases)
+	}
+}

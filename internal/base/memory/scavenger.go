@@ -16,8 +16,9 @@ type Scavenger struct {
 	idleTimeout       time.Duration
 	busyAt            time.Time // when the allocation rate last exceeded idleBytesPerSecond
 	lastStepAt        time.Time
-	lastAllocated     uint64 // total bytes allocated as of the last step
-	bytesSinceRelease uint64 // bytes allocated since memory was last released
+	releasedAt        time.Time // when Step last returned true
+	lastAllocated     uint64    // total bytes allocated as of the last step
+	bytesSinceRelease uint64    // bytes allocated since memory was last released
 }
 
 // NewScavenger returns a Scavenger that considers the process idle once its allocation rate has
@@ -39,7 +40,10 @@ func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
 	if s.bytesSinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
 		return false
 	}
-	s.bytesSinceRelease = 0
+	if s.busyAt.Before(s.releasedAt) && now.Sub(s.releasedAt).Abs() < idleScavengeInterval {
+		return false // there has been no peak, only the garbage of monitoring
+	}
+	s.bytesSinceRelease, s.releasedAt = 0, now
 	return true
 }
 

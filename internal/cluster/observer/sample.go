@@ -2,6 +2,7 @@ package observer
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
@@ -93,7 +94,13 @@ func (s Sample) replica(name string) (d gossip.Database, ok bool) {
 	if s.Report == nil {
 		return d, false
 	}
-	i := slices.IndexFunc(s.Report.Databases, func(d gossip.Database) bool { return d.Name == name })
+	// A report is sorted by name, unless it was too long and had to be cut by priority.
+	i, found := slices.BinarySearchFunc(s.Report.Databases, name, func(d gossip.Database, name string) int {
+		return strings.Compare(d.Name, name)
+	})
+	if !found {
+		i = slices.IndexFunc(s.Report.Databases, func(d gossip.Database) bool { return d.Name == name })
+	}
 	if i < 0 {
 		return d, false
 	}

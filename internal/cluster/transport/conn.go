@@ -113,13 +113,15 @@ func (c *Conn) Close() error { return c.closeOnce() }
 
 // keepAlive sends keepalives while the connection is idle, until it is closed.
 func (c *Conn) keepAlive() {
-	ticker := time.NewTicker(c.conn.timeout / keepalivesPerIdleTimeout)
-	defer ticker.Stop()
+	interval := c.conn.timeout / keepalivesPerIdleTimeout
+	timer := time.NewTimer(untilKeepalive(interval))
+	defer timer.Stop()
 	for {
 		select {
 		case <-c.closed:
 			return
-		case <-ticker.C:
+		case <-timer.C:
+			timer.Reset(untilKeepalive(interval))
 		case <-c.probe:
 			// If the lock is taken, a write is in progress, and that write will detect a failure.
 			if c.writeMu.TryLock() {
@@ -134,6 +136,13 @@ func (c *Conn) keepAlive() {
 			return
 		}
 	}
+}
+
+// untilKeepalive returns the time until the next keepalive: interval, or slightly less, so that it ends
+// together with the waits of other connections. Waking the process costs more than sending a
+// keepalive, and a node has several connections for each database.
+func untilKeepalive(interval time.Duration) time.Duration {
+	return interval - time.Duration(time.Now().UnixNano())%(interval/keepaliveSlots)
 }
 
 // isFromIncarnation reports whether the peer's process is the given incarnation, identified by the

@@ -32,6 +32,9 @@ const (
 	// keepalivesPerIdleTimeout is how often, per idle timeout, a connection checks whether it must
 	// send a keepalive.
 	keepalivesPerIdleTimeout = 3
+	// keepaliveSlots is the number of moments in each keepalive interval at which connections send
+	// their keepalives. Fewer would cause longer bursts.
+	keepaliveSlots = 8
 	// redialBackoffMin and redialBackoffMax bound the pause before a lane reconnects. The pause
 	// doubles after each failure.
 	redialBackoffMin = 50 * time.Millisecond

@@ -30,8 +30,11 @@ type Finding struct {
 
 // Evaluate returns the findings for the latest snapshot of h, in the order of Rules. A rule whose
 // metrics are absent finds nothing.
-func Evaluate(h *metrics.History) []Finding {
-	e := evaluation{history: h, now: h.Latest().At, node: NodeTag(h.Latest())}
+func Evaluate(h *metrics.History) []Finding { return appendFindings(nil, h) }
+
+func appendFindings(dst []Finding, h *metrics.History) []Finding {
+	e := evaluation{history: h, now: h.Latest().At, node: NodeTag(h.Latest()), findings: dst}
+	e.nextIndex = map[metrics.Name]int{}
 	for i := range rules {
 		e.rule = &rules[i]
 		e.rule.check(&e)
@@ -49,12 +52,13 @@ func NodeTag(s *metrics.Snapshot) string {
 
 // evaluation holds the state of one call of Evaluate.
 type evaluation struct {
-	history  *metrics.History
-	now      time.Time
-	node     string
-	rule     *Rule // the rule that is being checked
-	findings []Finding
-	byLabels map[metrics.Name]map[metrics.Labels]metrics.Series // built on demand by find
+	history   *metrics.History
+	now       time.Time
+	node      string
+	rule      *Rule // the rule that is being checked
+	findings  []Finding
+	byLabels  map[metrics.Name]map[metrics.Labels]metrics.Series // built on demand by find
+	nextIndex map[metrics.Name]int                               // the position after the last series that find has found by scanning
 }
 
 // report adds a finding for the current rule. The result is valid until the next call.
@@ -91,8 +95,17 @@ func (e *evaluation) find(name metrics.Name, values ...string) (metrics.Series, 
 	const scanMax = 32
 	var labels metrics.Labels
 	copy(labels[:], values)
-	if len(e.all(name)) <= scanMax {
+	list := e.all(name)
+	if len(list) <= scanMax {
 		return e.history.Latest().Find(name, labels)
+	}
+	// Most rules look up series in the order in which they are stored, which needs no map.
+	start := e.nextIndex[name] % len(list)
+	for i := start; i < min(start+scanMax, len(list)); i++ {
+		if list[i].Labels == labels {
+			e.nextIndex[name] = i + 1
+			return list[i], true
+		}
 	}
 	if e.byLabels == nil {
 		e.byLabels = map[metrics.Name]map[metrics.Labels]metrics.Series{}

@@ -16,6 +16,7 @@ type Tracker struct {
 	node       string
 	lastStep   time.Time
 	conditions map[conditionKey]*condition
+	findings   []Finding // a buffer for Step
 }
 
 type conditionKey struct {
@@ -34,7 +35,8 @@ type condition struct {
 
 // Step evaluates the latest snapshot of h, and returns the alerts that it raises and clears.
 func (t *Tracker) Step(h *metrics.History) (raised, cleared []Alert) {
-	return t.step(h.Latest(), Evaluate(h))
+	t.findings = appendFindings(t.findings[:0], h)
+	return t.step(h.Latest(), t.findings)
 }
 
 func (t *Tracker) step(s *metrics.Snapshot, findings []Finding) (raised, cleared []Alert) {

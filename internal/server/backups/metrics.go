@@ -11,9 +11,13 @@ import (
 
 // MetricsSource returns the source of the metrics about the backups of each database.
 func (s *Service) MetricsSource() sampler.DatabaseSource {
-	return sampler.DatabaseSource{Name: "backups", Open: func(r *replica.Replica) sampler.ReadFunc {
-		return func(out *metrics.Snapshot) { s.readMetrics(r, out) }
-	}}
+	return sampler.DatabaseSource{
+		Name:     "backups",
+		SkipIdle: func(r *replica.Replica) bool { return len(r.LatestRecord().Backups) == 0 },
+		Open: func(r *replica.Replica) sampler.ReadFunc {
+			return func(out *metrics.Snapshot) { s.readMetrics(r, out) }
+		},
+	}
 }
 
 func (s *Service) readMetrics(r *replica.Replica, out *metrics.Snapshot) {

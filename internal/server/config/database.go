@@ -14,6 +14,9 @@ import (
 //
 // Invalid values are skipped. The returned error joins one *InvalidSettingError for each.
 func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
+	if len(overrides) == 0 {
+		return c, nil
+	}
 	t := newTable()
 	c.entries, c.byKey = slices.Clone(c.entries), maps.Clone(c.byKey)
 	var errs []error

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"iter"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -21,6 +22,17 @@ type History struct {
 
 	// periodic is the subset of times at which a sample was due. It is not encoded.
 	periodic []time.Time
+	// constant lists the metrics to which the last sample added no change. It is not encoded.
+	constant map[Name]constantMetric
+}
+
+// constantMetric lets Record share the tracks of a metric with the previous History, which saves
+// most of the work on a node with many idle databases.
+type constantMetric struct {
+	series []Series // of the last sample
+	// trimAt is the earliest second change of any track, in Unix nanoseconds. Once the oldest sample
+	// is that new, the first change is obsolete.
+	trimAt int64
 }
 
 // track holds the samples of one series. It has a change only for a sample that differs from the
@@ -82,7 +94,7 @@ func (h *History) isDue(at time.Time) bool {
 
 // WithLatest is like Add, but never records a sample.
 func (h *History) WithLatest(s *Snapshot) *History {
-	return &History{latest: *s, times: h.times, tracks: h.tracks, periodic: h.periodic}
+	return &History{latest: *s, times: h.times, tracks: h.tracks, periodic: h.periodic, constant: h.constant}
 }
 
 // Record is like Add, but always records a sample. It drops samples older than HistoryAgeMax. It
@@ -94,12 +106,17 @@ func (h *History) Record(s *Snapshot) *History {
 		times:    append(retainedTimes(h.times, at), at),
 		tracks:   make(map[Name]map[Labels]track, len(s.Series)),
 		periodic: retainedTimes(h.periodic, at),
+		constant: make(map[Name]constantMetric, len(h.constant)),
 	}
 	if next.isDue(at) {
 		next.periodic = append(next.periodic, at)
 	}
 	oldest := next.times[0]
 	for name, list := range s.Series {
+		if c, ok := h.constant[name]; ok && at.After(h.times[len(h.times)-1]) && c.covers(list, oldest) {
+			next.tracks[name], next.constant[name] = h.tracks[name], c
+			continue
+		}
 		tracks := make(map[Labels]track, len(list))
 		for _, series := range list {
 			t := h.tracks[name][series.Labels].trim(oldest, at)
@@ -110,7 +127,36 @@ func (h *History) Record(s *Snapshot) *History {
 		next.tracks[name] = tracks
 	}
 	next.keepAbsentTracks(h)
+	next.findConstantMetrics()
 	return next
+}
+
+// covers reports whether a sample with the given series leaves the metric's tracks as they are.
+func (c constantMetric) covers(series []Series, oldest time.Time) bool {
+	return oldest.UnixNano() < c.trimAt && slices.Equal(series, c.series)
+}
+
+// findConstantMetrics completes h.constant after the last sample was recorded.
+func (h *History) findConstantMetrics() {
+	last := h.times[len(h.times)-1].UnixNano()
+	for name, list := range h.latest.Series {
+		if _, known := h.constant[name]; known {
+			continue
+		}
+		c, isConstant := constantMetric{series: list, trimAt: math.MaxInt64}, true
+		for _, t := range h.tracks[name] {
+			if t.changes[len(t.changes)-1].unixNano == last {
+				isConstant = false
+				break
+			}
+			if len(t.changes) > 1 {
+				c.trimAt = min(c.trimAt, t.changes[1].unixNano)
+			}
+		}
+		if isConstant {
+			h.constant[name] = c
+		}
+	}
 }
 
 // retainedTimes returns the times that precede at by at most HistoryAgeMax. Appending to the result
@@ -129,6 +175,9 @@ func retainedTimes(times []time.Time, at time.Time) []time.Time {
 func (h *History) keepAbsentTracks(previous *History) {
 	oldest, at := h.times[0], h.times[len(h.times)-1]
 	for name, tracks := range previous.tracks {
+		if _, shared := h.constant[name]; shared {
+			continue
+		}
 		for labels, t := range tracks {
 			if _, present := h.tracks[name][labels]; present {
 				continue

@@ -48,6 +48,37 @@ func TestHistory_MatchesListOfSamples(t *testing.T) {
 	})
 }
 
+// A constant series shares its track between histories, which must not keep a neighbor that has
+// disappeared, nor miss a later change.
+func TestHistory_TracksConstantSeries(t *testing.T) {
+	h, now := new(metrics.History), historyStart
+	record := func(samples int, valueOfA float64, withB bool) {
+		for range samples {
+			now = now.Add(time.Minute)
+			s := &metrics.Snapshot{At: now}
+			s.AddValue(metrics.PeerUp, metrics.Labels{"A"}, valueOfA)
+			if withB {
+				s.AddValue(metrics.PeerUp, metrics.Labels{"B"}, 1)
+			}
+			h = h.Record(s)
+		}
+	}
+	record(3, 1, true)
+	record(31, 1, false)
+	if got := h.Labels(metrics.PeerUp); len(got) != 2 {
+		t.Errorf("labels = %v while a sample has B, want A and B", got)
+	}
+	record(1, 1, false)
+	if got := h.Labels(metrics.PeerUp); len(got) != 1 {
+		t.Errorf("labels = %v, want only A", got)
+	}
+	record(3, 1, false)
+	record(1, 0, false)
+	if got, ok := h.PointAt(metrics.PeerUp, metrics.Labels{"A"}, now); !ok || got.Value != 0 {
+		t.Errorf("last sample = %v, %v; want 0", got, ok)
+	}
+}
+
 func TestHistory_ForgetsSeriesThatDisappeared(t *testing.T) {
 	s := &metrics.Snapshot{At: historyStart}
 	s.AddValue(metrics.PeerUp, metrics.Labels{"B"}, 1)

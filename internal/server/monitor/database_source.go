@@ -18,17 +18,44 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// readDatabaseStates measures whether each database of this node is up, and the state of its group.
-// Unlike a databaseSource, it covers databases that failed to open, and never waits for the disk.
-func (s *Service) readDatabaseStates(out *metrics.Snapshot) {
-	failures := map[string]string{} // by name; the text is empty if the database is up
-	for _, p := range s.node.LoadFailures() {
-		failures[p.Database] = p.Text
+// stateSource measures whether each database of this node is up, and the state of its group. Unlike
+// a databaseSource, it covers databases that failed to open, and never waits for the disk.
+type stateSource struct {
+	service *Service
+
+	// The series are built again only if the cluster's state or a failure has changed.
+	state    *state.State
+	failures []databaseFailure
+	series   metrics.Snapshot
+
+	spare []databaseFailure // a buffer for the next read
+}
+
+// databaseFailure is the reason why a database is down. The text is empty if it is up.
+type databaseFailure struct{ name, text string }
+
+func (s *stateSource) read(out *metrics.Snapshot) {
+	list := s.spare[:0]
+	for _, p := range s.service.node.LoadFailures() {
+		list = append(list, databaseFailure{p.Database, p.Text})
 	}
-	for r := range s.replicas.All() {
-		failures[r.Record.Name] = errorText(r.DB.Failed())
+	for r := range s.service.replicas.All() {
+		list = append(list, databaseFailure{r.Record.Name, errorText(r.DB.Failed())})
 	}
-	st := s.cluster.State()
+	if st := s.service.cluster.State(); st != s.state || !slices.Equal(list, s.failures) {
+		s.state = st
+		s.series.Reset(out.At)
+		addDatabaseStates(&s.series, st, list)
+	}
+	s.failures, s.spare = list, s.failures
+	out.AddAll(&s.series)
+}
+
+func addDatabaseStates(out *metrics.Snapshot, st *state.State, list []databaseFailure) {
+	failures := make(map[string]string, len(list))
+	for _, f := range list {
+		failures[f.name] = f.text
+	}
 	for _, name := range slices.Sorted(maps.Keys(failures)) {
 		d, ok := st.Database(name)
 		if !ok {

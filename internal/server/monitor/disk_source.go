@@ -1,11 +1,13 @@
 package monitor
 
 import (
+	"maps"
 	"path/filepath"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
@@ -30,8 +32,8 @@ type ioSource struct {
 	service *Service
 	totals  iometrics.Aggregate
 
-	slowCounts map[*iometrics.Recorder]uint64 // of each database, at the previous read
-	slowOps    uint64                         // since the current problem began
+	slowCounts map[*replica.Replica]uint64 // of each database, at the previous read
+	slowOps    uint64                      // since the current problem began
 	lastSlowOp time.Time
 }
 
@@ -47,8 +49,14 @@ func (d *ioSource) read(out *metrics.Snapshot) {
 	}
 	inspect(d.service.cluster.IO(), d.service.systemDir)
 	for r := range d.service.replicas.All() {
-		for _, env := range r.DB.Environments() {
-			inspect(env.IO, env.Dir)
+		if r.Idle.Load() {
+			continue
+		}
+		inspect(r.DB.Env().IO(), r.DB.Dir())
+		for _, x := range r.DB.Indexes().All() {
+			if _, dir, env := x.Environment(); env != nil {
+				inspect(env.IO(), dir)
+			}
 		}
 	}
 	out.Add(metrics.DiskOldestWriteSeconds, oldest)
@@ -68,16 +76,28 @@ func (d *ioSource) read(out *metrics.Snapshot) {
 // countSlowOps returns the number of slow operations since the last slowIOReportPeriod without any.
 // It ignores the operations that opened a database.
 func (d *ioSource) countSlowOps(now time.Time) uint64 {
-	counts := make(map[*iometrics.Recorder]uint64, len(d.slowCounts))
+	if d.slowCounts == nil {
+		d.slowCounts = map[*replica.Replica]uint64{}
+	}
+	open := 0
 	for r := range d.service.replicas.All() {
-		recorder := r.DB.Env().IO()
-		counts[recorder] = recorder.SlowCount()
-		if previous, known := d.slowCounts[recorder]; known && counts[recorder] > previous {
-			d.slowOps += counts[recorder] - previous
+		open++
+		previous, known := d.slowCounts[r]
+		if known && r.Idle.Load() {
+			continue
+		}
+		count := r.DB.Env().IO().SlowCount()
+		d.slowCounts[r] = count
+		if known && count > previous {
+			d.slowOps += count - previous
 			d.lastSlowOp = now
 		}
 	}
-	d.slowCounts = counts
+	if len(d.slowCounts) > open {
+		maps.DeleteFunc(d.slowCounts, func(r *replica.Replica, _ uint64) bool {
+			return d.service.replicas.Find(r.Record.Name, r.Record.ID) != r
+		})
+	}
 	if now.Sub(d.lastSlowOp) >= slowIOReportPeriod {
 		d.slowOps = 0
 	}

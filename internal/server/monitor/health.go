@@ -158,6 +158,7 @@ func reportedDatabases(snapshot *metrics.Snapshot) (list []gossip.Database) {
 			Relays: series[metrics.ReplicationRelaying][i].Value != 0,
 		})
 	}
+	list = slices.Grow(list, len(series[metrics.DatabaseLastEtag]))
 	for i, etag := range series[metrics.DatabaseLastEtag] {
 		list = append(list, gossip.Database{
 			Name:      etag.Labels[0],

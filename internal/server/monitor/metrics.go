@@ -23,13 +23,15 @@ func (s *Service) addSources() {
 	}})
 	s.sampler.AddSource(sampler.Source{Name: "cluster", Read: (&clusterSource{service: s}).read})
 	s.sampler.AddSource(sampler.Source{Name: "disk operations", Read: (&ioSource{service: s}).read})
-	s.sampler.AddSource(sampler.Source{Name: "database states", Read: s.readDatabaseStates})
+	s.sampler.AddSource(sampler.Source{Name: "database states", Read: (&stateSource{service: s}).read})
 	s.sampler.AddSource(sampler.Source{Name: "disk space", Read: s.readDiskSpace})
 	if s.machine != nil {
 		s.sampler.AddSource(sampler.Source{Name: "open files", Interval: openFilesInterval, Read: new(openFilesSource).read})
 	}
-	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "documents", ForHealth: true, Open: openDatabaseSource})
-	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "indexes", Open: openIndexSource})
-	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "tasks", Open: s.openTaskSource})
+	s.sampler.AddDatabaseSource(sampler.DatabaseSource{
+		Name: "documents", ForHealth: true, SkipIdle: sampler.Always, Open: openDatabaseSource,
+	})
+	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "indexes", SkipIdle: sampler.Always, Open: openIndexSource})
+	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "tasks", SkipIdle: hasNoUserTasks, Open: s.openTaskSource})
 	s.reportChangedProblems()
 }

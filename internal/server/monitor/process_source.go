@@ -96,6 +96,15 @@ const descriptorsDir = "/proc/self/fd/"
 
 func (f *openFilesSource) read(out *metrics.Snapshot) {
 	limits, err := os.ReadFile("/proc/self/limits")
+	_, line, _ := strings.Cut(string(limits), "Max open files")
+	soft, _, _ := strings.Cut(strings.TrimSpace(line), " ")
+	limit, _ := strconv.Atoi(soft)
+	// Since Linux 6.2, the size of the directory is the number of descriptors, which saves listing it.
+	if info, err := os.Stat(descriptorsDir); err == nil && info.Size() > 0 && info.Size() <= int64(limit/2) {
+		f.last = metrics.Series{Value: float64(info.Size()) / float64(limit), Note: "the limit is " + soft}
+		out.Add(metrics.OpenFilesRatio, f.last)
+		return
+	}
 	var entries []os.DirEntry
 	if err == nil {
 		entries, err = os.ReadDir(descriptorsDir)
@@ -104,9 +113,6 @@ func (f *openFilesSource) read(out *metrics.Snapshot) {
 		out.Add(metrics.OpenFilesRatio, metrics.Series{Value: 1, Note: cmp.Or(f.last.Note, err.Error())})
 		return
 	}
-	_, line, _ := strings.Cut(string(limits), "Max open files")
-	soft, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-	limit, _ := strconv.Atoi(soft)
 	if err != nil || limit <= 0 {
 		return
 	}

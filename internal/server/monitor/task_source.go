@@ -41,6 +41,13 @@ func (s *Service) openTaskSource(r *replica.Replica) sampler.ReadFunc {
 	return (&taskSource{Replica: r, service: s, backlogs: map[state.TaskName]*taskBacklog{}}).read
 }
 
+// hasNoUserTasks reports whether a database has only built-in tasks. Other tasks can fail or recover
+// at any time without a write.
+func hasNoUserTasks(r *replica.Replica) bool {
+	d := r.LatestRecord()
+	return len(d.Subscriptions)+len(d.Ongoing)+len(d.Backups) == 0
+}
+
 func (s *taskSource) read(out *metrics.Snapshot) {
 	st := s.service.cluster.State()
 	d, ok := st.Database(s.Record.Name)

@@ -18,10 +18,13 @@ import (
 func (s *Service) addSources() {
 	const slowInterval = 5 * time.Second
 	s.opts.Sampler.AddSource(sampler.Source{Name: "cluster alerts", Read: s.readCluster})
+	s.opts.Sampler.AddSource(sampler.Source{Name: "planned absences", Read: s.plannedAbsencesReader()})
 	s.opts.Sampler.AddSource(sampler.Source{Name: "hints", Read: s.readHints})
 	s.opts.Sampler.AddSource(sampler.Source{Name: "node alerts", Interval: slowInterval, Read: s.readNode})
 	s.opts.Sampler.AddSource(sampler.Source{Name: "unclean starts", Interval: slowInterval, Read: s.uncleanStartsReader()})
-	s.opts.Sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "alerts", Interval: slowInterval, Open: s.databaseReader})
+	s.opts.Sampler.AddDatabaseSource(sampler.DatabaseSource{
+		Name: "alerts", Interval: slowInterval, SkipIdle: sampler.Always, Open: s.databaseReader,
+	})
 }
 
 func (s *Service) readCluster(out *metrics.Snapshot) {
@@ -37,11 +40,23 @@ func (s *Service) readCluster(out *metrics.Snapshot) {
 	if e := s.opts.LastJoinRefusal(); e != nil && out.At.Sub(e.At) < joinRefusalAgeMax {
 		out.Add(metrics.JoinRefused, metrics.Series{Value: 1, Note: e.Text})
 	}
-	st := c.State()
-	for d := range st.AllDatabases() {
-		if n := plannedAbsences(st, &d.Topology); n > 0 {
-			out.AddValue(metrics.DatabasePlannedAbsences, metrics.Labels{d.Name}, float64(n))
+}
+
+// plannedAbsencesReader visits the databases only when the cluster's state has changed.
+func (s *Service) plannedAbsencesReader() sampler.ReadFunc {
+	var counted *state.State
+	var counts metrics.Snapshot
+	return func(out *metrics.Snapshot) {
+		if st := s.opts.Cluster.State(); st != counted {
+			counted = st
+			counts.Reset(out.At)
+			for d := range st.AllDatabases() {
+				if n := plannedAbsences(st, &d.Topology); n > 0 {
+					counts.AddValue(metrics.DatabasePlannedAbsences, metrics.Labels{d.Name}, float64(n))
+				}
+			}
 		}
+		out.AddAll(&counts)
 	}
 }
 

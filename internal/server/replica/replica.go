@@ -34,6 +34,10 @@ type Replica struct {
 	OpenedAt time.Time
 	Queries  *shape.Table // statistics of the queries since the database was opened
 
+	// Idle is set while the database is healthy and has no work; see package sampler, which updates
+	// it each second.
+	Idle atomic.Bool
+
 	latestRecord atomic.Pointer[state.Database]
 }
 

@@ -10,6 +10,9 @@
 // so a source that hangs does not hold up the others. Such a source keeps its last values, and is
 // not read again until it returns.
 //
+// An idle database is checked each second by an idleDetector, and most of its sources are read only
+// every 30 seconds; see DatabaseSource.SkipIdle.
+//
 // The lock order is Sampler.round, then Sampler.mu or reader.mu. No mutex is held while a source or
 // a hook runs.
 package sampler

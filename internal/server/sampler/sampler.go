@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"iter"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -34,9 +33,16 @@ type Sampler struct {
 	// context and in virtual time.
 	round     chan struct{}
 	stopped   bool
-	databases map[*replica.Replica][]*reader // in the order of registry.databaseSources
-	merged    metrics.Snapshot               // a buffer for merge
-	previous  map[metrics.Name][]metrics.Series
+	databases map[*replica.Replica]*database
+	readers   []*reader // of the node, followed by the readers of the databases in the order of their names
+	listed    registry  // the registry from which readers was built
+	merger    merger
+}
+
+// database holds the readers of one open database.
+type database struct {
+	readers  []*reader // in the order of registry.databaseSources
+	detector idleDetector
 }
 
 // registry holds the sources and hooks. Its slices are only appended to, so a copy stays valid.
@@ -49,7 +55,7 @@ type registry struct {
 
 // New returns a Sampler without sources. It starts no goroutines.
 func New(opts Options) *Sampler {
-	s := &Sampler{opts: opts, round: make(chan struct{}, 1)}
+	s := &Sampler{opts: opts, round: make(chan struct{}, 1), merger: newMerger()}
 	s.history.Store(new(metrics.History))
 	return s
 }
@@ -143,9 +149,9 @@ func (s *Sampler) sample(ctx context.Context, read func(context.Context, []*read
 	registered := s.registry
 	s.mu.Unlock()
 
-	readers := s.listReaders(&registered)
-	forced := read(ctx, readers)
-	next := s.merge(readers)
+	s.updateReaders(&registered)
+	forced := read(ctx, s.readers)
+	next := s.merge()
 	h := s.History()
 	for _, hook := range registered.beforePublish {
 		if hook(h.WithLatest(next), next) {
@@ -163,43 +169,80 @@ func (s *Sampler) sample(ctx context.Context, read func(context.Context, []*read
 	}
 }
 
-// listReaders returns the readers of the node, followed by the readers of the open databases in the
-// order of their names. It creates and drops readers as databases are opened and closed.
-func (s *Sampler) listReaders(registered *registry) []*reader {
-	replicas := slices.SortedFunc(s.opts.Replicas, func(a, b *replica.Replica) int {
-		return cmp.Compare(a.Record.Name, b.Record.Name)
-	})
-	all := slices.Clone(registered.readers)
-	open := make(map[*replica.Replica][]*reader, len(replicas))
-	for _, r := range replicas {
-		readers := s.databases[r]
-		for _, source := range registered.databaseSources[len(readers):] {
-			name := source.Name + " of database " + r.Record.Name
-			read := source.Open(r)
-			readWhileOpen := func(out *metrics.Snapshot) { r.Readers.Do(func() { read(out) }) }
-			readers = append(readers, &reader{
-				Source:    Source{Name: name, Interval: source.Interval, Read: readWhileOpen},
-				forHealth: source.ForHealth,
-			})
-		}
-		open[r] = readers
-		all = append(all, readers...)
+// updateReaders creates and drops readers as sources are added and databases are opened and closed.
+// It also checks which databases are idle.
+func (s *Sampler) updateReaders(registered *registry) {
+	replicas := slices.AppendSeq(make([]*replica.Replica, 0, len(s.databases)), s.opts.Replicas)
+	if !s.hasReaders(registered, replicas) {
+		s.listReaders(registered, replicas)
 	}
-	s.databases = open
-	return all
+	for _, r := range replicas {
+		d := s.databases[r]
+		idle := d.detector.check(r)
+		r.Idle.Store(idle)
+		if idle {
+			continue
+		}
+		for _, reader := range d.readers {
+			reader.idle = false
+		}
+	}
+}
+
+// hasReaders reports whether the readers match the given sources and replicas.
+func (s *Sampler) hasReaders(registered *registry, replicas []*replica.Replica) bool {
+	return slices.Equal(registered.readers, s.listed.readers) &&
+		len(registered.databaseSources) == len(s.listed.databaseSources) &&
+		len(replicas) == len(s.databases) &&
+		!slices.ContainsFunc(replicas, func(r *replica.Replica) bool { return s.databases[r] == nil })
+}
+
+// listReaders rebuilds the list of readers. It keeps the readers that are still needed.
+func (s *Sampler) listReaders(registered *registry, replicas []*replica.Replica) {
+	slices.SortFunc(replicas, func(a, b *replica.Replica) int { return cmp.Compare(a.Record.Name, b.Record.Name) })
+	all := slices.Clone(registered.readers)
+	open := make(map[*replica.Replica]*database, len(replicas))
+	for _, r := range replicas {
+		d := s.databases[r]
+		if d == nil {
+			d = new(database)
+		}
+		for _, source := range registered.databaseSources[len(d.readers):] {
+			d.addReader(r, source)
+		}
+		open[r] = d
+		all = append(all, d.readers...)
+	}
+	s.databases, s.readers, s.listed = open, all, *registered
+	s.merger.resetReaders()
+}
+
+func (d *database) addReader(r *replica.Replica, source DatabaseSource) {
+	read := source.Open(r)
+	added := &reader{forHealth: source.ForHealth, Source: Source{
+		Name:     source.Name + " of database " + r.Record.Name,
+		Interval: source.Interval,
+		Read:     func(out *metrics.Snapshot) { r.Readers.Do(func() { read(out) }) },
+	}}
+	if source.SkipIdle != nil {
+		added.skipIdle = func() bool { return r.Idle.Load() && source.SkipIdle(r) }
+	}
+	d.readers = append(d.readers, added)
 }
 
 // readDue reads the sources that are due and not busy. It waits for them only for a short time.
 func (s *Sampler) readDue(ctx context.Context, readers []*reader) (record bool) {
 	now := s.opts.Now()
 	var due []*reader
-	queue := make(chan *reader, len(readers))
 	for _, r := range readers {
-		if r.isDue(now) && r.pending() == nil {
+		if s.merger.collect(r) && r.isDue(now) {
 			r.begin(now)
 			due = append(due, r)
-			queue <- r
 		}
+	}
+	queue := make(chan *reader, len(due))
+	for _, r := range due {
+		queue <- r
 	}
 	close(queue)
 	s.reads.Go(func() {
@@ -222,7 +265,7 @@ func (s *Sampler) readAll(ctx context.Context, readers []*reader) (record bool) 
 	wait(ctx, readers)
 	now := s.opts.Now()
 	for _, r := range readers {
-		if r.pending() == nil {
+		if s.merger.collect(r) {
 			r.begin(now)
 			s.reads.Go(r.read)
 		}
@@ -251,15 +294,13 @@ func wait(ctx context.Context, readers []*reader) {
 	}
 }
 
-// merge returns a snapshot of the last values of all readers. A metric whose series are unchanged
-// shares its slice with the previous snapshot, so an idle node allocates little.
-func (s *Sampler) merge(readers []*reader) *metrics.Snapshot {
+// merge returns a snapshot of the last values of all readers, and the age of the ones that are busy.
+func (s *Sampler) merge() *metrics.Snapshot {
 	now := s.opts.Now()
-	s.merged.Reset(now)
 	var oldest metrics.Series
 	var healthAge float64
-	for _, r := range readers {
-		if busy := r.copyTo(&s.merged); !busy {
+	for _, r := range s.readers {
+		if s.merger.collect(r) {
 			continue
 		}
 		age := now.Sub(r.startedAt).Seconds()
@@ -270,18 +311,8 @@ func (s *Sampler) merge(readers []*reader) *metrics.Snapshot {
 			healthAge = max(healthAge, age)
 		}
 	}
-	s.merged.Add(metrics.SourceAgeSeconds, oldest)
-	s.merged.AddValue(metrics.HealthAgeSeconds, metrics.Labels{}, healthAge)
-
-	if s.previous == nil {
-		s.previous = map[metrics.Name][]metrics.Series{}
-	}
-	for name, list := range s.merged.Series {
-		if len(list) == 0 {
-			delete(s.previous, name)
-		} else if !slices.Equal(list, s.previous[name]) {
-			s.previous[name] = slices.Clip(slices.Clone(list))
-		}
-	}
-	return &metrics.Snapshot{At: now, Series: maps.Clone(s.previous)}
+	next := &metrics.Snapshot{At: now, Series: s.merger.merge(s.readers)}
+	next.Add(metrics.SourceAgeSeconds, oldest)
+	next.AddValue(metrics.HealthAgeSeconds, metrics.Labels{}, healthAge)
+	return next
 }

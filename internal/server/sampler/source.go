@@ -27,27 +27,45 @@ type DatabaseSource struct {
 	Interval time.Duration
 	// ForHealth marks a source of health reports. If it hangs, the node counts as stalled.
 	ForHealth bool
+	// SkipIdle, if set, reports whether the source's values follow from the state that idleDetector
+	// checks, or may be idleInterval late. The source is then not read while the database is idle,
+	// once two reads have had the same result. SkipIdle is called before each read, and must not block.
+	SkipIdle func(*replica.Replica) bool
 	// Open is called once for each replica, and must not block. The server waits for a running read
 	// before it closes the database, but may already have closed the links and jobs.
 	Open func(*replica.Replica) ReadFunc
 }
 
+// Always is a DatabaseSource.SkipIdle for all databases.
+func Always(*replica.Replica) bool { return true }
+
 // reader reads one source, and holds its last values.
 type reader struct {
 	Source
 	forHealth bool
-	startedAt time.Time        // of the last read; guarded by Sampler.round
-	spare     metrics.Snapshot // the buffer that the next read fills
+	skipIdle  func() bool // nil for a source that is never skipped
 
-	mu     sync.Mutex
-	done   chan struct{} // closed when the current read ends; nil between reads
-	values metrics.Snapshot
+	// These fields are guarded by Sampler.round.
+	startedAt   time.Time                         // of the last read
+	uncollected bool                              // a read has begun, and its result is not in values yet
+	unchanged   bool                              // the last read had the same result as the one before
+	idle        bool                              // the database has been idle since the last read began
+	values      map[metrics.Name][]metrics.Series // the last result; a name is never removed
+
+	buffer metrics.Snapshot // belongs to the running read, if there is one
+
+	mu   sync.Mutex
+	done chan struct{} // closed when the current read ends; nil between reads
 }
 
 // isDue reports whether the interval has passed since the last read, or the clock was set back.
 func (r *reader) isDue(now time.Time) bool {
+	interval := r.Interval
+	if r.idle && r.unchanged {
+		interval = max(interval, idleInterval)
+	}
 	age := now.Sub(r.startedAt)
-	return age < 0 || age >= r.Interval-Interval/2
+	return age < 0 || age >= interval-Interval/2
 }
 
 // pending returns a channel that is closed when the current read ends, or nil between reads.
@@ -57,28 +75,22 @@ func (r *reader) pending() <-chan struct{} {
 	return r.done
 }
 
-// begin marks the reader as busy. The caller must arrange for one call of read.
+// begin marks the reader as busy. The caller must have collected the previous result, and must
+// arrange for one call of read.
 func (r *reader) begin(now time.Time) {
 	r.startedAt = now
-	r.spare.Reset(now)
+	r.uncollected = true
+	r.idle = r.skipIdle != nil && r.skipIdle()
+	r.buffer.Reset(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.done = make(chan struct{})
 }
 
 func (r *reader) read() {
-	r.Read(&r.spare)
+	r.Read(&r.buffer)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.values, r.spare = r.spare, r.values
 	close(r.done)
 	r.done = nil
-}
-
-// copyTo adds the last values to dst, and reports whether a newer read is still running.
-func (r *reader) copyTo(dst *metrics.Snapshot) (busy bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	dst.AddAll(&r.values)
-	return r.done != nil
 }

@@ -299,6 +299,21 @@ func (s *Set) States() []LinkState {
 	return states
 }
 
+// AllConnected reports whether every link in States is connected.
+func (s *Set) AllConnected() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.links {
+		l.mu.Lock()
+		connected := l.state.Connected
+		l.mu.Unlock()
+		if !connected && !l.isLeaving {
+			return false
+		}
+	}
+	return true
+}
+
 // Traffic counts the changes received from other replicas since the Set was created.
 type Traffic struct {
 	Changes, Bytes                 int
