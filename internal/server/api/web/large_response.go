@@ -117,7 +117,11 @@ func (r *Response) AppendRow(result *query.Result, row *query.Row, reread Reread
 // Most large documents are stored compressed, so text is usually a decompressed copy on the heap.
 // StreamLarge holds it only through a weak pointer. The garbage collector may therefore free it
 // while a slow client reads a piece, and StreamLarge then calls reread to get it again.
+// That requires a copy of each piece, so a text that is cheap to retain is sent directly instead.
 func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte, reread RereadFunc) error {
+	if r.canRetain(text) {
+		return r.sendDirectly(text)
+	}
 	total, weakText := text.Len(), weak.Make(text)
 	text = nil
 	for off := 0; off < total; off += FlushBytes {
@@ -132,6 +136,29 @@ func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte,
 	}
 	if sent := weakText.Value(); sent != nil {
 		bufpool.Put(sent.Buffer)
+	}
+	return nil
+}
+
+// canRetain reports whether text may stay in memory for as long as the client takes to read it. Such
+// texts get only half of the budget, so that they alone do not cause slow clients to be disconnected.
+func (r *Response) canRetain(text *LargeText) bool {
+	size := int64(cap(text.Buffer))
+	return 0 < size && size <= retainedBytesMax && r.Budget != nil && r.Budget.used.Load()+size <= r.Budget.capacity/2
+}
+
+// sendDirectly sends the buffer and then text, without copying text, and releases text.Buffer.
+func (r *Response) sendDirectly(text *LargeText) error {
+	defer bufpool.Put(text.Buffer)
+	defer r.trackMemory(max(cap(text.Buffer), trackedBytesMin))()
+	r.BeginStream(-1)
+	if err := r.flushBuffer(); err != nil {
+		return err
+	}
+	for _, part := range text.parts {
+		if err := r.writeChunks(part); err != nil {
+			return err
+		}
 	}
 	return nil
 }

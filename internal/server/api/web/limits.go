@@ -36,6 +36,9 @@ const (
 	// clients are disconnected.
 	trackedBytesMin     = 1 << 20
 	responseMemoryShare = 8
+	// retainedBytesMax is the largest document that stays in memory while a client reads it. The
+	// socket buffers usually accept such a document at once.
+	retainedBytesMax = 2 << 20
 	// raftIndexWaitMax limits how long a request waits for the node to apply a Raft index that the
 	// client has seen. The node may never reach that index, for example because its data was
 	// replaced, and the client must still get a response.
