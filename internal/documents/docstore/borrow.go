@@ -42,7 +42,5 @@ func (d *BorrowedDocument) CompressUpdate(data jsondoc.Doc) []byte {
 		return nil
 	}
 	previous := zdict.Previous{Value: d.Data, Stored: d.stored, Shift: len(data.Text()) - len(d.Data.Text())}
-	buf := zdict.ReencodeFast(bufpool.Get(len(data)), data, previous)
-	defer bufpool.Put(buf)
-	return bufpool.Concat(buf)
+	return zdict.ReencodeFast(bufpool.Get(len(d.stored)+zdict.ReencodeSpareBytes), data, previous)
 }

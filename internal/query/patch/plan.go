@@ -81,7 +81,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 		err = r.planChange(ctx, tx, p, &request.Change, state)
 		if w := p.targetWrite; w != nil {
 			w.compressed = doc.CompressUpdate(w.Data)
-			p.sizeBytes += len(w.compressed)
+			p.sizeBytes += cap(w.compressed)
 		}
 	case request.Create != nil:
 		p.putDocument(request.Create)

@@ -35,6 +35,9 @@ const (
 
 	// SegmentedBytesMin is the shortest value that EncodeFast divides into segments.
 	SegmentedBytesMin = 2 * segmentBytesMax
+	// ReencodeSpareBytes is the capacity beyond the previous stored form with which ReencodeFast does
+	// not grow its buffer for a small change. It needs the space to compress one segment.
+	ReencodeSpareBytes = segmentBytesMax + 4<<10
 	// segmentBytesMax limits the part of a value in one segment. Up to this size, S2 needs only two
 	// bytes for an offset. segmentBytesMin keeps repeated changes from fragmenting a value.
 	segmentBytesMax = 64 << 10
