@@ -391,6 +391,7 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := b.commitTransaction(tx); err != nil {
 		return err
 	}
+	x.tuner.Committed()
 	b.timer.lap(StepCommit)
 	b.committed = true
 	return nil

@@ -128,3 +128,53 @@ func TestIndex_ShrinksBatchThatChangesTooManyPages(t *testing.T) {
 		t.Errorf("the index has %d entries, want %d", got, documents)
 	}
 }
+
+// Two ranges cannot use a compound. Their columns must follow writes, and stay useful if the values grow.
+func TestIndex_BuildsColumnsForFrequentQuery(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		db := openDatabase(t)
+		putOrders := func(from, to int) {
+			orders := map[string]string{}
+			for i := from; i < to; i++ {
+				orders[fmt.Sprint("o/", i)] = fmt.Sprintf(`{"N":%d,"M":%d}`, i, -i)
+			}
+			db.put("Orders", orders)
+		}
+		putOrders(-10, 10_000)
+		x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, o.M }"]}`)
+		number := func(n int) *jsondoc.Value {
+			doc, err := jsondoc.Parse(fmt.Append(nil, n))
+			must(t, err)
+			return new(doc.Root())
+		}
+		// count counts the orders from 1,000 to last, or returns -1 after termsMax terms.
+		count := func(last, termsMax int) int {
+			synctest.Wait()
+			snapshot, err := x.OpenSnapshot()
+			must(t, err)
+			defer snapshot.Close()
+			ranges := []inverted.Query{inverted.Range{Field: "N", Low: number(1000)}, inverted.Range{Field: "M", Low: number(-last)}}
+			result, err := snapshot.Reader.Search(t.Context(), inverted.Request{Query: inverted.And{Terms: ranges}, TermsMax: termsMax})
+			if err != nil {
+				return -1
+			}
+			return result.Total
+		}
+		wantCheapCount := func(when string, last, want int) {
+			t.Helper()
+			if got := count(last, 1000); got != want {
+				t.Errorf("count %s = %d, want %d", when, got, want)
+			}
+		}
+		wantCheapCount("at first", 8999, -1)
+		for range 20 {
+			count(8999, 0)
+		}
+		wantCheapCount("after many queries", 8999, 8000)
+		db.put("Orders", map[string]string{"o/5000": "", "o/1": `{"N":5000,"M":0}`, "o/2": `{"N":5000,"M":0}`})
+		wantCheapCount("after some writes", 8999, 8001)
+		putOrders(10_000, 14_000)
+		wantCheapCount("after the values have grown", 11_999, 11_001)
+	})
+}

@@ -31,7 +31,7 @@
 // The loop sleeps until Set.Notify reports a write to one of its collections. The notification is
 // only a hint; the etags in the progress determine what remains to be indexed. Package pacing
 // decides how long the loop waits between batches, and limits their memory. Between batches, the
-// loop builds the compounds that frequent queries need (compounds.go).
+// loop builds the compounds (compounds.go) and columns that frequent queries need.
 //
 // A new index on many documents sorts its terms before it writes them (bulk_build.go), so that the
 // cost of the build is linear.

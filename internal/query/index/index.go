@@ -226,6 +226,9 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := x.env.View(func(tx *storage.ReadTx) error { return x.tuner.TuneColumns(ctx, tx) }); err != nil {
+		return false, err
+	}
 	if err := x.tuneCompounds(); err != nil {
 		return false, err
 	}

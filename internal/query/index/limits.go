@@ -40,6 +40,10 @@ const (
 	persistDelay = 2 * time.Second
 	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
 	catchUpWaitMax = 100 * time.Millisecond
+	// The columns of an index may take a part of the memory limit of its environment, or
+	// columnBytesDefault if it has none.
+	columnMemoryDivisor = 4
+	columnBytesDefault  = 256 << 20
 	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes
 	// no changes. tuningRetryDelay is the pause after a failed step.
 	tuningRowsMax    = 16_384

@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -98,7 +99,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 		}
 	}()
 	x.env, x.totalCache = env, &inverted.TotalCache{}
-	x.tuner = inverted.NewTuner(x.wake)
+	x.tuner = inverted.NewTuner(x.wake, cmp.Or(o.MaxUnflushedBytes/columnMemoryDivisor, columnBytesDefault))
 	if err = x.loadOrInit(sp); err != nil {
 		return err
 	}

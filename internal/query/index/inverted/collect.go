@@ -31,13 +31,15 @@ func (s *searcher) collectTerm(builder *rowSetBuilder, field uint16, term []byte
 
 // collectPostings is like collectTerm, but takes the term's key prefix.
 func (s *searcher) collectPostings(builder *rowSetBuilder, key []byte) error {
+	blocks := 0
 	for b, err := range s.postingBlocks(key) {
 		if err != nil {
 			return err
 		}
 		builder.addBlock(b.number, b.rows)
+		blocks++
 	}
-	return s.chargeBudget(lookupCost)
+	return s.chargeBudget(lookupCost + blocks)
 }
 
 // collectKeyRange adds the rows of all keys in [from, to) to builder. It skips the blocks that hold

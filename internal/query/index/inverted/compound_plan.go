@@ -39,9 +39,13 @@ type planner struct {
 	err  error // the first failed read
 }
 
+func (s *searcher) newPlanner(q Query) planner {
+	return planner{searcher: s, plan: compoundPlan{query: q, from: []byte{markNull}, to: []byte{markText + 1}}}
+}
+
 // planCompound returns the plan for a search, or nil if no compound can serve it.
 func (s *searcher) planCompound(q Query, order ordering) (*compoundPlan, error) {
-	p := planner{searcher: s, plan: compoundPlan{query: q, from: []byte{markNull}, to: []byte{markText + 1}}}
+	p := s.newPlanner(q)
 	if !p.addCondition(q) || !p.addOrder(order) || !p.addPrefixes() || p.err != nil {
 		return nil, p.err
 	}
@@ -144,6 +148,10 @@ func (p *planner) complement(q And) (e equality, ok bool) {
 }
 
 func (p *planner) addEquality(e equality) bool {
+	// An array that is in a compound twice would give a row a key for each pair of its values.
+	if slices.ContainsFunc(p.plan.equalities, func(other equality) bool { return other.field == e.field }) && p.isMultiValued(e.field) {
+		return false
+	}
 	p.plan.equalities = append(p.plan.equalities, e)
 	// A row with two of the terms would be counted twice.
 	return len(p.plan.equalities) < compoundFieldsMax && (len(e.terms) == 1 || !p.isMultiValued(e.field))
@@ -197,7 +205,7 @@ func (p *planner) followsTerms(o *preparedOrder) bool {
 func (p *planner) addPrefixes() bool {
 	plan := &p.plan
 	rangesMax := compoundRangesMax
-	if !plan.hasRange {
+	if !plan.hasRange && p.RowCount() < longListRowsMin {
 		rangesMax = compoundListMax
 	}
 	slices.SortStableFunc(plan.equalities, func(a, b equality) int { return cmp.Compare(a.field.number, b.field.number) })

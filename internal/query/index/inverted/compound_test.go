@@ -57,7 +57,7 @@ func (v fieldValues) drawConjunction(t *rapid.T) inverted.Query {
 			list.Terms = append(list.Terms, inverted.Equal{Field: field, Value: value(field)})
 		}
 		others := inverted.And{Terms: []inverted.Query{inverted.Exists{Field: field}, inverted.Not{Term: list}}}
-		q.Terms = append(q.Terms, rapid.SampledFrom([]inverted.Query{list, list.Terms[0], others}).Draw(t, "equality"))
+		q.Terms = append(q.Terms, rapid.SampledFrom([]inverted.Query{list, list.Terms[0], others, inverted.Not{Term: list}}).Draw(t, "equality"))
 	}
 	field := fields.Draw(t, "range field")
 	for range rapid.IntRange(0, 2).Draw(t, "ranges") {
@@ -112,16 +112,24 @@ func (idx *testIndex) tune(t rapid.TB, tuner *inverted.Tuner, steps, rowsMax int
 	})
 }
 
-// Rows change while compounds are built and used. The results must equal those without compounds,
-// including the order of ties, and those in turn must match the model.
 func TestCompound_NeverChangesResult(t *testing.T) {
+	checkTunedSearches(t, drawFieldValues, func(t *rapid.T, idx *testIndex, tuner *inverted.Tuner) {
+		idx.tune(t, tuner, 5, rapid.IntRange(2, 12).Draw(t, "step"))
+	})
+}
+
+// checkTunedSearches changes rows between searches and calls of tune. The results must equal those
+// without a Tuner, including the order of ties, and those in turn must match the model.
+func checkTunedSearches(t *testing.T, drawValues func(*rapid.T) fieldValues, tune func(*rapid.T, *testIndex, *inverted.Tuner)) {
+	t.Helper()
 	rapid.Check(t, func(t *rapid.T) {
 		idx, m, tuner := newIndex(t), model{}, inverted.EagerTuner()
 		defer idx.close(t)
-		values := drawFieldValues(t)
+		values := drawValues(t)
 		requests := rapid.SliceOfN(rapid.Custom(values.drawRequest), 6, 6).Draw(t, "requests")
 		rowCounts := rapid.SampledFrom([]int{1, 1, 1, 0, rapid.IntRange(1, 2).Draw(t, "most rows")})
 		lastRowTag := 0
+		hasAllFields := rapid.Bool().Draw(t, "all fields")
 		for range 8 {
 			for _, n := range rapid.SliceOfN(rapid.IntRange(0, 40), 8, 16).Draw(t, "ids") {
 				id := fmt.Sprint("d/", n)
@@ -130,7 +138,7 @@ func TestCompound_NeverChangesResult(t *testing.T) {
 					lastRowTag++
 					row := map[string]any{"row": lastRowTag}
 					for _, field := range fieldNames {
-						if rapid.IntRange(0, 5).Draw(t, "has") < 5 {
+						if hasAllFields || rapid.IntRange(0, 5).Draw(t, "has") < 5 {
 							row[field] = values[field].Draw(t, field)
 						}
 					}
@@ -139,6 +147,7 @@ func TestCompound_NeverChangesResult(t *testing.T) {
 				idx.put(t, id, m[id]...)
 			}
 			idx.flush(t)
+			tuner.Committed()
 			for _, req := range requests {
 				hitsMax := rapid.SampledFrom([]int{100, 1, 5}).Draw(t, "hits")
 				counted := req
@@ -155,7 +164,7 @@ func TestCompound_NeverChangesResult(t *testing.T) {
 			if rapid.IntRange(0, 9).Draw(t, "expires") == 5 {
 				tuner.RecordChanges(100)
 			}
-			idx.tune(t, tuner, 5, rapid.IntRange(2, 12).Draw(t, "step"))
+			tune(t, idx, tuner)
 		}
 		for _, req := range requests {
 			wantSearchMatchesModel(t, idx, m, req.Query, req.Order)
@@ -180,6 +189,7 @@ func TestTuner_BuildsAndDropsCompounds(t *testing.T) {
 		"range":              {Query: from, Order: byB},
 		"equality and range": {Query: inverted.And{Terms: []inverted.Query{equal, from}}, Order: byB},
 		"negation":           {Query: inverted.And{Terms: []inverted.Query{inverted.Exists{Field: "a"}, inverted.Not{Term: inverted.Equal{Field: "a", Value: toDoc(t, 3).Root()}}}}, Order: byB},
+		"negated list":       {Query: inverted.And{Terms: []inverted.Query{from, inverted.Not{Term: equal}}}, Order: byB},
 		"two orders":         {Order: []inverted.Order{{By: inverted.ByValue, Field: "a"}, byB[0]}},
 		"disjunction":        {Query: inverted.Or{Terms: []inverted.Query{equal, inverted.Equal{Field: "exact", Value: one}}}, Order: byB},
 		"no order":           {Query: from},

@@ -2,19 +2,27 @@ package inverted
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 )
 
 // planCompounds returns the plan for a search or, for a sorted disjunction on several fields, one
 // plan for each operand. It returns nil if no compounds can serve the search.
-func (s *searcher) planCompounds(q Query, order ordering) ([]*compoundPlan, error) {
-	if plan, err := s.planCompound(q, order); plan != nil || err != nil {
+func (s *searcher) planCompounds(req *Request, order ordering) ([]*compoundPlan, error) {
+	if plan, err := s.planCompound(req.Query, order); plan != nil || err != nil {
 		return []*compoundPlan{plan}, err
 	}
-	or, _ := q.(Or)
-	if len(or.Terms) > unionOperandsMax {
+	or, _ := req.Query.(Or)
+	if len(or.Terms) < 2 || len(or.Terms) > unionOperandsMax {
 		return nil, nil
+	}
+	if !req.SkipTotal {
+		// The total needs a compound for each subset of the operands. That pays off only for two.
+		if len(or.Terms) > 2 {
+			return nil, nil
+		}
+		if common, err := s.planCompound(And{Terms: or.Terms}, order); common == nil {
+			return nil, err
+		}
 	}
 	var plans []*compoundPlan
 	for _, operand := range or.Terms {
@@ -27,8 +35,8 @@ func (s *searcher) planCompounds(q Query, order ordering) ([]*compoundPlan, erro
 	return plans, nil
 }
 
-// countUnion counts the rows that match any of the plans, by the inclusion-exclusion principle:
-// |A ∪ B| = |A| + |B| − |A ∩ B|. Each intersection is a search that may get a compound of its own.
+// countUnion counts the rows that match any of the plans, of which there are one or two:
+// |A ∪ B| = |A| + |B| − |A ∩ B|. The intersection is a search that may get a compound of its own.
 func (c *compoundSearch) countUnion() (total int, err error) {
 	for _, plan := range c.plans {
 		if plan.total, err = c.countMatches(plan); err != nil {
@@ -36,25 +44,15 @@ func (c *compoundSearch) countUnion() (total int, err error) {
 		}
 		total += plan.total
 	}
+	if len(c.plans) == 1 {
+		return total, nil
+	}
 	// A conjunction is cheapest with its rarest operand first.
 	slices.SortFunc(c.plans, func(a, b *compoundPlan) int { return cmp.Compare(a.total, b.total) })
-	for subset := uint(1); subset < 1<<len(c.plans); subset++ {
-		if bits.OnesCount(subset) == 1 {
-			continue
-		}
-		var q And
-		sign := -1
-		for i, plan := range c.plans {
-			if subset&(1<<i) != 0 {
-				q.Terms = append(q.Terms, plan.query)
-				sign = -sign
-			}
-		}
-		common, err := c.run(&Request{Query: q, Order: c.request.Order, KeepDuplicates: true})
-		if err != nil {
-			return 0, err
-		}
-		total += sign * common.Total
+	both := And{Terms: []Query{c.plans[0].query, c.plans[1].query}}
+	common, err := c.run(&Request{Query: both, Order: c.request.Order, KeepDuplicates: true})
+	if err != nil {
+		return 0, err
 	}
-	return total, nil
+	return total - common.Total, nil
 }

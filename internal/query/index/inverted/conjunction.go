@@ -75,9 +75,7 @@ func costClass(q Query) int {
 	return costHigh
 }
 
-// filterRows returns the subset of rows that match q. If q is a termMatcher, filterRows starts to
-// scan the field's terms. Once that has cost as much as reading the record of each row would, it
-// aborts the scan and reads those records instead.
+// filterRows returns the subset of rows that match q.
 func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 	if not, ok := q.(Not); ok {
 		matches, err := s.filterRows(rows, not.Term)
@@ -88,23 +86,36 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 			return s.filterByPostings(rows.list, f, f.appendEqualTerms(nil, equal.Value))
 		})
 	}
-	matcher, f, err := s.newTermMatcher(q)
-	if err != nil {
-		return rowSet{}, err
-	}
-	if matcher == nil {
-		matches, err := s.evalQuery(q)
+	if matches, ok, err := s.searchID(q); ok {
 		return rows.and(matches), err
 	}
-	const rowCost = 8 // estimated number of terms that can be scanned in the time of reading one record
-	s.scanAllowance = rows.count * rowCost
+	switch q.(type) {
+	case Range, Match, Fuzzy:
+		return s.evalMatcher(rows, q)
+	}
+	matches, err := s.evalQuery(q)
+	return rows.and(matches), err
+}
+
+// scanMatcher returns the subset of rows that match q, which must have a termMatcher. It starts to
+// scan the field's terms. Once that has cost as much as reading the record of each row would, it
+// aborts the scan and reads those records instead.
+func (s *searcher) scanMatcher(rows rowSet, q Query) (rowSet, error) {
+	matcher, f, err := s.newTermMatcher(q)
+	if matcher == nil || err != nil {
+		return rowSet{}, err
+	}
+	if !rows.isUniversal {
+		const rowCost = 8 // estimated number of terms that can be scanned in the time of reading one record
+		s.scanAllowance = rows.count * rowCost
+	}
 	builder := newRowSetBuilder(s.rowLimit)
 	err = matcher.collect(s, builder)
 	s.scanAllowance = 0
 	if errors.Is(err, errRecordsCheaper) {
 		return s.filterByRecords(rows, f, matcher)
 	}
-	return rows.and(builder.build()), err
+	return builder.build().and(rows), err
 }
 
 // probedRowsMax returns the number of rows up to which searching for each in the blocks of a term is

@@ -140,6 +140,7 @@ func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
 	f.addBoostChanges(addPosting(row), &after)
 	f.diffFields(row, &before, &after, off+uint32(len(updated)-len(after.fields)))
 	f.diffCompounds(row, &before, &after)
+	f.updateColumns(row, &after)
 }
 
 // addBoostChanges notes that a row gains or loses the boosts in r. Most rows have none.

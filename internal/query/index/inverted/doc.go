@@ -28,7 +28,8 @@
 // A search normally builds the set of all matches, and then sorts as much of it as the caller takes.
 // For frequent kinds of searches, a Tuner (tuner.go) adds compounds (compound.go), with which the
 // cost depends only on the page. So does the cost of a filter scan (filter_scan.go), which serves
-// conditions that many rows match.
+// conditions that many rows match. For all other searches, columns in memory (column_cache.go) make
+// ranges and sorting cheap. A negation (negation.go) is split into searches that compounds can serve.
 //
 // During a bulk build (bulk_build.go), Flush writes the terms to sorted runs instead of their tree.
 //

@@ -91,7 +91,7 @@ func (r *Reader) HasCachedTotal(q Equal) bool {
 
 // EagerTuner returns a Tuner that creates a compound at the first search that could use it.
 func EagerTuner() *Tuner {
-	t := NewTuner(func() {})
+	t := NewTuner(func() {}, 1<<20)
 	t.eager = true
 	return t
 }

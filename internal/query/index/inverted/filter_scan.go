@@ -39,7 +39,7 @@ func (s *searcher) newLazyResult(req *Request, order ordering, total int, scan l
 			yield(0, err)
 			return
 		}
-		for row, err := range s.sortRows(matches, order) {
+		for row, err := range s.sortMatches(matches, order, req.ExpectedHits) {
 			yielded--
 			if (yielded < 0 || err != nil) && !yield(row, err) {
 				return
@@ -58,7 +58,7 @@ func (s *searcher) searchByFilterScan(req *Request, order ordering) (*Result, er
 	if len(order) == 0 || !order.canScan() {
 		return nil, nil
 	}
-	candidates := s.sortByScan(rowSet{isUniversal: true, count: s.RowCount()}, slices.Clone(order))
+	candidates := s.sortByScan(s.allRows(), slices.Clone(order))
 	if _, isAll := req.Query.(All); isAll || req.Query == nil {
 		return s.newLazyResult(req, order, s.RowCount(), func(yield func(uint32) bool) error {
 			for row, err := range candidates {
@@ -78,13 +78,8 @@ func (s *searcher) searchByFilterScan(req *Request, order ordering) (*Result, er
 	if recordsMax == 0 || p.err != nil {
 		return nil, p.err
 	}
-	terms := make(map[string]bool, len(e.terms))
-	for _, term := range e.terms {
-		terms[string(term)] = true
-	}
-	accept := anyTerm(e.field, func(term []byte) bool { return terms[string(term)] })
 	return s.newLazyResult(req, order, total, func(yield func(uint32) bool) error {
-		return s.filterCandidates(candidates, accept, recordsMax, yield)
+		return s.filterCandidates(candidates, e.newPredicate(), recordsMax, yield)
 	})
 }
 
@@ -92,8 +87,13 @@ func (s *searcher) searchByFilterScan(req *Request, order ordering) (*Result, er
 // of its matches. That number is 0 if a scan for hits would exceed it.
 func (p *planner) estimateFilterScan(e equality, hits int) (total, recordsMax int) {
 	const postingsPerRecord, blocksPerRecord, bitmapDensity = 64, 8, 16
+	const sampleTerms = 32
 	rows := p.RowCount()
-	for _, term := range e.terms {
+	for i, term := range e.terms {
+		// Counting a long list of rare values would cost as much as finding its matches.
+		if i == sampleTerms && !p.tuner.eager && hits > candidateRecordsMax/2/(rows/(total*(len(e.terms)/i+1)+1)+1) {
+			return total, 0
+		}
 		n, err := p.countPostings(postingKeyPrefix(e.field.number, term))
 		p.err = cmp.Or(p.err, err)
 		total += n
@@ -139,6 +139,15 @@ func (s *searcher) filterCandidates(candidates iter.Seq2[uint32, error], accept 
 
 // A predicate reports whether a record matches a query.
 type predicate func(*record) (bool, error)
+
+// newPredicate returns the predicate that a record satisfies e.
+func (e *equality) newPredicate() predicate {
+	terms := make(map[string]bool, len(e.terms))
+	for _, term := range e.terms {
+		terms[string(term)] = true
+	}
+	return anyTerm(e.field, func(term []byte) bool { return terms[string(term)] })
+}
 
 // anyTerm returns the predicate that some term of f satisfies match.
 func anyTerm(f *Field, match func(term []byte) bool) predicate {

@@ -40,12 +40,14 @@ const (
 	// compoundKeysMax limits the keys that one row has in a compound.
 	compoundKeysMax = 256
 	// compoundRangesMax limits the key ranges that a search merges. compoundListMax does so for a
-	// search without a range condition, whose posting lists are cheap to read.
+	// search without a range condition in an index of less than longListRowsMin rows, whose posting
+	// lists are cheap to read.
 	compoundRangesMax = 1024
 	compoundListMax   = 32
-	// unionOperandsMax limits the compounds that a search merges, because it counts the common rows
-	// of each subset of them.
-	unionOperandsMax = 3
+	longListRowsMin   = 1 << 20
+	// unionOperandsMax limits the compounds that a search merges, so that one query cannot take most
+	// compounds of an index.
+	unionOperandsMax = 4
 	// compoundRowsMin is the size of the smallest index in which a compound pays off.
 	compoundRowsMin = 10_000
 	// candidateRecordsMax limits the records on which a search tests a condition, because
@@ -61,6 +63,14 @@ const (
 	demandSearchesMin = 16
 	demandCostMin     = 1000
 	demandsMax        = 256
+
+	// columnsMax limits the columns of an index, because every write pays for each of them.
+	columnsMax = 16
+	// columnRebuildDivisor gives the share of the rows that may change before a column gets new
+	// bounds. Growing values, such as dates, all arrive in its last bucket.
+	columnRebuildDivisor = 16
+	// columnStepKeys is the number of keys after which the build of a column releases its pages.
+	columnStepKeys = 4096
 
 	// termBytesMax is the length of the longest term that is stored whole in keys. Longer terms are
 	// truncated, and compared by reading the records of their rows.

@@ -19,7 +19,8 @@ type Reader struct {
 	totalCache *totalTable // cached number of rows per term, or nil; see TotalCache
 	snapshotNo storage.SnapshotNo
 	tx         storage.Tx
-	tuner      *Tuner // nil if searches use no compounds
+	tuner      *Tuner                  // nil if searches use no compounds
+	columns    map[uint16]cachedColumn // by field number
 }
 
 // NewReader returns a Reader for the index in tx, which may be empty.

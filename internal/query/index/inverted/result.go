@@ -51,14 +51,12 @@ func (s *searcher) run(req *Request) (*Result, error) {
 	if s.tuner == nil { // The index is small.
 		return s.searchAll(req, order)
 	}
-	plans, err := s.planCompounds(req.Query, order)
+	plans, err := s.planCompounds(req, order)
 	if err != nil {
 		return nil, err
 	}
-	if len(plans) > 0 {
-		if result, err := s.searchCompounds(plans, req, order); result != nil || err != nil {
-			return result, err
-		}
+	if result, err := s.searchPlans(plans, req, order); result != nil || err != nil {
+		return result, err
 	}
 	budgetBefore := s.remainingBudget
 	result, err := s.searchByFilterScan(req, order)
@@ -69,6 +67,19 @@ func (s *searcher) run(req *Request) (*Result, error) {
 		s.reportDemand(plans, result, budgetBefore)
 	}
 	return result, err
+}
+
+// searchPlans runs req with compounds, or returns nil if that is not possible.
+func (s *searcher) searchPlans(plans []*compoundPlan, req *Request, order ordering) (*Result, error) {
+	if len(plans) == 0 {
+		return s.searchNegation(req, order)
+	}
+	if len(plans) == 1 && len(plans[0].prefixes) > compoundListMax { // Merging many ranges is slower.
+		if result, err := s.searchByFilterScan(req, order); result != nil || err != nil {
+			return result, err
+		}
+	}
+	return s.searchCompounds(plans, req, order)
 }
 
 // searchAll is the general plan, which builds the set of all matches.
@@ -87,7 +98,7 @@ func (s *searcher) searchAll(req *Request, order ordering) (*Result, error) {
 	if len(order) == 1 && order[0].By == ByScore && !order[0].Descending {
 		result.sortedRows = result.scores.rowsByScore(req.ExpectedHits)
 	} else {
-		result.sortedRows = s.sortRows(rows, order)
+		result.sortedRows = s.sortMatches(rows, order, req.ExpectedHits)
 	}
 	if !req.KeepDuplicates {
 		multiRow, err := s.rowsOfMultiRowDocuments()

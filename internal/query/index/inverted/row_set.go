@@ -15,7 +15,7 @@ type rowSet struct {
 	bits  []uint64 // nil if the set is a list
 	count int
 	// isUniversal marks the set of all rows, which has neither list nor bits. It supports only has,
-	// and is meant for sortByScan.
+	// and can be the argument of the method and.
 	isUniversal bool
 }
 
@@ -229,6 +229,9 @@ func (s *rowSet) all() iter.Seq[uint32] {
 
 // and returns the rows that are in both sets.
 func (s rowSet) and(t rowSet) rowSet {
+	if t.isUniversal {
+		return s
+	}
 	if s.bits != nil && t.bits != nil {
 		return s.combine(t, func(a, b uint64) uint64 { return a & b })
 	}

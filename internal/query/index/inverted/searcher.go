@@ -128,13 +128,7 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 	case Proximity:
 		return s.evalOnField(q.Search.Field, func(f *Field) (rowSet, error) { return s.searchProximity(f, &q) })
 	case Range, Match, Fuzzy:
-		matcher, _, err := s.newTermMatcher(q)
-		if matcher == nil || err != nil {
-			return rowSet{}, err
-		}
-		builder := newRowSetBuilder(s.rowLimit)
-		err = matcher.collect(s, builder)
-		return builder.build(), err
+		return s.evalMatcher(s.allRows(), q)
 	}
 	return rowSet{}, &QueryError{Reason: fmt.Sprintf("an index cannot evaluate %T", q)}
 }
@@ -147,6 +141,9 @@ func (s *searcher) evalOnField(name string, find func(*Field) (rowSet, error)) (
 	}
 	return find(f)
 }
+
+// allRows returns the universal set, which supports only some operations; see rowSet.
+func (s *searcher) allRows() rowSet { return rowSet{isUniversal: true, count: s.RowCount()} }
 
 // rowsWithTerm returns the rows that have a term.
 func (s *searcher) rowsWithTerm(field uint16, term []byte) (rowSet, error) {

@@ -12,47 +12,60 @@ import (
 // A Tuner chooses the compounds of one index from its searches. It creates a compound once the
 // searches that lacked it have cost about as much as a scan of the index. It drops a compound once
 // half of the rows have changed without any search using it, because maintaining it has then cost
-// more than building it again would.
+// more than building it again would. It chooses columns in the same way (column_cache.go).
 //
-// Readers report to a Tuner concurrently. HasWork and Step belong to the goroutine that
+// Readers report to a Tuner concurrently. Its exported methods belong to the goroutine that
 // writes the index.
 type Tuner struct {
 	notify  func()
 	eager   bool         // for tests: create every compound at the first search
 	changes atomic.Int64 // rows changed so far
 
+	columnBytesMax int64
+	columns        atomic.Pointer[columnSet] // nil if there are none
+	changedColumns *columnSet                // the columns of the open transaction, if it has changed a bucket
+
 	// mu guards the fields below. A search skips its report rather than wait for mu.
-	mu       sync.Mutex
-	searches int64 // searches reported so far
-	lastUse  map[compoundID]tunerTime
-	demands  map[compoundID]*demand
+	mu            sync.Mutex
+	searches      int64 // searches reported so far
+	lastUse       map[compoundID]tunerTime
+	demands       map[compoundID]*demand
+	columnDemands map[uint16]*demand // by field number
 }
 
 // tunerTime is a logical time: the values of the Tuner's counters.
 type tunerTime struct{ searches, changes int64 }
 
-// A demand sums up the searches that a missing compound would have served.
+// A demand sums up the searches that a missing compound or column would have served.
 type demand struct {
 	since    tunerTime
 	searches int
 	cost     int64 // in scanned terms
-	isDue    bool  // the compound should be created
+	isDue    bool  // it should be created
 }
 
 // NewTuner returns a Tuner that calls notify when a search has given it work. notify must not block.
-func NewTuner(notify func()) *Tuner {
-	return &Tuner{notify: notify, lastUse: map[compoundID]tunerTime{}, demands: map[compoundID]*demand{}}
+// The columns take at most about columnBytesMax of memory.
+func NewTuner(notify func(), columnBytesMax int64) *Tuner {
+	return &Tuner{
+		notify: notify, columnBytesMax: columnBytesMax,
+		lastUse: map[compoundID]tunerTime{}, demands: map[compoundID]*demand{}, columnDemands: map[uint16]*demand{},
+	}
 }
 
-// UseTuner makes r search with compounds, and report to t.
+// UseTuner makes r search with compounds and columns, and report to t.
 func (r *Reader) UseTuner(t *Tuner) {
 	if t.eager || r.RowCount() >= compoundRowsMin {
-		r.tuner = t
+		r.tuner, r.columns = t, t.columnsAt(r.tx.SnapshotNo())
 	}
 }
 
 // UseTuner makes w report the rows that it changes to t.
-func (w *Writer) UseTuner(t *Tuner) { w.tuner = t }
+func (w *Writer) UseTuner(t *Tuner) {
+	if w.tuner = t; t != nil {
+		t.dropUncommittedColumns() // A new Writer follows a failed transaction.
+	}
+}
 
 func (t *Tuner) tickLocked() tunerTime {
 	t.searches++
@@ -73,17 +86,24 @@ func (t *Tuner) recordUse(id compoundID) {
 
 // recordDemand records what a search of an index with the given number of rows would have saved
 // with a compound.
-func (t *Tuner) recordDemand(id compoundID, cost, rows int) {
+func (t *Tuner) recordDemand(id compoundID, cost, rows int) { addDemand(t, t.demands, id, cost, rows) }
+
+// recordColumnDemand is like recordDemand, for the column of f.
+func (t *Tuner) recordColumnDemand(f *Field, cost, rows int) {
+	addDemand(t, t.columnDemands, f.number, cost, rows)
+}
+
+func addDemand[ID comparable](t *Tuner, demands map[ID]*demand, id ID, cost, rows int) {
 	if cost < demandCostMin && !t.eager || !t.mu.TryLock() {
 		return
 	}
-	d := t.demands[id]
+	d := demands[id]
 	if d == nil || t.isExpired(d.since, rows) {
-		if len(t.demands) >= demandsMax {
-			clear(t.demands)
+		if len(demands) >= demandsMax {
+			clear(demands)
 		}
 		d = &demand{since: t.tickLocked()}
-		t.demands[id] = d
+		demands[id] = d
 	}
 	d.searches++
 	d.cost += int64(cost)
