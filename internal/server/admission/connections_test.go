@@ -1,51 +1,196 @@
 package admission
 
 import (
+	"errors"
 	"net"
 	"net/http"
+	"os"
+	"runtime"
+	"slices"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-type fakeConn struct {
-	net.Conn
-	hasDeadline bool
+const testFilesMax = 1000 // The reserve is 100.
+
+// fakeProcess is a listener that always has a client waiting, in a process with testFilesMax
+// descriptors.
+type fakeProcess struct {
+	net.Listener
+	t       *testing.T
+	files   atomic.Int64
+	limiter *ConnLimiter
+	http    net.Listener
 }
 
-func (c *fakeConn) SetReadDeadline(time.Time) error {
-	c.hasDeadline = true
+func newFakeProcess(t *testing.T, ownFiles int64) *fakeProcess {
+	t.Helper()
+	p := &fakeProcess{t: t, limiter: NewConnLimiter(0)}
+	p.files.Store(ownFiles)
+	p.limiter.files = newFileBudget(testFilesMax, p.files.Load)
+	p.http = p.limiter.HTTPListener(p)
+	return p
+}
+
+func (p *fakeProcess) Accept() (net.Conn, error) {
+	if p.files.Load() >= testFilesMax {
+		return nil, &net.OpError{Op: "accept", Err: syscall.EMFILE}
+	}
+	p.files.Add(1)
+	return &fakeConn{process: p}, nil
+}
+
+func (p *fakeProcess) Close() error { return nil }
+
+// connect accepts n HTTP connections, and takes each through the given states.
+func (p *fakeProcess) connect(n int, states ...http.ConnState) (conns []*fakeConn) {
+	p.t.Helper()
+	for range n {
+		conn, err := p.http.Accept()
+		if err != nil {
+			p.t.Fatal(err)
+		}
+		p.limiter.ConnState(conn, http.StateNew)
+		for _, state := range states {
+			p.limiter.ConnState(conn, state)
+		}
+		conns = append(conns, conn.(*fakeConn))
+	}
+	return conns
+}
+
+func (p *fakeProcess) wantReserve() {
+	p.t.Helper()
+	if got := p.files.Load(); got > 900 {
+		p.t.Fatalf("%d files are open, want at most 900", got)
+	}
+}
+
+type fakeConn struct {
+	net.Conn
+	process *fakeProcess
+	closed  bool
+}
+
+func (c *fakeConn) SetReadDeadline(time.Time) error { return c.Close() }
+
+func (c *fakeConn) Close() error {
+	c.closed = true
+	c.process.files.Add(-1)
 	return nil
 }
 
-func TestConnLimiter_ClosesLongestIdleConnection(t *testing.T) {
+func isClosed(c *fakeConn) bool { return c.closed }
+
+func TestConnLimiter_ClosesLongestIdleConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := NewConnLimiter(0)
-		l.limit = 3
-		connect := func(wantDelay time.Duration, states ...http.ConnState) *fakeConn {
-			t.Helper()
-			<-time.After(time.Minute)
-			conn, start := new(fakeConn), time.Now()
-			l.ConnState(conn, http.StateNew)
-			if got := time.Since(start); got != wantDelay {
-				t.Errorf("accepting took %v, want %v", got, wantDelay)
-			}
-			for _, state := range states {
-				l.ConnState(conn, state)
-			}
-			return conn
+		p := newFakeProcess(t, 0)
+		p.limiter.limit = 30
+		busy := p.connect(27, http.StateIdle, http.StateActive)
+		older := p.connect(2, http.StateIdle)
+		<-time.After(time.Minute)
+		newer := p.connect(1, http.StateIdle)
+		<-time.After(time.Minute)
+		p.connect(2, http.StateActive)
+		if !older[0].closed || !older[1].closed || newer[0].closed {
+			t.Error("want only the two older connections closed")
 		}
-		busy := connect(0, http.StateIdle, http.StateActive)
-		older, newer := connect(0, http.StateIdle), connect(0, http.StateIdle)
-		connect(0)
-		if !older.hasDeadline || newer.hasDeadline {
-			t.Errorf("closed the older connection: %t, the newer: %t; want only the older", older.hasDeadline, newer.hasDeadline)
+		p.limiter.ConnState(older[0], http.StateClosed)
+		p.connect(1, http.StateActive)
+		start := time.Now()
+		p.connect(1, http.StateActive)
+		if got := time.Since(start); got != acceptDelayMax {
+			t.Errorf("accepting took %v without idle connections, want %v", got, acceptDelayMax)
 		}
-		l.ConnState(older, http.StateClosed)
-		connect(0)
-		connect(acceptDelayMax)
-		if busy.hasDeadline || l.Open() != 4 {
-			t.Errorf("closed the busy connection: %t, %d are open; want false and 4", busy.hasDeadline, l.Open())
+		if closed := slices.ContainsFunc(busy, isClosed); closed || p.limiter.Open() != 31 {
+			t.Errorf("closed a busy connection: %t, %d are open; want false and 31", closed, p.limiter.Open())
 		}
 	})
+}
+
+func TestConnLimiter_CountsFilesOfNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, states := range [][]http.ConnState{{http.StateActive, http.StateIdle}, nil} {
+			p := newFakeProcess(t, 400)
+			for range 2 * testFilesMax {
+				p.connect(1, states...)
+				p.wantReserve()
+			}
+			<-time.After(idleTimeMin)
+			p.files.Add(90)
+			p.limiter.RestoreFileReserve()
+			p.wantReserve()
+		}
+	})
+}
+
+func TestConnLimiter_ClosesStalledHandshakes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, listen := range []func(*ConnLimiter, net.Listener) net.Listener{
+			(*ConnLimiter).HTTPListener, (*ConnLimiter).NodeListener,
+		} {
+			p := newFakeProcess(t, 400)
+			l := listen(p.limiter, p)
+			finished := &fakeConn{process: p}
+			p.limiter.TrackHandshake(finished)()
+			for range 2 * testFilesMax {
+				conn, err := l.Accept()
+				if err != nil {
+					t.Fatal(err)
+				}
+				p.limiter.TrackHandshake(conn)
+				p.wantReserve()
+			}
+			if finished.closed {
+				t.Error("closed a connection after its handshake")
+			}
+		}
+	})
+}
+
+func TestConnLimiter_ClosesIdleConnectionsIfAcceptLacksFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newFakeProcess(t, testFilesMax-2)
+		p.connect(2, http.StateIdle)
+		<-time.After(idleTimeMin)
+		p.connect(2, http.StateActive)
+		if _, err := p.http.Accept(); !errors.Is(err, syscall.EMFILE) {
+			t.Errorf("Accept = %v without idle connections, want EMFILE", err)
+		}
+	})
+}
+
+func TestConnLimiter_KeepsHalfOfReserveFromBusyClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newFakeProcess(t, 400)
+		p.connect(550, http.StateActive)
+		start := time.Now()
+		if _, err := p.limiter.NodeListener(p).Accept(); err != nil || time.Since(start) > 0 {
+			t.Errorf("accepting a node took %v and returned %v, want no delay", time.Since(start), err)
+		}
+		time.AfterFunc(time.Minute, func() { p.http.Close() })
+		if _, err := p.http.Accept(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("Accept = %v, want it to wait until the listener is closed", err)
+		}
+	})
+}
+
+func TestCountOpenFiles(t *testing.T) {
+	if runtime.GOOS != "linux" && runtime.GOOS != "darwin" {
+		t.Skip("sockets have no limit here")
+	}
+	const opened = 50
+	for range opened {
+		f, err := os.Open(os.DevNull)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { f.Close() })
+	}
+	if got := countOpenFiles(); got < opened || got >= openFilesMax() {
+		t.Errorf("countOpenFiles = %d, want at least %d, and less than the limit", got, opened)
+	}
 }

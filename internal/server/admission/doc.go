@@ -8,7 +8,8 @@
 // The number of running requests has no limit. A request that waits for an index, a replica or its
 // client uses no processor, and therefore delays no other request.
 //
-// A ConnLimiter bounds the connections on which requests arrive.
+// A ConnLimiter bounds the connections on which requests arrive, by the memory of the node and by
+// the file descriptors that the process has left.
 //
 // The package starts no goroutines. Its only lock is Controller.mu.
 package admission

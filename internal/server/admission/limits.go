@@ -30,17 +30,23 @@ const (
 	waiterBytes = 32 << 10
 	memoryShare = 4
 	// A node allows one connection for each memoryBytesPerConnection, about twice what an idle one
-	// takes, but at least connectionsMin. Connections may take connectionFilesPercent of the file
-	// descriptors.
+	// takes, but at least connectionsMin.
 	memoryBytesPerConnection = 48 << 10
 	connectionsMin           = 4096
-	connectionFilesPercent   = 90
-	// At that limit, up to 1/closedShare of the connections are closed, if they have been idle for
-	// idleTimeMin. A new connection waits for at most acceptDelayMax, so that an operator can connect
-	// even if all others stay busy.
+	// Connections leave 1/reservedFilesShare of the file descriptors free, but at least
+	// reservedFilesMin, so that the node can still open files and connect to other nodes.
+	reservedFilesShare = 10
+	reservedFilesMin   = 64
+	// connectionsAlwaysAllowed lets an operator connect to a node whose own files fill the reserve.
+	connectionsAlwaysAllowed = 16
+	// At either limit, the excess and 1/closedShare of the connections are closed, if they have been
+	// idle for idleTimeMin. Unless the reserve is low, a new connection waits for at most
+	// acceptDelayMax, so that an operator can connect even if all others stay busy.
 	closedShare    = 16
 	idleTimeMin    = time.Second
 	acceptDelayMax = time.Second
+	// closeDelay gives the goroutines of idle connections time to close them.
+	closeDelay = 5 * time.Millisecond
 	// memoryBytesDefault is assumed if the node's memory is unknown.
 	memoryBytesDefault = 4 << 30
 )

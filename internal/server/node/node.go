@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/export/raven"
@@ -80,6 +81,7 @@ type Node struct {
 	acceptors    sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
 	// ports distribute the connections of the https listeners and of the TCP port by protocol.
 	ports   []*tlsport.Port
+	limiter *admission.ConnLimiter
 	workers *tcpapi.Server
 	snmp    *raven.Agent // may be nil
 	// stopJoin stops the attempts to join a cluster, and waits for them to end.
@@ -126,6 +128,7 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 	n := &Node{Server: s, serveErrs: make(chan error, len(o.Listeners)), joinErr: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
 	n.playground = p
 	n.workers = tcpapi.New(s, o.Logger)
+	n.limiter = n.newConnLimiter()
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
 	}
@@ -145,7 +148,7 @@ func start(o Options, p *playground.Playground) (*Node, error) {
 		Handler:           withHSTS(o.Config, withStudio(handler, o.Studio)),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
-		ConnState:         n.countConnections(),
+		ConnState:         n.limiter.ConnState,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 	}
 	if p != nil {
@@ -188,9 +191,10 @@ func (n *Node) serveNodes(o Options) error {
 	if o.Config.Secured() {
 		// The dedicated port serves only other nodes and TCP workers, so close the HTTP listener
 		// that openPort returns.
-		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close()
+		return n.openPort(n.limiter.NodeListener(l), o, n.Server.Subscriptions().WorkerCertificate).Close()
 	}
-	port := tlsport.WithoutTLS(l, o.Logger)
+	options := tlsport.Options{TrackHandshake: n.limiter.TrackHandshake, Logger: o.Logger}
+	port := tlsport.WithoutTLS(n.limiter.NodeListener(l), options)
 	n.nodeListener, n.ports = l, append(n.ports, port)
 	go n.acceptNodes(port.Listener(tlsport.Nodes))
 	n.acceptors.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })

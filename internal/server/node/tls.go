@@ -20,8 +20,9 @@ import (
 func (n *Node) openPorts(o Options) []net.Listener {
 	listeners := make([]net.Listener, len(o.Listeners))
 	for i, l := range o.Listeners {
-		if listeners[i] = l; o.Config.ServerURLs[i].IsTLS() {
-			listeners[i] = n.openPort(l, o, n.Server.Security().ServerCertificate)
+		listeners[i] = n.limiter.HTTPListener(l)
+		if o.Config.ServerURLs[i].IsTLS() {
+			listeners[i] = n.openPort(listeners[i], o, n.Server.Security().ServerCertificate)
 		}
 	}
 	return listeners
@@ -33,7 +34,7 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 	sec := n.Server.Security()
 	options := tlsport.Options{
 		Certificate: certificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites,
-		NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
+		NoRedirect: o.Config.Security.NoRedirect, TrackHandshake: n.limiter.TrackHandshake, Logger: o.Logger,
 	}
 	if len(o.Config.Certificates.ProxyThumbprints) > 0 {
 		options.AdmitProxy = n.admitProxy

@@ -53,7 +53,10 @@ type Options struct {
 	// NoRedirect makes browsers that use plain HTTP get an error like other clients, instead of a
 	// redirect.
 	NoRedirect bool
-	Logger     *slog.Logger
+	// TrackHandshake, if not nil, is called with each new socket, and may close it later. The port
+	// calls done when the handshake has failed or the protocol is known.
+	TrackHandshake func(socket net.Conn) (done func())
+	Logger         *slog.Logger
 }
 
 // Port accepts connections on one listener, and distributes them to one listener per protocol.
@@ -76,9 +79,10 @@ func New(l net.Listener, o Options) *Port {
 }
 
 // WithoutTLS is like New, for the TCP port of an unsecured node. Its protocols are Nodes and
-// Workers.
-func WithoutTLS(l net.Listener, log *slog.Logger) *Port {
-	return start(l, Options{Workers: true, Logger: log}, nil, Nodes)
+// Workers. It uses only o.TrackHandshake and o.Logger.
+func WithoutTLS(l net.Listener, o Options) *Port {
+	o.Workers = true
+	return start(l, o, nil, Nodes)
 }
 
 func start(l net.Listener, o Options, config *tls.Config, protocols ...string) *Port {
@@ -144,9 +148,13 @@ func (p *Port) accept(ctx context.Context) {
 			<-time.After(acceptRetryDelay)
 			continue
 		}
+		done := func() {}
+		if p.opts.TrackHandshake != nil {
+			done = p.opts.TrackHandshake(conn)
+		}
 		p.beginHandshake(conn)
 		p.wg.Go(func() {
-			if !p.dispatch(ctx, conn) {
+			if !p.dispatch(ctx, conn, done) {
 				_ = conn.Close() // no listener has taken the connection
 			}
 		})
@@ -172,10 +180,11 @@ func (p *Port) endHandshake(conn net.Conn) {
 	_ = conn.SetDeadline(time.Time{}) // the next read reports a broken connection
 }
 
-// dispatch performs the handshake, and passes conn to the listener of its protocol. It reports
-// whether that listener accepted it.
-func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
+// dispatch performs the handshake, calls done, and passes conn to the listener of its protocol. It
+// reports whether that listener accepted it.
+func (p *Port) dispatch(ctx context.Context, conn net.Conn, done func()) bool {
 	protocolConn, protocol, err := p.handshake(ctx, conn)
+	done()
 	if err != nil {
 		level := slog.LevelDebug // usually port scans and health checks of load balancers
 		if _, known := errors.AsType[*errcode.Error](err); known {
