@@ -70,8 +70,8 @@ func dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // dialTLS returns a connection that has completed its handshake. Its deadline is still set.
-func dialTLS(ctx context.Context, address string, config *tls.Config, timeout time.Duration) (*tls.Conn, error) {
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: timeout}, Config: config}
+func dialTLS(ctx context.Context, address string, config *tls.Config) (*tls.Conn, error) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: dialTimeout}, Config: config}
 	conn, err := dialer.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
@@ -89,6 +89,12 @@ func setTimeout(conn net.Conn, d time.Duration) {
 func join(a, b net.Conn) {
 	_ = a.SetDeadline(time.Time{})
 	_ = b.SetDeadline(time.Time{})
+	// If the process is killed, the kernel closes its sockets. That must not look like the end of the
+	// data either.
+	setLinger(a, lingerReset)
+	setLinger(b, lingerReset)
+	defer setLinger(a, lingerDefault)
+	defer setLinger(b, lingerDefault)
 	left, right := newJoinedConn(a), newJoinedConn(b)
 	var wg sync.WaitGroup
 	wg.Go(func() { forward(left, right) })
@@ -174,11 +180,26 @@ func closeWrite(conn net.Conn) error {
 
 // reset closes conn so that its peer gets an error instead of the end of the data.
 func reset(conn net.Conn) {
-	if tlsConn, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		conn = tlsConn.NetConn()
+	setLinger(conn, lingerReset)
+	socketOf(conn).Close()
+}
+
+// Arguments of net.TCPConn.SetLinger, which select what closing a socket does.
+const (
+	lingerReset   = 0
+	lingerDefault = -1 // The remaining data is sent, followed by its end.
+)
+
+func setLinger(conn net.Conn, seconds int) {
+	if tcpConn, ok := socketOf(conn).(*net.TCPConn); ok {
+		_ = tcpConn.SetLinger(seconds) // fails only if the connection is already closed
 	}
-	if tcpConn, ok := conn.(*net.TCPConn); ok {
-		_ = tcpConn.SetLinger(0) // fails only if the connection is already closed
+}
+
+// socketOf returns the connection below TLS and other wrappers.
+func socketOf(conn net.Conn) net.Conn {
+	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return socketOf(outer.NetConn())
 	}
-	conn.Close()
+	return conn
 }

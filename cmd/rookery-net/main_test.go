@@ -157,9 +157,7 @@ func TestProxy_ForwardsReset(t *testing.T) {
 	}))())
 	_, err := conn.Write([]byte{1})
 	must(t, err)
-	if _, err := io.ReadAll(conn); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("ReadAll = %v, want a reset", err)
-	}
+	wantReset(t, conn)
 }
 
 func TestCloseWith_ResetsConnectionOnCancellation(t *testing.T) {
@@ -172,9 +170,7 @@ func TestCloseWith_ResetsConnectionOnCancellation(t *testing.T) {
 	}))
 	_, err := conn.Write([]byte{1})
 	must(t, err)
-	if _, err := io.ReadAll(conn); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("ReadAll = %v, want a reset", err)
-	}
+	wantReset(t, conn)
 }
 
 func TestBalancer_DistributesEvenlyOverHealthyBackends(t *testing.T) {
@@ -315,9 +311,7 @@ func TestTunnel_ReplacesFrozenAgentAndEndsItsStreams(t *testing.T) {
 
 	control.Close()
 	setTimeout(client, handshakeTimeout)
-	if _, err := io.ReadAll(client); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("ReadAll = %v, want a reset", err)
-	}
+	wantReset(t, client)
 }
 
 // expiringConn makes every read deadline expire at once.
@@ -339,4 +333,44 @@ func TestProxy_SendsSilentClientToDefaultBackend(t *testing.T) {
 	if got, err := io.ReadAll(connect(t, address)); string(got) != "hello" {
 		t.Errorf("got %q and %v, want hello", got, err)
 	}
+}
+
+func wantReset(t *testing.T, conn net.Conn) {
+	t.Helper()
+	if _, err := io.ReadAll(conn); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("ReadAll = %v, want a reset", err)
+	}
+}
+
+func TestTunnel_RelayResetsTruncatedStream(t *testing.T) {
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
+	clients, agents := nextAddress(), nextAddress()
+	config, err := loadTunnelTLS(secret, agentRole, relayRole)
+	must(t, err)
+	control := tls.Client(connect(t, agents), config)
+	must(t, writeID(control, controlID))
+	client := connect(t, clients)
+	id := controlID
+	for id == controlID {
+		id, err = readID(control)
+		must(t, err)
+	}
+	stream := tls.Client(connect(t, agents), config)
+	must(t, writeID(stream, id))
+	must(t, closeWrite(stream.NetConn()))
+	wantReset(t, client)
+}
+
+func TestTunnel_AgentReportsTruncatedStream(t *testing.T) {
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	relayTLS, err := loadTunnelTLS(secret, relayRole, agentRole)
+	must(t, err)
+	agentTLS, err := loadTunnelTLS(secret, agentRole, relayRole)
+	must(t, err)
+	relay := startBackend(t, func(conn net.Conn) { _, _ = readID(tls.Server(conn, relayTLS)) })
+	stream, err := (&agent{relay: relay, config: agentTLS}).dialRelay(t.Context(), 1)
+	must(t, err)
+	defer stream.Close()
+	wantReset(t, stream)
 }

@@ -158,8 +158,9 @@ func (p *proxy) passThrough(ctx context.Context, client net.Conn) error {
 		setTimeout(client, handshakeTimeout)
 		var err error
 		name, consumed, err = readServerName(client)
-		// A silent client may be waiting for a backend that sends first.
-		if len(consumed) == 0 && (p.routes[""] == nil || !errors.Is(err, os.ErrDeadlineExceeded)) {
+		// A client that is silent or has half-closed may be waiting for a backend that sends first.
+		mayBeWaiting := errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, io.EOF)
+		if len(consumed) == 0 && (p.routes[""] == nil || !mayBeWaiting) {
 			return nil
 		}
 	}
@@ -222,7 +223,7 @@ func (p *proxy) connect(ctx context.Context, name string, identity *delegation.C
 		if p.backendTLS == nil {
 			conn, err = dial(ctx, backend)
 		} else {
-			conn, err = dialTLS(ctx, backend, p.backendTLS, dialTimeout)
+			conn, err = dialTLS(ctx, backend, p.backendTLS)
 		}
 		if ctx.Err() == nil && route.record(backend, err, time.Now()) {
 			p.log.Info("backend health changed", "backend", backend, "healthy", err == nil, "err", err)
@@ -241,6 +242,10 @@ func (p *proxy) connect(ctx context.Context, name string, identity *delegation.C
 	return nil, fmt.Errorf("no backend accepts the connection: %w", err)
 }
 
+// helloPrefix starts every TLS connection: the record type of a handshake, and the major version
+// (RFC 8446, 5.1).
+const helloPrefix = "\x16\x03"
+
 // readServerName returns the name in a ClientHello (SNI), or "" if there is none, and the bytes
 // that it has consumed. It leaves the parsing to crypto/tls, and then abandons the handshake. The
 // error says why the handshake has ended, and is never nil.
@@ -251,7 +256,17 @@ func readServerName(conn net.Conn) (name string, consumed []byte, err error) {
 		return nil, errors.ErrUnsupported
 	}}
 	in := io.TeeReader(io.LimitReader(conn, helloBytesMax), &buf)
-	err = tls.Server(readOnlyConn{conn, in}, config).Handshake()
+	// crypto/tls waits for a whole record header, which a client of another protocol may never send.
+	for _, want := range []byte(helloPrefix) {
+		var got [1]byte
+		if _, err := io.ReadFull(in, got[:]); err != nil {
+			return "", buf.Bytes(), err
+		}
+		if got[0] != want {
+			return "", buf.Bytes(), errors.ErrUnsupported
+		}
+	}
+	err = tls.Server(readOnlyConn{conn, io.MultiReader(strings.NewReader(helloPrefix), in)}, config).Handshake()
 	return name, buf.Bytes(), err
 }
 

@@ -9,10 +9,12 @@ import (
 	"net"
 	"net/http/httptest"
 	"net/netip"
+	"os"
 	"runtime"
 	"strings"
 	"syscall"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/delegation"
@@ -86,4 +88,42 @@ func TestJoin_ForwardsResetThatWriteSeesFirst(t *testing.T) {
 			t.Errorf("after %v: ReadAll = %v, want a reset = %t", errno, err, wantReset)
 		}
 	}
+}
+
+func TestReadServerName_StopsAtFirstByteThatIsNotTLS(t *testing.T) {
+	for _, sent := range []string{"h", "\x16h"} {
+		in := io.MultiReader(strings.NewReader(sent), iotest.ErrReader(os.ErrDeadlineExceeded))
+		_, consumed, err := readServerName(readOnlyConn{in: in})
+		if string(consumed) != sent || errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("consumed %q with %v, want %q without waiting for more", consumed, err, sent)
+		}
+	}
+}
+
+func TestProxy_SendsHalfClosedClientToDefaultBackend(t *testing.T) {
+	backend := startBackend(t, func(conn net.Conn) {
+		_, _ = io.ReadAll(conn)
+		_, _ = io.WriteString(conn, "hello")
+	})
+	conn := connect(t, start(t, "proxy", "a.test="+startBackend(t, reset), backend)())
+	must(t, closeWrite(conn))
+	if got, err := io.ReadAll(conn); string(got) != "hello" {
+		t.Errorf("got %q and %v, want hello", got, err)
+	}
+}
+
+// The backend closes the proxy's socket for the client, as the kernel does for a killed process.
+func TestJoin_ResetsSocketThatIsClosedMeanwhile(t *testing.T) {
+	sockets := make(chan net.Conn, 1)
+	backend := connect(t, startBackend(t, func(conn net.Conn) {
+		_, _ = conn.Read(make([]byte, 1))
+		(<-sockets).Close()
+	}))
+	conn := connect(t, startBackend(t, func(client net.Conn) {
+		sockets <- client
+		join(client, backend)
+	}))
+	_, err := conn.Write([]byte{1})
+	must(t, err)
+	wantReset(t, conn)
 }

@@ -12,7 +12,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
@@ -41,6 +43,28 @@ func readID(r io.Reader) (streamID, error) {
 	err := binary.Read(r, binary.BigEndian, &id)
 	return streamID(id), err
 }
+
+// errTruncated reports that a connection between relay and agent has ended without TLS's close_notify.
+var errTruncated = errors.New("the other end of the tunnel has disconnected unexpectedly")
+
+// tunnelSocket is the connection below TLS between a relay and an agent. It makes close_notify the
+// only orderly end of a stream; crypto/tls also accepts an end of the socket between two records.
+type tunnelSocket struct{ net.Conn }
+
+func (s tunnelSocket) Read(b []byte) (int, error) {
+	n, err := s.Conn.Read(b)
+	if errors.Is(err, io.EOF) {
+		err = errTruncated
+	}
+	return n, err
+}
+
+// SetWriteDeadline does nothing. Only crypto/tls calls it, to give up on close_notify after five
+// seconds, which would make a complete stream to a slow reader look truncated.
+func (tunnelSocket) SetWriteDeadline(time.Time) error { return nil }
+
+// NetConn returns the underlying connection, like tls.Conn.NetConn.
+func (s tunnelSocket) NetConn() net.Conn { return s.Conn }
 
 func (c *command) secretFlag() *string {
 	return c.flags.String("secret-file", "", "`FILE` with the random secret that the relay and the agent share")

@@ -102,12 +102,19 @@ func (a *agent) serveStream(ctx context.Context, id streamID) error {
 
 func (a *agent) dialRelay(ctx context.Context, id streamID) (net.Conn, error) {
 	// There is no other relay to try, so wait for as long as the client does.
-	conn, err := dialTLS(ctx, a.relay, a.config, handshakeTimeout)
+	socket, err := (&net.Dialer{Timeout: handshakeTimeout}).DialContext(ctx, "tcp", a.relay)
 	if err != nil {
 		return nil, err
 	}
-	if err := writeID(conn, id); err != nil {
-		conn.Close()
+	setTimeout(socket, handshakeTimeout)
+	config := a.config.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(a.relay) // A proxy may route by this name.
+	conn := tls.Client(tunnelSocket{socket}, config)
+	if err = conn.HandshakeContext(ctx); err == nil {
+		err = writeID(conn, id)
+	}
+	if err != nil {
+		socket.Close()
 		return nil, err
 	}
 	return conn, nil

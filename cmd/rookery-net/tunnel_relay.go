@@ -131,8 +131,11 @@ func (r *relay) addAgent(c *controlConn) (remove func()) {
 
 func (r *relay) handleAgent(ctx context.Context, socket net.Conn) error {
 	setTimeout(socket, handshakeTimeout)
-	conn := tls.Server(socket, r.config)
+	conn := tls.Server(tunnelSocket{socket}, r.config)
 	id, err := readID(conn)
+	if errors.Is(err, errTruncated) {
+		return nil // Health checks connect and send nothing.
+	}
 	if err != nil {
 		return err
 	}
