@@ -17,8 +17,10 @@ const (
 		Spatial?: {Type?: string, Strategy?: string, MaxTreeLevel?: int, Units?: string,
 			MinX?: number, MaxX?: number, MinY?: number, MaxY?: number} | null} | null} | null`
 
-	remoteTargetProperties = `Disabled?: bool, RemoteFolderName?: string, SecretName?: string`
-	backupFileProperties   = `Name: string, LocalSettings?: {Disabled?: bool, FolderPath?: string} | null,
+	targetProperties = `Disabled?: bool,
+		GetBackupConfigurationScript?: {Exec?: string, Arguments?: string, TimeoutInMs?: int} | null`
+	remoteTargetProperties = targetProperties + `, RemoteFolderName?: string, SecretName?: string`
+	backupFileProperties   = `Name: string, LocalSettings?: {` + targetProperties + `, FolderPath?: string} | null,
 		S3Settings?: {` + remoteTargetProperties + `, BucketName?: string, AwsRegionName?: string,
 			CustomServerUrl?: string, ForcePathStyle?: bool, ObjectLockMode?: string,
 			AwsAccessKey?: string, AwsSecretKey?: string, AwsSessionToken?: string} | null,

@@ -161,6 +161,7 @@ func (c *Change) compareWithStored() error {
 		}
 	}
 	for _, name := range k.LocalProperties {
+		normalizeCase(c.Desired, name)
 		if v, ok := old[name]; ok {
 			c.Desired[name] = v
 		} else if c.Old != nil || !slices.Contains(k.CreateOnlyProperties, name) {

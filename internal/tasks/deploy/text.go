@@ -59,6 +59,20 @@ func stripNullsAndMasks(v any) {
 	}
 }
 
+// normalizeCase renames the properties of o that differ from name only in case, because most kinds
+// would take them for name. A property with the exact name takes precedence.
+func normalizeCase(o Object, name string) {
+	for _, other := range slices.Sorted(maps.Keys(o)) {
+		if other == name || !strings.EqualFold(other, name) {
+			continue
+		}
+		if _, exists := o[name]; !exists {
+			o[name] = o[other]
+		}
+		delete(o, other)
+	}
+}
+
 func isZero(v any) bool {
 	switch v := v.(type) {
 	case Object:

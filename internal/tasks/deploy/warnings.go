@@ -81,13 +81,27 @@ func (c *schemaChecker) check(property string, value, schema any) {
 	case Object:
 		properties, _ := keywords["properties"].(Object)
 		for _, name := range slices.Sorted(maps.Keys(value)) {
-			c.check(property+"."+name, value[name], cmp.Or(properties[name], keywords["additionalProperties"]))
+			c.check(property+"."+name, value[name], cmp.Or(propertySchema(properties, name), keywords["additionalProperties"]))
 		}
 	case []any:
 		for i, item := range value {
 			c.check(fmt.Sprintf("%s[%d]", property, i), item, keywords["items"])
 		}
 	}
+}
+
+// propertySchema returns the schema of a property, or nil if properties does not list it. A forbidden
+// property is forbidden in any case, even if the object allows unknown ones.
+func propertySchema(properties Object, name string) any {
+	if schema, ok := properties[name]; ok {
+		return schema
+	}
+	for other, schema := range properties {
+		if schema == false && strings.EqualFold(other, name) {
+			return false
+		}
+	}
+	return nil
 }
 
 func (c *schemaChecker) warn(property, problem string) {

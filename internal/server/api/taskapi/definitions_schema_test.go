@@ -1,9 +1,11 @@
 package taskapi_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"path"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -11,6 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
 // fileSchema returns the node's schema for the definition file with the given path.
@@ -127,4 +130,48 @@ func TestDefinitionSchemas_AcceptNestedObjectsOfExports(t *testing.T) {
 			"S3Settings":{"Disabled":true},"AzureSettings":{"Disabled":true},"SftpSettings":{"Disabled":true}}`,
 	)).WantField(t, true, "Applied")
 	checkSchemas(n)
+}
+
+func TestDefinitions_IgnoreLocalPropertiesInAnyCase(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	body := definitionsBody("hubs/a.json", `{"Name":"h","mentorNode":"A","pinToMentorNode":true,"disabled":true}`)
+	plan := n.Want(http.StatusOK, "POST", definitionsPath, body).Body
+	for _, name := range []string{"mentorNode", "pinToMentorNode"} {
+		if !strings.Contains(plan, "property "+name) {
+			t.Errorf("plan = %s, want a warning about %s", plan, name)
+		}
+	}
+	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
+	hub := record.Get(t, "HubPullReplications").([]any)[0].(map[string]any)
+	if hub["MentorNode"] != nil || hub["PinToMentorNode"] != false || hub["Disabled"] != true {
+		t.Errorf("hub = %v, want it disabled and without a preferred node", hub)
+	}
+}
+
+// The schema is written by hand, so a new field of a backup definition is easily forgotten there.
+func TestDefinitionSchemas_ListAllStoredBackupProperties(t *testing.T) {
+	t.Parallel()
+	var check func(path string, typ reflect.Type, schema map[string]any)
+	check = func(path string, typ reflect.Type, schema map[string]any) {
+		if alternatives, ok := schema["anyOf"].([]any); ok {
+			schema = alternatives[0].(map[string]any) // The other alternative is null.
+		}
+		properties, _ := schema["properties"].(map[string]any)
+		for _, field := range reflect.VisibleFields(typ) {
+			if field.Anonymous || !field.IsExported() {
+				continue
+			}
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			name = cmp.Or(name, field.Name)
+			property, ok := properties[name].(map[string]any)
+			if !ok {
+				t.Errorf("the schema lacks %s%s", path, name)
+			} else if field.Type.Kind() == reflect.Pointer && field.Type.Elem().Kind() == reflect.Struct {
+				check(path+name+".", field.Type.Elem(), property)
+			}
+		}
+	}
+	schema := apitest.Start(t).Want(http.StatusOK, "GET", "/definition-schema?kind=backups", "").Get(t)
+	check("", reflect.TypeFor[backupdef.Definition](), schema.(map[string]any))
 }
