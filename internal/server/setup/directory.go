@@ -59,11 +59,22 @@ func (d directory) list(subdirectory string) ([]string, error) {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ignored, name) }), err
 }
 
-func (d directory) checkEmpty(subdirectory string) error {
-	names, err := d.list(subdirectory)
+func (d directory) checkEmpty() error {
+	names, err := d.list(".")
 	if len(names) > 0 {
 		return fault.Errorf(fault.Invalid, "the setup page is only for a new server, but %s contains %q",
-			path.Join(d.path, subdirectory), names[0])
+			path.Clean(d.path), names[0])
+	}
+	return err
+}
+
+func (d directory) checkNoDatabases() error {
+	names, err := d.list(databasesName)
+	if len(names) > 0 {
+		return fault.Errorf(fault.Invalid, "a client created a database during a setup attempt, and setup never "+
+			"removes a database (%s). Stop the server. To start over without the database, empty %s. To keep it, "+
+			"delete %s, remove any %s and %s from %s, and start the server again",
+			path.Join(d.path, databasesName, names[0]), d.path, pendingName, joinKey, tokenKey, settingsName)
 	}
 	return err
 }
@@ -84,7 +95,7 @@ func (d directory) withLock(f func() error) error {
 // It reports whether it has begun to write, in which case a failed attempt needs a [RollBack].
 func (d directory) create(settings map[string]string) (modified bool, err error) {
 	err = d.withLock(func() error {
-		if err := d.checkEmpty("."); err != nil {
+		if err := d.checkEmpty(); err != nil {
 			return err
 		}
 		modified = true
@@ -150,7 +161,7 @@ func RollBack(fsys vfs.FS, dataDir string) error {
 		if err != nil {
 			return err
 		}
-		if err := d.checkEmpty(databasesName); err != nil {
+		if err := d.checkNoDatabases(); err != nil {
 			return err
 		}
 		names, err := d.list(".")

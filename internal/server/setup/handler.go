@@ -65,7 +65,7 @@ func NewHandler(opts Options) (*Handler, error) {
 		return nil, err
 	}
 	dir := directory{fs: opts.FS, path: opts.Config.DataDir}
-	if err := dir.checkEmpty("."); err != nil {
+	if err := dir.checkEmpty(); err != nil {
 		return nil, err
 	}
 	return &Handler{opts: opts, dir: dir, code: rand.Text()}, nil

@@ -141,6 +141,9 @@ func TestHandler_RollsBackFailedAttemptButKeepsDatabases(t *testing.T) {
 			t.Errorf("Stat(%s) = %v after the rollback", dir, err)
 		}
 	}
+	for _, want := range []string{"a client created a database", "empty data", "delete setup.pending"} {
+		f.want(f.request("POST", validRequest), 400, want)
+	}
 }
 
 // Each file operation of an attempt fails in turn, either alone or with all later ones, so that the
