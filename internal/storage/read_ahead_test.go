@@ -120,3 +120,35 @@ func TestReadAhead_FollowsAccessPattern(t *testing.T) {
 		}
 	}
 }
+
+func TestReadAhead_FollowsScanOfLongValues(t *testing.T) {
+	t.Parallel()
+	const values, runPages = 4, 40
+	opts := storagetest.InMemory()
+	fs := &pageCacheFS{FS: opts.FS, resident: map[int64]bool{}}
+	opts.FS = fs
+	env := storagetest.NewEnvWith(t, opts)
+	defer env.MustClose(t)
+	env.MustUpdate(t, func(tx *storage.WriteTx) error {
+		tree, err := tx.WriteTree("t")
+		for i := byte(0); i < values && err == nil; i++ {
+			err = tree.Put([]byte{i}, make([]byte, runPages*page.SizeBytes))
+		}
+		return err
+	})
+	env.Options.MaxUnflushedBytes = 1 // ends the warm-up after one read
+	env.Reopen(t)
+	env.MustView(t, func(tx storage.Tx) {
+		if !tx.(*storage.ReadTx).InMemory() {
+			t.Skip("the data file is not mapped")
+		}
+		tree, _ := tx.Tree("t")
+		for i := range byte(2) {
+			_, _, err := tree.Get([]byte{i})
+			must(t, err)
+			if got, want := len(fs.resident) >= values*runPages, i == 1; got != want {
+				t.Errorf("after value %d, %d pages are in memory; want all = %v", i, len(fs.resident), want)
+			}
+		}
+	})
+}

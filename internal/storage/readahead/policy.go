@@ -31,6 +31,7 @@ const (
 type Policy struct {
 	mapping     vfs.Advisor
 	warmUpBytes *atomic.Int64
+	lastRunEnd  atomic.Uint64 // the page after the last long run that was accessed
 	// extents is a hash table. Each entry has the number of an extent in its upper half, and one bit
 	// for each accessed page in its lower half. Concurrent updates may overwrite each other.
 	extents [trackedExtents]atomic.Uint64
@@ -73,11 +74,20 @@ func (p *Policy) Access(no page.No) {
 	}
 }
 
-// AccessRun starts to read exactly the given pages.
+// AccessRun starts to read the given pages. Long runs leave too few accesses in an extent for Access
+// to recognize a scan, so AccessRun reads ahead if a long run closely follows the previous one.
 func (p *Policy) AccessRun(first page.No, pages int) {
-	if p != nil && pages > 0 {
-		p.mapping.WillNeed(offset(first), int64(pages)*page.SizeBytes)
+	if p == nil || pages <= 0 {
+		return
 	}
+	length := int64(pages) * page.SizeBytes
+	if pages >= LongRunPages {
+		previousEnd := page.No(p.lastRunEnd.Swap(uint64(first) + uint64(pages)))
+		if previousEnd != 0 && previousEnd <= first && first-previousEnd < extentPages {
+			length += aheadExtents * extentBytes
+		}
+	}
+	p.mapping.WillNeed(offset(first), length)
 }
 
 // DetectEviction reports whether page no, which the caller has read before, has left memory. If so,

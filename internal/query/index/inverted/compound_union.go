@@ -20,7 +20,7 @@ func (s *searcher) planCompounds(req *Request, order ordering) ([]*compoundPlan,
 		if len(or.Terms) > 2 {
 			return nil, nil
 		}
-		if common, err := s.planCompound(And{Terms: or.Terms}, order); common == nil {
+		if common, err := s.planCompound(And(or), order); common == nil {
 			return nil, err
 		}
 	}
