@@ -37,13 +37,8 @@ func (f ChangeFeed) HasChangesSince(tx storage.Tx, collection string, writtenAft
 func (f ChangeFeed) CountChangesSince(
 	tx storage.Tx, collection string, writtenAfter, removedAfter, limit int64,
 ) (documents, removed int64, err error) {
-	for _, err := range f.rowsSince(tx, collection, writtenAfter) {
-		if documents++; err != nil || documents == limit {
-			if err != nil {
-				return 0, 0, err
-			}
-			break
-		}
+	if documents, err = f.countWrittenSince(tx, collection, writtenAfter, limit); err != nil {
+		return 0, 0, err
 	}
 	for _, err := range f.store.RemovedDocuments(tx, collection, removedAfter) {
 		if removed++; err != nil || removed == limit {
@@ -51,6 +46,21 @@ func (f ChangeFeed) CountChangesSince(
 		}
 	}
 	return documents, removed, nil
+}
+
+// countWrittenSince counts the rows of rowsSince, up to limit. For one collection, it reads only the
+// index. For all documents, CountChanges would not stop at the limit.
+func (f ChangeFeed) countWrittenSince(tx storage.Tx, collection string, after, limit int64) (count int64, err error) {
+	if collection != "" && after < math.MaxInt64 {
+		count, err = f.CountChanges(tx, collection, false, false, after, limit)
+		return min(count, limit), err
+	}
+	for _, err := range f.rowsSince(tx, collection, after) {
+		if count++; err != nil || count == limit {
+			return count, err
+		}
+	}
+	return count, nil
 }
 
 // rowsSince yields the rows of a collection's documents that were written after the given etag,

@@ -1,15 +1,18 @@
 package docstore_test
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
 // After random writes, PrefixChanged and CollectionChanged report true if and only if one of the
@@ -106,6 +109,34 @@ func TestPrefixChanged_ReportsTrueBeyondLimit(t *testing.T) {
 		for limit, want := range map[int]bool{4: true, 5: false} {
 			if got, err := f.store.ChangeFeed().PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
 				t.Errorf("PrefixChanged with limit %d and 5 changes = %v, %v, want true only if the limit is below 5", limit, got, err)
+			}
+		}
+	})
+}
+
+// The documents are larger than the pages that a transaction may pin, as with encryption.
+func TestCountChangesSince_ReadsNoDocumentsOfCollection(t *testing.T) {
+	options := storagetest.InMemory()
+	options.NoMmap, options.TxPageBytesMax = true, 128<<10
+	f := &fixture{Env: storagetest.NewEnvWith(t, options), t: t, now: time.Unix(1e9, 0)}
+	defer f.MustClose(t)
+	f.newStore(1)
+	data := mustParse(t, fmt.Sprintf(`{"Text":%q,"@metadata":{"@collection":"A"}}`, strings.Repeat("x", 500)))
+	f.MustUpdate(t, func(tx *storage.WriteTx) (err error) {
+		for i := 0; i < 1000 && err == nil; i++ {
+			_, err = f.store.Put(tx, docstore.Put{ID: fmt.Sprint("a/", i), Data: data})
+		}
+		return err
+	})
+	if err := errors.Join(f.Flush(), f.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	f.Reopen(t)
+	f.MustView(t, func(tx storage.Tx) {
+		for _, c := range []struct{ after, limit, want int64 }{{0, 2000, 1000}, {30, 2000, 970}, {0, 50, 50}, {math.MaxInt64, 50, 0}} {
+			got, _, err := f.store.ChangeFeed().CountChangesSince(tx, "A", c.after, 0, c.limit)
+			if got != c.want || err != nil {
+				t.Errorf("%+v: got %d, %v", c, got, err)
 			}
 		}
 	})
