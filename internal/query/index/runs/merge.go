@@ -90,8 +90,11 @@ func listRuns(tree btree.View, first, last runID) (list []runID, err error) {
 	cursor := tree.Cursor()
 	for next := first; cursor.Seek(appendSegmentKey(nil, next, 0)); {
 		run, _, err := decodeSegmentKey(cursor.Key())
-		if err != nil || run > last || run < next {
+		if err != nil || run > last {
 			return list, err
+		}
+		if run < next || run == runIDMax {
+			return nil, corruptError("a run has an invalid number")
 		}
 		list = append(list, run)
 		next = run + 1

@@ -103,6 +103,7 @@ func FuzzMerge(f *testing.F) {
 	f.Add(state, []byte("\x05\x01\x00b"))
 	f.Add(state, []byte("\x00\x01\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01b"))
 	f.Add(state, []byte{})
+	f.Add([]byte{8: 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe, 19: 0}, []byte("\x00\x01\x00c")) // the output gets the last number
 	f.Add(state[:3], []byte("\x00"))
 	f.Fuzz(func(t *testing.T, state, segment []byte) {
 		env := storagetest.NewEnv(t)
