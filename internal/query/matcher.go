@@ -113,6 +113,34 @@ func (m *Matcher) MatchesRevisions() bool { return m.plan.revisions }
 // HasIncludes reports whether the query has an include clause.
 func (m *Matcher) HasIncludes() bool { return m.plan.includes != nil }
 
+// Prefilter returns a condition that every document with an item satisfies, and that depends on
+// nothing but the document. It returns nil if the query has no such condition.
+//
+// If the where clause has JavaScript, the prefilter is the terms of its "and" that come before the
+// first script. A later term cannot exclude a document, because a script that fails produces an
+// item. The same is true of a load clause, which runs before all terms.
+func (m *Matcher) Prefilter() *condition.Member {
+	f := m.plan.filter
+	if f == nil || m.plan.revisions || len(m.plan.loads) > 0 {
+		return nil
+	}
+	terms := []rql.Condition{f.cond}
+	if and, ok := f.cond.(*rql.And); ok {
+		terms = and.Terms
+	}
+	for i, term := range terms {
+		if _, err := condition.NewMember(term, f.scope); err != nil { // the term has a script
+			terms = terms[:i]
+			break
+		}
+	}
+	if len(terms) == 0 {
+		return nil
+	}
+	prefilter, _ := condition.NewMember(&rql.And{Terms: terms}, f.scope) // each term is valid
+	return prefilter
+}
+
 // CoversCollection reports whether documents of the collection belong to the subscription.
 // @all_docs excludes the HiLo documents.
 func (m *Matcher) CoversCollection(collection string) bool {

@@ -2,12 +2,12 @@
 //
 // Start at New (condition.go), which binds the query parameters and rejects conditions that cannot
 // be evaluated on a single document, and at Condition.Holds. value.go and number.go define how
-// values compare.
+// values compare. A Set (set.go) tests one document against many conditions.
 //
 // docs/develop/queries.md specifies the semantics of conditions, and this package is its reference
 // implementation. The filter clause uses it, and all indexes are tested against it, so the code
 // favors clarity over speed.
 //
-// The package knows nothing about indexes, or about documents other than the one being tested. All
-// functions are pure. A Condition is immutable and safe for concurrent use.
+// The package knows nothing about indexes, or about documents other than the one being tested. A
+// Condition is immutable and safe for concurrent use.
 package condition
