@@ -42,6 +42,16 @@ func (c *Cursor) Await(ctx context.Context) error {
 	if more, err := c.hasMore(); more || err != nil {
 		return err
 	}
+	return c.await(ctx, written, nil)
+}
+
+// AwaitSignal is like Await, for a consumer that learns of new rows from a Scanner. Writes do not
+// wake it; it returns when it receives from ready instead.
+func (c *Cursor) AwaitSignal(ctx context.Context, ready <-chan struct{}) error {
+	return c.await(ctx, nil, ready)
+}
+
+func (c *Cursor) await(ctx context.Context, written, ready <-chan struct{}) error {
 	var relayTimer <-chan time.Time
 	for {
 		replicated, _, changed := c.replicas.Replicated()
@@ -73,6 +83,7 @@ func (c *Cursor) Await(ctx context.Context) error {
 				}
 				continue
 			}
+		case <-ready:
 		case <-c.wake:
 		case <-c.db.Closing():
 			return &database.ClosedError{Name: c.db.Name()}

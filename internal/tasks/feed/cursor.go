@@ -37,6 +37,7 @@ type Cursor struct {
 	rewinds int
 	// caughtUp is set if the last Read reached the end of its snapshot.
 	caughtUp    bool
+	hasSkipped  bool // see TakeSkipped
 	limiter     limiter
 	rows        []trackedRow // sorted by etag
 	closedCount int          // number of closed entries in rows
@@ -128,14 +129,10 @@ func (c *Cursor) Close() {
 // Row is reused between iterations. If Read has to skip many rows, it ends early and CaughtUp
 // reports false. The sequence stops at the first error.
 func (c *Cursor) Read(tx storage.Tx) iter.Seq2[*Row, error] {
-	return func(yield func(*Row, error) bool) {
-		if err := c.read(tx, yield); err != nil {
-			yield(nil, err)
-		}
-	}
+	return c.ReadShortlist(tx, Shortlist{})
 }
 
-func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
+func (c *Cursor) read(tx storage.Tx, list Shortlist, yield func(*Row, error) bool) error {
 	store := c.db.Store()
 	last, err := store.LastEtag(tx)
 	if err != nil {
@@ -148,7 +145,7 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 	var row Row
 	var previous docstore.Document
 	skipped := 0
-	for step, err := range c.source.steps(tx, store, from) {
+	for step, err := range c.shortlistSteps(tx, list, from, rewinds) {
 		if err != nil {
 			return err
 		}
@@ -168,6 +165,11 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 			return nil
 		}
 	}
+	if list.more {
+		c.advance(list.upTo, rewinds, false)
+		return nil
+	}
+	c.noteShortlist(list)
 	c.advance(last, rewinds, true)
 	return c.checkpointExtensions(tx, last)
 }

@@ -319,7 +319,7 @@ func TestCursor_AwaitReplicationWaitsForLiveReplicas(t *testing.T) {
 		others.state <- fakeReplicasState{live: true, changed: make(chan struct{})}
 		opened, err := feed.Open(a.DB, itemsSource, "", others)
 		must(t, err)
-		c := cursor{opened, a}
+		c := cursor{Cursor: opened, r: a}
 		a.put("Items", "a")
 		c.wantIDs("a")
 		cutBeforeReplication := feed.ChangeVector(c.position())

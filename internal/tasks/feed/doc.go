@@ -33,7 +33,8 @@
 // Start at Open and Cursor.Read (cursor.go). position.go defines what a position guarantees, and
 // safe_position.go explains how a cursor computes a cut that is safe to save. A Follower keeps the
 // other replicas ready to take over, and retains the tombstones that a task still needs. steps.go
-// merges several collections, and extensions.go adds counters and time series. The encoding is in
+// merges several collections, and extensions.go adds counters and time series. A Scanner
+// (shortlist.go) reads new rows once for many cursors, which then skip most. The encoding is in
 // docs/internals/format/position.md, and the rationale in
 // docs/internals/adr/0078-positions-that-move.md.
 //

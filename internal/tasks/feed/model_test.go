@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -30,14 +31,34 @@ var seedsFlag = flag.Uint64("seeds", 150, "how many seeds TestModel runs")
 // are lost permanently. Ownership of a task moves between them, and its consumer handles rows in
 // any order. In the end the consumer must have handled the latest version of each document, and no
 // row covered by a saved position may have been delivered again.
-func TestModel(t *testing.T) {
+func TestModel(t *testing.T) { runModels(t, func(*model) {}) }
+
+// The same holds if each owner reads with shortlists that omit about half of the rows, and the final
+// position covers those rows too.
+func TestModel_WithShortlists(t *testing.T) {
+	runModels(t, func(m *model) {
+		if !m.source.Revisions {
+			m.omitted = map[docVersion]bool{}
+			m.startScanner()
+		}
+	})
+}
+
+func runModels(t *testing.T, prepare func(*model)) {
+	t.Helper()
 	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag
 	if testing.Short() {
 		seeds = 6
 	}
 	for seed := range seeds {
-		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { newModel(t, seed).run() }) }) {
+		run := func(t *testing.T) {
+			t.Helper()
+			m := newModel(t, seed)
+			prepare(m)
+			m.run()
+		}
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, run) }) {
 			return
 		}
 	}
@@ -70,6 +91,26 @@ type model struct {
 	trace     []string
 
 	seenFlags map[docVersion]docstore.Flags // the flags of all deliveries of each version
+	omitted   map[docVersion]bool           // the versions that a shortlist has omitted; nil without shortlists
+}
+
+// startScanner makes the current cursor read with shortlists. They omit the documents whose content
+// has an even checksum, so all replicas omit the same versions.
+func (m *model) startScanner() {
+	after := m.cursor.StartsAfter() + int64(m.rand.IntN(3))
+	scanner := feed.NewScanner(m.cursor.r.DB, m.source, after)
+	var etags []int64
+	m.cursor.shortlist = func() feed.Shortlist {
+		_, err := scanner.Scan(1+m.rand.IntN(20), func(row *feed.Row, isOptional bool) {
+			if isOptional && !row.Deleted && crc32.ChecksumIEEE(row.Data)%2 == 0 {
+				m.omitted[rowVersion(*row)] = true
+			} else {
+				etags = append(etags, row.Etag)
+			}
+		})
+		must(m.t, err)
+		return scanner.Shortlist(after, etags)
+	}
 }
 
 // docVersion identifies a version of a document.
@@ -348,6 +389,9 @@ func (m *model) moveOwnership() {
 	}
 	m.cursor, m.inFlightRows, m.unsaved = m.anyReplica().openCursor(m.source, m.savedPosition), nil, nil
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+	if m.omitted != nil {
+		m.startScanner()
+	}
 	// Forget the confirmed versions that the new owner lacks. A real acknowledgment would have
 	// waited until the live replicas had them.
 	known := m.cursor.r.knownVector()
@@ -382,6 +426,9 @@ func (m *model) finish() {
 	}
 	m.save()
 	for _, row := range m.cursor.r.openCursor(m.source, "").read(noLimit) {
+		if m.omitted[rowVersion(row)] {
+			continue
+		}
 		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.isDeparture(row) &&
 			changevector.Compare(parseVector(last), parseVector(row.ChangeVector)) == changevector.Before {
 			m.t.Errorf("the consumer is left with %s instead of %v", last, rowVersion(row))
@@ -394,7 +441,8 @@ func (m *model) finish() {
 	m.save()
 	for _, r := range m.replicas {
 		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
-			if m.cursor.r = r; m.handled[rowVersion(row)] && !m.isDeparture(row) && docstore.ContainsLocalWrites(r.knownVector(), parseVector(row.ChangeVector)) {
+			isHandled := m.handled[rowVersion(row)] || m.omitted[rowVersion(row)]
+			if m.cursor.r = r; isHandled && !m.isDeparture(row) && docstore.ContainsLocalWrites(r.knownVector(), parseVector(row.ChangeVector)) {
 				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, rowVersion(row))
 			}
 		}

@@ -212,6 +212,8 @@ func (g *group) sync() {
 type cursor struct {
 	*feed.Cursor
 	r *replica
+	// shortlist, if set, returns the Shortlist for the next snapshot.
+	shortlist func() feed.Shortlist
 }
 
 func (r *replica) openCursor(source feed.Source, position string) cursor {
@@ -223,14 +225,18 @@ func (r *replica) openCursor(source feed.Source, position string) cursor {
 	c, err := feed.Open(r.DB, source, position, others)
 	must(r.g.t, err)
 	r.g.t.Cleanup(c.Close)
-	return cursor{c, r}
+	return cursor{Cursor: c, r: r}
 }
 
 // read returns up to limit rows, without the fields that point into storage pages.
 func (c cursor) read(limit int) (rows []feed.Row) {
 	for first := true; len(rows) < limit && (first || !c.CaughtUp()); first = false {
+		var list feed.Shortlist
+		if c.shortlist != nil {
+			list = c.shortlist()
+		}
 		c.r.view(func(tx *storage.ReadTx) {
-			for row, err := range c.Read(tx) {
+			for row, err := range c.ReadShortlist(tx, list) {
 				must(c.r.g.t, err)
 				copied := *row
 				if copied.Data, copied.Extensions = nil, (docstore.Extensions{}); row.Previous != nil {
