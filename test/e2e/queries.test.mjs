@@ -31,6 +31,24 @@ forEachClient((client, newStore) => {
     assert.deepEqual(await session.advanced.rawQuery("from Nobody").all(), []);
   });
 
+  // The server may omit the total if a request has SkipStatistics. The newer client computes that
+  // option for each query without statistics(), but does not send it.
+  test("counts all matches of a query whose total could be skipped", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
+    const query = () => session.query({ collection: "Users" }).whereEquals("boss", "users/1").waitForNonStaleResults();
+    assert.equal(await query().count(), 9);
+    assert.equal(await query().longCount(), 9);
+    assert.equal(await query().countLazily().getValue(), 9);
+    assert.equal(await query().any(), true);
+    await assert.rejects(query().single(), /single result/);
+    assert.equal((await query().take(2).getQueryResult()).totalResults, 9);
+    let stats;
+    assert.equal((await query().take(2).statistics((s) => (stats = s)).all()).length, 2);
+    assert.equal(stats.totalResults, 9);
+    await query().take(3).statistics((s) => (stats = s)).lazily().getValue();
+    assert.equal(stats.totalResults, 9);
+  });
+
   test("queries by ID", async (t) => {
     const session = (await newSeededStore(t)).openSession();
     const one = session.advanced.rawQuery("from Users where id() = $id").addParameter("id", "USERS/3");
