@@ -48,6 +48,7 @@ var subscriptionGroups = []subscriptionGroup{
 	{[]string{PutBaseline, MemoryBaseline, MemoryBaselineBusy}, (*subscriptionFixture).measureBaseline},
 	{[]string{PutMany, MemoryMany}, (*subscriptionFixture).measureManyWithoutWorkers},
 	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, LagMany}, (*subscriptionFixture).measureManyWithWorkers},
+	{[]string{PutManyRanges}, (*subscriptionFixture).measureManyWithRanges},
 	{[]string{FanOut}, (*subscriptionFixture).measureFanOut},
 	{[]string{Backlog, BacklogSteady}, (*subscriptionFixture).measureBacklog},
 }

@@ -16,6 +16,8 @@ const (
 	PutManyWorkers = "put/200-workers"
 	// milliseconds from the last of these puts until the workers have received all their orders
 	LagMany = "behind/200"
+	// PutManyRanges is like PutManyWorkers, but each filter is a range of numbers.
+	PutManyRanges = "put/200-ranges"
 
 	MemoryBaseline = "memory/0" // server memory in megabytes before the puts of put/0
 	// MemoryMany and MemoryManyWorkers are the same before the puts of put/200 and put/200-workers.
@@ -32,6 +34,8 @@ const (
 	manySubscriptions = 200
 	putClientCount    = 32
 	employeeCount     = 100 // number of distinct employees that newTemplate generates
+	freightMax        = 500 // newTemplate generates freights below this
+	freightRangeCount = 100
 )
 
 func (s *subscriptionFixture) measureBaseline() error {
@@ -72,6 +76,20 @@ func (s *subscriptionFixture) measureManyWithWorkers() error {
 	return workers.finish(err, &received, want)
 }
 
+func (s *subscriptionFixture) measureManyWithRanges() error {
+	names, err := s.subscribeMany(freightFilter)
+	if err != nil {
+		return err
+	}
+	var received atomic.Uint64
+	workers, err := s.startWorkers(names, func(orders []rawOrder) { received.Add(uint64(len(orders))) })
+	if err != nil {
+		return err
+	}
+	count, err := s.measurePuts(PutManyRanges)
+	return workers.finish(err, &received, count*manySubscriptions/freightRangeCount)
+}
+
 func (s *subscriptionFixture) measureFanOut() error {
 	count := s.config.bulkCount() / 500
 	if err := s.Load(count); err != nil {
@@ -90,6 +108,13 @@ func (s *subscriptionFixture) measureFanOut() error {
 // manySubscriptions/employeeCount subscriptions, so each order is delivered that many times.
 func employeeFilter(i int) string {
 	return fmt.Sprintf(" where Employee = 'employees/%d-A'", i%employeeCount)
+}
+
+// freightFilter is like employeeFilter, with ranges that divide the freights evenly.
+func freightFilter(i int) string {
+	const width = freightMax / freightRangeCount
+	low := i % freightRangeCount * width
+	return fmt.Sprintf(" where Freight >= %d and Freight < %d", low, low+width)
 }
 
 func (s *subscriptionFixture) subscribeMany(where func(i int) string) (names []string, err error) {

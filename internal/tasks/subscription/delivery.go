@@ -17,6 +17,8 @@ type delivery struct {
 	buffer  []byte   // backs the batch's items
 	entries []*entry // owned by the dispatcher
 	worker  *Worker
+	// isCaughtUp is set if the batch took all documents that were available, and had room for more.
+	isCaughtUp bool
 	// confirmed is closed when the batch has been acknowledged and the position has been saved.
 	confirmed chan struct{}
 

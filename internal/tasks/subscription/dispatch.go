@@ -20,6 +20,7 @@ type dispatcher struct {
 	source
 	retrySync
 	cursor *feed.Cursor
+	route  *route // nil if the query has no prefilter
 	queue  *queue
 	saver  *saver
 	// term is this node's term as the task's owner. Batch IDs begin with it, so that they differ
@@ -28,6 +29,8 @@ type dispatcher struct {
 
 	positionDirty bool      // the cursor may have advanced since its position was last passed to the task
 	advancedAt    time.Time // when the dispatcher last passed the position to the task; monotonic
+	// pause is how long the pacer requires the dispatcher to sleep, after a read without a match.
+	pause time.Duration
 }
 
 // dispatch serves the workers of r until ctx is canceled or an error occurs.
@@ -42,6 +45,8 @@ func (r *run) dispatch(ctx context.Context) error {
 		return err
 	}
 	defer d.cursor.Close()
+	d.route = r.hub.routers.openRoute(r.hub.opts.DB, d.feedSource(), d.matcher.Prefilter())
+	defer r.hub.routers.closeRoute(d.route)
 	ctx, stop := context.WithCancelCause(ctx)
 	var saving sync.WaitGroup
 	saving.Go(func() { stop(d.saver.loop(ctx)) })
@@ -107,8 +112,14 @@ func (d *dispatcher) step(ctx context.Context) error {
 	if del != nil {
 		d.assign(del)
 	}
-	if err := cmp.Or(err, d.flushEffects(ctx)); err != nil || del != nil || progressed {
+	if err := cmp.Or(err, d.flushEffects(ctx)); err != nil || del != nil {
 		return err
+	}
+	if d.pause > 0 {
+		return d.wait(ctx, false)
+	}
+	if progressed {
+		return nil
 	}
 	if err := d.handleEmptyFill(req.worker); err != nil {
 		return err
@@ -121,6 +132,8 @@ type batchRequest struct {
 	worker  *Worker // nil if no worker is waiting
 	size    int
 	workers int // number of workers that share the documents
+	// mayPause is false if a waiting worker has to learn promptly that no documents are left.
+	mayPause bool
 }
 
 // collect takes the settled deliveries, and returns the request of the longest-waiting worker.
@@ -133,6 +146,7 @@ func (d *dispatcher) collect() (settled []*delivery, req batchRequest) {
 	}
 	w := d.requesting[0]
 	req = batchRequest{worker: w, size: w.opts.MaxDocs, workers: len(d.workers)}
+	req.mayPause = !slices.ContainsFunc(d.requesting, func(w *Worker) bool { return w.opts.CloseWhenNoDocsLeft })
 	if w.isPaced() {
 		req.size = min(req.size, w.batchSize)
 	}
@@ -243,8 +257,22 @@ func (d *dispatcher) handleEmptyFill(servedWorker *Worker) error {
 // only if watching the feed fails.
 func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	d.queue.shrink()
+	watchesFeed := hasRequest && d.queue.mayRead()
+	var routeReady <-chan struct{}
+	// The position must pass unlisted rows too, but only once per advanceInterval. Until the next
+	// advance is due, a timer takes the place of waking up for them.
+	wakeOn := wakeOnAnyRow
+	if time.Since(d.advancedAt) < advanceInterval {
+		wakeOn = wakeOnListedRow
+	}
+	if watchesFeed && !d.needsAllRows() {
+		routeReady = d.route.watch(d.queue.readTo, wakeOn)
+	}
+	if routeReady != nil {
+		defer d.route.stopWatching()
+	}
 	var timeout <-chan time.Time
-	if after, ok := d.nextWakeup(hasRequest); ok {
+	if after, ok := d.nextWakeup(hasRequest, routeReady != nil && wakeOn == wakeOnListedRow); ok {
 		timer := time.NewTimer(after)
 		defer timer.Stop()
 		timeout = timer.C
@@ -262,10 +290,14 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	defer stop()
 	var watcher sync.WaitGroup
 	err := context.Canceled
-	if hasRequest && d.queue.mayRead() {
+	if watchesFeed {
 		watcher.Go(func() {
 			defer stop()
-			err = d.cursor.Await(watchCtx)
+			if routeReady != nil {
+				err = d.cursor.AwaitSignal(watchCtx, routeReady)
+			} else {
+				err = d.cursor.Await(watchCtx)
+			}
 		})
 	}
 	select {
@@ -277,6 +309,7 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	}
 	stop()
 	watcher.Wait()
+	d.pause = 0
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -284,10 +317,18 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	return err
 }
 
+// needsAllRows reports whether rows that do not match may affect the subscription, so that it must
+// not use its route. Such a row supersedes a queued entry, a retry or a dead letter of its document.
+func (d *dispatcher) needsAllRows() bool { return d.queue.count > 0 || d.hasRecords }
+
 // nextWakeup returns how long the dispatcher may sleep. It returns false if there is no limit.
-func (d *dispatcher) nextWakeup(hasRequest bool) (time.Duration, bool) {
+// ignoresRows means that rows which the position has to pass may arrive without waking it.
+func (d *dispatcher) nextWakeup(hasRequest, ignoresRows bool) (time.Duration, bool) {
 	var delays []time.Duration
-	if d.positionDirty {
+	if d.pause > 0 {
+		delays = append(delays, d.pause)
+	}
+	if d.positionDirty || ignoresRows {
 		delays = append(delays, advanceInterval-time.Since(d.advancedAt))
 	}
 	if hasRequest {

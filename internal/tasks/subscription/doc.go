@@ -13,6 +13,11 @@
 // change feed (fill.go), and stores retries and dead letters in the database (retries.go). The
 // saver (save.go) saves the position, and then confirms the acknowledgements to the workers.
 //
+// Two parts keep many subscriptions cheap. A router (router.go) reads the new rows of a collection
+// once, and lists for each subscription the rows that it may want. The pacer (pacer.go) delays the
+// saves of small batches while many subscriptions are busy. The rationale is in
+// docs/internals/adr/0149-shared-subscription-reads.md.
+//
 // # Terms
 //
 //   - A row is a document version, a delete or a revision that the cursor (feed.Cursor) has read
@@ -41,8 +46,10 @@
 //
 // Until its first worker connects, a subscription has only the goroutine of Run, which sleeps. That
 // goroutine then becomes the dispatcher, and the saver runs in a second one. While a worker is
-// waiting for documents, a third goroutine watches the feed.
+// waiting for documents, a third goroutine watches the feed. Each router has one goroutine, which
+// runs until the last of its dispatchers ends.
 //
 // Hub.mu guards the runs, workers and deliveries, and is never held while the database is read.
-// Only the dispatcher uses the queue and reads from the cursor.
+// Only the dispatcher uses the queue and reads from the cursor. routers.mu is acquired before
+// router.mu, and neither is held together with Hub.mu or pacer.mu.
 package subscription

@@ -19,12 +19,14 @@ type batchBuilder struct {
 	*dispatcher
 	itemBuffer
 	tx         storage.Tx
+	shortlist  feed.Shortlist // from the router; made before tx began
 	matches    *query.MatchBatch
 	selection  *selection
 	spans      trace.Batch
 	startedAt  time.Time // monotonic
 	bytesMax   int
 	rows       int  // feed rows read so far
+	reachedEnd bool // the feed has been read to the end of tx
 	progressed bool // the queue or the cursor has advanced, so another attempt may find more
 }
 
@@ -37,17 +39,27 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	db := d.hub.opts.DB
 	builder.spans = db.TracedCommits().NewBatch("deliver", trace.Client)
 	d.snapshotAt, d.recordWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
+	builder.shortlist = d.route.shortlist(d.queue.readTo)
 	var includes query.BatchIncludes
 	err = db.View(func(tx *storage.ReadTx) (err error) {
 		builder.tx = tx
 		includes, err = builder.build(ctx, req)
 		return err
 	})
+	d.positionDirty = d.cursor.TakeSkipped() || d.positionDirty
+	isCaughtUp := err == nil && builder.reachedEnd
+	if isCaughtUp {
+		d.route.activate(d.queue.readTo)
+	}
 	if err != nil || len(builder.items) == 0 {
+		if isCaughtUp && builder.rows > 0 && req.mayPause {
+			d.pause = d.hub.pacer.reserve(&d.pacing, emptyReadCost, time.Now())
+		}
 		budget.recycle(builder.buffer)
 		return nil, builder.progressed, err
 	}
 	del = &delivery{entries: builder.selection.entries, worker: req.worker, spans: builder.spans, confirmed: make(chan struct{})}
+	del.isCaughtUp = isCaughtUp && d.queue.waitingCount() == 0
 	if large := builder.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
 		builder.buffer = bytes.Clone(large)
 		budget.recycle(large)
@@ -68,6 +80,9 @@ func (b *batchBuilder) build(ctx context.Context, req batchRequest) (includes qu
 		return includes, err
 	}
 	b.queue.compact()
+	if b.needsAllRows() {
+		b.shortlist = feed.Shortlist{}
+	}
 	size := req.size
 	if req.workers > 1 { // read ahead first, because only queued documents can be shared among the workers
 		b.matches = b.matcher.Begin(ctx, b.tx, b.hub.queryDatabase())
@@ -136,7 +151,7 @@ func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 	if isDone() {
 		return nil
 	}
-	for r, err := range b.cursor.Read(b.tx) {
+	for r, err := range b.cursor.ReadShortlist(b.tx, b.shortlist) {
 		if err == nil {
 			b.rows, b.progressed = b.rows+1, true
 			err = b.addRow(r)
@@ -149,6 +164,7 @@ func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 		b.progressed = true
 		return nil
 	}
+	b.reachedEnd = true
 	if q.markCaughtUp(b.syncedTo) {
 		b.progressed = true
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -65,6 +66,8 @@ type Hub struct {
 	nextID atomic.Uint64 // counter for batch and worker IDs
 	// running counts the calls of Run that Close waits for.
 	running sync.WaitGroup
+	routers routers
+	pacer   pacer
 
 	mu        sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
 	closed    bool
@@ -83,7 +86,10 @@ func New(o Options) *Hub {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	o.Budget = cmp.Or(o.Budget, NewBudget(budgetDefault))
 	o.ConnectionsMax = cmp.Or(o.ConnectionsMax, ConnectionsDefault)
-	return &Hub{opts: o, runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{})}
+	return &Hub{
+		opts: o, pacer: pacer{processors: min(runtime.GOMAXPROCS(0), runtime.NumCPU())},
+		runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{}),
+	}
 }
 
 // Close ends all workers and runs, and waits for the runs. It must be called before the database is

@@ -65,6 +65,32 @@ const (
 	// keyBytesMax is the longest ordering key that is kept verbatim. Longer keys are hashed.
 	keyBytesMax = 128
 
+	// routesMin is the number of subscriptions from which they share a router. A lone subscription
+	// is faster without one.
+	routesMin = 2
+	// routerRowsMax limits the rows of one scan of a router, during which dispatchers wait.
+	routerRowsMax = 1024
+	// routeEtagsMax limits the unread rows that a router lists for one subscription. Beyond it, the
+	// subscription has fallen behind, and reads the feed by itself.
+	routeEtagsMax = 8192
+	// routeUnusedRowsMax is the number of rows after which a router stops working for a
+	// subscription that neither reads nor waits, for example because its workers have left.
+	routeUnusedRowsMax = 65_536
+
+	// saveCost and emptyReadCost are the pacer's costs of a batch that was not full, and of a read
+	// that found no match. For each processor, they allow 200 such batches or 10,000 such reads per
+	// second, which take about a tenth of its time.
+	saveCost      = 5 * time.Millisecond
+	emptyReadCost = 100 * time.Microsecond
+	// pacerBurst is the length of unused schedule that the pacer saves up for a burst.
+	pacerBurst = 500 * time.Millisecond
+	// pauseMax limits a pause, and thereby the latency that the pacer adds. pauseStep is the
+	// granularity of the ends of pauses.
+	pauseMax  = 500 * time.Millisecond
+	pauseStep = 20 * time.Millisecond
+	// unpacedSubscriptionsMax is the number of busy subscriptions up to which none pauses.
+	unpacedSubscriptionsMax = 8
+
 	// takeOverWait is how long a worker that is being replaced may take to acknowledge its batch.
 	takeOverWait = 2 * time.Second
 	// claimWait is how long a connecting worker waits for this node to claim the task of a

@@ -21,6 +21,7 @@ type run struct {
 	afterCancel func(func()) (stop func() bool) // like context.AfterFunc, for when the run is canceled
 	cancel      context.CancelFunc
 	ended       chan struct{} // closed when the workers have been ended and err is set
+	pacing      pacerClient   // guarded by pacer.mu
 
 	// The fields below are guarded by Hub.mu.
 	err          error // the error with which the workers were ended; nil until then

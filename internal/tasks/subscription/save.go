@@ -3,7 +3,9 @@ package subscription
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -59,6 +61,9 @@ func (s *saver) loop(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		if err := s.pause(ctx); err != nil {
+			return err
+		}
 		s.mu.Lock()
 		acks := s.acks
 		s.acks = nil
@@ -75,6 +80,24 @@ func (s *saver) loop(ctx context.Context) error {
 		}
 		s.run.hub.mu.Unlock()
 	}
+}
+
+// pause delays the next save for as long as the pacer requires, which also delays the next batches
+// of the workers that wait for it. A subscription with a backlog does not pause.
+func (s *saver) pause(ctx context.Context) error {
+	s.mu.Lock()
+	isPaced := len(s.acks) > 0 && !slices.ContainsFunc(s.acks, func(a ackedBatch) bool { return !a.delivery.isCaughtUp })
+	s.mu.Unlock()
+	if !isPaced {
+		return nil
+	}
+	if pause := s.run.hub.pacer.reserve(&s.run.pacing, saveCost, time.Now()); pause > 0 {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
 }
 
 // save saves a position that covers acks. It first waits until another replica has the closed rows
