@@ -24,6 +24,8 @@ type fakeProcess struct {
 	files   atomic.Int64
 	limiter *ConnLimiter
 	http    net.Listener
+	// delaysClose keeps a connection open after the limiter has set its deadline.
+	delaysClose bool
 }
 
 func newFakeProcess(t *testing.T, ownFiles int64) *fakeProcess {
@@ -73,9 +75,17 @@ type fakeConn struct {
 	net.Conn
 	process *fakeProcess
 	closed  bool
+	expired bool // the read deadline has passed
 }
 
-func (c *fakeConn) SetReadDeadline(time.Time) error { return c.Close() }
+func (c *fakeConn) SetReadDeadline(time.Time) error {
+	c.expired = true
+	if !c.process.delaysClose {
+		c.Close()
+		c.process.limiter.ConnState(c, http.StateClosed)
+	}
+	return nil
+}
 
 func (c *fakeConn) Close() error {
 	c.closed = true
@@ -176,6 +186,118 @@ func TestConnLimiter_KeepsHalfOfReserveFromBusyClients(t *testing.T) {
 			t.Errorf("Accept = %v, want it to wait until the listener is closed", err)
 		}
 	})
+}
+
+// queueListener accepts the connections in a slice, and then reports that it is closed.
+type queueListener struct {
+	net.Listener
+	conns []net.Conn
+}
+
+func (l *queueListener) Accept() (net.Conn, error) {
+	if len(l.conns) == 0 {
+		return nil, net.ErrClosed
+	}
+	conn := l.conns[0]
+	l.conns = l.conns[1:]
+	return conn, nil
+}
+
+func TestConnLimiter_SharedPortClosesClientsOverLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newFakeProcess(t, 400)
+		busy := p.connect(500, http.StateActive)
+		dispatched := new(queueListener)
+		socket, shared := p.limiter.NodeListener(p), p.limiter.SharedHTTPListener(dispatched)
+		wantServed := func(clients, want int) {
+			t.Helper()
+			start, served := time.Now(), 0
+			for range clients {
+				conn, err := socket.Accept()
+				if err != nil {
+					t.Fatal(err)
+				}
+				dispatched.conns = append(dispatched.conns, conn)
+				if _, err := shared.Accept(); err == nil {
+					p.limiter.ConnState(conn, http.StateNew)
+					p.limiter.ConnState(conn, http.StateActive)
+					served++
+				} else if !conn.(*fakeConn).closed {
+					t.Fatal("a refused connection is still open")
+				}
+			}
+			if served != want || time.Since(start) > 0 {
+				t.Fatalf("served %d of %d clients in %v, want %d at once", served, clients, time.Since(start), want)
+			}
+		}
+		for range 50 { // half of the reserve
+			wantServed(20, 1)
+			<-time.After(acceptDelayMax)
+		}
+		wantServed(20, 0)
+		for _, conn := range busy {
+			p.limiter.ConnState(conn, http.StateIdle)
+		}
+		<-time.After(idleTimeMin)
+		wantServed(200, 200)
+		p.wantReserve()
+	})
+}
+
+func TestConnLimiter_AcceptsNodeAsSoonAsHandshakeEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newFakeProcess(t, 400)
+		p.connect(500, http.StateActive)
+		var done func()
+		for range exemptConnectionsMax {
+			done = p.limiter.TrackHandshake(&fakeConn{process: p})
+		}
+		time.AfterFunc(time.Millisecond, done)
+		start := time.Now()
+		if _, err := p.limiter.NodeListener(p).Accept(); err != nil || time.Since(start) != time.Millisecond {
+			t.Errorf("Accept took %v and returned %v, want 1ms", time.Since(start), err)
+		}
+	})
+}
+
+func TestConnLimiter_DoesNotCloseExcessTwice(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newFakeProcess(t, 400)
+		p.delaysClose = true
+		conns := p.connect(500, http.StateIdle)
+		<-time.After(idleTimeMin)
+		p.connect(1, http.StateActive)
+		p.limiter.RestoreFileReserve()
+		expired := slices.DeleteFunc(conns, func(c *fakeConn) bool { return !c.expired })
+		if got, want := len(expired), 1+500/closedShare; got != want {
+			t.Fatalf("%d connections were signaled, want %d", got, want)
+		}
+		p.limiter.ConnState(expired[0], http.StateActive) // its request was faster than the signal
+		for _, conn := range expired[1:] {
+			p.limiter.ConnState(conn, http.StateClosed)
+		}
+		if got, want := p.limiter.Open(), int64(502-len(expired)); got != want || p.limiter.closing.Load() != 0 {
+			t.Errorf("%d connections are open and %d closing, want %d and 0", got, p.limiter.closing.Load(), want)
+		}
+	})
+}
+
+func TestConnLimiter_CountsFilesRarelyBelowHalfOfLimit(t *testing.T) {
+	for ownFiles, want := range map[int64]int{100: 2, 600: 2 * lowUsageCountPeriod} {
+		p := newFakeProcess(t, ownFiles)
+		p.connect(50, http.StateActive)
+		counts := 0
+		p.limiter.files.count = func() int64 {
+			counts++
+			return p.files.Load()
+		}
+		for range 2 * lowUsageCountPeriod {
+			p.limiter.RestoreFileReserve()
+		}
+		if counts != want {
+			t.Errorf("counted %d times with %d files, want %d", counts, ownFiles, want)
+		}
+	}
 }
 
 func TestCountOpenFiles(t *testing.T) {

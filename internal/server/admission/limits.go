@@ -37,14 +37,20 @@ const (
 	// reservedFilesMin, so that the node can still open files and connect to other nodes.
 	reservedFilesShare = 10
 	reservedFilesMin   = 64
-	// connectionsAlwaysAllowed lets an operator connect to a node whose own files fill the reserve.
-	connectionsAlwaysAllowed = 16
-	// At either limit, the excess and 1/closedShare of the connections are closed, if they have been
-	// idle for idleTimeMin. Unless the reserve is low, a new connection waits for at most
+	// lowUsageCountPeriod is the number of periodic checks of which one counts the descriptors,
+	// while less than half of them are in use.
+	lowUsageCountPeriod = 10
+	// exemptConnectionsMax lets an operator connect to a node whose own files fill the reserve.
+	exemptConnectionsMax = 16
+	// At either limit, the excess and 1/closedShare of the connections are closed, if they have
+	// been idle for idleTimeMin. Unless the reserve is low, a new connection waits for at most
 	// acceptDelayMax, so that an operator can connect even if all others stay busy.
 	closedShare    = 16
 	idleTimeMin    = time.Second
 	acceptDelayMax = time.Second
+	// idleSearchInterval is the time after which a search for idle connections that has found none
+	// is repeated.
+	idleSearchInterval = 100 * time.Millisecond
 	// closeDelay gives the goroutines of idle connections time to close them.
 	closeDelay = 5 * time.Millisecond
 	// memoryBytesDefault is assumed if the node's memory is unknown.

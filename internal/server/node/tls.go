@@ -20,9 +20,16 @@ import (
 func (n *Node) openPorts(o Options) []net.Listener {
 	listeners := make([]net.Listener, len(o.Listeners))
 	for i, l := range o.Listeners {
-		listeners[i] = n.limiter.HTTPListener(l)
-		if o.Config.ServerURLs[i].IsTLS() {
-			listeners[i] = n.openPort(listeners[i], o, n.Server.Security().ServerCertificate)
+		switch {
+		case !o.Config.ServerURLs[i].IsTLS():
+			listeners[i] = n.limiter.HTTPListener(l)
+		case o.ListenNodes != nil && o.Config.SharesTLSPort():
+			// Other nodes must not wait behind clients, so the limit applies once the protocol is
+			// known.
+			clients := n.openPort(n.limiter.NodeListener(l), o, n.Server.Security().ServerCertificate)
+			listeners[i] = n.limiter.SharedHTTPListener(clients)
+		default:
+			listeners[i] = n.openPort(n.limiter.HTTPListener(l), o, n.Server.Security().ServerCertificate)
 		}
 	}
 	return listeners
