@@ -165,11 +165,11 @@ func (c *Cursor) read(tx storage.Tx, list Shortlist, yield func(*Row, error) boo
 			return nil
 		}
 	}
-	if list.more {
+	if list.hasBacklog {
 		c.advance(list.upTo, rewinds, false)
 		return nil
 	}
-	c.noteShortlist(list)
+	c.mergeShortlistVector(list)
 	c.advance(last, rewinds, true)
 	return c.checkpointExtensions(tx, last)
 }

@@ -57,6 +57,9 @@ const (
 const (
 	// scanRowsMax limits the rows skipped in one snapshot, which takes a few milliseconds.
 	scanRowsMax = 16 << 10
+	// scannerBytesMax is the size of the documents after which Scanner.Scan stops, because its
+	// caller evaluates them while others wait.
+	scannerBytesMax = 1 << 20
 	// lagRowsMax is the number of pending rows that MeasureLag reads. It only counts the later
 	// rows, up to about lagDocumentsMax for each collection.
 	lagRowsMax      = 1024

@@ -33,8 +33,8 @@ var seedsFlag = flag.Uint64("seeds", 150, "how many seeds TestModel runs")
 // row covered by a saved position may have been delivered again.
 func TestModel(t *testing.T) { runModels(t, func(*model) {}) }
 
-// The same holds if each owner reads with shortlists that omit about half of the rows, and the final
-// position covers those rows too.
+// The same holds if each owner reads with shortlists that omit about half of the rows, and the
+// final position covers those rows too.
 func TestModel_WithShortlists(t *testing.T) {
 	runModels(t, func(m *model) {
 		if !m.source.Revisions {

@@ -16,8 +16,9 @@ type Scanner struct {
 	source Source
 	parser parser
 	upTo   int64  // rows up to this etag were visited
-	more   bool   // the last Scan stopped before the end of its snapshot
-	known  vector // the replica's known vector in that snapshot; never modified in place
+	known  vector // the replica's known vector at the last Scan; never modified in place
+
+	hasBacklog bool // the last Scan stopped before the end of its snapshot
 }
 
 // NewScanner returns a Scanner for the rows after the given etag. The source must not have
@@ -26,28 +27,29 @@ func NewScanner(db *database.DB, source Source, after int64) *Scanner {
 	return &Scanner{db: db, source: source, upTo: after}
 }
 
-// Scan calls visit for up to rowsMax further rows of a new snapshot, in etag order. The Row is
-// valid only during the call. more reports that Scan stopped before the end of the snapshot.
+// Scan calls visit for up to rowsMax further rows of a new snapshot, in etag order. It also
+// stops once the documents add up to scannerBytesMax. The Row is valid only during the call. more
+// reports that Scan stopped before the end of the snapshot.
 //
 // A Shortlist may omit a row only if isOptional is set. A cursor keeps no record of an omitted row,
 // and relies on the next cut to cover it. So a row is not optional if the replica's known vector
 // lacks its version, because the position may then have to list it.
 func (s *Scanner) Scan(rowsMax int, visit func(row *Row, isOptional bool)) (more bool, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error { return s.scan(tx, rowsMax, visit) })
-	return s.more, err
+	return s.hasBacklog, err
 }
 
 func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error {
 	store := s.db.Store()
 	last, err := store.LastEtag(tx)
-	if s.more = false; err != nil || last <= s.upTo {
+	if s.hasBacklog = false; err != nil || last <= s.upTo {
 		return err
 	}
 	if s.known, err = knownVector(tx, store); err != nil {
 		return err
 	}
 	var row Row
-	visited := 0
+	visited, visitedBytes := 0, 0
 	for step, err := range s.source.steps(tx, store, s.upTo) {
 		if err != nil {
 			return err
@@ -60,11 +62,12 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 			if err := s.source.decode(tx, store, step, &row, nil); err != nil {
 				return err
 			}
+			visitedBytes += len(row.Data)
 			visit(&row, v.local || docstore.ContainsLocalWrites(s.known, v.vector))
 		}
 		s.upTo = step.etag
-		if visited++; visited == rowsMax {
-			s.more = true
+		if visited++; visited == rowsMax || visitedBytes >= scannerBytesMax {
+			s.hasBacklog = true
 			return nil
 		}
 	}
@@ -75,7 +78,7 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 // Shortlist returns a Shortlist for the rows that the Scanner has visited after the given etag.
 // etags are the rows among them that the consumer may want, in ascending order.
 func (s *Scanner) Shortlist(after int64, etags []int64) Shortlist {
-	return Shortlist{after: after, upTo: s.upTo, etags: etags, more: s.more, known: s.known}
+	return Shortlist{after: after, upTo: s.upTo, etags: etags, hasBacklog: s.hasBacklog, known: s.known}
 }
 
 // Shortlist names the only rows within a range of etags that a consumer may want. The zero value
@@ -83,7 +86,7 @@ func (s *Scanner) Shortlist(after int64, etags []int64) Shortlist {
 type Shortlist struct {
 	after, upTo int64
 	etags       []int64
-	more        bool // the Scanner has a backlog, which the cursor must not read by itself
+	hasBacklog  bool // the Scanner has a backlog, which the cursor must not read by itself
 	known       vector
 }
 
@@ -108,7 +111,7 @@ func (c *Cursor) shortlistSteps(tx storage.Tx, list Shortlist, from int64, rewin
 		for seek := true; seek; {
 			seek = false
 			for step, err := range c.source.steps(tx, c.db.Store(), from) {
-				if err == nil && list.more && step.etag > list.upTo {
+				if err == nil && list.hasBacklog && step.etag > list.upTo {
 					return
 				}
 				if err == nil {
@@ -163,9 +166,10 @@ func (c *Cursor) TakeSkipped() bool {
 	return hasSkipped
 }
 
-// noteShortlist makes up for the vectors of the excluded rows, which the limiter has not seen. It
-// would otherwise take an old entry of a later row for a new one, and lower the cut needlessly.
-func (c *Cursor) noteShortlist(list Shortlist) {
+// mergeShortlistVector merges the Scanner's known vector into the limiter, which has not seen the
+// change vectors of the excluded rows. Without it, the limiter would treat an old entry in the
+// vector of a later row as new, and lower the cut needlessly.
+func (c *Cursor) mergeShortlistVector(list Shortlist) {
 	if len(list.known) == 0 {
 		return
 	}

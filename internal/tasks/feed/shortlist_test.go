@@ -2,6 +2,7 @@ package feed_test
 
 import (
 	"maps"
+	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -42,5 +43,20 @@ func TestScanner_VersionOutsideKnownVectorIsNotOptional(t *testing.T) {
 	must(t, err)
 	if want := map[string]bool{"relayed": false, "own": true}; !maps.Equal(got, want) {
 		t.Errorf("got the optional rows %v, want %v", got, want)
+	}
+}
+
+func TestScanner_StopsAfterLargeDocuments(t *testing.T) {
+	t.Parallel()
+	owner := newGroup(t, 1).replicas[0]
+	owner.fill(0, 3, strings.Repeat("x", 600<<10))
+	scanner := feed.NewScanner(owner.DB, feed.Source{Collection: "Items"}, 0)
+	for _, want := range []string{"items/0items/1", "items/2"} {
+		got := ""
+		more, err := scanner.Scan(noLimit, func(row *feed.Row, _ bool) { got += row.ID })
+		must(t, err)
+		if wantMore := want != "items/2"; got != want || more != wantMore {
+			t.Errorf("Scan visited %q and returned %t, want %q and %t", got, more, want, wantMore)
+		}
 	}
 }

@@ -318,7 +318,8 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 }
 
 // needsAllRows reports whether rows that do not match may affect the subscription, so that it must
-// not use its route. Such a row supersedes a queued entry, a retry or a dead letter of its document.
+// not use its route. Such a row supersedes a queued entry, a retry or a dead letter of its
+// document.
 func (d *dispatcher) needsAllRows() bool { return d.queue.count > 0 || d.hasRecords }
 
 // nextWakeup returns how long the dispatcher may sleep. It returns false if there is no limit.

@@ -29,6 +29,9 @@ type Options struct {
 	// ConnectionsMax limits the workers of all subscriptions, including those on standby but not
 	// webhooks; 0 means ConnectionsDefault.
 	ConnectionsMax int
+	// Processors scales the rate of small batches above which subscriptions pause; 0 means the
+	// number of processors that the process can use.
+	Processors int
 
 	// Webhook acts as the only worker of a subscription that has a webhook, until ctx is canceled.
 	// It runs inside Run, which returns its error. Its batches have no visibility timeout.
@@ -86,8 +89,9 @@ func New(o Options) *Hub {
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	o.Budget = cmp.Or(o.Budget, NewBudget(budgetDefault))
 	o.ConnectionsMax = cmp.Or(o.ConnectionsMax, ConnectionsDefault)
+	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
 	return &Hub{
-		opts: o, pacer: pacer{processors: min(runtime.GOMAXPROCS(0), runtime.NumCPU())},
+		opts: o, pacer: pacer{processors: o.Processors},
 		runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{}),
 	}
 }

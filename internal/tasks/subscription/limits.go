@@ -82,7 +82,8 @@ const (
 	// second, which take about a tenth of its time.
 	saveCost      = 5 * time.Millisecond
 	emptyReadCost = 100 * time.Microsecond
-	// pacerBurst is the length of unused schedule that the pacer saves up for a burst.
+	// pacerBurst is the capacity of the pacer's token bucket: the cost per processor that it allows
+	// without a pause after a quiet period.
 	pacerBurst = 500 * time.Millisecond
 	// pauseMax limits a pause, and thereby the latency that the pacer adds. pauseStep is the
 	// granularity of the ends of pauses.

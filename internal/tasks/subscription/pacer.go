@@ -10,10 +10,10 @@ import (
 // acknowledgement and a save for one document, and many of them would leave no CPU to the writers.
 // A pause lets documents accumulate, so it reduces the number of batches but not the throughput.
 //
-// The pacer is a token bucket in the form of a virtual schedule: each operation moves the end of the
-// schedule by its cost, and its subscription pauses until then. There is no pause while the bucket
-// has tokens, while few subscriptions are busy, or for a subscription that has been quiet for
-// pauseMax.
+// The pacer is a token bucket in the form of a virtual schedule: each operation moves the end of
+// the schedule by its cost, and its subscription pauses until then. There is no pause while the
+// bucket has tokens, while few subscriptions are busy, or for a subscription that has been quiet
+// for pauseMax.
 type pacer struct {
 	processors int // the costs are divided among this number of processors
 

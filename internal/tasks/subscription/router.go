@@ -28,13 +28,13 @@ type router struct {
 
 	// mu guards the fields below, and the marked fields of route. It is held during a scan, because
 	// a dispatcher that needs it then would otherwise have to read the same rows.
-	mu       sync.Mutex
-	open     int            // number of routes that are not closed
-	routes   []*route       // the active routes
-	filters  *condition.Set // the prefilters of routes, in the same order; nil if routes has changed
-	scanner  *feed.Scanner  // nil while routes is empty
-	lastEtag int64          // no scanned row has a higher etag
-	rows     int64          // number of rows scanned so far
+	mu         sync.Mutex
+	openRoutes int            // number of routes that are not closed
+	routes     []*route       // the active routes
+	filters    *condition.Set // the prefilters of routes, in the same order; nil if routes has changed
+	scanner    *feed.Scanner  // nil while routes is empty
+	lastEtag   int64          // no scanned row has a higher etag
+	rows       int64          // number of rows scanned so far
 }
 
 // routerKey identifies the feed.Source of a router.
@@ -48,15 +48,15 @@ type routerKey struct {
 type route struct {
 	router    *router
 	prefilter *condition.Member
-	ready     chan struct{} // signals the event that watch has asked for; capacity 1
+	ready     chan struct{} // the channel that watch returns; capacity 1
 
 	// The fields below are guarded by router.mu.
-	isActive bool
-	after    int64   // the list applies to the rows after this etag
-	etags    []int64 // the listed rows; never modified in place, because a feed.Shortlist shares it
-	readTo   int64   // the dispatcher has read the rows up to this etag
-	usedAt   int64   // the value of router.rows when the dispatcher last used the route
-	wakeOn   wakeCondition
+	isActive      bool
+	after         int64   // the list applies to the rows after this etag
+	etags         []int64 // the listed rows; never modified in place, because a feed.Shortlist shares it
+	readTo        int64   // the dispatcher has read the rows up to this etag
+	rowsAtLastUse int64   // the value of router.rows when the dispatcher last used the route
+	wakeOn        wakeCondition
 }
 
 // wakeCondition selects the rows that wake a dispatcher.
@@ -95,7 +95,7 @@ func (rs *routers) openRoute(db *database.DB, source feed.Source, prefilter *con
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.open++
+	r.openRoutes++
 	return &route{router: r, prefilter: prefilter, ready: make(chan struct{}, 1)}
 }
 
@@ -107,9 +107,9 @@ func (rs *routers) closeRoute(rt *route) {
 	r := rt.router
 	rs.mu.Lock()
 	r.mu.Lock()
-	r.open--
-	r.deactivateLocked(func(other *route) bool { return other == rt || r.open < routesMin })
-	isLast := r.open == 0
+	r.openRoutes--
+	r.deactivateLocked(func(other *route) bool { return other == rt || r.openRoutes < routesMin })
+	isLast := r.openRoutes == 0
 	r.mu.Unlock()
 	if isLast {
 		delete(rs.byKey, r.key)
@@ -142,9 +142,9 @@ func (r *router) loop(ctx context.Context) {
 	}
 }
 
-// scanLocked adds up to routerRowsMax new rows to the lists, and wakes the dispatchers that wait
-// for them. It reports whether there are more rows. After an error it deactivates all routes, so
-// that each dispatcher meets the error in its own read, and reports it.
+// scanLocked adds up to routerRowsMax new rows to the lists, or fewer if they are large, and wakes
+// the dispatchers that wait for them. It reports whether there are more rows. After an error it
+// deactivates all routes. Each dispatcher then reads the rows itself, and reports its own error.
 func (r *router) scanLocked() (more bool) {
 	if r.scanner == nil {
 		return false
@@ -162,7 +162,7 @@ func (r *router) scanLocked() (more bool) {
 		rt.wakeIfReadyLocked()
 	}
 	r.deactivateLocked(func(rt *route) bool {
-		return len(rt.etags) > routeEtagsMax || rt.wakeOn == wakeNever && r.rows-rt.usedAt > routeUnusedRowsMax
+		return len(rt.etags) > routeEtagsMax || rt.wakeOn == wakeNever && r.rows-rt.rowsAtLastUse > routeUnusedRowsMax
 	})
 	return more
 }
@@ -227,7 +227,7 @@ func (rt *route) wakeIfReadyLocked() {
 func (rt *route) useLocked(readTo int64) {
 	i, _ := slices.BinarySearch(rt.etags, readTo+1)
 	rt.etags = rt.etags[i:]
-	rt.readTo, rt.usedAt = readTo, rt.router.rows
+	rt.readTo, rt.rowsAtLastUse = readTo, rt.router.rows
 }
 
 // activate makes the router list rows for the route, unless too few subscriptions would share it.
@@ -239,7 +239,7 @@ func (rt *route) activate(readTo int64) {
 	r := rt.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if rt.isActive || r.open < routesMin {
+	if rt.isActive || r.openRoutes < routesMin {
 		return
 	}
 	if r.scanner == nil {
@@ -270,8 +270,9 @@ func (rt *route) shortlist(readTo int64) feed.Shortlist {
 	return r.scanner.Shortlist(rt.after, rt.etags)
 }
 
-// watch returns a channel that receives a value when there is a row after readTo that meets the
-// condition, or when the route is deactivated. It returns nil if the route is not active.
+// watch returns a channel that receives a value when wakeOn selects a row after readTo, or when the
+// route is deactivated. The caller must call stopWatching after its wait. If the route is not
+// active, watch returns nil and needs no such call.
 func (rt *route) watch(readTo int64, wakeOn wakeCondition) <-chan struct{} {
 	if rt == nil {
 		return nil

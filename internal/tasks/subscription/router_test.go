@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -43,8 +42,8 @@ type routerModel struct {
 	rand        *rand.Rand
 	scripts     *script.Engine // nil in short tests
 	subscribers []*subscriber
-	// subscribersMax is in some runs too low for pacing, and batchWait is then so short that no timer
-	// can make up for a missed wake-up.
+	// subscribersMax is in some runs too low for pacing, and batchWait is then so short that no
+	// timer can make up for a missed wake-up.
 	subscribersMax int
 	batchWait      time.Duration
 }
@@ -57,8 +56,8 @@ type subscriber struct {
 	// expected holds the etags of all versions that the query has matched, by change vector. A
 	// version that is replaced before it is read need not be delivered.
 	expected map[string]int64
-	// undelivered holds the change vectors of the current versions among them, by document ID, until
-	// they are delivered.
+	// undelivered holds the change vectors of the current versions among them, by document ID,
+	// until they are delivered.
 	undelivered   map[string]string
 	reference     *feed.Cursor // reads every row after every write
 	matcher       *query.Matcher
@@ -321,9 +320,8 @@ func TestRouter_SubscriptionThatFallsBehindMissesNothing(t *testing.T) {
 // Writes without a break keep many subscriptions busy. They must get every document in few batches.
 func TestPacer_EnlargesBatchesOfManySubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const writes = 400
-		subscriptions := 10 * min(runtime.GOMAXPROCS(0), runtime.NumCPU()) // the pacer allows more with more processors
-		n := newDefaultNode(t)
+		const writes, subscriptions = 400, 20
+		n := newNode(t, nil, subscription.Options{Processors: 2})
 		var batches atomic.Int64
 		var workers sync.WaitGroup
 		for i := range subscriptions {

@@ -86,9 +86,9 @@ func (s *saver) loop(ctx context.Context) error {
 // of the workers that wait for it. A subscription with a backlog does not pause.
 func (s *saver) pause(ctx context.Context) error {
 	s.mu.Lock()
-	isPaced := len(s.acks) > 0 && !slices.ContainsFunc(s.acks, func(a ackedBatch) bool { return !a.delivery.isCaughtUp })
+	isCaughtUp := len(s.acks) > 0 && !slices.ContainsFunc(s.acks, func(a ackedBatch) bool { return !a.delivery.isCaughtUp })
 	s.mu.Unlock()
-	if !isPaced {
+	if !isCaughtUp {
 		return nil
 	}
 	if pause := s.run.hub.pacer.reserve(&s.run.pacing, saveCost, time.Now()); pause > 0 {
