@@ -86,16 +86,19 @@ func setTimeout(conn net.Conn, d time.Duration) {
 
 // join clears the deadlines of two TCP or TLS connections, and copies data between them until both
 // directions have ended. The caller closes the connections.
-func join(a, b net.Conn) {
+func join(a, b net.Conn) { joinWithResetWait(a, b, resetWaitMax) }
+
+// joinWithResetWait is like join, with resetWait in place of resetWaitMax.
+func joinWithResetWait(a, b net.Conn, resetWait time.Duration) {
 	_ = a.SetDeadline(time.Time{})
 	_ = b.SetDeadline(time.Time{})
-	// If the process is killed, the kernel closes its sockets. That must not look like the end of the
-	// data either.
+	// If the process is killed, the kernel closes its sockets. That must not look like the end of
+	// the data either.
 	setLinger(a, lingerReset)
 	setLinger(b, lingerReset)
 	defer setLinger(a, lingerDefault)
 	defer setLinger(b, lingerDefault)
-	left, right := newJoinedConn(a), newJoinedConn(b)
+	left, right := newJoinedConn(a, resetWait), newJoinedConn(b, resetWait)
 	var wg sync.WaitGroup
 	wg.Go(func() { forward(left, right) })
 	forward(right, left)
@@ -107,13 +110,14 @@ func join(a, b net.Conn) {
 // The kernel reports a reset only to the first operation on a socket. If that is a write, reads
 // report an ordinary end of the data, so the writer has to pass the reset on to the reader.
 type joinedConn struct {
-	conn    net.Conn
-	writing chan struct{} // has an element during a write
-	isReset atomic.Bool   // a write has failed with ECONNRESET
+	conn      net.Conn
+	resetWait time.Duration // how long wasReset waits for a write
+	writing   chan struct{} // has an element during a write
+	isReset   atomic.Bool   // a write has failed with ECONNRESET
 }
 
-func newJoinedConn(conn net.Conn) *joinedConn {
-	return &joinedConn{conn: conn, writing: make(chan struct{}, 1)}
+func newJoinedConn(conn net.Conn, resetWait time.Duration) *joinedConn {
+	return &joinedConn{conn: conn, resetWait: resetWait, writing: make(chan struct{}, 1)}
 }
 
 // write calls op, which writes to c.conn, and records whether it has seen a reset. EPIPE does not
@@ -134,7 +138,7 @@ func (c *joinedConn) wasReset() bool {
 	select {
 	case c.writing <- struct{}{}:
 		<-c.writing
-	case <-time.After(resetWaitMax):
+	case <-time.After(c.resetWait):
 	}
 	return c.isReset.Load()
 }

@@ -15,7 +15,7 @@ func runEcho(ctx context.Context, c *command) error {
 		return err
 	}
 	serve(ctx, l, c.log, func(_ context.Context, conn net.Conn) error {
-		joined := newJoinedConn(conn)
+		joined := newJoinedConn(conn, resetWaitMax)
 		forward(joined, joined)
 		return nil
 	})

@@ -20,8 +20,8 @@ const (
 	handshakeTimeout = 10 * time.Second
 	// drainTimeout limits the delivery of the last data of a peer that has closed its connection.
 	drainTimeout = 5 * time.Second
-	// resetWaitMax limits how long a half-close waits for a write in the opposite direction. A reset
-	// ends a write at once, so a write that takes longer is only waiting for a slow reader.
+	// resetWaitMax limits how long a half-close waits for a write in the opposite direction. A
+	// reset ends a write at once, so a write that takes longer is only waiting for a slow reader.
 	resetWaitMax = 250 * time.Millisecond
 	// acceptRetryDelay is the delay after Accept fails, for example with too many open files.
 	acceptRetryDelay = time.Second

@@ -256,7 +256,8 @@ func readServerName(conn net.Conn) (name string, consumed []byte, err error) {
 		return nil, errors.ErrUnsupported
 	}}
 	in := io.TeeReader(io.LimitReader(conn, helloBytesMax), &buf)
-	// crypto/tls waits for a whole record header, which a client of another protocol may never send.
+	// crypto/tls waits for a whole record header, which a client of another protocol may never
+	// send.
 	for _, want := range []byte(helloPrefix) {
 		var got [1]byte
 		if _, err := io.ReadFull(in, got[:]); err != nil {

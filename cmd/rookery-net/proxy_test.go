@@ -80,7 +80,8 @@ func TestJoin_ForwardsResetThatWriteSeesFirst(t *testing.T) {
 	for errno, wantReset := range map[syscall.Errno]bool{syscall.ECONNRESET: true, syscall.EPIPE: false} {
 		conn := connect(t, startBackend(t, func(client net.Conn) {
 			backend, _ := net.Pipe()
-			join(client, failingConn{backend, &net.OpError{Op: "write", Err: errno}, make(chan struct{})})
+			failing := failingConn{backend, &net.OpError{Op: "write", Err: errno}, make(chan struct{})}
+			joinWithResetWait(client, failing, time.Hour)
 		}))
 		_, err := conn.Write([]byte{1})
 		must(t, err)

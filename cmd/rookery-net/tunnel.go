@@ -44,7 +44,8 @@ func readID(r io.Reader) (streamID, error) {
 	return streamID(id), err
 }
 
-// errTruncated reports that a connection between relay and agent has ended without TLS's close_notify.
+// errTruncated reports that a connection between relay and agent has ended without TLS's
+// close_notify.
 var errTruncated = errors.New("the other end of the tunnel has disconnected unexpectedly")
 
 // tunnelSocket is the connection below TLS between a relay and an agent. It makes close_notify the
