@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -34,7 +35,7 @@ type testNode struct {
 	t       *testing.T
 	network *clustertest.Network
 	host    string
-	disk    *memfs.FS
+	disk    vfs.FS
 	starts  uint64
 	stop    func()
 

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -31,7 +30,12 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 	if err != nil {
 		return result, err
 	}
-	if err = s.awaitApplied(ctx, result.Index, affectedDatabases(cmd)); err != nil {
+	if names, known := affectedDatabases(cmd); known {
+		err = s.awaitApplied(ctx, result.Index, names)
+	} else {
+		err = s.awaitAllApplied(ctx, result.Index)
+	}
+	if err != nil {
 		err = fmt.Errorf("%s is committed, but has not taken effect on this node yet: %w", cmd.Type(), err)
 	}
 	return result, err
@@ -245,18 +249,29 @@ func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, c
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
-	return s.awaitApplied(ctx, index, nil)
+	return s.awaitAllApplied(ctx, index)
 }
 
-// awaitApplied waits until the named databases have applied their records from the cluster state at
-// the given Raft index. If names is empty, it waits for all databases.
-func (s *Server) awaitApplied(ctx context.Context, index uint64, names []string) error {
+// awaitAllApplied is like awaitApplied for all databases.
+func (s *Server) awaitAllApplied(ctx context.Context, index uint64) error {
 	m, err := s.awaitReplicaMap(ctx, index)
 	if err != nil {
 		return err
 	}
-	if len(names) == 0 {
-		names = slices.Collect(maps.Keys(m.byName))
+	for _, r := range m.list {
+		if err := r.awaitRecordApplied(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitApplied waits until the named databases have applied their records from the cluster state at
+// the given Raft index.
+func (s *Server) awaitApplied(ctx context.Context, index uint64, names []string) error {
+	m, err := s.awaitReplicaMap(ctx, index)
+	if err != nil {
+		return err
 	}
 	for _, name := range names {
 		if r, ok := m.find(name); ok {
@@ -268,17 +283,19 @@ func (s *Server) awaitApplied(ctx context.Context, index uint64, names []string)
 	return nil
 }
 
-// affectedDatabases returns the databases whose records cmd can change, or nil if it may change any.
-// Nil is always correct, but makes the proposer wait for unrelated databases.
-func affectedDatabases(cmd state.Command) []string {
+// affectedDatabases returns the databases whose records cmd can change. known is false if it may
+// change any, which is always correct, but makes the proposer wait for unrelated databases.
+func affectedDatabases(cmd state.Command) (names []string, known bool) {
 	var name string
 	switch cmd := cmd.(type) {
+	case state.SilenceAlert, state.SuspendObserver:
+		return nil, true
 	case state.DeleteDatabases:
-		return cmd.Names
+		return cmd.Names, true
 	case state.SetDisabled:
-		return cmd.Names
+		return cmd.Names, true
 	case state.SetLockMode:
-		return cmd.Names
+		return cmd.Names, true
 	case state.CreateDatabase:
 		name = cmd.Name
 	case state.UpdateDatabase:
@@ -311,11 +328,33 @@ func affectedDatabases(cmd state.Command) []string {
 		name = cmd.Name
 	case state.PutCode:
 		name = cmd.Name
+	case state.ChangeTask:
+		name = cmd.Name
+	case state.PutConnectionString:
+		name = cmd.Name
+	case state.DeleteConnectionString:
+		name = cmd.Name
+	case state.BeginRestore:
+		name = cmd.Name
+	case state.FinishRestore:
+		name = cmd.Name
+	case state.AbandonRestore:
+		name = cmd.Name
+	case state.ResumeTasks:
+		name = cmd.Name
+	case state.AddMentoredReplica:
+		name = cmd.Name
+	case state.ReorderMembers:
+		name = cmd.Name
+	case state.SetDynamicDistribution:
+		name = cmd.Name
+	case state.MoveReplica:
+		name = cmd.Name
 	}
 	if name == "" {
-		return nil
+		return nil, false
 	}
-	return []string{name}
+	return []string{name}, true
 }
 
 // awaitReplicaMap waits for a replicaMap that reflects the cluster state at the given Raft index or

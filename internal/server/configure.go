@@ -11,11 +11,12 @@ import (
 )
 
 // update passes the cluster state st, and the database's record in it, to a replica whose desired
-// state has not changed. The record is applied, without reopening the database, if the record, its
-// subscriptions, the server-wide analyzers and sorters, or the cluster version have changed. A
-// database that is still being opened applies the record once it is open.
+// state has not changed. If the record, its subscriptions, the server-wide analyzers and sorters,
+// or the cluster version have changed, update queues the record to be applied in the background,
+// without reopening the database; awaitRecordApplied waits for that. A database that is still being
+// opened applies the record once it is open.
 //
-// The ongoing tasks and the indexes that read compare-exchange values are notified in any case.
+// The ongoing tasks and the indexes that read compare-exchange values are always notified.
 func (r *localReplica) update(s *Server, st *state.State, record *state.Database) {
 	oldCodeEtag := r.codeEtag.Swap(st.CodeEtag) // CodeEtag changes with the server-wide analyzers and sorters
 	upgraded := r.clusterVersion.Swap(int64(st.ClusterVersion())) != int64(st.ClusterVersion())
@@ -60,8 +61,8 @@ func (r *localReplica) startApplyRecord(s *Server) {
 	})
 }
 
-// awaitRecordApplied waits until the records that have been passed to r.update are in effect, unless
-// the database is still being opened.
+// awaitRecordApplied waits until the records that have been passed to r.update are in effect,
+// unless the database is still being opened.
 func (r *localReplica) awaitRecordApplied(ctx context.Context) error {
 	applied := r.recordApplied.Load()
 	if applied == nil {

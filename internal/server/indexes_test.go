@@ -120,7 +120,8 @@ func TestIndexes_AreEncryptedWithTheirDatabase(t *testing.T) {
 	}
 }
 
-// While one database waits for the disk to create an index, commands on other databases take effect.
+// While one database waits for the disk to create an index, commands on other databases take
+// effect.
 func TestPutIndexes_DoesNotDelayOtherDatabases(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -149,6 +150,11 @@ func TestPutIndexes_DoesNotDelayOtherDatabases(t *testing.T) {
 			t.Error(err)
 		} else {
 			putIndex(mustDatabase(t, s, "Other"), "A")
+		}
+		for _, cmd := range []state.Command{state.SuspendObserver{Suspended: true}, state.ResumeTasks{Name: "Other"}} {
+			if _, err := s.Propose(t.Context(), "", cmd); err != nil {
+				t.Error(err)
+			}
 		}
 		gate.Release <- nil
 		puts.Wait()

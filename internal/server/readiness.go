@@ -90,10 +90,10 @@ func (n readinessNode) CatchUp(ctx context.Context) bool {
 	return true
 }
 
-// catchUpReplica reports whether r is a member of its group, and has received the writes that the
-// members among peers had at the time of the call.
+// catchUpReplica reports whether r has applied its record, is a member of its group, and has
+// received the writes that the members among peers had at the time of the call.
 func (n readinessNode) catchUpReplica(ctx context.Context, r *localReplica, peers []string) bool {
-	if !r.isSettled() {
+	if !r.isSettled() || r.awaitRecordApplied(ctx) != nil {
 		return false
 	}
 	if r.DB == nil {
