@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -24,7 +25,7 @@ func wantIdle(t *testing.T, s *server.Server) {
 	t.Helper()
 	var reads atomic.Int64
 	s.Monitor().Sampler().AddDatabaseSource(sampler.DatabaseSource{
-		Name: "test", SkipIdle: sampler.Always,
+		Name: "test", SkipIdle: sampler.AlwaysSkipIdle,
 		Open: func(*replica.Replica) sampler.ReadFunc { return func(*metrics.Snapshot) { reads.Add(1) } },
 	})
 	advanceSeconds(40)
@@ -95,5 +96,30 @@ func TestIdleDatabase_ReplicatesAndReportsBrokenLink(t *testing.T) {
 		c.stop()
 		advanceSeconds(2)
 		wantMetric(t, b.Server, 0, metrics.ReplicationConnected, "db", "C")
+	})
+}
+
+func TestIdleDatabase_ReportsStallWhileReopeningFiles(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		disk := errorfs.New(memfs.New(memfs.WithoutCrashTracking()))
+		o := testOptions(disk)
+		o.Now = time.Now
+		s := mustOpen(t, o)
+		db := mustCreate(t, s, "db")
+		advanceSeconds(idleSeconds)
+
+		gate := disk.BlockNext(func(op errorfs.Op) bool {
+			return op.Kind == errorfs.Open && strings.Contains(op.Name, "Databases/")
+		})
+		var write sync.WaitGroup
+		write.Go(func() { putDocuments(t, db, "Orders", 1) })
+		<-gate.Reached
+		advanceSeconds(4)
+		if got := s.Monitor().Sampler().History().Latest().Sum(metrics.DiskOldestWriteSeconds); got < 3 {
+			t.Errorf("the oldest write has run for %v s, want at least 3", got)
+		}
+		gate.Release <- nil
+		write.Wait()
 	})
 }

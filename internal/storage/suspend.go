@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // An environment without work is suspended: it has no goroutines, no timers and no pooled buffers,
@@ -49,14 +50,29 @@ func (e *Env) resumeLocked() error {
 	if !e.suspended.Load() {
 		return nil
 	}
-	for _, f := range e.releasableFiles() {
-		if err := f.Reopen(); err != nil {
-			e.releaseFiles()
-			return e.failUnlessTransient(err)
-		}
+	if err := e.reopenFiles(); err != nil {
+		e.releaseFiles()
+		return e.failUnlessTransient(err)
 	}
 	e.suspended.Store(false)
 	e.startGoroutines()
+	return nil
+}
+
+// reopenFiles records its work as one write to the directory, so that a volume that hangs here is
+// reported like any other stalled write.
+func (e *Env) reopenFiles() (err error) {
+	files := e.releasableFiles()
+	if len(files) == 0 {
+		return nil
+	}
+	op := e.io.Begin(iometrics.OtherWrite, ".", 0)
+	defer func() { op.Done(err) }()
+	for _, f := range files {
+		if err := f.Reopen(); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

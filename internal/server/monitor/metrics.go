@@ -29,9 +29,11 @@ func (s *Service) addSources() {
 		s.sampler.AddSource(sampler.Source{Name: "open files", Interval: openFilesInterval, Read: new(openFilesSource).read})
 	}
 	s.sampler.AddDatabaseSource(sampler.DatabaseSource{
-		Name: "documents", ForHealth: true, SkipIdle: sampler.Always, Open: openDatabaseSource,
+		Name: "documents", ForHealth: true, SkipIdle: sampler.AlwaysSkipIdle, Open: openDatabaseSource,
 	})
-	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "indexes", SkipIdle: sampler.Always, Open: openIndexSource})
+	s.sampler.AddDatabaseSource(sampler.DatabaseSource{
+		Name: "indexes", SkipIdle: sampler.AlwaysSkipIdle, Open: openIndexSource,
+	})
 	s.sampler.AddDatabaseSource(sampler.DatabaseSource{Name: "tasks", SkipIdle: hasNoUserTasks, Open: s.openTaskSource})
 	s.reportChangedProblems()
 }

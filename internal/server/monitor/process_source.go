@@ -99,7 +99,8 @@ func (f *openFilesSource) read(out *metrics.Snapshot) {
 	_, line, _ := strings.Cut(string(limits), "Max open files")
 	soft, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 	limit, _ := strconv.Atoi(soft)
-	// Since Linux 6.2, the size of the directory is the number of descriptors, which saves listing it.
+	// Since Linux 6.2, the size of the directory is the number of descriptors, which saves listing
+	// it.
 	if info, err := os.Stat(descriptorsDir); err == nil && info.Size() > 0 && info.Size() <= int64(limit/2) {
 		f.last = metrics.Series{Value: float64(info.Size()) / float64(limit), Note: "the limit is " + soft}
 		out.Add(metrics.OpenFilesRatio, f.last)

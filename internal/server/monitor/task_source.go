@@ -41,8 +41,8 @@ func (s *Service) openTaskSource(r *replica.Replica) sampler.ReadFunc {
 	return (&taskSource{Replica: r, service: s, backlogs: map[state.TaskName]*taskBacklog{}}).read
 }
 
-// hasNoUserTasks reports whether a database has only built-in tasks. Other tasks can fail or recover
-// at any time without a write.
+// hasNoUserTasks reports whether a database has only built-in tasks. Other tasks can fail or
+// recover at any time without a write.
 func hasNoUserTasks(r *replica.Replica) bool {
 	d := r.LatestRecord()
 	return len(d.Subscriptions)+len(d.Ongoing)+len(d.Backups) == 0

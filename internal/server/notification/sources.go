@@ -23,7 +23,7 @@ func (s *Service) addSources() {
 	s.opts.Sampler.AddSource(sampler.Source{Name: "node alerts", Interval: slowInterval, Read: s.readNode})
 	s.opts.Sampler.AddSource(sampler.Source{Name: "unclean starts", Interval: slowInterval, Read: s.uncleanStartsReader()})
 	s.opts.Sampler.AddDatabaseSource(sampler.DatabaseSource{
-		Name: "alerts", Interval: slowInterval, SkipIdle: sampler.Always, Open: s.databaseReader,
+		Name: "alerts", Interval: slowInterval, SkipIdle: sampler.AlwaysSkipIdle, Open: s.databaseReader,
 	})
 }
 

@@ -34,9 +34,11 @@ type Sampler struct {
 	round     chan struct{}
 	stopped   bool
 	databases map[*replica.Replica]*database
-	readers   []*reader // of the node, followed by the readers of the databases in the order of their names
-	listed    registry  // the registry from which readers was built
 	merger    merger
+	// readers holds the node's readers, followed by each database's readers in the order of the
+	// database names. It was built from readersRegistry.
+	readers         []*reader
+	readersRegistry registry
 }
 
 // database holds the readers of one open database.
@@ -174,7 +176,7 @@ func (s *Sampler) sample(ctx context.Context, read func(context.Context, []*read
 func (s *Sampler) updateReaders(registered *registry) {
 	replicas := slices.AppendSeq(make([]*replica.Replica, 0, len(s.databases)), s.opts.Replicas)
 	if !s.hasReaders(registered, replicas) {
-		s.listReaders(registered, replicas)
+		s.rebuildReaders(registered, replicas)
 	}
 	for _, r := range replicas {
 		d := s.databases[r]
@@ -191,14 +193,14 @@ func (s *Sampler) updateReaders(registered *registry) {
 
 // hasReaders reports whether the readers match the given sources and replicas.
 func (s *Sampler) hasReaders(registered *registry, replicas []*replica.Replica) bool {
-	return slices.Equal(registered.readers, s.listed.readers) &&
-		len(registered.databaseSources) == len(s.listed.databaseSources) &&
+	return slices.Equal(registered.readers, s.readersRegistry.readers) &&
+		len(registered.databaseSources) == len(s.readersRegistry.databaseSources) &&
 		len(replicas) == len(s.databases) &&
 		!slices.ContainsFunc(replicas, func(r *replica.Replica) bool { return s.databases[r] == nil })
 }
 
-// listReaders rebuilds the list of readers. It keeps the readers that are still needed.
-func (s *Sampler) listReaders(registered *registry, replicas []*replica.Replica) {
+// rebuildReaders replaces s.readers. It reuses the readers that are still needed.
+func (s *Sampler) rebuildReaders(registered *registry, replicas []*replica.Replica) {
 	slices.SortFunc(replicas, func(a, b *replica.Replica) int { return cmp.Compare(a.Record.Name, b.Record.Name) })
 	all := slices.Clone(registered.readers)
 	open := make(map[*replica.Replica]*database, len(replicas))
@@ -213,7 +215,7 @@ func (s *Sampler) listReaders(registered *registry, replicas []*replica.Replica)
 		open[r] = d
 		all = append(all, d.readers...)
 	}
-	s.databases, s.readers, s.listed = open, all, *registered
+	s.databases, s.readers, s.readersRegistry = open, all, *registered
 	s.merger.resetReaders()
 }
 
@@ -294,7 +296,8 @@ func wait(ctx context.Context, readers []*reader) {
 	}
 }
 
-// merge returns a snapshot of the last values of all readers, and the age of the ones that are busy.
+// merge returns a snapshot of the last values of all readers, and the age of the ones that are
+// busy.
 func (s *Sampler) merge() *metrics.Snapshot {
 	now := s.opts.Now()
 	var oldest metrics.Series

@@ -29,15 +29,16 @@ type DatabaseSource struct {
 	ForHealth bool
 	// SkipIdle, if set, reports whether the source's values follow from the state that idleDetector
 	// checks, or may be idleInterval late. The source is then not read while the database is idle,
-	// once two reads have had the same result. SkipIdle is called before each read, and must not block.
+	// once two reads have had the same result. SkipIdle is called before each read, and must not
+	// block.
 	SkipIdle func(*replica.Replica) bool
 	// Open is called once for each replica, and must not block. The server waits for a running read
 	// before it closes the database, but may already have closed the links and jobs.
 	Open func(*replica.Replica) ReadFunc
 }
 
-// Always is a DatabaseSource.SkipIdle for all databases.
-func Always(*replica.Replica) bool { return true }
+// AlwaysSkipIdle is a DatabaseSource.SkipIdle that skips every idle database.
+func AlwaysSkipIdle(*replica.Replica) bool { return true }
 
 // reader reads one source, and holds its last values.
 type reader struct {

@@ -13,7 +13,7 @@ const (
 	DataWrite                    // writing a run of pages to the data file
 	DataGrow                     // preallocating blocks for the data file
 	HeaderWrite                  // writing a header file
-	OtherWrite                   // writing any other file
+	OtherWrite                   // writing any other file, or reopening the files after a suspension
 	Sync                         // syncing a file or directory
 	Flush                        // a whole flush: selecting committed pages, and writing them to the data file
 	Recovery                     // replaying the journals when the environment is opened
