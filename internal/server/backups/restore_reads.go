@@ -51,7 +51,8 @@ func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 	return reads.close
 }
 
-// close interrupts the readers, waits for them, and closes the restore point. It must be called once.
+// close interrupts the readers, waits for them, and closes the restore point. It must be called
+// once.
 func (r *restoreReads) close() {
 	r.cancel()
 	for range cap(r.slots) {

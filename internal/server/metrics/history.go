@@ -22,16 +22,17 @@ type History struct {
 
 	// periodic is the subset of times at which a sample was due. It is not encoded.
 	periodic []time.Time
-	// constant lists the metrics to which the last sample added no change. It is not encoded.
-	constant map[Name]constantMetric
+	// constantMetrics lists the metrics to which the last sample added no change. It is not
+	// encoded.
+	constantMetrics map[Name]constantMetric
 }
 
 // constantMetric lets Record share the tracks of a metric with the previous History, which saves
 // most of the work on a node with many idle databases.
 type constantMetric struct {
 	series []Series // of the last sample
-	// trimAt is the earliest second change of any track, in Unix nanoseconds. Once the oldest sample
-	// is that new, the first change is obsolete.
+	// trimAt is the earliest second change of any track, in Unix nanoseconds. Once the oldest
+	// sample is that new, the first change is obsolete.
 	trimAt int64
 }
 
@@ -94,7 +95,9 @@ func (h *History) isDue(at time.Time) bool {
 
 // WithLatest is like Add, but never records a sample.
 func (h *History) WithLatest(s *Snapshot) *History {
-	return &History{latest: *s, times: h.times, tracks: h.tracks, periodic: h.periodic, constant: h.constant}
+	return &History{
+		latest: *s, times: h.times, tracks: h.tracks, periodic: h.periodic, constantMetrics: h.constantMetrics,
+	}
 }
 
 // Record is like Add, but always records a sample. It drops samples older than HistoryAgeMax. It
@@ -102,19 +105,19 @@ func (h *History) WithLatest(s *Snapshot) *History {
 func (h *History) Record(s *Snapshot) *History {
 	at := s.At.UTC()
 	next := &History{
-		latest:   *s,
-		times:    append(retainedTimes(h.times, at), at),
-		tracks:   make(map[Name]map[Labels]track, len(s.Series)),
-		periodic: retainedTimes(h.periodic, at),
-		constant: make(map[Name]constantMetric, len(h.constant)),
+		latest:          *s,
+		times:           append(retainedTimes(h.times, at), at),
+		tracks:          make(map[Name]map[Labels]track, len(s.Series)),
+		periodic:        retainedTimes(h.periodic, at),
+		constantMetrics: make(map[Name]constantMetric, len(h.constantMetrics)),
 	}
 	if next.isDue(at) {
 		next.periodic = append(next.periodic, at)
 	}
 	oldest := next.times[0]
 	for name, list := range s.Series {
-		if c, ok := h.constant[name]; ok && at.After(h.times[len(h.times)-1]) && c.covers(list, oldest) {
-			next.tracks[name], next.constant[name] = h.tracks[name], c
+		if c, ok := h.constantMetrics[name]; ok && at.After(h.times[len(h.times)-1]) && c.covers(list, oldest) {
+			next.tracks[name], next.constantMetrics[name] = h.tracks[name], c
 			continue
 		}
 		tracks := make(map[Labels]track, len(list))
@@ -136,11 +139,11 @@ func (c constantMetric) covers(series []Series, oldest time.Time) bool {
 	return oldest.UnixNano() < c.trimAt && slices.Equal(series, c.series)
 }
 
-// findConstantMetrics completes h.constant after the last sample was recorded.
+// findConstantMetrics completes h.constantMetrics after the last sample was recorded.
 func (h *History) findConstantMetrics() {
 	last := h.times[len(h.times)-1].UnixNano()
 	for name, list := range h.latest.Series {
-		if _, known := h.constant[name]; known {
+		if _, known := h.constantMetrics[name]; known {
 			continue
 		}
 		c, isConstant := constantMetric{series: list, trimAt: math.MaxInt64}, true
@@ -154,7 +157,7 @@ func (h *History) findConstantMetrics() {
 			}
 		}
 		if isConstant {
-			h.constant[name] = c
+			h.constantMetrics[name] = c
 		}
 	}
 }
@@ -175,7 +178,7 @@ func retainedTimes(times []time.Time, at time.Time) []time.Time {
 func (h *History) keepAbsentTracks(previous *History) {
 	oldest, at := h.times[0], h.times[len(h.times)-1]
 	for name, tracks := range previous.tracks {
-		if _, shared := h.constant[name]; shared {
+		if _, shared := h.constantMetrics[name]; shared {
 			continue
 		}
 		for labels, t := range tracks {

@@ -54,7 +54,8 @@ func (d directory) list(subdirectory string) ([]string, error) {
 		return names, err
 	}
 	// The root of an empty ext4 volume has the directory lost+found. An attempt that fails or
-	// crashes while it creates its pending file can leave the temporary file of vfs.WriteFileDurable.
+	// crashes while it creates its pending file can leave the temporary file of
+	// vfs.WriteFileDurable.
 	ignored := []string{lockName, "lost+found", pendingName + ".new"}
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ignored, name) }), err
 }

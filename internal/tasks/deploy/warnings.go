@@ -90,8 +90,8 @@ func (c *schemaChecker) check(property string, value, schema any) {
 	}
 }
 
-// propertySchema returns the schema of a property, or nil if properties does not list it. A forbidden
-// property is forbidden in any case, even if the object allows unknown ones.
+// propertySchema returns the schema of a property, or nil if properties does not list it. The name
+// of a forbidden property matches case-insensitively, even if the object allows unknown ones.
 func propertySchema(properties Object, name string) any {
 	if schema, ok := properties[name]; ok {
 		return schema

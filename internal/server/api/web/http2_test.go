@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The test writes its own HTTP/2 frames (RFC 9113), because a client discards the frames of a stream
-// that it has reset.
+// The test writes its own HTTP/2 frames (RFC 9113), because a client discards the frames of a
+// stream that it has reset.
 const (
 	frameHeaderBytes = 9
 	frameData        = 0

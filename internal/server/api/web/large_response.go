@@ -140,8 +140,9 @@ func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte,
 	return nil
 }
 
-// canRetain reports whether text may stay in memory for as long as the client takes to read it. Such
-// texts get only half of the budget, so that they alone do not cause slow clients to be disconnected.
+// canRetain reports whether text may stay in memory for as long as the client takes to read it.
+// Such texts get only half of the budget, so that they alone do not cause slow clients to be
+// disconnected.
 func (r *Response) canRetain(text *LargeText) bool {
 	size := int64(cap(text.Buffer))
 	return 0 < size && size <= retainedBytesMax && r.Budget != nil && r.Budget.used.Load()+size <= r.Budget.capacity/2

@@ -24,8 +24,8 @@ type pageReader struct {
 	// mu guards the fields below, and the read-ahead state of the open parts. It is not held during
 	// a request.
 	mu sync.Mutex
-	// requests holds the requests in progress, under each frame that they fetch, so that no frame is
-	// fetched twice.
+	// requests holds the requests in progress, under each frame that they fetch, so that no frame
+	// is fetched twice.
 	requests map[frameID]*request
 	// openParts holds the parts whose archive.PartIndex has been fetched, by their position in
 	// parts.
@@ -111,9 +111,9 @@ func (r *pageReader) loadPartIndexLocked(i int) (*openPart, error) {
 	return r.openParts[i], nil
 }
 
-// loadFrameLocked returns the pages of a frame. On a cache miss it also fetches some of the following
-// frames. The read-ahead doubles while reads are sequential. It releases r.mu while it waits for the
-// target.
+// loadFrameLocked returns the pages of a frame. On a cache miss it also fetches some of the
+// following frames. The read-ahead doubles while reads are sequential. It releases r.mu while it
+// waits for the target.
 func (r *pageReader) loadFrameLocked(part *openPart, id frameID) ([]byte, error) {
 	for r.requests[id] != nil {
 		if err := r.waitLocked(r.requests[id]); err != nil {
@@ -156,8 +156,9 @@ func (r *pageReader) isMissingLocked(id frameID) bool {
 	return r.frames[id] == nil && r.requests[id] == nil
 }
 
-// fetchLocked calls fetch with r.mu released, as the request for count frames from first. The caller
-// must store the result before it releases r.mu again, because waiting readers then expect it.
+// fetchLocked calls fetch with r.mu released, as the request for count frames from first. The
+// caller must store the result before it releases r.mu again, because waiting readers then expect
+// it.
 func (r *pageReader) fetchLocked(first frameID, count int, fetch func() error) error {
 	// The initial error remains if fetch panics.
 	req := &request{done: make(chan struct{}), err: io.ErrUnexpectedEOF}
