@@ -38,6 +38,6 @@ func countOpenFiles() int64 {
 		return 0
 	}
 	defer func() { _ = dir.Close() }() // The directory is only read.
-	names, _ := dir.Readdirnames(0) // After an error, the partial list is the best estimate.
+	names, _ := dir.Readdirnames(0)    // After an error, the partial list is the best estimate.
 	return int64(len(names))
 }
