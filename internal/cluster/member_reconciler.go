@@ -21,7 +21,15 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 	ticker := time.NewTicker(reconcileInterval)
 	defer ticker.Stop()
 	r := memberReconciler{c: c, lastAttempt: map[uint64]time.Time{}, removalNotices: map[uint64]int{}}
+	isAlone := func(st *state.State) bool { return len(st.Nodes) == 1 && len(st.Removed) == 0 && st.Index > 0 }
 	for {
+		if st, changed := c.Changed(); isAlone(st) {
+			select { // Check less often, so that an idle server can sleep.
+			case <-changed:
+			case <-time.After(contactInterval):
+			case <-ctx.Done():
+			}
+		}
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -30,7 +38,7 @@ func (c *Cluster) reconcileMembers(ctx context.Context) {
 		r.checkConnections(ctx)
 		_, isMember := c.State().Node(c.Tag())
 		switch lead := c.leadership.Load(); {
-		case len(c.State().Nodes) == 1 && len(c.State().Removed) == 0 && c.State().Index > 0:
+		case isAlone(c.State()):
 		case lead.Role == raft.Leader:
 			r.reconcileAsLeader(ctx)
 		case !isMember || lead.Leader == 0 && c.now().Sub(lead.since) > contactInterval:

@@ -338,10 +338,14 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 		if l.HasBlockedProposal() {
 			incoming = nil
 		}
+		ticks := l.ticks
+		if l.isQuiescent() {
+			ticks = nil
+		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-l.ticks:
+		case <-ticks:
 			l.Tick()
 		case m := <-l.transport.Received():
 			l.receiveQueued(m)
@@ -355,6 +359,13 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 		}
 	}
 	return nil
+}
+
+// isQuiescent reports whether ticks would have no effect, because this node leads a cluster without
+// other members, and has nothing to retry. Skipping them lets an idle server sleep.
+func (l *Log) isQuiescent() bool {
+	return l.isSoleVoter() && len(l.confState.GetLearners()) == 0 && l.IsLeader() &&
+		l.diskFull.retryTicks == 0 && l.expectedReason.ticks == 0 && l.reads.inFlight == nil && len(l.forwarder.unacked) == 0
 }
 
 // failBlocked fails the proposal that is held back, if any, when Run returns.
