@@ -107,8 +107,9 @@ func (e *Env) runFlusher() {
 			}
 		case <-ticker.C:
 			e.chain.reap()
-			idle := e.chain.current.Load().tx == lastTx
-			lastTx = e.chain.current.Load().tx
+			current := e.chain.current.Load()
+			idle := current.tx == lastTx && current.deferred == nil
+			lastTx = current.tx
 			if !idle {
 				idleFor = 0
 				continue

@@ -23,10 +23,9 @@ type deferral struct {
 // CommitDeferred makes the changes visible without writing them to disk. They become durable with
 // the next Commit, or with Env.Persist, Env.Flush or Env.Close. A crash before that loses them, so
 // it suits data that can be derived again. If the deferred changes would take more than half of
-// Options.FlushAboveBytes, CommitDeferred is like Commit.
+// Options.FlushAboveBytes, or the disk is full, CommitDeferred is like Commit.
 //
-// An environment with deferred commits must not be exported, and must have no LogHold. The errors
-// are the same as for Commit.
+// Exports and log holds see only durable commits. The errors are the same as for Commit.
 func (tx *WriteTx) CommitDeferred() error {
 	invariant.Assert(tx.w != nil, "write transaction ended before CommitDeferred")
 	defer tx.Rollback() // no-op after a commit
@@ -41,7 +40,8 @@ func (tx *WriteTx) CommitDeferred() error {
 		return w.err
 	}
 	deferred := w.extendDeferral()
-	if deferred.bytes > min(e.opts.FlushAboveBytes/2, e.opts.MaxUnflushedBytes/4) || e.Failed() != nil {
+	// On a full disk, only small records fit into the recycled journals.
+	if deferred.bytes > min(e.opts.FlushAboveBytes/2, e.opts.MaxUnflushedBytes/4) || e.journalSpaceLow.Load() || e.Failed() != nil {
 		return tx.Commit()
 	}
 	if err := w.reserveDiskSpace(); err != nil {
@@ -117,6 +117,19 @@ func (w *writer) encodeWithDeferred() error {
 	all.encode()
 	w.payload, w.preEncoded, w.encoded = all.payload, all.preEncoded, true
 	return nil
+}
+
+// lastDurable returns the state after the newest commit that is in the journal, or nil if the chain
+// is closed.
+func (c *snapshotChain) lastDurable() *commitState {
+	s := c.current.Load()
+	if s == nil {
+		return nil
+	}
+	if s.deferred != nil {
+		s = s.deferred.durable
+	}
+	return &s.commitState
 }
 
 // page returns the version of page no that belongs to s.

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -180,4 +182,45 @@ func TestPersist_RecordsPagesThatDeferredCommitsFreed(t *testing.T) {
 	putDeferred(t, env, "large", 100<<10)
 	must(t, env.Persist())
 	storagetest.Check(t, storagetest.Open(t, disk.AfterCrash(memfs.SyncedOnly, 0)))
+}
+
+func TestExport_EndsAtTheLastDurableCommit(t *testing.T) {
+	t.Parallel()
+	for name, configure := range pageModes {
+		b := newBackupFixture(t, 1, memfs.New(), configure)
+		b.write(10)
+		x, err := b.env.Export()
+		must(t, err)
+		b.write(3)
+		want := b.env.LastCommit()
+		for range 5 {
+			must(t, b.workload.CommitDeferred(b.env))
+		}
+		b.noCommitsDuringExport = true
+		b.readExport(x)
+		x.Close()
+		if b.shipped.Tx != want.Tx {
+			t.Errorf("%s: the export ends at transaction %d, want %d", name, b.shipped.Tx, want.Tx)
+		}
+		b.checkRestore(len(b.log))
+	}
+}
+
+func TestFlusher_LeavesPagesWhileCommitsAreDeferred(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := storagetest.Options(memfs.New())
+		opts.ManualFlush = false
+		env := storagetest.OpenWith(t, opts)
+		before := env.Stats().Flushes
+		for i := range 100 {
+			putDeferred(t, env, "key", i)
+			if i%25 == 0 {
+				must(t, env.Persist())
+			}
+			<-time.After(100 * time.Millisecond)
+		}
+		if got := env.Stats().Flushes - before; got != 0 {
+			t.Errorf("a busy environment was flushed %d times", got)
+		}
+	})
 }

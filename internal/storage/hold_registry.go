@@ -71,7 +71,7 @@ func (h *holdRegistry) saveLocked() error {
 	if h.closed {
 		return &ClosedError{Dir: h.env.opts.Dir}
 	}
-	file := holdsFile{env: h.env.id, last: h.env.chain.current.Load().tx, starts: h.exportStarts}
+	file := holdsFile{env: h.env.id, last: h.env.chain.lastDurable().tx, starts: h.exportStarts}
 	for _, hold := range h.active {
 		if hold.name != "" {
 			file.holds = append(file.holds, savedHold{hold.name, TxID(hold.position.Tx)})
@@ -177,7 +177,7 @@ func (h *holdRegistry) maxLag() (commits uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, hold := range h.active {
-		commits = max(commits, uint64(h.env.chain.current.Load().tx)-hold.position.Tx)
+		commits = max(commits, uint64(h.env.chain.lastDurable().tx)-hold.position.Tx)
 	}
 	return commits
 }

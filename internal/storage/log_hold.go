@@ -50,7 +50,7 @@ func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 
 // findInLog returns the position at which the log continues after p.
 func (e *Env) findInLog(p LogPoint) (journal.Start, error) {
-	last := e.chain.current.Load()
+	last := e.chain.lastDurable()
 	if last == nil {
 		return journal.Start{}, &ClosedError{Dir: e.opts.Dir}
 	}
@@ -133,7 +133,7 @@ func (h *LogHold) newReader() (f *journal.Follower, last TxID, err error) {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
 	e := h.holds.env
-	snap := e.chain.current.Load()
+	snap := e.chain.lastDurable()
 	if err := h.errLocked(); err != nil {
 		return nil, 0, err
 	}
@@ -211,7 +211,7 @@ func (h *LogHold) findRecent(tx TxID) (journal.Start, bool) {
 func (h *LogHold) HeldBytes() int64 {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
-	last := h.holds.env.chain.current.Load()
+	last := h.holds.env.chain.lastDurable()
 	if h.errLocked() != nil || h.position.Tx == uint64(last.tx) {
 		return 0
 	}

@@ -44,7 +44,7 @@ func (e *LogGoneError) Error() string {
 
 // LastCommit returns the newest durable commit, or the zero LogPoint after Close.
 func (e *Env) LastCommit() LogPoint {
-	if snap := e.chain.current.Load(); snap != nil {
+	if snap := e.chain.lastDurable(); snap != nil {
 		return snap.point()
 	}
 	return LogPoint{}

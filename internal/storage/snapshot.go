@@ -53,7 +53,7 @@ type snapshot struct {
 
 	// The fields below are guarded by snapshotChain.mu.
 	older, newer *snapshot
-	dependents   int       // deferred snapshots in the chain whose durable base this is
+	dependents   int       // number of deferred snapshots in the chain that are based on this one
 	garbage      []*buffer // page versions that older snapshots contain and this one does not
 	publishedAt  time.Time
 	replacedAt   time.Time // when a newer transaction was published; zero until then
@@ -126,7 +126,8 @@ func (c *snapshotChain) publish(s *snapshot, garbage []*buffer) {
 			invariant.Assert(false, "snapshot %d follows %d: a pending snapshot was overtaken", s.number, prev.number)
 		}
 		prev.newer = s
-		for old := prev; old != nil && old.tx == prev.tx && s.tx > prev.tx; old = old.older {
+		isCommit := s.tx > prev.tx || s.deferred != prev.deferred
+		for old := prev; isCommit && old != nil && old.replacedAt.IsZero(); old = old.older {
 			old.replacedAt = now
 		}
 	} else {

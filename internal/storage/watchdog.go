@@ -25,7 +25,7 @@ type watchdog struct {
 	quit chan struct{} // nil if the environment has no watchdog
 	wg   sync.WaitGroup
 
-	// These two belong to the goroutine.
+	// Only the watchdog goroutine uses the next two fields.
 	slowIO  slowIOLogger
 	readers readerMonitor
 
@@ -57,7 +57,7 @@ func (w *watchdog) start() {
 	}
 }
 
-// stop stops the goroutine for good and waits for it to exit.
+// stop stops the goroutine permanently and waits for it to exit.
 func (w *watchdog) stop() {
 	w.mu.Lock()
 	if w.quit != nil && !w.stopped {

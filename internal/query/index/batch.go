@@ -391,7 +391,7 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := b.commitTransaction(tx); err != nil {
 		return err
 	}
-	x.tuner.Committed()
+	x.tuner.PublishColumns()
 	b.timer.lap(StepCommit)
 	b.committed = true
 	return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// An empty map index that faces many documents is built in bulk (ADR 0151). Its batches write their
+// An empty map index on many documents is built in bulk (see ADR 0151). Its batches write their
 // terms to sorted runs, until they have covered the documents that existed at the start. The
 // following batches index nothing, and instead merge the runs into the tree of terms.
 //
@@ -35,7 +35,12 @@ func (b *batch) indexOrMerge(ctx context.Context) error {
 	if !x.progress.isBulkBuild {
 		return b.indexChanges(ctx)
 	}
-	defer func() { b.full, b.indexedEtag = true, 0 }()
+	defer func() {
+		b.full, b.indexedEtag = true, 0
+		if b.stats.EndReason == EndDone { // The index has not caught up.
+			b.stats.EndReason = EndMemoryLimit
+		}
+	}()
 	var isMerging bool
 	err := x.env.View(func(tx *storage.ReadTx) (err error) {
 		isMerging, err = runs.IsMerging(tx)

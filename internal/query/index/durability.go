@@ -9,8 +9,8 @@ import (
 )
 
 // An index can be rebuilt from the documents, so most batches become visible without waiting for
-// the disk (storage.WriteTx.CommitDeferred). The loop makes them durable together, at most
-// persistDelay later. After a crash, the index repeats the batches that were lost. See ADR 0150.
+// the disk (storage.WriteTx.CommitDeferred). The loop makes them durable together, between
+// two batches, once persistDelay has passed. After a crash, the index repeats the batches that were lost. See ADR 0150.
 
 // commitTransaction commits the batch's transaction, and defers its durability if that is safe.
 func (b *batch) commitTransaction(tx *storage.WriteTx) error {
@@ -42,6 +42,7 @@ func (x *Index) persistIfDue() error {
 	}
 	x.persistAt = time.Now().Add(persistDelay) // for another attempt after a temporary error
 	err := x.env.Persist()
+	x.isPersistFailing = err != nil
 	if err == nil || x.env.Failed() != nil {
 		x.persistAt = time.Time{}
 	}

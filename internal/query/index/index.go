@@ -41,18 +41,19 @@ type Index struct {
 
 	// The following fields are used only by the loop.
 
-	sink            sink
-	sinkPeakBytes   int64           // the largest batch since the sink was created
-	account         *pacing.Account // nil without a loop
-	mapCtx          mapContext
-	bulk            bulkBuild
-	batchLimit      pacing.ItemLimit
-	tuningLimit     pacing.ItemLimit // for the steps of tuneCompounds
-	tuningResumesAt time.Time        // no such step runs earlier
-	persistAt       time.Time        // when the deferred batches must be made durable; zero if there are none
-	progress        *progress        // written with mu held, so other goroutines may read it under mu
-	hasReferences   bool             // the maps have loaded other documents
-	outputCleaned   bool             // no output documents of previous indexes remain; see removeLeftoverOutput
+	sink             sink
+	sinkPeakBytes    int64           // the largest batch since the sink was created
+	account          *pacing.Account // nil without a loop
+	mapCtx           mapContext
+	bulk             bulkBuild
+	batchLimit       pacing.ItemLimit
+	tuningLimit      pacing.ItemLimit // for the steps of tuneCompounds
+	tuningResumesAt  time.Time        // no such step runs earlier
+	persistAt        time.Time        // when the deferred batches must be made durable; zero if there are none
+	isPersistFailing bool             // the last attempt to do so has failed
+	progress         *progress        // written with mu held, so other goroutines may read it under mu
+	hasReferences    bool             // the maps have loaded other documents
+	outputCleaned    bool             // no output documents of previous indexes remain; see removeLeftoverOutput
 	// Raft index of the last indexed compare-exchange change, as committed to metaTree
 	storedExchangeIndex uint64
 	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
@@ -139,6 +140,7 @@ func (x *Index) run(ctx context.Context) {
 	defer x.setUrgent(false)
 	x.account = x.set.budget.NewAccount()
 	defer x.account.Close()
+	defer x.tuner.DropColumns()
 	for ctx.Err() == nil {
 		x.account.WaitForSlot(ctx, x.pacer)
 		x.pacer.BeginBatch()
@@ -148,9 +150,9 @@ func (x *Index) run(ctx context.Context) {
 		if err == nil {
 			err = x.persistIfDue()
 		}
-		if err == nil {
+		if err == nil && !x.isPersistFailing {
 			x.backoff = 0
-		} else if ctx.Err() == nil {
+		} else if err != nil && ctx.Err() == nil {
 			more = x.handleLoopError(ctx, err)
 		}
 		if x.setUrgent(more); more {
@@ -226,8 +228,10 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if err := x.env.View(func(tx *storage.ReadTx) error { return x.tuner.TuneColumns(ctx, tx) }); err != nil {
-		return false, err
+	if !b.full { // Catching up is more urgent, and would soon outdate the columns again.
+		if err := x.env.View(func(tx *storage.ReadTx) error { return x.tuner.TuneColumns(ctx, tx) }); err != nil {
+			return false, err
+		}
 	}
 	if err := x.tuneCompounds(); err != nil {
 		return false, err

@@ -35,13 +35,13 @@ const (
 	sharedBytesMax = 64 << 20
 	// slotMemoryFactor is the peak memory of a large batch, as a multiple of the size of its entries.
 	slotMemoryFactor = 4
-	// persistDelay limits the time for which a visible batch may not be durable, and so the work
-	// that is repeated after a crash.
+	// persistDelay is the time after which a visible batch is made durable. It limits the work that
+	// is repeated after a crash.
 	persistDelay = 2 * time.Second
 	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
 	catchUpWaitMax = 100 * time.Millisecond
-	// The columns of an index may take a part of the memory limit of its environment, or
-	// columnBytesDefault if it has none.
+	// The columns of all indexes of a database may take a part of the memory limit of one
+	// environment, or columnBytesDefault if there is none.
 	columnMemoryDivisor = 4
 	columnBytesDefault  = 256 << 20
 	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes

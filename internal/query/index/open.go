@@ -1,7 +1,6 @@
 package index
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -99,7 +98,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 		}
 	}()
 	x.env, x.totalCache = env, &inverted.TotalCache{}
-	x.tuner = inverted.NewTuner(x.wake, cmp.Or(o.MaxUnflushedBytes/columnMemoryDivisor, columnBytesDefault))
+	x.tuner = inverted.NewTuner(x.wake, s.columnBudget)
 	if err = x.loadOrInit(sp); err != nil {
 		return err
 	}

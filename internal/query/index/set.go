@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/query/index/column"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -81,10 +82,11 @@ type StorageOptions struct {
 
 // Set holds the indexes of one database. It is safe for concurrent use.
 type Set struct {
-	opts   Options
-	store  *bundle.Store
-	list   atomic.Pointer[indexList]
-	budget *pacing.Budget
+	opts         Options
+	store        *bundle.Store
+	list         atomic.Pointer[indexList]
+	budget       *pacing.Budget
+	columnBudget *column.Budget
 
 	paused        atomic.Bool   // all indexes were paused with Set.Pause
 	mappedCount   atomic.Int64  // documents mapped by all indexes
@@ -146,6 +148,7 @@ func Open(o Options) *Set {
 	txBytesMax := cmp.Or(o.Storage.MaxUnflushedBytes, sharedBytesMax)
 	slots := min(runtime.NumCPU(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
 	s.budget = pacing.NewBudget(slots, min(txBytesMax, sharedBytesMax))
+	s.columnBudget = column.NewBudget(cmp.Or(o.Storage.MaxUnflushedBytes/columnMemoryDivisor, columnBytesDefault))
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

@@ -110,7 +110,7 @@ func (f *File) change(op func(vfs.File) error) error {
 	return op(f.file)
 }
 
-// ReadAt implements io.ReaderAt.
+// ReadAt reads len(p) bytes at off, after reopening the file if necessary.
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	if err := f.acquire(); err != nil {
 		return 0, err
@@ -119,7 +119,7 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	return f.file.ReadAt(p, off)
 }
 
-// WriteAt implements io.WriterAt.
+// WriteAt writes p at off, after reopening the file if necessary.
 func (f *File) WriteAt(p []byte, off int64) (int, error) {
 	if err := f.acquire(); err != nil {
 		return 0, err
@@ -183,7 +183,7 @@ func (f *File) Map(length int64) (vfs.Mapping, error) {
 	return f.file.Map(length)
 }
 
-// Close waits for running operations, and closes the file for good.
+// Close waits for running operations, and closes the file permanently.
 func (f *File) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

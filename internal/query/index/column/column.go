@@ -46,9 +46,9 @@ func (c *Column) Bound(bucket int) []byte {
 	return c.bounds[bucket-1]
 }
 
-// Within returns the buckets [first, end) whose values are all in [from, to). The other values of
-// that range are in the buckets first-1 and end. If from is not less than to, first may exceed end.
-func (c *Column) Within(from, to []byte) (first, end int) {
+// CoveredBuckets returns the buckets [first, end) whose values are all in [from, to). The other
+// values of that range are in the buckets first-1 and end. If the range is narrow, first exceeds end.
+func (c *Column) CoveredBuckets(from, to []byte) (first, end int) {
 	first, _ = slices.BinarySearchFunc(c.bounds, from, bytes.Compare)
 	return first + 1, c.Bucket(to)
 }

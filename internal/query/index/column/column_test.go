@@ -43,20 +43,20 @@ func TestSelect_AgreesWithGetForAllRanges(t *testing.T) {
 	}
 }
 
-func TestWithin_DecidesAllButTwoBuckets(t *testing.T) {
+func TestCoveredBuckets_DecidesAllButTwoBuckets(t *testing.T) {
 	const rows = 5000
 	c := build(rows)
 	rapid.Check(t, func(t *rapid.T) {
 		from := rapid.IntRange(0, rows).Draw(t, "from")
 		to := rapid.IntRange(from, rows+1).Draw(t, "to")
-		first, end := c.Within(value(from), value(to))
+		first, end := c.CoveredBuckets(value(from), value(to))
 		undecided := 0
 		for row := range rows {
 			switch bucket := c.Get(uint32(row)); {
 			case bucket == first-1 || bucket == end:
 				undecided++
 			case (first <= bucket && bucket < end) != (from <= row && row < to):
-				t.Fatalf("Within = [%d, %d), but row %d has bucket %d", first, end, row, bucket)
+				t.Fatalf("CoveredBuckets = [%d, %d), but row %d has bucket %d", first, end, row, bucket)
 			}
 		}
 		if undecided > rows/100 {

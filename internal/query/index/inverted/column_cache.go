@@ -16,10 +16,11 @@ import (
 // scan of the field's terms to build, so it is not stored. See ADR 0152.
 //
 // Invariant: a columnSet has the buckets of exactly the snapshots in [since, until). A Writer sets
-// until before its transaction commits, and changes a copy, which Tuner.Committed then publishes. A
+// until before its transaction commits, and changes a copy, which Tuner.PublishColumns then publishes. A
 // reader whose snapshot is outside that range searches without columns.
 
-// A columnSet holds the columns of an index, by field number. Only until changes once it is published.
+// A columnSet holds the columns of an index, by field number. Once it is published, only the field
+// until changes.
 type columnSet struct {
 	since   storage.SnapshotNo
 	until   atomic.Uint64 // 0 if no transaction has changed a bucket
@@ -28,8 +29,9 @@ type columnSet struct {
 
 type cachedColumn struct {
 	*column.Column
-	builtAt int64         // Tuner.changes when the bounds were chosen
-	usedAt  *atomic.Int64 // Tuner.changes at the last use
+	builtAt int64        // Tuner.changes when the bounds were chosen
+	bytes   int64        // memory that was acquired from the budget
+	isUsed  *atomic.Bool // a search has used the column since TuneColumns last cleared this
 }
 
 // columnsAt returns the columns of a snapshot, or nil.
@@ -50,15 +52,15 @@ func (s *searcher) column(f *Field) *column.Column {
 	if !ok {
 		return nil
 	}
-	if now := s.tuner.changes.Load(); c.usedAt.Load() != now {
-		c.usedAt.Store(now)
+	if !c.isUsed.Load() {
+		c.isUsed.Store(true)
 	}
 	return c.Column
 }
 
-// Committed must be called after each commit of a transaction in which a Writer has flushed. It
+// PublishColumns must be called after each commit of a transaction in which a Writer has flushed. It
 // does nothing if t is nil.
-func (t *Tuner) Committed() {
+func (t *Tuner) PublishColumns() {
 	if t != nil && t.changedColumns != nil {
 		t.columns.Store(t.changedColumns)
 		t.changedColumns = nil
@@ -68,9 +70,18 @@ func (t *Tuner) Committed() {
 // dropUncommittedColumns drops all columns if the outcome of their last change is unknown.
 func (t *Tuner) dropUncommittedColumns() {
 	if t.changedColumns != nil {
-		t.columns.Store(nil)
-		t.changedColumns = nil
+		t.DropColumns()
 	}
+}
+
+// DropColumns drops all columns.
+func (t *Tuner) DropColumns() {
+	if set := t.columns.Swap(nil); set != nil {
+		for _, c := range set.byField {
+			t.columnBudget.Release(c.bytes)
+		}
+	}
+	t.changedColumns = nil
 }
 
 // updateColumns stores the buckets of a changed row. The zero record means that it was deleted.
@@ -121,48 +132,75 @@ func (s *columnSet) set(field uint16, published *column.Column, row uint32, buck
 	c.Set(row, bucket)
 }
 
-// TuneColumns builds the columns that searches have asked for. It drops unused columns, and rebuilds
-// those whose buckets may have become uneven. tx must be the newest snapshot.
+// TuneColumns builds the columns that searches need. It also rebuilds one column whose buckets may
+// have become uneven, or drops it if it is unused. tx must be the newest snapshot.
 func (t *Tuner) TuneColumns(ctx context.Context, tx *storage.ReadTx) error {
 	t.dropUncommittedColumns()
 	old, due := t.columnsAt(tx.SnapshotNo()), t.takeDueColumns()
-	if len(old) == 0 && len(due) == 0 {
+	due = slices.DeleteFunc(due, func(field uint16) bool { return old[field].Column != nil })
+	rowTree, _ := tx.Tree(rowsName)
+	rows := int(rowTree.Entries())
+	outdated, hasOutdated := t.findOutdatedColumn(old, rows)
+	if len(due) == 0 && !hasOutdated {
 		return nil
+	}
+
+	set := &columnSet{since: tx.SnapshotNo(), byField: map[uint16]cachedColumn{}}
+	maps.Copy(set.byField, old)
+	defer t.columns.Store(set)
+	if hasOutdated {
+		if old[outdated].isUsed.Load() {
+			due = slices.Insert(due, 0, outdated)
+		}
+		t.removeColumn(set, outdated)
 	}
 	r, err := NewReader(tx)
 	if err != nil {
 		return err
 	}
-	now, rows := t.changes.Load(), r.RowCount()
-	isOutdated := func(c cachedColumn) bool { return now-c.builtAt > int64(rows/columnRebuildDivisor) && !t.eager }
-	if len(due) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(old)), isOutdated) {
-		return nil
-	}
-
-	countMax := min(columnsMax, t.columnBytesMax/int64(r.rowLimit+1))
-	set := &columnSet{since: tx.SnapshotNo(), byField: map[uint16]cachedColumn{}}
-	for _, field := range append(slices.Sorted(maps.Keys(old)), due...) {
-		c, exists := old[field]
-		if !exists {
-			c.usedAt = new(atomic.Int64)
-			c.usedAt.Store(now)
+	for _, field := range due {
+		c := cachedColumn{builtAt: t.changes.Load(), bytes: int64(r.rowLimit), isUsed: new(atomic.Bool)}
+		if !t.acquireColumnMemory(set, c.bytes) {
+			break
 		}
-		if int64(len(set.byField)) >= countMax || t.isExpired(tunerTime{changes: c.usedAt.Load()}, rows) {
-			continue
+		if c.Column, err = buildColumn(ctx, tx, field, rows); err != nil {
+			t.columnBudget.Release(c.bytes)
+			return err
 		}
-		if _, isDone := set.byField[field]; isDone {
-			continue
-		}
-		if !exists || isOutdated(c) {
-			c.builtAt = now
-			if c.Column, err = buildColumn(ctx, tx, field, rows); err != nil {
-				return err
-			}
-		}
+		c.isUsed.Store(old[field].Column == nil) // A new column must survive until its first use.
 		set.byField[field] = c
 	}
-	t.columns.Store(set)
 	return nil
+}
+
+// findOutdatedColumn returns the lowest field whose column needs new bounds.
+func (t *Tuner) findOutdatedColumn(columns map[uint16]cachedColumn, rows int) (field uint16, found bool) {
+	for number, c := range columns {
+		if t.changes.Load()-c.builtAt > int64(rows/columnRebuildDivisor) && !t.eager && (!found || number < field) {
+			field, found = number, true
+		}
+	}
+	return field, found
+}
+
+// acquireColumnMemory reports whether set may get another column. If it is full, the columns that no
+// search has used since the last such attempt are evicted, as in the clock algorithm.
+func (t *Tuner) acquireColumnMemory(set *columnSet, bytes int64) bool {
+	tryAcquire := func() bool { return len(set.byField) < columnsMax && t.columnBudget.TryAcquire(bytes) }
+	if tryAcquire() {
+		return true
+	}
+	for field, c := range set.byField {
+		if !c.isUsed.Swap(false) {
+			t.removeColumn(set, field)
+		}
+	}
+	return tryAcquire()
+}
+
+func (t *Tuner) removeColumn(set *columnSet, field uint16) {
+	t.columnBudget.Release(set.byField[field].bytes)
+	delete(set.byField, field)
 }
 
 // takeDueColumns returns the fields that should get a column, and forgets their demands.
@@ -201,8 +239,8 @@ func buildColumn(ctx context.Context, tx *storage.ReadTx, field uint16, rows int
 	return b.Column(), nil
 }
 
-// addTermsToColumn adds the terms whose keys have the given prefix, starting at the key from. If there
-// are many, it stops before a term and returns that term's key.
+// addTermsToColumn adds the terms whose keys have the given prefix, starting at the key from. If
+// there are many, it stops before a term and returns that term's key.
 func addTermsToColumn(b *column.Builder, tx storage.Tx, prefix, from []byte) (next []byte, err error) {
 	terms, _ := tx.Tree(termsName)
 	cursor := terms.Cursor()

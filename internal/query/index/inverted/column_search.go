@@ -65,8 +65,8 @@ func (s *searcher) prefersProbes(candidates int, c *column.Column, r *fieldRange
 	if s.tuner.eager { // Tests have few rows.
 		return candidates%2 == 0
 	}
-	first, end := c.Within(r.from, r.to)
-	terms := (max(end-first, 0) + 1) * s.RowCount() / column.BucketsMax
+	first, end := c.CoveredBuckets(r.from, r.to)
+	terms := s.RowCount() / column.BucketsMax * (max(end-first, 0) + 1)
 	return candidates/probedRowsPerTerm < min(terms, s.RowCount()/selectedRowsPerTerm)
 }
 
@@ -75,7 +75,7 @@ func (s *searcher) prefersProbes(candidates int, c *column.Column, r *fieldRange
 func (s *searcher) selectFromColumn(c *column.Column, r *fieldRange) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	rest := [][2][]byte{{r.from, r.to}}
-	if first, end := c.Within(r.from, r.to); end-first >= column.BucketsMax/selectedRowsPerTerm {
+	if first, end := c.CoveredBuckets(r.from, r.to); end-first >= column.BucketsMax/selectedRowsPerTerm {
 		if err := s.chargeBudget(s.RowCount() / selectedRowsPerTerm); err != nil {
 			return rowSet{}, err
 		}
@@ -98,7 +98,7 @@ func (s *searcher) probeColumn(candidates rowSet, c *column.Column, r *fieldRang
 	if err := s.chargeBudget(candidates.count / probedRowsPerTerm); err != nil {
 		return rowSet{}, err
 	}
-	first, end := c.Within(r.from, r.to)
+	first, end := c.CoveredBuckets(r.from, r.to)
 	var possible, undecided []uint32
 	for row := range candidates.all() {
 		if bucket := c.Get(row); max(first-1, 1) <= bucket && bucket <= end {

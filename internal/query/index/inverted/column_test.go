@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/query/index/column"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -112,9 +113,9 @@ func TestColumn_FollowsSnapshots(t *testing.T) {
 
 	idx.put(t, "d/2000")
 	idx.flush(t)
-	wantTotal("between the commit and Committed", read(), 2999)
-	tuner.Committed()
-	wantTotal("after Committed", read(), 2999)
+	wantTotal("between the commit and PublishColumns", read(), 2999)
+	tuner.PublishColumns()
+	wantTotal("after PublishColumns", read(), 2999)
 	wantTotal("in an older snapshot", old, 3000)
 
 	idx.put(t, "d/2001")
@@ -126,7 +127,7 @@ func TestColumn_FollowsSnapshots(t *testing.T) {
 	idx.writer.UseTuner(tuner)
 	idx.put(t, "d/2002")
 	idx.flush(t)
-	tuner.Committed()
+	tuner.PublishColumns()
 	wantTotal("after a rollback", read(), 2998)
 }
 
@@ -147,5 +148,28 @@ func TestColumn_KeepsOrderOfTruncatedNumbers(t *testing.T) {
 			t.Fatalf("%d hits: total and rows = %v, %v, want %v", hits, got, err, want)
 		}
 		idx.tuneColumns(t, tuner)
+	}
+}
+
+func TestTuner_EvictsUnusedColumnWhenBudgetIsSpent(t *testing.T) {
+	idx, tuner, budget := newColumnIndex(t), inverted.EagerTuner(), column.NewBudget(5000)
+	tuner.SetColumnBudget(budget)
+	wantColumn := func(field string, want bool) {
+		t.Helper()
+		req := inverted.Request{Query: inverted.Range{Field: field, Low: new(toDoc(t, 1000).Root())}, TermsMax: 1000}
+		if _, err := idx.searchRows(t, tuner, req, 1); (err == nil) != want {
+			t.Errorf("search on %s: error = %v, want success = %v", field, err, want)
+		}
+		idx.tuneColumns(t, tuner)
+	}
+	wantColumn("a", false)
+	wantColumn("a", true)
+	wantColumn("b", false)
+	wantColumn("a", true) // A used column stays.
+	wantColumn("b", false)
+	wantColumn("b", false)
+	wantColumn("b", true)
+	if tuner.DropColumns(); !budget.TryAcquire(5000) {
+		t.Error("DropColumns did not release all memory")
 	}
 }

@@ -147,7 +147,7 @@ func checkTunedSearches(t *testing.T, drawValues func(*rapid.T) fieldValues, tun
 				idx.put(t, id, m[id]...)
 			}
 			idx.flush(t)
-			tuner.Committed()
+			tuner.PublishColumns()
 			for _, req := range requests {
 				hitsMax := rapid.SampledFrom([]int{100, 1, 5}).Draw(t, "hits")
 				counted := req

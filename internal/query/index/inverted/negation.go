@@ -13,8 +13,8 @@ type negation struct {
 	excluded []equality
 }
 
-// searchNegation runs req as a negation. It returns nil if req is none, or if its parts would be no
-// cheaper than the whole.
+// searchNegation runs req as a negation. It returns nil if req has another form, or if its parts
+// would be no cheaper than the whole.
 func (s *searcher) searchNegation(req *Request, order ordering) (*Result, error) {
 	p := s.newPlanner(nil)
 	var n negation

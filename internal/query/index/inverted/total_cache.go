@@ -26,12 +26,12 @@ type TotalCache struct {
 }
 
 type totalTable struct {
-	since storage.SnapshotNo // changes up to this transaction were not recorded
+	since storage.SnapshotNo // changes up to this snapshot were not recorded
 	slots [totalCacheSlots]totalSlot
 }
 
 type totalSlot struct {
-	changedIn atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
+	changedIn atomic.Uint64 // the last snapshot with a changed term in this slot, possibly unpublished
 	total     atomic.Pointer[cachedTotal]
 }
 

@@ -24,7 +24,7 @@ type Account struct {
 	budget        *Budget
 	hasSlot       bool
 	needsSlot     bool // the last batch has ended early for lack of a slot
-	mustWait      bool // its work cannot be done in small batches
+	mustWait      bool // the next step of the index cannot run without a slot
 	retainedBytes int64
 }
 
@@ -51,7 +51,8 @@ func (a *Account) RequireSlot() bool {
 }
 
 // WaitForSlot waits for a slot if the last batch lacked one. Indexes get slots in order of arrival.
-// The wait ends early if a caller waits for the index (Pacer.SkipDelay), which then runs small batches.
+// The wait ends early if a caller waits for the index (Pacer.SkipDelay). The index then runs small
+// batches.
 func (a *Account) WaitForSlot(ctx context.Context, p *Pacer) {
 	if !a.needsSlot {
 		return

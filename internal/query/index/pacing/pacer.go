@@ -41,7 +41,7 @@ func NewPacer() *Pacer {
 // are already waiting.
 func (p *Pacer) BeginBatch() {
 	p.delay, p.delayMin = 0, 0
-	p.noteQueries()
+	p.pollQueries()
 	p.idleTime = time.Since(p.lastCommit)
 	if tryReceive(p.skipCh) || p.idleTime > 2*sustainedDelayMax {
 		p.streakCommits = 0
@@ -81,14 +81,14 @@ func (p *Pacer) RecordDiskWait(items int, took time.Duration) {
 
 // Wait blocks until the delay has passed, or ctx is canceled.
 func (p *Pacer) Wait(ctx context.Context) {
-	if p.sleep(ctx, p.delayMin, nil) && p.delay > p.delayMin && !p.noteQueries() {
+	if p.sleep(ctx, p.delayMin, nil) && p.delay > p.delayMin && !p.pollQueries() {
 		p.isPostponed.Store(true)
 		p.sleep(ctx, p.delay-p.delayMin, p.shortenCh)
 	}
 }
 
-// noteQueries takes the signal of ShortenDelay, and reports whether the index was queried recently.
-func (p *Pacer) noteQueries() bool {
+// pollQueries takes the signal of ShortenDelay, and reports whether the index was queried recently.
+func (p *Pacer) pollQueries() bool {
 	if tryReceive(p.shortenCh) {
 		p.lastQuery = time.Now()
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // A runID orders the runs by the age of their values. A Writer uses multiples of runIDStep. The
-// output of a merge gets the ID after that of its last input, and so takes the place of the inputs.
+// output of a merge gets its last input's ID plus one, and so takes the place of the inputs.
 type runID uint64
 
 const (
@@ -47,7 +47,7 @@ func decodeSegmentKey(key []byte) (run runID, segment uint32, err error) {
 // mergeState describes the current merge. It is zero until the first one starts.
 type mergeState struct {
 	first, last runID  // the range of the inputs; last is runIDMax in the final merge
-	nextSegment uint32 // of the output run
+	nextSegment uint32 // number of the output run's next segment
 	lastKey     []byte // all records up to this key have been merged
 }
 
