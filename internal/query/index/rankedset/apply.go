@@ -46,12 +46,20 @@ func Apply(tree *btree.Tree, changes []Change) error {
 	return nil
 }
 
-// incrementalChangesMax is the number of changes up to which adjusting the counts for each is cheaper
-// than recounting the affected fences.
-const incrementalChangesMax = 32
+// incrementalChangesMax is the number of changes up to which adjusting the counts is cheaper than
+// recounting the affected fences. More changes usually append ranges of keys, which fill their pages
+// only if they are inserted in order.
+const incrementalChangesMax = 1024
+
+// A countChange is the effect of a Change on the number of keys.
+type countChange struct {
+	key   []byte
+	delta int
+}
 
 // applyIncrementally applies the changes whose keys are not fences, and returns the others.
 func applyIncrementally(tree *btree.Tree, changes []Change) (fences []Change, err error) {
+	deltas := make([]countChange, 0, len(changes))
 	for i, c := range changes {
 		if height(c.Key) > 0 {
 			fences = append(fences, c)
@@ -61,18 +69,35 @@ func applyIncrementally(tree *btree.Tree, changes []Change) (fences []Change, er
 		if err := changeKeys(tree, 0, changes[i:i+1]); err != nil {
 			return nil, err
 		}
-		delta := int(tree.State().Entries) - int(before)
-		for level := byte(1); level <= topLevel && delta != 0; level++ {
-			fence, count, err := fenceBefore(tree, treeKey(level, c.Key))
-			if err != nil {
-				return nil, err
-			}
-			if err := tree.Put(fence, binary.LittleEndian.AppendUint64(nil, uint64(count+delta))); err != nil {
-				return nil, err
-			}
+		deltas = append(deltas, countChange{c.Key, int(tree.State().Entries) - int(before)})
+	}
+	for level := byte(1); level <= topLevel; level++ {
+		if err := adjustCounts(tree, level, deltas); err != nil {
+			return nil, err
 		}
 	}
 	return fences, nil
+}
+
+// adjustCounts adds the sorted deltas to the fences of one level, and writes each fence once.
+func adjustCounts(tree *btree.Tree, level byte, deltas []countChange) error {
+	for len(deltas) > 0 {
+		fence, count, err := fenceBefore(tree, treeKey(level, deltas[len(deltas)-1].key))
+		if err != nil {
+			return err
+		}
+		sum := 0
+		for ; len(deltas) > 0 && bytes.Compare(deltas[len(deltas)-1].key, fence[1:]) >= 0; deltas = deltas[:len(deltas)-1] {
+			sum += deltas[len(deltas)-1].delta
+		}
+		if sum == 0 {
+			continue
+		}
+		if err := tree.Put(fence, binary.LittleEndian.AppendUint64(nil, uint64(count+sum))); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fenceBefore returns the last fence before key, which is a key of the tree, and its count.
