@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -124,6 +125,11 @@ var conditionCases = [][2]string{
 	{"from Users where Done != true", "23"},
 	{"from Users where Boss = null", "23"},
 	{"from Users where Boss != null", "1"},
+	{"from Users where Done in (null, true)", "13"},
+	{"from Users where not (Boss in (null))", "1"},
+	{"from Users where Boss all in (null)", "23"},
+	{"from Users where Done all in (null, true)", ""},
+	{"from Users where exists(Done) and Done in (null, true)", "1"},
 	{"from Users as u where u.Boss == undefined", "23"},
 	{"from Users where Name != Nickname", "123"},
 	// Conditions in JavaScript.
@@ -163,6 +169,24 @@ func TestMatcher_Conditions(t *testing.T) {
 		got := strings.ReplaceAll(strings.Join(b.ids, ""), "users/", "")
 		if exceptions := strings.Join(b.exceptions, ""); got != c[1] || exceptions != "" {
 			t.Errorf("%s: matched users %q, want %q; exceptions: %s", c[0], got, c[1], exceptions)
+		}
+	}
+}
+
+func TestMatcher_PrefilterTreatsMissingAsNullInList(t *testing.T) {
+	m, err := query.NewMatcher("from Users where Age > 1 and S in (null, 'a')", query.MatcherOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := condition.NewSet([]*condition.Member{m.Prefilter()})
+	cases := map[string]bool{`{"Age":2}`: true, `{"Age":2,"S":null}`: true, `{"Age":2,"S":"a"}`: true, `{"Age":2,"S":"b"}`: false}
+	for text, want := range cases {
+		doc, err := jsondoc.Parse([]byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(set.Match("users/1", doc)) == 1; got != want {
+			t.Errorf("%s: matched %t, want %t", text, got, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// missingAsNull rewrites c so that = and != treat a missing field as null, as JavaScript does.
+// missingAsNull rewrites c so that =, != and "in" treat a missing field as null, as in JavaScript.
 // Workers rely on this: "where Done != true" must match documents that have no Done field yet.
 func missingAsNull(c rql.Condition) rql.Condition {
 	switch c := c.(type) {
@@ -22,6 +22,10 @@ func missingAsNull(c rql.Condition) rql.Condition {
 		return &rql.Not{Pos: c.Pos, Term: missingAsNull(c.Term)}
 	case *rql.Exact:
 		return &rql.Exact{Pos: c.Pos, Term: missingAsNull(c.Term)}
+	case *rql.In:
+		if field, isPath := c.Operand.(*rql.Path); isPath && acceptsNull(c) {
+			return orMissing(c, field)
+		}
 	case *rql.Compare:
 		left, isPath := c.Left.(*rql.Path)
 		switch {
@@ -32,6 +36,23 @@ func missingAsNull(c rql.Condition) rql.Condition {
 		}
 	}
 	return c
+}
+
+// acceptsNull reports whether c holds for a field whose only value is null.
+func acceptsNull(c *rql.In) bool {
+	nulls := 0
+	for _, v := range c.List {
+		if _, isNull := v.(*rql.NullLit); isNull {
+			nulls++
+		}
+	}
+	return nulls > 0 && (!c.All || nulls == len(c.List))
+}
+
+// orMissing returns the condition "c or not exists(field)".
+func orMissing(c rql.Condition, field *rql.Path) rql.Condition {
+	at := field.Pos
+	return &rql.Or{Pos: at, Terms: []rql.Condition{c, &rql.Not{Pos: at, Term: &rql.Exists{Pos: at, Field: field}}}}
 }
 
 func termsMissingAsNull(terms []rql.Condition) []rql.Condition {
@@ -47,7 +68,7 @@ func equalWithMissingAsNull(left *rql.Path, right rql.Value) rql.Condition {
 	equal := &rql.Compare{Pos: at, Left: left, Op: rql.Equal, Right: right}
 	switch right := right.(type) {
 	case *rql.NullLit:
-		return &rql.Or{Pos: at, Terms: []rql.Condition{equal, &rql.Not{Pos: at, Term: &rql.Exists{Pos: at, Field: left}}}}
+		return orMissing(equal, left)
 	case *rql.Path:
 		null := &rql.NullLit{Pos: at}
 		return &rql.Or{
