@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // yieldIndexPage yields the rows of the requested page, and reads no documents outside that page.
@@ -20,6 +21,7 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 	batch := hitBatchPool.Get().(*hitBatch)
 	batch.r, batch.lookups, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
 	batch.isUncounted = matches.Total == inverted.UnknownTotal
+	batch.pins = r.scanPins()
 	defer batch.release()
 	for hit, err := range matches.HitsFrom(r.page.Start) {
 		if err != nil {
@@ -40,6 +42,7 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 type hitBatch struct {
 	r                  *Result
 	lookups            *docstore.Lookups
+	pins               *storage.ScanPins
 	isUncounted        bool // see Page.SkipTotal
 	remaining, deleted int  // rows still needed for the page; hits whose documents no longer exist
 	row                Row  // reused for all hits: a Row is large, and collectExtras takes its address
@@ -65,11 +68,13 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	b.count = 0
 	i := 0
 	loadDocument := r.loadHitDocument
-	if r.db.Index.FindReduceResult == nil && !r.page.ReturnIndexEntries {
+	// If pages are pinned, documents are read one by one, because a batch might exceed the limit.
+	if b.pins == nil && r.db.Index.FindReduceResult == nil && !r.page.ReturnIndexEntries {
 		b.lookups.Find(b.ids[:count])
 		loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.Get(i) }
 	}
 	for ; i < count; i++ {
+		b.pins.ReleaseIfFull()
 		ok, err := r.readHit(&b.row, &b.hits[i], loadDocument)
 		if !ok && err == nil {
 			b.deleted++

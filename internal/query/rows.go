@@ -6,13 +6,15 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Rows yields the requested page of the result, one row at a time. It stops at the first error.
 //
 // Without an index, documents come in etag order, or in ID order for an ID prefix; order by id()
 // overrides both. With an index, they come in the order of the index search. Document.Data points
-// into storage pages and is valid until the transaction ends. Every yielded row adds to the
+// into storage pages and is valid only until the next row is requested, as is anything else that
+// the caller reads from the transaction meanwhile; see scanPins. Every yielded row adds to the
 // documents that IncludedDocuments returns.
 func (r *Result) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
@@ -94,10 +96,27 @@ func (r *Result) storeMatches() iter.Seq2[docstore.Document, error] {
 	case p.access.kind == accessPrefix, p.order == orderIDAsc:
 		return r.scanByID()
 	case p.allDocs:
-		return r.store.Since(r.tx, 0, 0)
+		return r.store.ScanSince(r.tx, 0, r.scanPins())
 	default:
-		return r.store.InCollection(r.tx, p.collection, 0)
+		return r.store.ScanCollection(r.tx, p.collection, r.scanPins())
 	}
+}
+
+// scanPins returns the pins for a scan that starts now, or nil if the data file is mapped. The scan
+// releases its pages between two rows, so whatever outlives a row must be a copy. The exceptions
+// are relatedCache, which is dropped here, and the fields that projector.moveTo resets.
+//
+// Included revisions point into pages until the response is complete, so a query that includes
+// revisions releases nothing.
+func (r *Result) scanPins() *storage.ScanPins {
+	if in := r.plan.includes; in != nil && len(in.revisions) > 0 {
+		return nil
+	}
+	pins := storage.NewScanPins(r.tx)
+	if pins != nil {
+		pins.OnRelease = func() { r.relatedCache, r.relatedCacheBytes = nil, 0 }
+	}
+	return pins
 }
 
 func documentSeq(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
@@ -114,7 +133,7 @@ func documentSeq(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 // in ID order. It skips the documents of other collections.
 func (r *Result) scanByID() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
-		for doc, err := range r.store.ByPrefix(r.tx, docstore.PrefixQuery{Prefix: r.plan.access.prefix}) {
+		for doc, err := range r.store.ScanPrefix(r.tx, docstore.PrefixQuery{Prefix: r.plan.access.prefix}, r.scanPins()) {
 			if err == nil {
 				err = r.ctx.Err()
 			}
@@ -144,7 +163,9 @@ func (r *Result) scanByIDDesc(limit int) iter.Seq2[docstore.Document, error] {
 			}
 			ids = append(ids, doc.ID)
 		}
+		pins := r.scanPins()
 		for _, id := range slices.Backward(ids) {
+			pins.ReleaseIfFull()
 			doc, ok, err := r.store.Get(r.tx, id)
 			if ok || err != nil {
 				if !yield(doc, err) || err != nil {

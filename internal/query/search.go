@@ -107,11 +107,13 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 			yield(Row{}, err)
 			return
 		}
+		pins := r.scanPins()
 		for hit, err := range matches.Hits() {
 			if err != nil {
 				yield(Row{}, r.wrapIndexError(err))
 				return
 			}
+			pins.ReleaseIfFull()
 			var row Row
 			ok, err := r.readHit(&row, &hit, r.loadHitDocument)
 			if !ok && err == nil {

@@ -60,6 +60,9 @@ const (
 	// A transaction of Copy ends when it, or the read transaction on the source, has pinned
 	// TxPageBytesMax/copyPinnedDivisor bytes.
 	copyPinnedDivisor = 4
+	// A scan releases its pages once it has pinned TxPageBytesMax/scanPinnedDivisor bytes. Its last
+	// pages stay pinned, so the divisor must leave room for the several scans of one request.
+	scanPinnedDivisor = 16
 	// Copy flushes and syncs after every MaxUnflushedBytes/copySyncDivisor bytes, which is 64 MiB
 	// by default.
 	copySyncDivisor = 16

@@ -23,31 +23,46 @@ type PrefixQuery struct {
 // ByPrefix yields the documents that q selects, sorted by lower-case ID. The sequence ends at the
 // first error.
 func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error] {
+	return s.ScanPrefix(tx, q, nil)
+}
+
+// ScanPrefix is like ByPrefix, and releases pins as ScanSince does.
+func (s *Store) ScanPrefix(tx storage.Tx, q PrefixQuery, pins *storage.ScanPins) iter.Seq2[Document, error] {
 	prefix := appendFolded(nil, q.Prefix)
 	matches, exclude := wildcard.Parse(string(FoldCase(q.Matches))), wildcard.Parse(string(FoldCase(q.Exclude)))
 	return func(yield func(Document, error) bool) {
 		skipped, yielded := 0, 0
-		for row, err := range s.documents.Ascend(tx, "", q.startKey(prefix)) {
-			if err != nil {
-				yield(Document{}, err)
+		for start := q.startKey(prefix); ; pins.Release() {
+			var resumeKey []byte
+			for row, err := range s.documents.Ascend(tx, "", start) {
+				if err != nil {
+					yield(Document{}, err)
+					return
+				}
+				rest, ok := bytes.CutPrefix(row.Field(fieldKey), prefix)
+				if !ok {
+					return
+				}
+				switch {
+				case matches != nil && !matches.Matches(rest) || exclude.Matches(rest):
+				case skipped < q.Start:
+					skipped++
+				default:
+					d, err := s.decodeDocument(tx, &row, "")
+					yielded++
+					if !yield(d, err) || err != nil || yielded == q.Limit {
+						return
+					}
+				}
+				if pins.Full() {
+					resumeKey = append(bytes.Clone(row.Field(fieldKey)), 0) // the next possible key
+					break
+				}
+			}
+			if resumeKey == nil {
 				return
 			}
-			rest, ok := bytes.CutPrefix(row.Field(fieldKey), prefix)
-			if !ok {
-				return
-			}
-			if matches != nil && !matches.Matches(rest) || exclude.Matches(rest) {
-				continue
-			}
-			if skipped < q.Start {
-				skipped++
-				continue
-			}
-			d, err := s.decodeDocument(tx, &row, "")
-			yielded++
-			if !yield(d, err) || err != nil || yielded == q.Limit {
-				return
-			}
+			start = resumeKey
 		}
 	}
 }

@@ -25,6 +25,7 @@ type node struct {
 	t           *testing.T
 	cluster     *cluster.Cluster
 	db          *database.DB
+	dbOptions   database.Options
 	partitioned bool // Propose blocks until its context is done, as if no majority were reachable
 }
 
@@ -44,10 +45,11 @@ func startNode(t *testing.T) *node {
 	record, _ := n.cluster.State().Database("db1")
 	scripts := script.New(script.Options{})
 	t.Cleanup(scripts.Close)
-	n.db, err = database.Open(database.Options{
+	n.dbOptions = database.Options{
 		Name: "db1", Dir: "db1", FS: disk, NodeTag: "A", DatabaseID: record.ID, Now: time.Now, Rand: random(), Logger: log,
 		Scripts: scripts, Values: executor.NewValues(n.cluster, "db1", record.ID),
-	})
+	}
+	n.db, err = database.Open(n.dbOptions)
 	n.must(err)
 	t.Cleanup(func() { n.must(n.db.Close()) })
 	return n

@@ -169,7 +169,7 @@ func (v View) Warnings() []string {
 		": it answered by a scan of its own documents, which it keeps as a temporary index"}
 }
 
-// Run executes the query and calls fn with the result, whose rows are valid until fn returns. It
+// Run executes the query and calls fn with the result, which is valid until fn returns. It
 // returns the errors of Query.View and View.Run.
 func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 	return q.View(ctx, func(v View) error {

@@ -74,10 +74,10 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 		return err
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		store := r.DB.Store()
-		docs := render.SkipTake(store.ByPrefix(tx, q), 0, size)
+		store, pins := r.DB.Store().Documents(), storage.NewScanPins(tx)
+		docs := render.SkipTake(store.ScanPrefix(tx, q, pins), 0, size)
 		if r.Params.Has("fromEtag") {
-			docs = render.SkipTake(store.Since(tx, int64(fromEtag), 0), q.Start, size)
+			docs = render.SkipTake(store.ScanSince(tx, int64(fromEtag), pins), q.Start, size)
 		}
 		if format == streamCSV {
 			return writeCSV(r, func(emit func(row []byte) error) error {
@@ -93,14 +93,14 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 			})
 		}
 		if format == streamJSONL || format == streamBareLines {
-			return writeDocumentLines(r.Response, docs, web.RereadFrom(tx, r.DB.Store().Documents()))
+			return writeDocumentLines(r.Response, docs, web.RereadFrom(tx, store))
 		}
 		prefix, suffix := `{"Results":[`, `]}`
 		if format == streamArray {
 			prefix, suffix = `[`, `]`
 		}
 		r.Str(prefix)
-		if err := render.Documents(r.Response, docs, false, web.RereadFrom(tx, r.DB.Store().Documents())); err != nil {
+		if err := render.Documents(r.Response, docs, false, web.RereadFrom(tx, store)); err != nil {
 			return err
 		}
 		r.Str(suffix)
