@@ -125,6 +125,9 @@ func (tx *WriteTx) SnapshotNo() SnapshotNo { return SnapshotNo(tx.w.base.number 
 // modification or freed. If two calls return the same value, nothing was changed in between.
 func (tx *WriteTx) ChangeCount() uint64 { return tx.w.changeCount }
 
+// ChangedBytes returns the size of the pages that the transaction has changed.
+func (tx *WriteTx) ChangedBytes() int64 { return tx.w.bytes }
+
 // MemoryShare returns the size of the changed pages as a fraction of Options.MaxUnflushedBytes. The
 // transaction may fail with a fault.TooLarge error if that exceeds 1.
 func (tx *WriteTx) MemoryShare() float64 {

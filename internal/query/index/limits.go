@@ -38,6 +38,9 @@ const (
 	// persistDelay is the time after which a visible batch is made durable. It limits the work that
 	// is repeated after a crash.
 	persistDelay = 2 * time.Second
+	// smallBatchPageBytes is the size of the changed pages up to which waiting for the disk is most of
+	// the cost of a commit.
+	smallBatchPageBytes = 512 << 10
 	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
 	catchUpWaitMax = 100 * time.Millisecond
 	// The columns of all indexes of a database may take a part of the memory limit of one

@@ -60,10 +60,16 @@ func (p *Pacer) RecordCommit(items, indexes int) {
 		p.streakCommits, p.streakStart = 0, now
 	}
 	p.streakCommits = min(p.streakCommits+1, sustainedCommitsMin)
-	if p.streakCommits == sustainedCommitsMin && now.Sub(p.streakStart) >= sustainedTimeMin {
+	if p.IsDelaying() {
 		p.delayMin = delayPerIndex
 		p.delay = min(time.Duration(max(indexes, 1))*delayPerIndex, sustainedDelayMax)
 	}
+}
+
+// IsDelaying reports whether batches are being delayed because writes are sustained. If so, no caller
+// has waited for the index recently.
+func (p *Pacer) IsDelaying() bool {
+	return p.streakCommits == sustainedCommitsMin && p.lastCommit.Sub(p.streakStart) >= sustainedTimeMin
 }
 
 // RecordDiskWait extends the delay if the disk is slow. The caller calls it after RecordCommit, for
