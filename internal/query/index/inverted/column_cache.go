@@ -153,6 +153,7 @@ func (t *Tuner) TuneColumns(ctx context.Context, tx *storage.ReadTx) error {
 			due = slices.Insert(due, 0, outdated)
 		}
 		t.removeColumn(set, outdated)
+		t.notify() // Other columns may be outdated too.
 	}
 	r, err := NewReader(tx)
 	if err != nil {
