@@ -94,6 +94,7 @@ func (e *Env) runFlusher() {
 	ticker := time.NewTicker(e.opts.FlushEvery)
 	defer ticker.Stop()
 	var lastTx TxID
+	var wasDeferred bool
 	var idleFor time.Duration
 	for {
 		paced := false
@@ -108,8 +109,8 @@ func (e *Env) runFlusher() {
 		case <-ticker.C:
 			e.chain.reap()
 			current := e.chain.current.Load()
-			idle := current.tx == lastTx && current.deferred == nil
-			lastTx = current.tx
+			idle := current.tx == lastTx && !wasDeferred // Deferred commits share one ID.
+			lastTx, wasDeferred = current.tx, current.deferred != nil
 			if !idle {
 				idleFor = 0
 				continue
