@@ -10,9 +10,13 @@ import (
 // Names of the update workloads.
 //
 // The mixes follow YCSB's workloads A and F: 16 clients choose among orders with five indexes by a
-// Zipf distribution, and half of their operations are reads. Each mix has two more results. The
-// suffix "/p99" marks the latency of an operation, and "/written" the kilobytes that the server
-// writes per update, including its final checkpoint.
+// Zipf distribution, and half of their operations are reads. Each mix has three more results. The
+// suffix "/p99" marks the latency of an operation. "/disk" marks the kilobytes that the disk
+// receives per update, from all processes and including the server's final checkpoint.
+//
+// "/written" is the same as Linux charges it to the server. That can be several times too much: a
+// write to one block of a large folio in the page cache is charged as the whole folio, although
+// only the block is written back.
 const (
 	MixA = "mix/a" // operations per second; an update patches an indexed field
 	MixF = "mix/f" // the same; an update reads the order, saves it, and retries after a conflict
@@ -82,6 +86,8 @@ func (r *applicationRound) measureMix(name string, update func(applicationClient
 	if _, err := r.runSteps(name, mixClients, get); err != nil { // fills the server's cache again
 		return err
 	}
+	syncDisks()
+	diskBefore, hasDisk := bytesWrittenToDevice(r.dir)
 	before, ok := r.writtenBytes()
 	var updates atomic.Int64
 	step := func(c applicationClient) error {
@@ -108,8 +114,17 @@ func (r *applicationRound) measureMix(name string, update func(applicationClient
 	if err := r.server.Stop(); err != nil {
 		return err
 	}
-	if after, _ := bytesToDisk(); ok && r.options.PerfDir == "" { // perf's file would count too
-		r.results.add(name+"/written", "KB", float64(after-before)/1e3/float64(max(1, updates.Load())))
+	syncDisks()
+	addPerUpdate := func(suffix string, bytes int64) {
+		if r.options.PerfDir == "" { // perf's file would count too
+			r.results.add(name+suffix, "KB", float64(bytes)/1e3/float64(max(1, updates.Load())))
+		}
+	}
+	if after, _ := bytesToDisk(); ok {
+		addPerUpdate("/written", after-before)
+	}
+	if diskAfter, _ := bytesWrittenToDevice(r.dir); hasDisk {
+		addPerUpdate("/disk", diskAfter-diskBefore)
 	}
 	return r.server.Start()
 }

@@ -45,6 +45,25 @@ func bytesToDisk() (int64, bool) {
 	return n, err == nil
 }
 
+// bytesWrittenToDevice returns the number of bytes that all processes have written to the block
+// device that holds dir, or false if the file system has no single device.
+func bytesWrittenToDevice(dir string) (int64, bool) {
+	var stat unix.Stat_t
+	if unix.Stat(dir, &stat) != nil {
+		return 0, false
+	}
+	device := uint64(stat.Dev) //nolint:unconvert // Dev is uint32 on some systems
+	text, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(device), unix.Minor(device)))
+	// See Documentation/block/stat.rst in the source of Linux.
+	const sectorsWrittenColumn, sectorBytes = 6, 512
+	columns := strings.Fields(string(text))
+	if err != nil || len(columns) <= sectorsWrittenColumn {
+		return 0, false
+	}
+	sectors, err := strconv.ParseInt(columns[sectorsWrittenColumn], 10, 64)
+	return sectors * sectorBytes, err == nil
+}
+
 // anonymousBytes returns the resident memory of this process that is not backed by a file, or false
 // if the system does not report it.
 func anonymousBytes() (int64, bool) {

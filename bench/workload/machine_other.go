@@ -24,6 +24,8 @@ func evictFiles(string) error { return errLinuxOnly }
 
 func bytesToDisk() (int64, bool) { return 0, false }
 
+func bytesWrittenToDevice(string) (int64, bool) { return 0, false }
+
 func anonymousBytes() (int64, bool) { return 0, false }
 
 // MemoryOf is not supported on this system, and returns false.
