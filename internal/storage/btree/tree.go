@@ -31,6 +31,8 @@ type Tree struct {
 	childBuffers [2][childBytes]byte
 	bufferIndex  int
 
+	reserveBytes int // see SetLeafReserve
+
 	scratch []byte // one page for defragment, allocated on first use
 }
 
@@ -42,6 +44,14 @@ func (t *Tree) State() State { return t.state }
 
 // View returns a read-only view of the tree, which is valid until the next change.
 func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
+
+// SetLeafReserve makes inserts split a leaf rather than leave it with fewer than the given number
+// of free bytes, like the fill factor of an index in PostgreSQL. Ascending inserts otherwise fill
+// their leaves, so that nearly every random insert after such a load splits one.
+//
+// The setting is not stored, but a Tree can outlive its transaction. The caller should therefore
+// restore the default of 0 after the load.
+func (t *Tree) SetLeafReserve(bytes int) { t.reserveBytes = bytes }
 
 // cachedLookup holds the result of the last Get. If the next operation is for the same key, it need
 // not descend again: Tree.path is still valid, because only modifications move entries.
@@ -282,14 +292,18 @@ func (t *Tree) replacementEntry(old entry, value []byte) (entry, error) {
 func (t *Tree) insert(n node, i int, e entry) error {
 	for level := int(t.state.Depth) - 1; ; level-- {
 		no := t.path[level].no
-		if n.freeBytes() >= e.sizeWithSlot() {
+		neededBytes := e.sizeWithSlot()
+		if !n.isBranch() {
+			neededBytes += t.reserveBytes
+		}
+		if n.freeBytes() >= neededBytes {
 			return t.copyAndInsert(no, i, e)
 		}
 		var err error
 		if n, i, err = t.withoutGaps(n, i); err != nil {
 			return err
 		}
-		if n.freeBytes() >= e.sizeWithSlot() { // removing the gaps has freed enough space
+		if n.freeBytes() >= neededBytes { // removing the gaps has freed enough space
 			return t.copyAndInsert(no, i, e)
 		}
 		parentEntry, err := t.split(n, level, i, e)

@@ -160,6 +160,9 @@ func TestTree_MatchesMap(t *testing.T) {
 					delete(model, keys[i])
 				}
 			},
+			"set reserve": func(rt *rapid.T) {
+				tree.SetLeafReserve(rapid.SampledFrom([]int{0, 800, page.SizeBytes}).Draw(rt, "reserve"))
+			},
 			"seek": func(rt *rapid.T) { wantSeek(rt, tree.View(), model, drawKey(rt)) },
 			"commit and reopen": func(rt *rapid.T) {
 				pages.commit(t)
@@ -555,4 +558,27 @@ func TestTree_PropagatesPageErrors(t *testing.T) {
 			t.Fatalf("page operation %d of %d failed, but the tree returned %v, want the injected error", i, calls, err)
 		}
 	}
+}
+
+func TestTree_LeavesReserveForLaterInserts(t *testing.T) {
+	const keys = 10_000
+	pages := newMemPages()
+	tree := btree.New(pages, btree.State{})
+	tree.SetLeafReserve(page.PayloadBytes / 10)
+	for i := range keys {
+		mustPut(t, tree, fmt.Sprintf("%08d", 2*i), "value")
+	}
+	tree.SetLeafReserve(0)
+	loaded := tree.State().LeafPages
+	const entryBytes = 19
+	if want := uint64(keys*entryBytes/(page.PayloadBytes*89/100) + 1); loaded > want {
+		t.Errorf("the load made %d leaves, want at most %d", loaded, want)
+	}
+	for i := 0; i < keys; i += 10 {
+		mustPut(t, tree, fmt.Sprintf("%08d", 2*i+1), "value")
+	}
+	if got := tree.State().LeafPages; got != loaded {
+		t.Errorf("a tenth more keys made %d leaves out of %d, want no split", got, loaded)
+	}
+	wantValid(t, pages, tree.State())
 }

@@ -59,6 +59,8 @@ func MergeRuns(tx *storage.WriteTx, limits runs.Limits) (done bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	terms.SetLeafReserve(leafReserveBytes)
+	defer terms.SetLeafReserve(0)
 	var block []byte
 	return runs.Merge(tx, limits, func(key, changes []byte) (err error) {
 		if block, err = appendMergedBlock(block[:0], key, changes); err != nil || len(block) == 0 {

@@ -113,3 +113,54 @@ func TestMergeRuns_ProducesEveryKindOfBlock(t *testing.T) {
 	}
 	p.finish(t, runs.Limits{FanIn: 5, Bytes: 1 << 20})
 }
+
+func TestBuilds_LeaveSpaceForLaterWrites(t *testing.T) {
+	t.Parallel()
+	const documents = 4000
+	idx, tuner := newIndex(t), inverted.EagerTuner()
+	defer idx.close(t)
+	idx.MustUpdate(t, runs.Create)
+	for i := range documents {
+		idx.put(t, fmt.Sprint("d/", i), toDoc(t, map[string]any{"b": 2 * i}))
+	}
+	idx.flush(t)
+	idx.MustUpdate(t, func(tx *storage.WriteTx) error {
+		_, err := inverted.MergeRuns(tx, runs.Limits{FanIn: 8, Bytes: 1 << 20})
+		return err
+	})
+	one := toDoc(t, 1).Root()
+	request := inverted.Request{
+		Query: inverted.Range{Field: "b", Low: &one}, ExpectedHits: 10,
+		Order: []inverted.Order{{By: inverted.ByValue, Field: "b"}},
+	}
+	if _, err := idx.searchRows(t, tuner, request, 10); err != nil {
+		t.Fatal(err)
+	}
+	idx.tune(t, tuner, 8, documents)
+	before := idx.countLeaves(t)
+	if len(before) != 2 {
+		t.Fatalf("got the trees %v, want the terms and one compound", before)
+	}
+
+	for i := 0; i < documents; i += 40 {
+		idx.put(t, fmt.Sprint("e/", i), toDoc(t, map[string]any{"b": 2*i + 1}))
+	}
+	idx.flush(t)
+	if diff := cmp.Diff(idx.countLeaves(t), before); diff != "" {
+		t.Errorf("leaves (-after +before)\n%s", diff)
+	}
+}
+
+// countLeaves returns the number of leaves of the terms tree and of each compound.
+func (idx *testIndex) countLeaves(t rapid.TB) map[string]uint64 {
+	counts := map[string]uint64{}
+	idx.MustView(t, func(tx storage.Tx) {
+		for name := range tx.Names() {
+			if name == "inverted/terms" || strings.HasPrefix(name, "inverted/compounds/") {
+				tree, _ := tx.Tree(name)
+				counts[name] = tree.State().LeafPages
+			}
+		}
+	})
+	return counts
+}

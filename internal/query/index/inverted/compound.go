@@ -47,7 +47,8 @@ func (id compoundID) open(tx storage.Tx) rankedset.Set {
 	return rankedset.Open(tree)
 }
 
-func (id compoundID) apply(tx *storage.WriteTx, changes []rankedset.Change) error {
+// apply changes the keys of the compound. Its inserts leave reserveBytes free in each leaf.
+func (id compoundID) apply(tx *storage.WriteTx, changes []rankedset.Change, reserveBytes int) error {
 	if len(changes) == 0 {
 		return nil
 	}
@@ -55,6 +56,8 @@ func (id compoundID) apply(tx *storage.WriteTx, changes []rankedset.Change) erro
 	if err != nil {
 		return err
 	}
+	tree.SetLeafReserve(reserveBytes)
+	defer tree.SetLeafReserve(0)
 	return rankedset.Apply(tree, changes)
 }
 
@@ -237,7 +240,7 @@ func (f *flushState) diffCompounds(row uint32, before, after *record) {
 func (f *flushState) writeCompounds(tx *storage.WriteTx) {
 	for i, c := range f.compounds {
 		if f.err == nil {
-			f.err = c.id.apply(tx, f.compoundChanges[i])
+			f.err = c.id.apply(tx, f.compoundChanges[i], 0)
 		}
 	}
 	f.compoundChanges = nil
@@ -262,7 +265,7 @@ func (c *compound) backfill(tx *storage.WriteTx, source storage.Tx, rowsMax int)
 	if err != nil {
 		return err
 	}
-	if err := c.id.apply(tx, changes); err != nil {
+	if err := c.id.apply(tx, changes, leafReserveBytes); err != nil {
 		return err
 	}
 	return c.id.saveState(tx, c.resumeAt)

@@ -14,6 +14,9 @@ const (
 	// BatchBytesMax limits the data that a Writer buffers. Put fails above this limit, so callers
 	// should flush long before.
 	BatchBytesMax = 1 << 30
+	// leafReserveBytes is the space that a bulk build and a backfill leave in each leaf: a tenth of
+	// it, as in PostgreSQL. The index can then grow by about that share before its leaves split.
+	leafReserveBytes = 800
 	// retainedBytesMax limits the memory that a Writer retains from one batch to the next.
 	retainedBytesMax = 32 << 20
 	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Arena offsets
