@@ -241,6 +241,7 @@ func (db *DB) Failed() error { return db.env.Failed() }
 func (db *DB) Trim() {
 	db.env.Trim()
 	db.compression.Trim()
+	db.indexes.Trim()
 }
 
 // StorageStats returns the statistics of the storage environment, without reading any page.

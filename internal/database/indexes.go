@@ -23,7 +23,7 @@ func (o *Options) indexOptions(db *DB) index.Options {
 		Fanout: o.Hints.Fanout,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,
-			SlowIOAfter: o.Storage.SlowIOAfter, NoMmap: o.Storage.NoMmap,
+			SlowIOAfter: o.Storage.SlowIOAfter, NoMmap: o.Storage.NoMmap, FlushAboveBytes: o.Storage.FlushAboveBytes,
 			MaxUnflushedBytes: o.Storage.MaxUnflushedBytes, ManualFlush: o.Storage.ManualFlush,
 		},
 	}

@@ -85,7 +85,8 @@ func (e *Env) wakeAfterCommit(snap *snapshot) {
 // isFlushDue reports whether the unflushed pages of snap exceed Options.FlushAboveBytes, or the
 // journal records since the last flush exceed half of Options.SyncAboveBytes.
 func (e *Env) isFlushDue(snap *snapshot) bool {
-	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
+	unflushedLogBytes := snap.journalOffset - e.flushed.Load().journalOffset
+	return snap.tableBytes > e.flushAboveBytes() || unflushedLogBytes > e.syncAboveBytes()/2
 }
 
 // runFlusher flushes when notified, and after FlushEvery has passed without a commit. It
@@ -148,7 +149,7 @@ func (e *Env) flushInBackground(paced bool) {
 		e.warnWillRetry("flush", err)
 		return
 	}
-	if e.flushed.Load().journalOffset-e.synced.Load().journalOffset > e.opts.SyncAboveBytes/2 || e.journalSpaceLow.Load() {
+	if e.flushed.Load().journalOffset-e.synced.Load().journalOffset > e.syncAboveBytes()/2 || e.journalSpaceLow.Load() {
 		notify(e.background.syncCh)
 	}
 }

@@ -33,8 +33,8 @@ func (b *buffer) pages() int { return len(b.data) / pageBytes }
 // use.
 type bufferPool struct {
 	inUseBytes atomic.Int64
-	bytesMax   int64      // limit on the total size of the free list; set by Open
-	secret     pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
+	bytesMax   atomic.Int64 // limit on the total size of the free list
+	secret     pageMemory   // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
 
 	mu   sync.Mutex
 	free []*buffer
@@ -122,7 +122,7 @@ func (p *bufferPool) release(buffers []*buffer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, b := range buffers {
-		if b.pages() == 1 && int64(len(p.free)) < p.bytesMax/pageBytes {
+		if b.pages() == 1 && int64(len(p.free)) < p.bytesMax.Load()/pageBytes {
 			*b = buffer{data: b.data}
 			p.free = append(p.free, b)
 		}

@@ -39,6 +39,7 @@ func TestCommit_SurvivesPowerCutDuringFlushAndSync(t *testing.T) {
 	var acked atomic.Int64
 	var batch []crashImage
 	for i := range images {
+		env.SetExtraFlushBytes(int64(i/10%2) << 18)
 		stop := make(chan struct{})
 		done := make(chan error, 1)
 		go func() { done <- commitUntil(stop, env, w, &digests, &acked) }()

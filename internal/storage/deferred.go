@@ -41,7 +41,7 @@ func (tx *WriteTx) CommitDeferred() error {
 	}
 	deferred := w.extendDeferral()
 	// On a full disk, only small records fit into the recycled journals.
-	if deferred.bytes > min(e.opts.FlushAboveBytes/2, e.opts.MaxUnflushedBytes/4) || e.journalSpaceLow.Load() || e.Failed() != nil {
+	if deferred.bytes > e.deferredBytesMax() || e.journalSpaceLow.Load() || e.Failed() != nil {
 		return tx.Commit()
 	}
 	if err := w.reserveDiskSpace(); err != nil {

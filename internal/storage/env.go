@@ -57,6 +57,8 @@ type Env struct {
 	failedAllocationPages atomic.Int64 // data file length, in pages, needed by the last commit that a full disk rejected
 	journalSpaceLow       atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
 
+	extraFlushBytes atomic.Int64 // see SetExtraFlushBytes
+
 	suspended atomic.Bool // changed under writerMu; see suspend.go
 
 	counts     counters

@@ -236,7 +236,7 @@ func (e *Env) throttleWrite() error {
 func (e *Env) flushAndSyncIfBehind() error {
 	snap := e.chain.current.Load()
 	if e.opts.ManualFlush || snap == nil || e.Failed() != nil ||
-		snap.journalOffset-e.synced.Load().journalOffset <= 4*e.opts.SyncAboveBytes && !e.journalSpaceLow.Load() {
+		snap.journalOffset-e.synced.Load().journalOffset <= 4*e.syncAboveBytes() && !e.journalSpaceLow.Load() {
 		return nil
 	}
 	e.counts.throttles.Add(1)

@@ -39,6 +39,12 @@ const (
 	deleteReservePagesMin = 32
 	// poolBytesMax is the default of Options.PoolBytesMax.
 	poolBytesMax = 64 << 20
+	// Env.SetExtraFlushBytes lets a series of deferred commits grow by its argument divided by
+	// extraDeferredDivisor. A larger series would hold up the writer for too long while its record
+	// is written. The end of a series releases as many buffers as the next one needs, so the pool
+	// grows by the same amount.
+	extraDeferredDivisor = 8
+	extraPoolDivisor     = extraDeferredDivisor
 	// framesKeptMax is the largest capacity, in entries, that a frameCache keeps for the next
 	// transaction.
 	framesKeptMax = 1 << 12

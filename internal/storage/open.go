@@ -49,7 +49,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	}
 	e.holds.env, e.holds.fs, e.holds.rawFS = e, e.opts.FS, opts.FS
 	e.opts.FS = reclaimingFS{FS: e.opts.FS, holds: &e.holds}
-	e.pool.bytesMax = opts.PoolBytesMax
+	e.pool.bytesMax.Store(opts.PoolBytesMax)
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
 	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
 	e.frameSource = frameSource{

@@ -47,8 +47,8 @@ func (p *pacer) mayPause(written int64) bool {
 	}
 	p.lastSnapshot = current.number
 	targetFraction := max(
-		float64(e.pool.inUseBytes.Load()-p.startInUseBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
-		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),
+		float64(e.pool.inUseBytes.Load()-p.startInUseBytes)/float64(e.flushAboveBytes()/flushGrowthDivisor+1),
+		float64(current.journalOffset-p.startOffset)/float64(e.syncAboveBytes()/2/flushGrowthDivisor+1),
 		float64(p.totalPause)/float64(flushPauseMax),
 	)
 	return float64(written) > targetFraction*float64(p.totalBytes)

@@ -23,3 +23,11 @@ func (e *Env) BufferBytes() int64 {
 	defer e.pool.mu.Unlock()
 	return e.pool.inUseBytes.Load() + int64(len(e.pool.free))*pageBytes
 }
+
+// UsedBytes returns the size of the pages up to the last one that was allocated, or 0 after Close.
+func (e *Env) UsedBytes() int64 {
+	if current := e.chain.current.Load(); current != nil {
+		return int64(current.nextPage) * pageBytes
+	}
+	return 0
+}

@@ -4,7 +4,7 @@ import "strconv"
 
 // A Profile holds the sizes of caches and the limits, in bytes, that suit a given amount of memory.
 // The first five fields set the fields of the same names in storage.Options. Like BatchBytesMax,
-// they apply to each database separately.
+// they apply to each database separately. The indexes of a database share a second FlushAboveBytes.
 type Profile struct {
 	FlushAboveBytes    int64 // dirty pages that accumulate before a flush to the data file
 	MaxUnflushedBytes  int64 // limit for all page versions in memory

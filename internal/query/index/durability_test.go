@@ -1,18 +1,21 @@
 package index_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
 // openOrdersIndex opens a database with one index, and waits for the index.
-func openOrdersIndex(t *testing.T, fs *memfs.FS) (*testDatabase, *index.Index) {
+func openOrdersIndex(t *testing.T, fs *memfs.FS, configure ...func(*index.Options)) (*testDatabase, *index.Index) {
 	t.Helper()
-	db := openDatabaseOn(t, fs, func(o *index.Options) { o.Now = time.Now })
+	db := openDatabaseOn(t, fs, append(configure, func(o *index.Options) { o.Now = time.Now })...)
 	must(t, db.indexes.ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`), nil))
 	x, err := db.indexes.Index("A")
 	must(t, err)
@@ -65,6 +68,34 @@ func TestIndex_RepeatsOnlyDeferredBatchesAfterPowerCut(t *testing.T) {
 			}
 			if etags[etag] = true; len(etags) != 3 {
 				t.Errorf("%s: %d distinct etags, want 3", test.name, len(etags))
+			}
+		})
+	}
+}
+
+func TestIndex_FlushesLaterWithMoreMemory(t *testing.T) {
+	tiertest.Medium(t)
+	for flushAboveBytes, wantFlush := range map[int64]bool{16 << 20: true, 256 << 20: false} {
+		synctest.Test(t, func(t *testing.T) {
+			db, x := openOrdersIndex(t, memfs.New(), func(o *index.Options) {
+				o.Storage = index.StorageOptions{FlushAboveBytes: flushAboveBytes}
+			})
+			defer db.close()
+			synctest.Wait()
+			before := x.FlushCount()
+			for i := range 24 {
+				value := strings.Repeat("x", 1<<20)
+				db.put("Orders", map[string]string{fmt.Sprint("orders/", i): `{"N":"` + value + `"}`})
+				synctest.Wait()
+			}
+			if got := x.FlushCount() > before; got != wantFlush {
+				t.Errorf("threshold %d: flushed = %v, want %v", flushAboveBytes, got, wantFlush)
+			}
+			before = x.FlushCount()
+			db.indexes.Trim()
+			synctest.Wait()
+			if x.FlushCount() == before {
+				t.Errorf("threshold %d: Trim did not flush", flushAboveBytes)
 			}
 		})
 	}

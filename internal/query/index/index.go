@@ -240,9 +240,13 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 }
 
 // limitMemory releases the buffers of the index after b, if the indexes together retain too much.
+// The memory of extraFlushBytes does not count, because it has a limit of its own.
 func (x *Index) limitMemory(b *batch) error {
+	extraBytes := x.extraFlushBytes()
+	x.env.SetExtraFlushBytes(extraBytes)
 	x.sinkPeakBytes = max(x.sinkPeakBytes, b.stats.Bytes)
-	if x.account.Retain(x.env.BufferBytes()+slotMemoryFactor*x.sinkPeakBytes, len(x.set.list.Load().all)) {
+	retainedBytes := max(0, x.env.BufferBytes()-extraMemoryFactor*extraBytes) + slotMemoryFactor*x.sinkPeakBytes
+	if x.account.Retain(retainedBytes, len(x.set.list.Load().all)) {
 		return nil
 	}
 	if err := x.env.Flush(); err != nil {
@@ -251,4 +255,16 @@ func (x *Index) limitMemory(b *batch) error {
 	x.env.Trim()
 	x.sinkPeakBytes = 0
 	return x.resetSink()
+}
+
+// extraFlushBytes returns the amount of unflushed pages that the index may have on top of
+// flushAboveBytes. Each write changes pages all over an index, and a flush writes a page once
+// however often it has changed. The indexes therefore share StorageOptions.FlushAboveBytes, in
+// proportion to their sizes. See ADR 0154.
+func (x *Index) extraFlushBytes() int64 {
+	if x.set.opts.Encryption != nil {
+		return 0 // Decrypted pages take locked memory, whose quota may be small.
+	}
+	share := x.account.Share(x.set.opts.Storage.FlushAboveBytes, x.env.UsedBytes())
+	return max(0, share-flushAboveBytes)
 }

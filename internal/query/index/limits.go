@@ -35,6 +35,9 @@ const (
 	sharedBytesMax = 64 << 20
 	// slotMemoryFactor is the peak memory of a large batch, as a multiple of the size of its entries.
 	slotMemoryFactor = 4
+	// extraMemoryFactor is the peak memory of unflushed pages, as a multiple of the amount that
+	// triggers a flush. It covers the changes during the flush, deferred changes and pooled buffers.
+	extraMemoryFactor = 2
 	// persistDelay is the time after which a visible batch is made durable. It limits the work that
 	// is repeated after a crash.
 	persistDelay = 2 * time.Second

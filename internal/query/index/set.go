@@ -76,6 +76,7 @@ type StorageOptions struct {
 	SyncEvery          time.Duration
 	SlowIOAfter        time.Duration
 	NoMmap             bool
+	FlushAboveBytes    int64 // for all indexes together; see Index.extraFlushBytes
 	MaxUnflushedBytes  int64
 	ManualFlush        bool
 }
@@ -168,6 +169,15 @@ func (s *Set) Close() {
 	}
 	s.retired = nil
 	s.list.Store(&indexList{})
+}
+
+// Trim calls storage.Env.Trim for each index. It does not block.
+func (s *Set) Trim() {
+	for _, x := range s.list.Load().all {
+		if x.env != nil {
+			x.env.Trim()
+		}
+	}
 }
 
 // Notify wakes the indexes that depend on the given collections after a write. The names must be

@@ -12,6 +12,7 @@ type Budget struct {
 	slots         chan struct{} // holds one element for each large batch
 	bytesMax      int64
 	retainedBytes atomic.Int64
+	indexBytes    atomic.Int64 // the total size of the indexes; see Account.Share
 }
 
 // NewBudget returns a Budget for the given number of large batches, and of retained bytes.
@@ -26,6 +27,7 @@ type Account struct {
 	needsSlot     bool // the last batch has ended early for lack of a slot
 	mustWait      bool // the next step of the index cannot run without a slot
 	retainedBytes int64
+	indexBytes    int64
 }
 
 // NewAccount returns an empty Account, which the caller must close.
@@ -89,10 +91,28 @@ func (a *Account) Retain(bytes int64, indexes int) bool {
 	return false
 }
 
+// Share records the size of the index, and returns the part of amount that corresponds to its part
+// of the total size of all indexes.
+func (a *Account) Share(amount, indexBytes int64) int64 {
+	total := a.setIndexBytes(indexBytes)
+	if total == 0 {
+		return 0
+	}
+	return int64(float64(amount) * float64(indexBytes) / float64(total))
+}
+
 // Close returns everything to the budget.
 func (a *Account) Close() {
 	a.ReleaseSlot()
 	a.setRetained(0)
+	a.setIndexBytes(0)
+}
+
+// setIndexBytes returns the new total of all accounts.
+func (a *Account) setIndexBytes(bytes int64) int64 {
+	total := a.budget.indexBytes.Add(bytes - a.indexBytes)
+	a.indexBytes = bytes
+	return total
 }
 
 // setRetained returns the new total of all accounts.

@@ -121,3 +121,20 @@ func TestAccount_LetsOneIndexExceedTheBudgetBesideIdleOnes(t *testing.T) {
 		t.Error("two indexes may exceed the budget")
 	}
 }
+
+func TestAccount_SharesInProportionToSize(t *testing.T) {
+	budget := pacing.NewBudget(2, 100)
+	a, b := budget.NewAccount(), budget.NewAccount()
+	for i, step := range []struct {
+		account          *pacing.Account
+		indexBytes, want int64
+	}{{a, 0, 0}, {a, 10, 100}, {b, 30, 75}, {a, 10, 25}, {a, 90, 75}} {
+		if got := step.account.Share(100, step.indexBytes); got != step.want {
+			t.Errorf("step %d: Share(100, %d) = %d, want %d", i, step.indexBytes, got, step.want)
+		}
+	}
+	a.Close()
+	if got := b.Share(100, 30); got != 100 {
+		t.Errorf("Share of the last account = %d, want 100", got)
+	}
+}
