@@ -1,10 +1,10 @@
 package storage
 
 // SetExtraFlushBytes lets the given amount of unflushed pages accumulate on top of
-// Options.FlushAboveBytes, so that a page that changes repeatedly is written less often. It is meant
-// for environments that share an amount of memory, and may be called at any time. The journals grow
-// by as much before a sync, and the limits on deferred changes and pooled buffers by a part of it.
-// Options.MaxUnflushedBytes still applies.
+// Options.FlushAboveBytes, so that a page that changes repeatedly is written less often. It is
+// meant for environments that share an amount of memory, and may be called at any time. The
+// journals grow by as much before a sync, and the limits on deferred changes and pooled buffers by
+// a part of it. Options.MaxUnflushedBytes still applies.
 func (e *Env) SetExtraFlushBytes(bytes int64) {
 	e.extraFlushBytes.Store(bytes)
 	e.pool.bytesMax.Store(e.opts.PoolBytesMax + bytes/extraPoolDivisor)

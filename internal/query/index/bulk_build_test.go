@@ -61,7 +61,8 @@ func (db *testDatabase) wantOrdersIndexed(x *index.Index) {
 	}
 }
 
-// checkIndexFiles checks the only index of a closed database, and reports whether it is merging runs.
+// checkIndexFiles checks the only index of a closed database, and reports whether it is merging
+// runs.
 func checkIndexFiles(t *testing.T, fs *memfs.FS) (isMerging bool) {
 	t.Helper()
 	dirs, err := fs.List("db/Indexes")

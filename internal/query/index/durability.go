@@ -10,11 +10,13 @@ import (
 
 // An index can be rebuilt from the documents, so small batches become visible without waiting for
 // the disk (storage.WriteTx.CommitDeferred). The loop makes them durable together, between
-// two batches, once persistDelay has passed. After a crash, the index repeats the batches that were lost. See ADR 0150.
+// two batches, once persistDelay has passed. After a crash, the index repeats the batches that were
+// lost. See ADR 0150.
 
 // commitTransaction commits the batch's transaction, and defers its durability if that is safe and
-// pays off. A batch that changes many pages shares few of them with the next one, and the series would
-// only keep more of them in memory. Such a batch is deferred only because a caller may be waiting.
+// pays off. A batch that changes many pages shares few of them with the next one, and the series
+// would only keep more of them in memory. Such a batch is deferred only because a caller may be
+// waiting.
 func (b *batch) commitTransaction(tx *storage.WriteTx) error {
 	x := b.x
 	isUrgent := !b.full && !x.pacer.IsDelaying()

@@ -2,8 +2,8 @@ package runs
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Check decodes the sort in tx, if there is one, and calls visit for each stored record, run by run.
-// That may include records that have already been merged. It returns the first error.
+// Check decodes the sort in tx, if there is one, and calls visit for each stored record, run by
+// run. That may include records that have already been merged. It returns the first error.
 func Check(tx storage.Tx, visit func(key, value []byte) error) error {
 	tree, ok := tx.Tree(treeName)
 	if !ok {

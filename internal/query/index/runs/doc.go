@@ -5,7 +5,7 @@
 // and Merge is then called in one transaction after another until it reports the end. The result
 // has each key once, with the concatenation of its values in the order in which they were added.
 //
-// All state is in one tree (format.go), so a sort is as durable and as encrypted as its environment,
-// and continues after a crash. An environment has at most one sort. The package does not interpret
-// keys or values, takes no locks and starts no goroutines.
+// All state is in one tree (format.go), so a sort is as durable and as encrypted as its
+// environment, and continues after a crash. An environment has at most one sort. The package does
+// not interpret keys or values, takes no locks and starts no goroutines.
 package runs

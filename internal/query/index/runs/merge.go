@@ -17,9 +17,9 @@ type Limits struct {
 // Merge performs one step of the sort in tx, and reports whether the sort has ended and its tree is
 // dropped. After an error, the caller must roll back tx.
 //
-// While there are more than limits.FanIn runs, steps merge adjacent runs into longer ones. The steps
-// of the final merge call emit for each key, in ascending order. The arguments of emit are valid
-// only during the call. Each step deletes the segments that it has consumed.
+// While there are more than limits.FanIn runs, steps merge adjacent runs into longer ones. The
+// steps of the final merge call emit for each key, in ascending order. The arguments of emit are
+// valid only during the call. Each step deletes the segments that it has consumed.
 func Merge(tx *storage.WriteTx, limits Limits, emit func(key, value []byte) error) (done bool, err error) {
 	tree, err := tx.WriteTree(treeName)
 	if err != nil {
@@ -135,9 +135,9 @@ func (in *input) advance(tree *btree.Tree) error {
 	return in.next()
 }
 
-// A merger combines its inputs with a tree of losers (Knuth, The Art of Computer Programming, 5.4.1),
-// which needs one comparison per level for each record. Node n has the children 2n and 2n+1, and
-// input i is the leaf len(inputs)+i.
+// A merger combines its inputs with a tree of losers (Knuth, The Art of Computer Programming,
+// 5.4.1), which needs one comparison per level for each record. Node n has the children 2n and
+// 2n+1, and input i is the leaf len(inputs)+i.
 type merger struct {
 	tree   *btree.Tree
 	inputs []input // oldest first
