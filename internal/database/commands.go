@@ -3,6 +3,7 @@ package database
 import (
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -46,6 +47,16 @@ func (c *Put) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *Put) SizeBytes() int { return len(c.In.Data) }
+
+// precompress compresses a large document in the caller's goroutine, so that other writes do not
+// wait for that.
+func (c *Put) precompress(store *bundle.Store) { c.In.Compressed = store.Precompress(c.In.Data) }
+
+// releaseCompressed undoes precompress.
+func (c *Put) releaseCompressed() {
+	bufpool.Put(c.In.Compressed)
+	c.In.Compressed = nil
+}
 
 // Delete removes one document. It succeeds for a missing document, unless Expected requires one.
 type Delete struct {

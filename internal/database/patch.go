@@ -99,11 +99,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 	if c.planErr != nil {
 		return c.planErr
 	}
-	for w := range c.plan.Writes() {
-		if w.IsDocument() {
-			planningBudget.RecordWrite(w.ID, w.Data)
-		}
-	}
+	planningBudget.RecordPlan(c.plan)
 	return nil
 }
 

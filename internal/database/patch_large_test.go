@@ -127,7 +127,7 @@ func TestPatch_DropsPlanAfterCommit(t *testing.T) {
 func TestBatch_PlannedBytesIncludeCompressedCopy(t *testing.T) {
 	t.Parallel()
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
-	put := newPut("a", `{"n":1,"lines":[`+largeLines(200<<10)+`]}`)
+	put := newPut("a", `{"n":9,"lines":[`+largeLines(200<<10)+`]}`) // The patch lengthens n.
 	must(t, db.Do(t.Context(), put))
 	patchWithin := func(limitBytes int) error {
 		commands := []database.Command{newPatch("a", `this.n++`)}

@@ -317,10 +317,14 @@ func writeToCommand(w *patch.Write) Command {
 		return &DeleteAttachment{DocumentID: w.ID, Name: w.DeleteAttachment}
 	case w.CopyAttachment != nil:
 		return &CopyAttachment{In: *w.CopyAttachment}
-	case w.Data == nil:
+	case w.Data == nil && w.Body == nil:
 		return &Delete{ID: w.ID}
 	}
-	return &Put{In: docstore.Put{ID: w.ID, Data: w.Data, Separator: '/'}, Out: PutResult{ID: w.ID}}
+	data := w.Data
+	if w.Body != nil {
+		data, _ = w.Body.Decompress() // A corrupt body is recorded as an empty text, which a replay rejects.
+	}
+	return &Put{In: docstore.Put{ID: w.ID, Data: data, Separator: '/'}, Out: PutResult{ID: w.ID}}
 }
 
 func encodeNumberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

@@ -38,6 +38,10 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	if p, ok := asPlanner(cmd); ok {
 		return db.doPlanned(ctx, cmd, p)
 	}
+	if put, ok := cmd.(*Put); ok {
+		put.precompress(db.Store())
+		defer put.releaseCompressed()
+	}
 	return db.commit(ctx, cmd)
 }
 

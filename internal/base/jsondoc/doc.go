@@ -3,7 +3,8 @@
 //
 // Start at [Parser.Append] (parse.go), which encodes JSON text, and at [Value.Field] (field.go),
 // which reads it. The encoding is described in format.go and docs/internals/format/jsondoc.md, and
-// its rationale in docs/internals/adr/0003-jsondoc.md.
+// its rationale in docs/internals/adr/0003-jsondoc.md. A [PartialReader] (partial.go) finds values in
+// a document that is not in memory as a whole.
 //
 // # Terms
 //

@@ -18,8 +18,8 @@ func (s *Store) SetLargeDocumentHook(hook LargeDocumentHook) { s.largeDocuments 
 // Put is docstore.Store.Put, followed by the LargeDocumentHook.
 func (s *Store) Put(tx *storage.WriteTx, in docstore.Put) (docstore.Document, error) {
 	d, err := s.Store.Put(tx, in)
-	if hook := &s.largeDocuments; int64(len(in.Data)) > hook.AboveBytes && hook.Notify != nil && err == nil {
-		hook.Notify(d.ID, d.Collection, len(in.Data))
+	if hook := &s.largeDocuments; int64(in.DataBytes()) > hook.AboveBytes && hook.Notify != nil && err == nil {
+		hook.Notify(d.ID, d.Collection, in.DataBytes())
 	}
 	return d, err
 }

@@ -1,9 +1,8 @@
 package docstore
 
 import (
-	"fmt"
-
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
@@ -69,14 +68,27 @@ func (w *write) compress(body []byte, useDictionary bool) storedBody {
 
 // compressInput returns the stored form of the input document.
 func (w *write) compressInput(useDictionary bool) storedBody {
-	if useDictionary || !zdict.IsCompressed(w.input.compressed) {
-		return w.compress(w.input.data, useDictionary)
+	in := &w.input
+	if useDictionary && in.data == nil && in.compressed != nil {
+		in.data, w.err = w.store.appendBody(nil, w.tx, in.compressed)
+	}
+	if useDictionary || in.compressed == nil {
+		return w.compress(in.data, useDictionary)
+	}
+	if !zdict.IsCompressed(in.compressed) { // The caller has found that compression does not pay.
+		return storedBody{bytes: in.data}
 	}
 	if invariant.Enabled {
-		plain, err := zdict.DecodeFast(nil, w.input.compressed)
-		invariant.Assert(err == nil && string(plain) == string(w.input.data), "Put.Compressed differs from Put.Data")
+		plain, err := zdict.DecodeFast(nil, in.compressed)
+		if err == nil {
+			_, err = jsondoc.Check(plain)
+		}
+		invariant.Assert(err == nil, "the compressed input is not a document")
+		invariant.Assert(in.data == nil || string(plain) == string(in.data), "Put.Compressed differs from Put.Data")
 	}
-	return storedBody{bytes: w.input.compressed, savedBytes: int64(len(w.input.data) - len(w.input.compressed))}
+	stored := storedBody{bytes: in.compressed}
+	_, stored.savedBytes, w.err = inspectBody(in.compressed)
+	return stored
 }
 
 // reuseOrCompress returns the stored form of body for a second row, such as a revision. stored is
@@ -130,8 +142,5 @@ func (s *Store) appendBody(dst []byte, tx storage.Tx, field []byte) (_ []byte, e
 	default:
 		dst, err = s.compression.Decompress(tx, dst, field)
 	}
-	if err != nil {
-		return dst, fmt.Errorf("decompress a document: %w", err)
-	}
-	return dst, nil
+	return dst, wrapDecompressError(err)
 }

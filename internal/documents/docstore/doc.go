@@ -13,7 +13,8 @@
 // tombstones, and two small trees: one with the counts of each collection, and the store tree, with
 // the last etag and the database's change vector. Every write updates them together, so counts and
 // statistics never need a scan. Bodies may be compressed (compress.go), which is invisible to
-// callers.
+// callers. Parts of a large body can be read and overwritten without decompressing the rest
+// (segmented.go), and readers share the large bodies that are read often (body_cache.go).
 //
 // Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
 // with the higher rank wins (rank.go). Any write other than a user's change of the body takes the
@@ -31,8 +32,8 @@
 //   - A delete revision records a delete, and a conflict revision preserves a conflicting version.
 //     A removal record replicates the explicit removal of a revision (removal_record.go).
 //
-// Every method runs in the transaction that it is given. The package takes no locks and starts no
-// goroutines. Any number of goroutines may read, each with its own transaction. Writing methods
-// share scratch buffers and Options.Rand, so only one goroutine at a time may call them: the
-// environment's single writer, which the comments call "the writer".
+// Every method runs in the transaction that it is given. The package starts no goroutines, and
+// locks only its cache of bodies. Any number of goroutines may read, each with its own transaction.
+// Writing methods share scratch buffers and Options.Rand, so only one goroutine at a time may call
+// them: the environment's single writer, which the comments call "the writer".
 package docstore

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -62,11 +61,19 @@ func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, knownID string) (D
 
 // decodeDocumentInto is like decodeDocument, but decompresses into buf if it is large enough.
 func (s *Store) decodeDocumentInto(buf []byte, tx storage.Tx, row *table.Row, knownID string) (Document, error) {
-	if err := checkLengths(documentsTable, row); err != nil {
+	d, err := s.decodeWithoutBody(row, knownID)
+	if err == nil {
+		d.Data, err = s.plainBody(buf, tx, row.Field(fieldData))
+	}
+	if err != nil {
 		return Document{}, err
 	}
-	data, err := s.plainBody(buf, tx, row.Field(fieldData))
-	if err != nil {
+	return d, nil
+}
+
+// decodeWithoutBody is like decodeDocumentInto, but leaves Data nil.
+func (s *Store) decodeWithoutBody(row *table.Row, knownID string) (Document, error) {
+	if err := checkLengths(documentsTable, row); err != nil {
 		return Document{}, err
 	}
 	flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
@@ -78,7 +85,6 @@ func (s *Store) decodeDocumentInto(buf []byte, tx storage.Tx, row *table.Row, kn
 		Flags:        flags,
 		Extensions:   extensions,
 		Collection:   s.names.intern(row.Field(fieldCollection)),
-		Data:         jsondoc.Doc(data),
 	}, nil
 }
 

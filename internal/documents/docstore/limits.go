@@ -20,6 +20,24 @@ const (
 	// hiLoSizeMin is the initial and minimum size of a HiLo range: one request for 32 documents.
 	hiLoSizeMin = 32
 
+	// excerptValueBytesMax is the longest value that is read from a SegmentedBody on its own. An
+	// excerpt is parsed and copied several times, so it must be much shorter than the body.
+	excerptValueBytesMax = 16 << 10
+
+	// precompressBytesMax is the largest body that Precompress accepts. Each waiting put holds its
+	// own compressed copy, whereas the writer reuses one buffer.
+	precompressBytesMax = 4 << 20
+
+	// bodyCacheEntriesMax is the number of document versions whose reads bodyCache counts. If reads
+	// are spread over many more documents, hardly any is admitted.
+	bodyCacheEntriesMax = 64
+	// bodyCacheAdmissionReads is the number of misses after which bodyCache admits a version. It
+	// spreads the cost of an allocation that no later read uses.
+	bodyCacheAdmissionReads = 4
+	// bodyCacheBodyBytesMax is the largest body that bodyCache admits. It limits the allocations
+	// that the cache adds.
+	bodyCacheBodyBytesMax = 4 << 20
+
 	// autoCompressBytesMin is the smallest body that is compressed without a policy. Most documents
 	// are smaller, and compressing them would gain little.
 	autoCompressBytesMin = 2 << 10

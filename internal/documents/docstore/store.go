@@ -43,6 +43,7 @@ type Store struct {
 	conflictPolicy      atomic.Pointer[docpolicy.Revisions]
 	keptConflicts       atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
 	names               nameCache
+	bodies              bodyCache
 	scratch             write             // reused by the writer
 	events              *[]changes.Change // where the writer records change events; may be nil
 	restoring           bool              // see WithRestoreMode

@@ -26,7 +26,7 @@ func isServerOwned(name string) bool {
 
 // inputDocument is a document as the caller passed it to the store.
 type inputDocument struct {
-	data       jsondoc.Doc
+	data       jsondoc.Doc   // nil while Put.Body is not decompressed
 	compressed []byte        // see Put.Compressed; must be cleared when data is replaced
 	meta       jsondoc.Value // null if the document has no metadata
 	collection []byte        // points into data; nil if the document names no collection

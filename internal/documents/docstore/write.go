@@ -15,8 +15,11 @@ type Put struct {
 	// Data is the document. Its collection is read from @metadata.@collection. It must not point
 	// into a page of the transaction.
 	Data jsondoc.Doc
-	// Compressed is nil, or the result of BorrowedDocument.CompressUpdate for Data.
+	// Compressed is nil, or the stored form of Data from BorrowedDocument.CompressUpdate or
+	// Store.Precompress.
 	Compressed []byte
+	// Body, if set, is the document in place of Data and Compressed.
+	Body *CompressedBody
 	// SaveBefore saves the existing document as a revision before the write, regardless of the
 	// policy. If the document does not exist, Put returns an *MissingRevisionSourceError, except in
 	// a cluster-wide transaction.
@@ -38,12 +41,20 @@ type Put struct {
 	Restore   RestoreOptions
 }
 
+// DataBytes returns the length of the encoded document, without compression.
+func (in *Put) DataBytes() int {
+	if in.Body != nil {
+		return in.Body.plainBytes
+	}
+	return len(in.Data)
+}
+
 // Put stores a document if the stored one matches in.Expected. The function body lists all steps of
 // a write in order.
 //
 // A document keeps the casing of the ID that it was created with. The returned document is the
 // stored one. Its Data is in.Data or, if metadata had to be stripped, a buffer that is valid until
-// the store's next write.
+// the store's next write. With in.Body, its Data may be nil.
 //
 // These errors reject the document before anything is written: *InvalidIDError, *IdentityIDError,
 // *InvalidDocumentError, *ConflictError, *MissingRevisionSourceError, *CollectionMismatchError and
@@ -60,6 +71,7 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 		w.requireRevisionSource()
 	}
 	w.checkCollection()
+	w.decompressInput(in)
 	w.stripInput()
 	if in.SkipUnchanged && w.isUnchanged() {
 		return w.finishUnchanged()

@@ -13,10 +13,33 @@ import (
 
 // parseInput validates the document: it must be an object, with a valid collection name.
 func (w *write) parseInput(in Put) {
-	if w.err == nil {
+	if w.err != nil {
+		return
+	}
+	if in.Body != nil {
+		w.input, w.err = parseInput(in.ID, in.Body.metadata)
+		w.input.data, w.input.compressed = nil, in.Body.stored
+	} else {
 		w.input, w.err = parseInput(in.ID, in.Data)
 		w.input.compressed = in.Compressed
-		w.dates = w.input.dates
+	}
+	w.dates = w.input.dates
+}
+
+// decompressInput decompresses in.Body, unless the write only replaces the row of a document. In
+// that case w.input.data stays nil.
+func (w *write) decompressInput(in Put) {
+	if w.err != nil || in.Body == nil {
+		return
+	}
+	onlyReplacesRow := w.exists && !w.conflicted && !in.SkipUnchanged && w.clusterTx.Base == nil &&
+		!w.needsStrip() && w.store.revisionPolicy(w.collectionKey) == nil
+	if onlyReplacesRow {
+		return
+	}
+	if in.Data, w.err = in.Body.Decompress(); w.err == nil {
+		in.Compressed, in.Body = in.Body.stored, nil
+		w.parseInput(in)
 	}
 }
 
@@ -174,9 +197,14 @@ func (w *write) checkCollection() {
 // stripInput removes the metadata that is not stored, and gives @collection its stored casing.
 // Usually neither is needed, and the document is stored unchanged.
 func (w *write) stripInput() {
-	if w.err == nil && (w.input.needsStrip || !bytes.Equal(w.collection, w.input.collectionName())) {
+	if w.err == nil && w.needsStrip() {
 		w.strip(string(w.collection))
 	}
+}
+
+// needsStrip reports whether stripInput changes the document.
+func (w *write) needsStrip() bool {
+	return w.input.needsStrip || !bytes.Equal(w.collection, w.input.collectionName())
 }
 
 // strip does the work of stripInput for a document in the given collection.

@@ -12,6 +12,7 @@
 // as a batch, may consist of several puts, deletes and patches; its patches share a PlanState. See
 // docs/internals/adr/0024-patching.md for the reasons.
 //
+// Runner.planOverwrite plans simple changes of a large target without decompressing all of it.
 // Runner.PlanScript plans a script that has no target, such as the script of a queue sink.
 //
 // The database functions that scripts can call (host functions) are listed in host.Call (host.go).

@@ -57,11 +57,14 @@ type Plan struct {
 // runs out, the error is a *script.LimitError.
 func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, state *PlanState) (*Plan, error) {
 	p := &Plan{request: request}
-	doc, exists, err := state.get(tx, r.Store, request.ID, p)
+	doc, exists, err := state.getLazily(tx, r.Store, request.ID, p)
+	defer doc.Release()
+	if err == nil && request.Show != (Show{}) {
+		err = doc.Decompress()
+	}
 	if err != nil {
 		return nil, err
 	}
-	defer bufpool.Put(doc.Buffer)
 	p.original = doc.Document
 	// An earlier write of the same command changes the target, so the change vector to compare with
 	// is not known yet. The plan is made again in the writer.
@@ -78,11 +81,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 	}
 	switch {
 	case exists:
-		err = r.planChange(ctx, tx, p, &request.Change, state)
-		if w := p.targetWrite; w != nil {
-			w.compressed = doc.CompressUpdate(w.Data)
-			p.sizeBytes += cap(w.compressed)
-		}
+		err = r.planUpdate(ctx, tx, p, &doc, state)
 	case request.Create != nil:
 		p.putDocument(request.Create)
 		p.finish(Created, exists)
@@ -112,6 +111,66 @@ func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request
 		state.usedEtags = p.usedEtags
 	}
 	return p, nil
+}
+
+// planUpdate plans the change of doc, the existing target.
+func (r *Runner) planUpdate(ctx context.Context, tx storage.Tx, p *Plan, doc *docstore.BorrowedDocument, state *PlanState) error {
+	if doc.Segmented != nil {
+		if planned, err := r.planOverwrite(ctx, p, doc.Segmented, state); planned || err != nil {
+			return err
+		}
+		if err := doc.Decompress(); err != nil {
+			return err
+		}
+		p.original = doc.Document
+	}
+	err := r.planChange(ctx, tx, p, &p.request.Change, state)
+	if w := p.targetWrite; w != nil {
+		w.compressed = doc.CompressUpdate(w.Data)
+		p.sizeBytes += cap(w.compressed)
+	}
+	return err
+}
+
+// planOverwrite plans a script that replaces values of a large document with others of the same
+// length. It runs the script on an excerpt with those values, so it decompresses only a few
+// segments of body. For any other change, it returns false and leaves p as it is.
+func (r *Runner) planOverwrite(ctx context.Context, p *Plan, body *docstore.SegmentedBody, state *PlanState) (planned bool, err error) {
+	change := &p.request.Change
+	if change.Operations != nil {
+		return false, nil
+	}
+	started := time.Now()
+	defer func() { state.TimeLeft -= time.Since(started) }()
+	program, err := r.compile(change.Script)
+	if err != nil {
+		return false, err
+	}
+	paths := program.AssignedPaths()
+	if paths == nil {
+		return false, nil
+	}
+	excerpt, err := body.Excerpt(paths...)
+	if excerpt == nil {
+		return false, err
+	}
+	input := script.Input{Document: excerpt, Args: change.Args, Limits: r.limits(p.request, state)}
+	result, ok, err := program.RunOnExcerpt(ctx, input, body.Len())
+	if !ok || err != nil {
+		return false, err
+	}
+	if !result.Changed {
+		p.finish(NotModified, true)
+		return true, nil
+	}
+	edited, err := body.Overwrite(result.Parsed, paths...)
+	if edited == nil {
+		return false, err
+	}
+	p.targetWrite = &Write{ID: p.request.ID, Body: edited}
+	p.sizeBytes += p.targetWrite.sizeBytes()
+	p.finish(Patched, true)
+	return true, nil
 }
 
 // planChange plans the effect of c on the target document.
@@ -157,15 +216,7 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 	if err != nil {
 		return nil, err
 	}
-	limits := r.Limits
-	if limits.Time <= 0 || limits.Time > state.TimeLeft {
-		limits.Time = max(state.TimeLeft, time.Nanosecond)
-	}
-	if p.request.IgnoreStepLimit {
-		// This is practically no limit, and still fits the 32 bits in which the engine counts
-		// steps.
-		limits.Steps = math.MaxInt32 / 2
-	}
+	limits := r.limits(p.request, state)
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, state: state, values: p.request.Values, plan: p, now: now}
 	result, err := r.Engine.Run(ctx, program, script.Input{
@@ -191,6 +242,20 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		return nil, &script.ResultError{Msg: err.Error()}
 	}
 	return data, nil
+}
+
+// limits returns the limits for the next script of request.
+func (r *Runner) limits(request *Request, state *PlanState) script.Limits {
+	limits := r.Limits
+	if limits.Time <= 0 || limits.Time > state.TimeLeft {
+		limits.Time = max(state.TimeLeft, time.Nanosecond)
+	}
+	if request.IgnoreStepLimit {
+		// This is practically no limit, and still fits the 32 bits in which the engine counts
+		// steps.
+		limits.Steps = math.MaxInt32 / 2
+	}
+	return limits
 }
 
 // applyJSONPatch applies a JSON patch. It checks ctx and the time limit after each operation.
@@ -286,7 +351,12 @@ func (p *Plan) finish(status Status, existed bool) {
 // Release makes the memory of a large patched document available for reuse. Calling it is optional.
 // Afterwards, neither the plan nor a later plan with the same PlanState may be used.
 func (p *Plan) Release() {
-	if w := p.targetWrite; w != nil && w.compressed != nil {
+	switch w := p.targetWrite; {
+	case w == nil:
+	case w.Body != nil:
+		w.Body.Release()
+		p.targetWrite = nil
+	case w.compressed != nil:
 		bufpool.Put(w.Data)
 		bufpool.Put(w.compressed)
 		p.targetWrite = nil

@@ -22,17 +22,37 @@ type PlanState struct {
 
 	usedEtags int // number of etags that the IDs from PlanScript have used or skipped
 	// pending holds the documents written by the command before the current patch, by folded ID
-	// (see foldID). The value is nil for a delete.
-	pending map[string]jsondoc.Doc
+	// (see foldID).
+	pending map[string]pendingDocument
+}
+
+// pendingDocument is a document that a command is going to write, with the fields of a Write. It is
+// zero for a delete.
+type pendingDocument struct {
+	data jsondoc.Doc
+	body *docstore.CompressedBody
 }
 
 // RecordWrite records that the command puts a document, or deletes it if data is nil, before its
 // later patches are applied. Those patches are planned against the recorded version.
 func (s *PlanState) RecordWrite(id string, data jsondoc.Doc) {
-	if s.pending == nil {
-		s.pending = map[string]jsondoc.Doc{}
+	s.record(id, pendingDocument{data: data})
+}
+
+// RecordPlan is like RecordWrite, for all documents that p writes.
+func (s *PlanState) RecordPlan(p *Plan) {
+	for w := range p.Writes() {
+		if w.IsDocument() {
+			s.record(w.ID, pendingDocument{data: w.Data, body: w.Body})
+		}
 	}
-	s.pending[string(foldID(id))] = data
+}
+
+func (s *PlanState) record(id string, doc pendingDocument) {
+	if s.pending == nil {
+		s.pending = map[string]pendingDocument{}
+	}
+	s.pending[string(foldID(id))] = doc
 }
 
 // documentRead records the version of a document that a plan depends on.
@@ -58,13 +78,28 @@ func (r *documentRead) isCurrent(tx storage.Tx, store *bundle.Store) (bool, erro
 // get returns a document as it will be just before p is applied: the version that the command
 // writes earlier, if any, and otherwise the stored one. It records the read in p.
 func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.BorrowedDocument, exists bool, err error) {
+	if doc, exists, err = s.getLazily(tx, store, id, p); err == nil {
+		err = doc.Decompress()
+	}
+	return doc, exists, err
+}
+
+// getLazily is like get, but reads a stored document with docstore.Store.BorrowLazily.
+func (s *PlanState) getLazily(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.BorrowedDocument, exists bool, err error) {
 	if len(s.pending) > 0 {
-		if data, ok := s.pending[string(foldID(id))]; ok {
-			p.reads = append(p.reads, documentRead{id: id, pending: true, data: data})
-			return docstore.BorrowedDocument{Document: docstore.Document{ID: id, Data: data}}, data != nil, nil
+		if pending, ok := s.pending[string(foldID(id))]; ok {
+			doc.ID, doc.Data = id, pending.data
+			if pending.body != nil {
+				if doc.Data, err = pending.body.Decompress(); err != nil {
+					return doc, false, err
+				}
+				s.RecordWrite(id, doc.Data) // Later reads share this copy.
+			}
+			p.reads = append(p.reads, documentRead{id: id, pending: true, data: doc.Data})
+			return doc, doc.Data != nil, nil
 		}
 	}
-	doc, exists, err = store.Borrow(tx, id)
+	doc, exists, err = store.BorrowLazily(tx, id)
 	p.reads = append(p.reads, documentRead{id: id, etag: doc.Etag})
 	return doc, exists, err
 }

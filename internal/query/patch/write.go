@@ -13,7 +13,10 @@ import (
 // document itself.
 type Write struct {
 	ID   string      // document ID
-	Data jsondoc.Doc // the document to put; nil deletes it
+	Data jsondoc.Doc // the document to put; nil deletes it, unless Body is set
+	// Body replaces Data if a large target was patched without decompressing it. Plans from
+	// PlanScript, and plans of requests that set Show, never use it.
+	Body *docstore.CompressedBody
 
 	Counter          *counter.Op
 	Series           *bundle.SeriesChange
@@ -31,6 +34,9 @@ func (w *Write) IsDocument() bool {
 
 func (w *Write) sizeBytes() int {
 	n := len(w.ID) + len(w.Data)
+	if w.Body != nil {
+		n += w.Body.MemoryBytes()
+	}
 	if w.Series != nil {
 		n += seriesEntryBytes * (len(w.Series.Appends) + len(w.Series.Increments))
 	}
@@ -48,10 +54,10 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 		_, err = store.DeleteAttachment(tx, w.ID, w.DeleteAttachment, docstore.Any())
 	case w.CopyAttachment != nil:
 		_, err = store.CopyAttachment(tx, *w.CopyAttachment)
-	case w.Data == nil:
+	case w.Data == nil && w.Body == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:
-		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed})
+		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body})
 	}
 	return doc, err
 }

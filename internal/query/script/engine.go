@@ -185,7 +185,7 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 //   - an *EngineError if the engine failed;
 //   - the host's error, unchanged, if it is one that scripts cannot catch (see Host).
 func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) {
-	if result, ok, err := p.runFast(ctx, &in); ok {
+	if result, ok, err := p.runFast(ctx, &in, len(in.Document)); ok {
 		return result, err
 	}
 	if err := e.acquire(ctx, &in); err != nil {

@@ -219,6 +219,29 @@ func isInherited(name string) bool {
 	return false
 }
 
+// AssignedPaths returns the paths of the fields that p assigns, if p qualifies for the fast path
+// and has no other statements. Otherwise it returns nil. Such a program reads only these fields, and
+// no path is a prefix of another. The caller must not modify the paths.
+func (p *Program) AssignedPaths() (paths [][]string) {
+	for _, s := range p.fastStatements {
+		if s.op == opPush || s.op == opDelete {
+			return nil
+		}
+		paths = append(paths, s.path)
+	}
+	return paths
+}
+
+// RunOnExcerpt runs p on in.Document, which is an excerpt with the fields at AssignedPaths from a
+// document of documentBytes. If none of the fields changes its length, their new values are those
+// that Engine.Run would give them in the whole document. ok is false if p needs the engine.
+func (p *Program) RunOnExcerpt(ctx context.Context, in Input, documentBytes int) (result Result, ok bool, err error) {
+	if documentBytes > in.Limits.WithDefaults().ResultBytes {
+		return Result{}, false, nil
+	}
+	return p.runFast(ctx, &in, documentBytes)
+}
+
 // runFast runs p without the engine. If that is not possible, it returns false and has no effect.
 //
 // If no statement changes anything, the resulting document is still in.Document, at the same
@@ -230,12 +253,14 @@ func isInherited(name string) bool {
 //
 // For a large document, runFast checks ctx and Limits.Time after each statement, and fails as the
 // engine would.
-func (p *Program) runFast(ctx context.Context, in *Input) (result Result, ok bool, err error) {
-	if len(p.fastStatements) == 0 || len(in.Document) == 0 || len(in.Document) > fastDocumentBytesMax ||
+//
+// documentBytes is the length of in.Document, or of the whole document if that is an excerpt.
+func (p *Program) runFast(ctx context.Context, in *Input, documentBytes int) (result Result, ok bool, err error) {
+	if len(p.fastStatements) == 0 || len(in.Document) == 0 || documentBytes > fastDocumentBytesMax ||
 		in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false, nil
 	}
-	isLarge := len(in.Document) > uncheckedDocumentBytesMax
+	isLarge := documentBytes > uncheckedDocumentBytesMax
 	checked := isLarge ||
 		slices.ContainsFunc(p.fastStatements, func(s fastStatement) bool { return s.op == opPush || s.op == opDelete })
 	var started time.Time

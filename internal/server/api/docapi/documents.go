@@ -183,25 +183,28 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 		return nil
 	}
 	if r.NotModified(doc.ChangeVector) {
-		bufpool.Put(doc.Buffer)
+		doc.Release()
 		return nil
+	}
+	if err := store.DecompressCached(&doc); err != nil {
+		return err
 	}
 	const begin, end = `{"Results":[`, `],"Includes":{}}`
 	r.Str(begin)
 	switch {
 	case metadataOnly:
 		r.Buf = doc.AppendMetadataOnly(r.Buf)
-		bufpool.Put(doc.Buffer)
+		doc.Release()
 	case r.IsLarge(doc.Document):
 		text := web.NewLargeText(doc.JSONParts(nil, nil))
-		text.Buffer = doc.Buffer
+		text.SetSource(&doc)
 		r.BeginStream(len(begin) + text.Len() + len(end))
 		if err := r.StreamLarge(text, doc.ID, nil, web.RereadFrom(tx, store)); err != nil {
 			return err
 		}
 	default:
 		r.Buf = doc.AppendJSON(r.Buf)
-		bufpool.Put(doc.Buffer)
+		doc.Release()
 	}
 	r.Str(end)
 	return nil

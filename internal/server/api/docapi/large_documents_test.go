@@ -91,7 +91,13 @@ func TestLargeDocuments_KeepContentsInPooledBuffers(t *testing.T) {
 			text := `"Text":"` + strings.Repeat(fmt.Sprint(i), size) + `"`
 			f("PUT", `{"N":9,`+text+`}`, "ChangeVector")
 			f("PATCH", `{"Patch":{"Script":"this.N++"}}`, `{"N":10,`+text)
-			f("GET", "", `{"N":10,`+text)
+			for _, n := range []string{"11", "12"} {
+				for range 6 { // The last reads share a cached body, which the patch makes outdated.
+					f("GET", "", `,`+text)
+				}
+				f("PATCH", `{"Patch":{"Script":"this.N++"}}`, `{"N":`+n+`,`+text)
+				f("GET", "", `{"N":`+n+`,`+text)
+			}
 		})
 	}
 }

@@ -18,12 +18,12 @@ func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Docu
 	return store.Get(tx, id)
 }
 
-// BorrowDocument is like GetDocument, but reads the document with docstore.Store.Borrow.
+// BorrowDocument is like GetDocument, but reads the document with docstore.Store.BorrowLazily.
 func BorrowDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.BorrowedDocument, bool, error) {
 	if id == "" {
 		return docstore.BorrowedDocument{}, false, nil
 	}
-	return store.Borrow(tx, id)
+	return store.BorrowLazily(tx, id)
 }
 
 // DocumentOrNull appends the document with the given ID in db, or null if it is missing or db is

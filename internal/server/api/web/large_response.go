@@ -34,8 +34,15 @@ func NewResponseBudget(memoryBytes int64) *ResponseBudget {
 // after it. Joining the parts would copy the document.
 type LargeText struct {
 	parts [3][]byte
-	// Buffer is nil, or the pooled buffer that the parts point into. StreamLarge releases it.
-	Buffer []byte
+	// buffer is nil, or the pooled buffer that the parts point into. StreamLarge releases it.
+	buffer []byte
+	// heapBytes is the memory that the parts keep alive, or 0 if that is unknown.
+	heapBytes int
+}
+
+// SetSource records that the parts point into d. The text takes over d.Buffer.
+func (t *LargeText) SetSource(d *docstore.BorrowedDocument) {
+	t.buffer, t.heapBytes = d.Buffer, d.HeapBytes()
 }
 
 // NewLargeText returns the text that consists of the three parts. It does not copy them.
@@ -76,7 +83,7 @@ func RereadFrom(tx *storage.ReadTx, store *docstore.Store) RereadFunc {
 			return nil, err
 		}
 		text := NewLargeText(d.JSONParts(nil, extraMetadata))
-		text.Buffer = d.Buffer
+		text.SetSource(&d)
 		return text, nil
 	}
 }
@@ -135,7 +142,7 @@ func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte,
 		}
 	}
 	if sent := weakText.Value(); sent != nil {
-		bufpool.Put(sent.Buffer)
+		bufpool.Put(sent.buffer)
 	}
 	return nil
 }
@@ -144,14 +151,14 @@ func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte,
 // Such texts get only half of the budget, so that they alone do not cause slow clients to be
 // disconnected.
 func (r *Response) canRetain(text *LargeText) bool {
-	size := int64(cap(text.Buffer))
+	size := int64(text.heapBytes)
 	return 0 < size && size <= retainedBytesMax && r.Budget != nil && r.Budget.used.Load()+size <= r.Budget.capacity/2
 }
 
-// sendDirectly sends the buffer and then text, without copying text, and releases text.Buffer.
+// sendDirectly sends the buffer and then text, without copying text, and releases text.buffer.
 func (r *Response) sendDirectly(text *LargeText) error {
-	defer bufpool.Put(text.Buffer)
-	defer r.trackMemory(max(cap(text.Buffer), trackedBytesMin))()
+	defer bufpool.Put(text.buffer)
+	defer r.trackMemory(max(text.heapBytes, trackedBytesMin))()
 	r.BeginStream(-1)
 	if err := r.flushBuffer(); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -32,7 +33,7 @@ func TestStreamLarge_CopiesOnlyBeyondBudget(t *testing.T) {
 		t.Helper()
 		buf := bufpool.Concat(content)
 		text := web.NewLargeText(buf[:100], buf[100:200], buf[200:])
-		text.Buffer = buf
+		text.SetSource(&docstore.BorrowedDocument{Document: docstore.Document{Data: buf}, Buffer: buf})
 		recorder := httptest.NewRecorder()
 		r := web.Response{Writer: &interceptedWriter{recorder, beforeWrite}, Budget: budget}
 		r.Str("[")

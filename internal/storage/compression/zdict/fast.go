@@ -24,10 +24,16 @@ func EncodeFast(dst, value []byte) []byte {
 	start := len(dst)
 	dst = append(slices.Grow(dst, 1+s2.MaxEncodedLen(len(value))), kindFast)
 	block := s2.Encode(dst[start+1:cap(dst)], value)
-	if 1+len(block) > len(value)-len(value)/savingsDivisor {
+	if !savesEnough(1+len(block), len(value)) {
 		return AppendPlain(dst[:start], value)
 	}
 	return dst[:start+1+len(block)]
+}
+
+// savesEnough reports whether a stored form is short enough to justify decompressing it on every
+// read.
+func savesEnough(storedBytes, rawBytes int) bool {
+	return storedBytes <= rawBytes-rawBytes/savingsDivisor
 }
 
 // DecodeFast decodes the stored form of a value, and appends the value to dst. It accepts

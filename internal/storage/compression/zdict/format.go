@@ -38,10 +38,11 @@ const (
 //	             of 1+d and 4-d bytes. The low 17 bits are the decoded length of the segment,
 //	             and the high 17 bits are its stored length.
 //	125  61…360  60 bytes in as many literals as the padding requires
-//	  …       …  the elements that s2.Encode writes for the remaining bytes
+//	  …       …  the elements that s2.Encode writes for the remaining bytes, or one literal
 const (
 	tagBytesMax          = 5
-	shortLiteralBytesMax = 60 // the longest literal whose length fits in a tag of one byte
+	shortLiteralBytesMax = 60      // the longest literal whose length fits in a tag of one byte
+	longLiteralTag       = 61 << 2 // starts a literal whose length, minus 1, follows in two bytes
 
 	segmentMarker      = "\xFC\x00\x00\x00\x00"
 	segmentLengthBits  = 17

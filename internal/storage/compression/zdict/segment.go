@@ -51,7 +51,7 @@ func ReencodeFast(dst, value []byte, previous Previous) []byte {
 		storedOff += storedBytes
 	}
 	dst = appendSegments(dst, value[encoded:], 0)
-	if len(dst)-start > len(value)-len(value)/savingsDivisor {
+	if !savesEnough(len(dst)-start, len(value)) {
 		return AppendPlain(dst[:start], value)
 	}
 	return dst
@@ -91,9 +91,14 @@ func appendSegment(dst, raw []byte, wantLen int) []byte {
 	// The body is compressed beyond the space that the literals may need, and then moved back.
 	const literalsBytesMax = segmentHeaderBytes + paddingLiterals*(1+tagBytesMax)
 	dst = slices.Grow(dst, literalsBytesMax+s2.MaxEncodedLen(len(raw)))
-	body := s2.Encode(dst[len(dst)+literalsBytesMax:cap(dst)], raw[headerLiterals+paddingLiterals:])
+	rest := raw[headerLiterals+paddingLiterals:]
+	body := s2.Encode(dst[len(dst)+literalsBytesMax:cap(dst)], rest)
 	_, n := binary.Uvarint(body)
 	body = body[n:]
+	if !savesEnough(len(body), len(rest)) { // One literal is several times as fast to decode.
+		body = binary.LittleEndian.AppendUint16(append(body[:0], longLiteralTag), uint16(len(rest)-1))
+		body = append(body, rest...)
+	}
 
 	unpadded := segmentHeaderBytes + 1 + paddingLiterals + len(body)
 	padding := wantLen - len(dst) - unpadded
