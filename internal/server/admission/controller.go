@@ -62,6 +62,9 @@ type Controller struct {
 	yieldAtRunning atomic.Int32
 	// backloggedUntil is overloadHold after the queue for the processors was last long.
 	backloggedUntil atomic.Int64
+	// priorityUntil is the clock value until which one request for each processor may run although
+	// no thread is idle.
+	priorityUntil atomic.Int64
 
 	mu sync.Mutex // guards the fields below
 	// queues has the queue for the processors under the key nil, and a queue for each Resource that
@@ -151,18 +154,35 @@ func (c *Controller) waitForProcessor(ctx context.Context) error {
 // it has such a thread. Without one, accepting and refusing fall behind, and clients respond by
 // opening more connections, which is more work than the node saves by refusing.
 //
-// The wait ends after a time slice, so that background work cannot starve requests.
+// The wait ends after a time slice, and requests then have priority for a while, so that background
+// work cannot starve them.
 func (c *Controller) waitForIdleThread() {
 	if c.clock() >= c.backloggedUntil.Load() {
 		return
 	}
 	deadline := c.clock() + int64(timeSlice)
-	for c.clock() < deadline && int(c.running.Load()) >= c.options.Processors && (c.hasGrown() || !c.hasIdleThread()) {
+	for c.mustDeferStart() {
+		if now := c.clock(); now >= deadline {
+			c.priorityUntil.Store(now + int64(priorityPeriod))
+			return
+		}
 		select {
 		case <-c.wakeCh:
 		case <-time.After(pollInterval):
 		}
 	}
+}
+
+// mustDeferStart reports whether starting a request now would delay accepting and refusing.
+//
+// That is possible even if no request is running. Unread requests wait in the kernel, where they
+// cannot be counted, and the threads that read them share the cores with admitted requests. Such a
+// backlog drains only if admitted requests pause.
+func (c *Controller) mustDeferStart() bool {
+	if int(c.running.Load()) < c.options.Processors {
+		return c.clock() >= c.priorityUntil.Load() && !c.hasIdleThread()
+	}
+	return c.hasGrown() || !c.hasIdleThread()
 }
 
 // hasIdleThread reports whether fewer goroutines are running or runnable than can run at once. If

@@ -186,6 +186,28 @@ func TestAdmit_KeepsThreadIdleWhileQueueIsLong(t *testing.T) {
 	})
 }
 
+// No thread is ever idle here, as on a node that is behind with reading and refusing requests, or
+// that is saturated by background work.
+func TestAdmit_PausesWithoutIdleThreadButDoesNotStarve(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const requestDuration = 100 * time.Microsecond
+		const requests = 300
+		c := New(Options{Burst: testBurst, Processors: 1})
+		c.hasIdleThread = func() bool { return false }
+		c.backloggedUntil.Store(int64(time.Hour))
+		start := time.Now()
+		for range requests {
+			if err := c.waitForProcessor(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(requestDuration)
+		}
+		if got, want := time.Since(start), 3*requests*requestDuration; got != want {
+			t.Errorf("the requests took %v, want %v, a third of which they run", got, want)
+		}
+	})
+}
+
 // None of the requests ends, like requests that wait for an index or stream their response.
 func TestAdmit_WaitingRequestsUseNoCapacityAndNoMemory(t *testing.T) {
 	c, d := New(Options{Burst: testBurst}), newDevice()

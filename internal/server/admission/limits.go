@@ -14,6 +14,9 @@ const (
 	runningUnpacedMax = 256
 	// longQueueMin is the length from which the queue for the processors indicates overload.
 	longQueueMin = 512
+	// priorityPeriod is how long requests may start without an idle thread after one has waited a
+	// whole timeSlice for it. Requests thus get at least a third of the time.
+	priorityPeriod = timeSlice / 2
 	// pollInterval is how often the requests at the front of a queue check a congested Resource.
 	pollInterval = time.Millisecond
 	// runningMin is the number of requests that may run even if a Resource is congested. Work that
