@@ -227,7 +227,11 @@ func (b *applyBatch) apply(e *raft.Entry) error {
 func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
 	before, updateValues := b.state, b.valueStore != nil && e.Index > b.valueStore.AppliedIndex() || mutation.Is(mutation.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
-		b.state = before.WithIndex(e.Index)
+		if values.IsStrictCommand(cmd) {
+			b.state = before.WithProgress(e.Index)
+		} else {
+			b.state = before.WithIndex(e.Index)
+		}
 		if !updateValues {
 			return Result{Index: e.Index}, nil
 		}

@@ -168,11 +168,11 @@ func TestDecodeProposal_RejectsCorruptAndNewerEntries(t *testing.T) {
 	wantErrorKind(``, fault.Corrupt)
 	wantErrorKind(`{"Version":1,"Command":{}}`, fault.Corrupt)
 	// An unknown type means that a newer build wrote the entry, so it is not reported as corrupt.
-	// The same holds for the format version 7 below, which is one above commandVersion.
+	// The same holds for the format version 8 below, which is one above commandVersion.
 	wantErrorKind(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	wantErrorKind(`{"Type":"SetDisabled","Version":7,"Command":{}}`, fault.Unavailable)
+	wantErrorKind(`{"Type":"SetDisabled","Version":8,"Command":{}}`, fault.Unavailable)
 }
 
 // toEntry returns p as the entry that state.Apply receives.

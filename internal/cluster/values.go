@@ -34,6 +34,17 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 // yet.
 func (c *Cluster) LastValueChangeIndex(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
 
+// ViewValuesOf is like ViewValues, for the database with the given record.
+func (c *Cluster) ViewValuesOf(d *state.Database, read func(*values.View) error) error {
+	return c.valueReader.View(d, read)
+}
+
+// StrictLogChanged returns a channel that is closed when the values.StrictLog of the database with
+// the given ID may have changed.
+func (c *Cluster) StrictLogChanged(id string) <-chan struct{} {
+	return c.valueReader.StrictLogChanged(id)
+}
+
 // PendingTransactions calls read with the pending cluster-wide transactions of d whose log index is
 // greater than afterIndex, in the order of the log. A transaction is pending until every replica
 // has confirmed that it has applied it. The sequence reflects the entries that this node has

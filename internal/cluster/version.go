@@ -20,6 +20,9 @@ import (
 // but conflicts are resolved more safely with it (see state.StartsReplication). The same applies to
 // a rolling index, whose deployment is recorded only from that version on.
 func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
+	if state.SelectsStrictMode(cmd) {
+		return c.RequireVersion(ctx, "strict consistency", state.StrictVersion)
+	}
 	if state.StartsReplication(cmd) || state.PutsRollingIndex(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return err

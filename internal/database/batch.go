@@ -1,6 +1,7 @@
 package database
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -21,6 +22,9 @@ type batch struct {
 	// batch started, and nil otherwise. The commands see its changes, so their outcomes are valid
 	// only if it becomes durable.
 	previousCommit *storage.PendingCommit
+	// isInLog is set once the log of a strict database has accepted the batch. The outcomes of its
+	// ordered commands are then final, even if this replica fails to store them.
+	isInLog bool
 
 	touchedCollections []string         // the collections that the batch wrote to
 	events             []changes.Change // the change events of the commands, collected only while there are subscribers
@@ -38,6 +42,9 @@ type batch struct {
 // After rollbackCountMax attempts, run commits each remaining command in its own transaction, and
 // returns a nil commit.
 func (b *batch) run() (*storage.PendingCommit, error) {
+	if b.db.IsStrict() {
+		return b.runStrict(*b.db.sequencer.Load())
+	}
 	for range rollbackCountMax {
 		commit, rolledBack, err := b.runOnce()
 		if err != nil && b.failNonDeletes(err) {
@@ -90,6 +97,10 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 			tx.Rollback()
 			return nil, b.wrapError(err)
 		}
+	}
+	if err := b.db.checkProposedWrites(tx); err != nil {
+		tx.Rollback()
+		return nil, err
 	}
 	return tx, nil
 }
@@ -178,7 +189,8 @@ func (b *batch) setOutcomes(err error) {
 		err = b.wrapError(baseErr)
 	}
 	for _, p := range b.commands {
-		if err != nil && !isPanic(p.err) {
+		_, isUnknown := errors.AsType[*UnknownOutcomeError](p.err)
+		if err != nil && !isPanic(p.err) && !isUnknown && !(b.isInLog && isOrdered(p)) {
 			p.err = err
 		}
 	}
@@ -193,7 +205,7 @@ func (b *batch) addToRecording() {
 	var entries []byte
 	at := b.db.options.Now()
 	for _, p := range b.commands {
-		if !isHousekeeping(p.cmd) {
+		if !isHousekeeping(p.cmd) && !errors.Is(p.err, errResubmit) {
 			entries = appendRecorded(entries, p, at)
 		}
 	}
@@ -204,7 +216,7 @@ func (b *batch) addToRecording() {
 // recorded.
 func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *writeUploadPart, *cleanContent, *expireReceipts:
+	case *writeUploadPart, *cleanContent, *expireReceipts, *ApplyWriteSet:
 		return true
 	case *Batch:
 		// A Batch is not recorded if it was out of order and will be resubmitted (see Begin), if it

@@ -153,6 +153,11 @@ type DB struct {
 	consumers         runningConsumers
 	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
+	sequencer           atomic.Pointer[Sequencer] // nil until SetSequencer
+	proposedEtag        atomic.Int64              // see ProposedEtag
+	abandonedEtag       int64                     // the proposedEtag for which the committer has last started an epoch
+	lacksProposedWrites atomic.Bool               // see LacksProposedWrites
+
 	changes       changes.Hub
 	outbox        outbox
 	leases        leases
@@ -219,6 +224,10 @@ func (db *DB) Close() error {
 	db.indexes.Close()
 	db.cleaner.close()
 	db.queue.close()
+	if proposed := db.proposedEtag.Load(); proposed > 0 {
+		last, _ := db.lastEtag() // After an error, the writes count as missing.
+		db.lacksProposedWrites.Store(last < proposed)
+	}
 	db.stopRecordingOnClose()
 	db.leases.close()
 	return errors.Join(db.compression.Close(), db.env.Close())

@@ -32,7 +32,10 @@ func onlyDeletes(cmd Command) bool {
 func (db *DB) commit(ctx context.Context, cmd Command) error {
 	err := db.commitOnce(ctx, cmd)
 	if err != nil && isDiskFull(err) && onlyDeletes(cmd) {
-		return db.commitOnce(ctx, cmd)
+		err = db.commitOnce(ctx, cmd)
+	}
+	for errors.Is(err, errResubmit) {
+		err = db.commitOnce(ctx, cmd)
 	}
 	return err
 }

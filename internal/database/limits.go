@@ -39,7 +39,10 @@ const (
 	// would save nothing, add latency, and outgrow the pooled buffers. The last command that a
 	// batch takes may bring it above this size, but not above Options.BatchBytesMax, unless that is
 	// its only command.
-	mergeBytesMax    = 4 << 20
+	mergeBytesMax = 4 << 20
+	// writeSetBytesMax limits the effects of one batch in a strict database. They form one entry of
+	// the cluster's log, which every node holds in memory several times.
+	writeSetBytesMax = 32 << 20
 	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 
 	// reservedBytesMax is the disk space reserved for deletes, which must store tombstones before

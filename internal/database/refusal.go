@@ -84,7 +84,8 @@ func (db *DB) checkWriteGuard(cmd Command) error {
 		*TrackDates,
 		*PurgeTombstones,
 		*AdvanceSettled,
-		*ApplyClusterTx:
+		*ApplyClusterTx,
+		*ApplyWriteSet:
 		return nil
 	}
 	return db.options.WriteGuard()

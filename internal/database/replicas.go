@@ -26,10 +26,11 @@ type Replicas interface {
 // SetReplicas connects the database to its group. Until then it behaves as a single replica.
 func (db *DB) SetReplicas(r Replicas) { db.replicas.Store(&r) }
 
-// RequiresMajority reports whether the write concern of the database is Majority.
+// RequiresMajority reports whether writes must wait for a majority after their commit. That is the
+// case for the write concern Majority, except in a strict database, whose commits wait themselves.
 func (db *DB) RequiresMajority() bool {
 	r := db.replicas.Load()
-	return r != nil && (*r).RequiresMajority()
+	return r != nil && (*r).RequiresMajority() && !db.IsStrict()
 }
 
 // Writes describes the commands that one request or operation has committed.

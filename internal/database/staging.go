@@ -15,7 +15,7 @@ import (
 // The errors are the same as for DB.Do.
 func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	replicas := u.db.replicas.Load()
-	if replicas == nil || c.Length < stagedBytesMin {
+	if replicas == nil || c.Length < stagedBytesMin || u.db.IsStrict() {
 		return nil
 	}
 	if err := u.Flush(ctx, []*bundle.Content{c}); err != nil {

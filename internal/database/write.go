@@ -32,7 +32,11 @@ type Command interface {
 //
 // If ctx comes from WithWriteConcern or RunBulkLoad, the command is tracked for the write concern.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
-	if err := db.throttle(ctx); err != nil {
+	if db.IsStrict() {
+		if err := db.prepareStrict(ctx, cmd); err != nil {
+			return err
+		}
+	} else if err := db.throttle(ctx); err != nil {
 		return err
 	}
 	if p, ok := asPlanner(cmd); ok {

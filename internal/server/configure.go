@@ -121,6 +121,7 @@ func (r *localReplica) applyRecord(s *Server) {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}
 	r.updateLinks(s, record)
+	r.strict.Update()
 	r.feedFollower.Wake()
 	r.Jobs.Reconcile(record)
 }

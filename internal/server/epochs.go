@@ -65,7 +65,7 @@ func (r *localReplica) prepareEpoch(ctx context.Context, s *Server, db *database
 // markClosed is called after db was closed without an error. Files that may have been restored are
 // marked as clean only if the replica has started an epoch, which it does at its first write.
 func (m *shutdownMarker) markClosed(db *database.DB) {
-	if _, id := db.Store().LastWriter(); db.Failed() == nil && (m.wasClean || id != m.writerID) {
+	if _, id := db.Store().LastWriter(); db.Failed() == nil && !db.LacksProposedWrites() && (m.wasClean || id != m.writerID) {
 		_ = shutdown.MarkClean(m.fs, m.dir) // a failure, as on a full disk, only costs an epoch
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/strict"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -48,6 +49,7 @@ type localReplica struct {
 	// The state of each service for the open database. localReplica.ongoing is atomic because the
 	// reconcile loop reads it while the database is still being opened.
 	clusterTx     *clustertx.Replica
+	strict        *strict.Replica
 	subscriptions *subscriptions.Replica
 	backups       *backups.Replica
 	ongoing       atomic.Pointer[ongoing.Replica]
@@ -218,6 +220,7 @@ func (r *localReplica) closeOnce() error {
 	if applied := r.recordApplied.Load(); applied != nil {
 		<-*applied
 	}
+	r.strict.Close()
 	r.ongoing.Load().Close()
 	r.Links.Close()
 	r.feedFollower.Close()
@@ -291,6 +294,11 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.DB = db
 	r.OpenedAt = s.now()
 	r.trackQueries(s)
+	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
+	r.strict = strict.NewReplica(strict.Options{
+		Replica: r.clusterTx, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout, Now: s.now,
+		Logger: withhold.For(r.Record).Logger(s.log),
+	})
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,
 		Logger:    withhold.For(r.Record).Logger(s.log),
@@ -303,8 +311,8 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		},
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return r.mentoring(s, tag) },
 		Epochs: r.epochOptions(s), IsExcluded: func() bool { return s.cluster.ExclusionError() != nil },
+		BeforeChanges: r.strict.BeforeReplication,
 	})
-	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
 	r.subscriptions = s.subscriptions.NewReplica(&r.Replica)
 	r.backups = s.backups.NewReplica(&r.Replica)
 	r.ongoing.Store(s.ongoing.NewReplica(&r.Replica))

@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/readiness"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/strict"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
@@ -28,6 +29,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
+
+// SyncStrict waits until this node's replica of a strict database has every write that was
+// acknowledged before the call. It does nothing for another database.
+func (s *Server) SyncStrict(ctx context.Context, name string) error {
+	if d, ok := s.cluster.State().Database(name); !ok || !d.IsStrict() {
+		return nil
+	}
+	rep, err := newReplicaSource(s, func(r *localReplica) *strict.Replica { return r.strict }).Await(ctx, name)
+	if err != nil {
+		return err
+	}
+	return rep.Sync(ctx)
+}
 
 // ClusterTx returns the service for cluster-wide transactions and compare-exchange values.
 func (s *Server) ClusterTx() *clustertx.Service { return s.clusterTx }

@@ -135,6 +135,12 @@ const (
 	// a cluster-wide session loads documents without confirming with a quorum that the node is up
 	// to date
 	StaleLoad Fault = "stale-load"
+	// the log accepts a write set whose proposer lacked earlier writes
+	SkipWriteSetValidation Fault = "skip-write-set-validation"
+	// a strict database serves reads without confirming with a quorum that the node is up to date
+	StaleStrictRead Fault = "stale-strict-read"
+	// a strict database acknowledges writes whether or not the log accepts them
+	AcknowledgeRejectedWriteSet Fault = "acknowledge-early"
 )
 
 // Faults in a task's feed position: the saved record of the document versions that it has handled.

@@ -49,6 +49,7 @@ type Outcome struct {
 //
 // After a successful command, Apply updates the derived parts of the State:
 //   - the rolling deployments of indexes (see withIndexDeployments);
+//   - Database.StrictSince (see withConsistencyModes);
 //   - the home nodes of backup tasks (see assignBackupHomes);
 //   - State.ownersIndex, on which SameOwnersAs relies;
 //   - State.progressSaves, on which OnlyProgressSince relies.
@@ -74,7 +75,7 @@ func Apply(s *State, e Entry) (*State, Result) {
 	case ChangeTask:
 		next.assignBackupHomes()
 	default:
-		next = next.withIndexDeployments(s, e)
+		next = next.withIndexDeployments(s, e).withConsistencyModes(s, e)
 		next.assignBackupHomes()
 		next.ownersIndex = e.Index
 	}
@@ -93,9 +94,16 @@ func (s *State) WithIndex(index uint64) *State {
 	return &next
 }
 
-// OnlyProgressSince reports whether the entries after index only saved the progress of tasks. Such
-// entries can arrive hundreds of times per second, and most callers can ignore them. It may report
-// false when it does not know.
+// WithProgress is like WithIndex, for an entry that OnlyProgressSince disregards.
+func (s *State) WithProgress(index uint64) *State {
+	next := s.WithIndex(index)
+	next.progressSaves = s.progressSaves + 1
+	return next
+}
+
+// OnlyProgressSince reports whether the entries after index only saved the progress of tasks, or
+// ordered the writes of strict databases. Such entries can arrive hundreds of times per second, and
+// most callers can ignore them. It may report false when it does not know.
 func (s *State) OnlyProgressSince(index uint64) bool {
 	return index <= s.Index && s.Index-index <= s.progressSaves
 }

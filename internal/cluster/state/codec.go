@@ -75,6 +75,8 @@ type storedDatabase struct {
 
 	Ongoing           []OngoingTask      `json:",omitempty"`
 	ConnectionStrings []ConnectionString `json:",omitempty"`
+
+	StrictSince uint64 `json:",omitempty"`
 }
 
 // AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
@@ -116,7 +118,7 @@ func AppendState(dst []byte, s *State) []byte {
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: encodeObject(d.opaqueProperties),
 			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
-			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
+			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings, StrictSince: d.StrictSince,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -234,7 +236,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings,
 		Client: stored.Client, Tasks: stored.Tasks, opaqueProperties: opaque,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
-		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
+		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings, StrictSince: stored.StrictSince,
 	}, nil
 }
 

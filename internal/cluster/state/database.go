@@ -14,8 +14,11 @@ type Database struct {
 	// database is created.
 	Encrypted bool
 	Topology  Topology
-	Settings  map[string]string    // keys as they were given, including unknown ones
-	Client    *ClientConfiguration // nil if the database has no configuration of its own
+	Settings  map[string]string // keys as they were given, including unknown ones
+	// StrictSince is the log index at which Settings last began to select strict consistency, or 0 if
+	// they do not select it.
+	StrictSince uint64
+	Client      *ClientConfiguration // nil if the database has no configuration of its own
 	// Tasks holds the tasks that have any stored state, sorted by kind and name; see Database.Task.
 	// A task that has not changed keeps its pointer from one State to the next.
 	Tasks []*Task

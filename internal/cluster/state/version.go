@@ -17,7 +17,8 @@ const (
 	BackupsVersion       = 4 // backup schedules and restores
 	OngoingVersion       = 5 // ongoing tasks and connection strings
 	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
-	NewestVersion        = DurabilityVersion
+	StrictVersion        = 7 // strict databases
+	NewestVersion        = StrictVersion
 )
 
 // ClusterVersion returns the current cluster version.

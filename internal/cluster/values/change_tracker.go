@@ -1,6 +1,10 @@
 package values
 
-import "sync"
+import (
+	"maps"
+	"slices"
+	"sync"
+)
 
 // changeTracker tracks when the compare-exchange values of each database last changed, so that a
 // watcher can skip reading when nothing has changed. It also passes changes to the Recorders.
@@ -13,6 +17,33 @@ type changeTracker struct {
 
 	lastRecorded uint64      // log index of the last change that was passed to sendToRecorders
 	recorders    []*Recorder // copied on write
+
+	// strictLogSignals maps a database ID to the channel that the next change to its StrictLog closes.
+	strictLogSignals map[string]chan struct{}
+}
+
+func (c *changeTracker) strictLogSignal(id string) <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.strictLogSignals == nil {
+		c.strictLogSignals = map[string]chan struct{}{}
+	}
+	if c.strictLogSignals[id] == nil {
+		c.strictLogSignals[id] = make(chan struct{})
+	}
+	return c.strictLogSignals[id]
+}
+
+// notifyStrictLogs signals that the StrictLog of the given databases has changed.
+func (c *changeTracker) notifyStrictLogs(ids []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, id := range ids {
+		if signal, ok := c.strictLogSignals[id]; ok {
+			close(signal)
+			delete(c.strictLogSignals, id)
+		}
+	}
 }
 
 // reset records that the log entries up to index may have changed any database, as after installing
@@ -22,7 +53,9 @@ func (c *changeTracker) reset(index uint64) {
 	c.mu.Lock()
 	c.baseline = max(c.baseline, index)
 	recorders := c.recorders
+	strictIDs := slices.Sorted(maps.Keys(c.strictLogSignals))
 	c.mu.Unlock()
+	c.notifyStrictLogs(strictIDs)
 	for _, r := range recorders {
 		r.Discard(index)
 	}

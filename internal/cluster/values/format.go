@@ -43,7 +43,7 @@ const (
 //
 //	field  bytes  what
 //	0      30     database id, log index
-//	1      …      JSON: {"At":…,"Documents":[{"ID":…,"Document":…}]}
+//	1      …      JSON: {"At":…,"Documents":[{"ID":…,"Document":…}]}, or see appendWriteSetRow
 const (
 	transactionTable  = "transactions"
 	transactionKind   = 33
@@ -62,6 +62,7 @@ const (
 //	value-requests           request id                                  log index (8), outcome as JSON
 //	value-request-order      log index (8)                               request id
 //	transaction-progress     database id, node tag                       log index (8): the node has the documents up to it
+//	strict-logs              database id                                 StrictLog as JSON
 //	values-gone              database id                                 empty: the database is gone, its rows are being removed
 //	values                   "applied"                                   log index (8) of the last entry whose effect is here
 const (
@@ -75,6 +76,7 @@ const (
 	requestOrderTree        = "value-request-order"
 	droppedTree             = "values-gone"
 	transactionProgressTree = "transaction-progress"
+	strictLogsTree          = "strict-logs"
 	valuesTree              = "values"
 
 	appliedKey = "applied"

@@ -31,7 +31,7 @@ func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 			t.Errorf("cluster-values.md lacks the table row %q", row)
 		}
 	}
-	if rows != 15 {
-		t.Errorf("%d rows in format.go, want 15", rows)
+	if rows != 16 {
+		t.Errorf("%d rows in format.go, want 16", rows)
 	}
 }

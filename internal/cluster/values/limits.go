@@ -1,5 +1,7 @@
 package values
 
+import "time"
+
 const (
 	// CompareExchangeKeyBytesMax limits the key of a compare-exchange value. Clients depend on this
 	// limit.
@@ -30,6 +32,11 @@ const (
 	TransactionWritesMax = 1 << 16
 	// transactionsPurgeMax limits the stored transactions that one ConfirmTransactions deletes.
 	transactionsPurgeMax = 4096
+	// writeSetsPurgeMax replaces it in a strict database, which can have a row for every write.
+	writeSetsPurgeMax = 32_768
+	// writeSetRetention is how long a write set waits for the replicas beyond a majority. It covers a
+	// restart, and exceeds the time in which replication brings a filled replica up to date.
+	writeSetRetention = 30 * time.Second
 	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands
 	// queue behind.
 	guardProposalsMax = 128

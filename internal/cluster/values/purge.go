@@ -2,6 +2,7 @@ package values
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -18,6 +19,11 @@ import (
 // any. index is the log entry that removed the database.
 func (w *Writer) MarkDatabaseDropped(index uint64, id string) error {
 	w.appliedIndex = index
+	if _, wasStrict, err := treeValue(w.tx, strictLogsTree, []byte(id)); wasStrict || err != nil {
+		if err := cmp.Or(err, w.delete(strictLogsTree, []byte(id))); err != nil {
+			return err
+		}
+	}
 	counts, err := readCounts(w.tx, id)
 	if err == nil && counts == (valueCounts{}) {
 		hasTransactions, cause := w.hasTransactions(id)

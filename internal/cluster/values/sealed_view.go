@@ -140,8 +140,8 @@ func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) (
 	return names, nil
 }
 
-// openDocuments decrypts the documents of a transaction in place, if the database is encrypted.
-func (v *View) openDocuments(documents []DocumentWrite) error {
+// openTransaction decrypts a transaction in place, if the database is encrypted.
+func (v *View) openTransaction(t *PendingTransaction) error {
 	if v.sealer == nil {
 		return nil
 	}
@@ -149,8 +149,11 @@ func (v *View) openDocuments(documents []DocumentWrite) error {
 	if err != nil {
 		return err
 	}
-	for i := range documents {
-		if err := documents[i].open(s); err != nil {
+	if t.WriteSet != nil {
+		return t.WriteSet.open(s)
+	}
+	for i := range t.Documents {
+		if err := t.Documents[i].open(s); err != nil {
 			return err
 		}
 	}

@@ -103,6 +103,7 @@ type valueRole string
 const (
 	roleExchange valueRole = "compare-exchange "
 	roleDocument valueRole = "document "
+	roleWriteSet valueRole = "write set "
 )
 
 // sealValue seals a value together with its name, so that the name's original case is not lost.
@@ -208,6 +209,27 @@ func (c Transaction) seal(s *Sealer) (Command, error) {
 	}
 	c.Exchanges, c.Documents = exchanges, documents
 	return c, nil
+}
+
+func (c AppendWriteSet) seal(s *Sealer) (Command, error) {
+	if len(c.Changes) == 0 {
+		return c, nil
+	}
+	var nonce [crypt.ExternalNonceBytes]byte
+	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
+		return nil, fmt.Errorf("generate a nonce: %w", err)
+	}
+	c.Changes = s.keys.AppendValue(nil, c.Changes, &nonce, []byte(string(roleWriteSet)+c.Written))
+	return c, nil
+}
+
+// open decrypts set in place.
+func (set *WriteSet) open(s *Sealer) error {
+	var ok bool
+	if set.Changes, ok = s.keys.OpenValue(nil, set.Changes, []byte(string(roleWriteSet)+set.Written)); !ok {
+		return &state.DecodeError{What: "write set of an encrypted database", Cause: errWrongKey}
+	}
+	return nil
 }
 
 func (x ExchangeWrite) seal(s *Sealer) (_ ExchangeWrite, err error) {

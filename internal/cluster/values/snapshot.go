@@ -28,6 +28,7 @@ const stagingPrefix = "incoming/"
 // go at the end.
 var snapshotTrees = [...]string{
 	expiryTree, identitiesTree, countsTree, requestsTree, requestOrderTree, droppedTree, transactionProgressTree, valuesTree,
+	strictLogsTree,
 }
 
 // The structure numbers of the tables. The number of a tree is its index in snapshotTrees.

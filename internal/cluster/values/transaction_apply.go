@@ -3,6 +3,7 @@ package values
 import (
 	"encoding/json"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
@@ -99,6 +100,9 @@ func (w *Writer) applyExchangeWrite(x ExchangeWrite, index uint64) error {
 }
 
 func (w *Writer) storeTransaction(index uint64, row transactionRow) error {
+	if err := w.orderTransaction(index); err != nil {
+		return err
+	}
 	w.change.Transaction = &PendingTransaction{Index: index, At: row.At, Documents: row.Documents}
 	return w.transactions.Put(w.tx, [][]byte{
 		transactionKeyField: transactionKey(w.databaseID, index), transactionJSONField: state.MustMarshal(row),
@@ -106,17 +110,19 @@ func (w *Writer) storeTransaction(index uint64, row transactionRow) error {
 }
 
 // apply records the node's progress, and deletes the transactions that all replicas have confirmed.
-func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
+// It also deletes old write sets that a majority has confirmed, because a replica that lacks them
+// notices the gap, and gets them by replication.
+func (c ConfirmTransactions) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	if c.DatabaseID != w.databaseID {
 		return Outcome{}, nil, nil // the database was recreated under the same name
 	}
 	if err := w.put(transactionProgressTree, append([]byte(w.databaseID), c.Tag...), encodeNumber(c.Index)); err != nil {
 		return Outcome{}, nil, err
 	}
-	confirmedByAll := uint64(math.MaxUint64)
+	var confirmed []uint64
 	// Wait for all replicas, not only the members. A promotable can become a member without having
 	// the latest documents, and then needs the stored transactions.
-	for _, tag := range w.topology.Nodes() {
+	for _, tag := range w.record.Topology.Nodes() {
 		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.databaseID), tag...))
 		var index uint64
 		if err == nil && ok {
@@ -125,9 +131,20 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 		if err != nil {
 			return Outcome{}, nil, err
 		}
-		confirmedByAll = min(confirmedByAll, index)
+		confirmed = append(confirmed, index)
 	}
-	_, err := w.purgeTransactions(transactionsPurgeMax, confirmedByAll)
+	if len(confirmed) == 0 {
+		confirmed = []uint64{math.MaxUint64}
+	}
+	slices.Sort(confirmed)
+	limit := transactionsPurgeMax
+	if w.record.IsStrict() {
+		limit = writeSetsPurgeMax
+	}
+	budget, err := w.purgeTransactions(limit, confirmed[0])
+	if err == nil && w.record.IsStrict() {
+		err = w.purgeWriteSets(budget, confirmed[(len(confirmed)-1)/2], e.At.Add(-writeSetRetention))
+	}
 	return Outcome{}, nil, err
 }
 

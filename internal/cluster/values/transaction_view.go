@@ -16,6 +16,8 @@ type PendingTransaction struct {
 	Index     uint64
 	At        time.Time // when it was proposed
 	Documents []DocumentWrite
+	// WriteSet is set instead of Documents for a batch of ordinary writes to a strict database.
+	WriteSet *WriteSet `json:"-"`
 }
 
 // PendingTransactions calls read with the transactions of d whose index is greater than afterIndex,
@@ -35,7 +37,7 @@ func (v *View) Pending(afterIndex uint64) iter.Seq2[PendingTransaction, error] {
 					return
 				}
 				if p, err = decodePendingTransaction(&row); err == nil {
-					err = v.openDocuments(p.Documents)
+					err = v.openTransaction(&p)
 				}
 			}
 			if !yield(p, err) || err != nil {
@@ -60,7 +62,12 @@ func decodePendingTransaction(row *table.Row) (PendingTransaction, error) {
 	if err != nil {
 		return PendingTransaction{}, err
 	}
-	t, err := decodeTransaction(row.Field(transactionJSONField))
+	text := row.Field(transactionJSONField)
+	if isWriteSetRow(text) {
+		at, set, err := decodeWriteSetRow(bytes.Clone(text))
+		return PendingTransaction{Index: index, At: at, WriteSet: &set}, err
+	}
+	t, err := decodeTransaction(text)
 	return PendingTransaction{Index: index, At: t.At, Documents: t.Documents}, err
 }
 

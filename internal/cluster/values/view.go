@@ -18,6 +18,7 @@ type View struct {
 	tx         *storage.ReadTx
 	exchange   *table.Table
 	databaseID string
+	record     *state.Database
 
 	transactions *table.Table
 
@@ -43,7 +44,7 @@ func (s *Store) Reader(e Encryption) *Reader {
 // the error of read.
 func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	return r.env.View(func(tx *storage.ReadTx) error {
-		v := &View{tx: tx, exchange: r.exchange, databaseID: d.ID, transactions: r.transactions}
+		v := &View{tx: tx, exchange: r.exchange, databaseID: d.ID, record: d, transactions: r.transactions}
 		if d.Encrypted {
 			var s *Sealer // created on first use, because methods such as Counts and FirstExpiry need no key
 			defer func() { s.Close() }()

@@ -96,7 +96,8 @@ type Writer struct {
 	transactions        *table.Table
 	appliedIndex        uint64
 	databaseID          string          // ID of the current entry's database
-	topology            *state.Topology // topology of that database
+	record              *state.Database // that database
+	changedStrictLogs   []string        // IDs of the databases whose StrictLog has changed
 	hasDroppedDatabases bool            // MarkDatabaseDropped has scheduled a database for purging
 	tracker             *changeTracker
 	change              Change // the changes of the current entry so far
@@ -121,6 +122,7 @@ func (s *Store) Commit(w *Writer) error {
 		return fmt.Errorf("commit values: %w", err)
 	}
 	s.appliedIndex, s.hasDroppedDatabases = w.appliedIndex, s.hasDroppedDatabases || w.hasDroppedDatabases
+	s.tracker.notifyStrictLogs(w.changedStrictLogs)
 	return nil
 }
 
@@ -155,7 +157,7 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 	if err != nil {
 		return Result{Index: e.Index, Err: err}, nil
 	}
-	w.databaseID, w.topology = d.ID, &d.Topology
+	w.databaseID, w.record = d.ID, d
 	w.change = Change{Index: e.Index}
 	out, rejected, err := cmd.apply(w, e)
 	if rejected != nil || err != nil {

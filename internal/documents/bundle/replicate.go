@@ -219,6 +219,11 @@ func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 	return ok, err
 }
 
+// CurrentAttachment returns a stored attachment of a document, even one that a conflict hides.
+func (s *Store) CurrentAttachment(tx storage.Tx, id, name string) (Attachment, bool, error) {
+	return s.attachments.Get(tx, foldID(id), name)
+}
+
 // RetainContents takes a reference to the content of each attachment in items, so that all these
 // contents stay stored until ReleaseContents. This is necessary because one batch may attach,
 // delete and attach the same content again. Attachments whose content is unavailable are returned

@@ -73,6 +73,12 @@ func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
 	})
 }
 
+// StartEpoch makes the next write begin the given epoch. Only the writer may call it.
+func (s *Store) StartEpoch(epoch Epoch) {
+	s.epochs.forWrite() // The policy must not replace the epoch later.
+	s.epochs.next.Store(&epoch)
+}
+
 // LastWriter returns the node tag and the ID under which this replica has last written. The ID
 // changes when an epoch begins, so a caller that combines it with an etag must read the etag first.
 // Otherwise it could pair the old ID with an etag of the new epoch.

@@ -254,6 +254,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 		}
 		r.DB, r.Source = db, db
 		h.addRefreshHeaders(r)
+		if err := h.syncStrictRead(r, rt); err != nil {
+			return err
+		}
 		if err := awaitPosition(r); err != nil {
 			return err
 		}

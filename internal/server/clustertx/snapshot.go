@@ -119,6 +119,17 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID)), err
 }
 
+// CheckComplete is checkReplicaIsComplete for the requests of a strict database.
+func (rep *Replica) CheckComplete(d *state.Database) error {
+	if tag := rep.service.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
+		return fault.Errorf(fault.Unavailable,
+			"the replica of strict database %q on node %s is still being filled: use another node", d.Name, tag)
+	} else if !d.Topology.Has(tag) {
+		return &replica.NotHostedError{Name: d.Name, Nodes: d.Topology.Members}
+	}
+	return nil
+}
+
 // checkReplicaIsComplete returns an error if this node's replica is a promotable, which is still
 // receiving the documents, or is leaving the group. Such a replica may lack documents whose guards
 // it knows, and a session would overwrite them without having read them.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -39,6 +39,12 @@ func (s *Service) Transact(
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
+	if len(cmd.Documents) > 0 {
+		// The checks before the proposal read the replica.
+		if err := s.node.SyncStrict(ctx, cmd.Name); err != nil {
+			return cluster.Result{}, nil, err
+		}
+	}
 	result, err := s.propose(ctx, requestID, cmd, loadedVectors)
 	if err != nil {
 		return result, nil, err
@@ -186,7 +192,8 @@ func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*d
 // only logged, because the database can still be read.
 func (rep *Replica) CatchUp(ctx context.Context) {
 	s := rep.service
-	if err := rep.ApplyUpTo(ctx, s.cluster.State().Index); err != nil && ctx.Err() == nil {
+	err := rep.ApplyUpTo(ctx, s.cluster.State().Index)
+	if err != nil && ctx.Err() == nil && !errors.As(err, new(*database.IncompleteError)) {
 		s.log.Error("failed to apply cluster-wide transactions", "db", rep.Record.Name,
 			"err", withhold.For(rep.Record).ErrorText(err))
 	}
@@ -209,7 +216,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		// that index are already in the cluster's storage, so once nextTransactions finds no more,
 		// the database has all of them.
 		stateIndex := s.cluster.State().Index
-		batch, more, err := rep.nextTransactions(s.cluster)
+		batch, more, err := rep.nextTransactions()
 		if err == nil && len(batch.Commands) > 0 {
 			err = rep.DB.Do(ctx, batch)
 		}
@@ -225,31 +232,74 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 
 // nextTransactions returns the next batch of transactions that the database has not applied, and
 // reports whether more may follow.
-func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch, more bool, err error) {
+func (rep *Replica) nextTransactions() (batch *database.Batch, more bool, err error) {
 	last, err := rep.DB.LastClusterTx(rep.Record.Topology.ClusterTransactionID)
 	if err != nil {
 		return nil, false, err
 	}
 	batch = &database.Batch{}
-	err = c.PendingTransactions(rep.Record, uint64(last), func(list iter.Seq2[values.PendingTransaction, error]) error {
+	batch.Commands, more, err = rep.Commands(uint64(last))
+	return batch, more, err
+}
+
+// Commands returns the commands that apply the cluster-wide transactions and the write sets after a
+// log index, and reports whether more may follow.
+func (rep *Replica) Commands(after uint64) (commands []database.Command, more bool, err error) {
+	record, ok := rep.service.cluster.State().Database(rep.Record.Name)
+	if !ok || record.ID != rep.Record.ID {
+		record = rep.Record
+	}
+	err = rep.service.cluster.ViewValuesOf(record, func(v *values.View) error {
 		batchBytes := 0
-		for t, err := range list {
+		for t, err := range v.Pending(after) {
+			var cmd database.Command
+			if err == nil {
+				cmd, err = newCommand(t, record)
+			}
 			if err != nil {
 				return err
 			}
-			cmd, err := newApplyCommand(t, rep.Record.Topology.ClusterTransactionID)
-			if err != nil {
-				return err
-			}
-			batch.Commands = append(batch.Commands, cmd)
-			if batchBytes += cmd.SizeBytes(); batchBytes >= applyBatchBytesMax || len(batch.Commands) == applyBatchTransactionsMax {
+			commands, after = append(commands, cmd), t.Index
+			if batchBytes += cmd.SizeBytes(); batchBytes >= applyBatchBytesMax || len(commands) == applyBatchTransactionsMax {
 				more = true
-				break
+				return nil
 			}
 		}
-		return nil
+		if !record.IsStrict() {
+			return nil
+		}
+		// The log may have dropped its last write sets. A replica that has received them by
+		// replication skips to their end.
+		log, err := v.StrictLog()
+		if err != nil || log.LastIndex <= after {
+			return err
+		}
+		skip, err := newWriteSetCommand(log.LastIndex, &values.WriteSet{Base: log.Required}, record)
+		commands = append(commands, skip)
+		return err
 	})
-	return batch, more, err
+	return commands, more, err
+}
+
+func newCommand(t values.PendingTransaction, record *state.Database) (database.Command, error) {
+	if t.WriteSet != nil {
+		return newWriteSetCommand(t.Index, t.WriteSet, record)
+	}
+	return newApplyCommand(t, record.Topology.ClusterTransactionID)
+}
+
+// newWriteSetCommand returns the command that applies the write set at a log index. A write set from
+// an earlier period of strict consistency need not wait for the writes before it.
+func newWriteSetCommand(index uint64, set *values.WriteSet, record *state.Database) (*database.ApplyWriteSet, error) {
+	base, baseErr := changevector.Parse(set.Base)
+	written, writtenErr := changevector.Parse(set.Written)
+	return &database.ApplyWriteSet{
+		Position: docstore.ClusterTx{Index: int64(index), ID: record.Topology.ClusterTransactionID},
+		Base:     base,
+		AllowGap: !record.IsStrict() || index < record.StrictSince,
+		Written:  written,
+		Changes:  set.Changes,
+	}, errors.Join(baseErr, writtenErr)
 }
 
 // newApplyCommand returns the database command that writes the documents of t.
@@ -321,6 +371,9 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) ||
 		errors.As(err, new(*replica.LoadError)) {
 		return nil // the transactions wait until the database opens; the cause was reported earlier
+	}
+	if errors.As(err, new(*database.IncompleteError)) {
+		return nil // they wait for replication
 	}
 	if err != nil {
 		return err

@@ -34,7 +34,9 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 			errs = append(errs, &InvalidSettingError{Key: s.Key, Value: s.redact(raw.text), Origin: raw.origin, Want: want})
 			continue
 		}
-		s.store(&c, v)
+		if s.store != nil {
+			s.store(&c, v)
+		}
 		e := s.entry(raw)
 		c.byKey[strings.ToLower(s.Key)] = e
 		c.entries[slices.IndexFunc(c.entries, func(e Entry) bool { return e.Key == s.Key })] = e

@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Consistency holds the settings that determine when a write is acknowledged.
 type Consistency struct {
@@ -10,6 +13,19 @@ type Consistency struct {
 
 func consistencySettings() []Setting {
 	return []Setting{
+		{
+			// The cluster state derives the mode from the database's record; see state.Database.StrictSince.
+			Key: "Consistency.Mode", IfMisconfigured: Local, Type: Choice, PerDatabase: true,
+			Default: "Available", Choices: []string{"Available", "Strict"},
+			Doc: "With `Available`, each replica takes writes on its own. With `Strict`, a majority orders all reads and " +
+				"writes. It can only be set for a database. See [Consistency](../operate/consistency.md).",
+			reject: func(_ *Config, text string) string {
+				if strings.EqualFold(strings.TrimSpace(text), "Strict") {
+					return "only the settings of a database can select strict consistency"
+				}
+				return ""
+			},
+		},
 		{
 			Key: "Consistency.WriteConcern", IfMisconfigured: Silent, Type: Choice, PerDatabase: true,
 			Default: "Local", Choices: []string{"Local", "Majority"},

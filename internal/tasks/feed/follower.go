@@ -202,4 +202,7 @@ func (c setBookmarks) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
+// Local marks the command as a database.LocalCommand.
+func (c setBookmarks) Local() {}
+
 func (c setBookmarks) SizeBytes() int { return 0 }

@@ -156,6 +156,18 @@ func (g *epochGuard) newEpochLocked() docstore.Epoch {
 	return epoch
 }
 
+// StartEpoch makes the replica write under a new ID, with etags above usedEtag. Only the database's
+// committer may call it.
+func (s *Set) StartEpoch(usedEtag int64) {
+	g := s.epochs
+	g.mu.Lock()
+	epoch := g.newEpochLocked()
+	epoch.After = max(epoch.After, usedEtag)
+	g.epochAfter = epoch.After
+	g.mu.Unlock()
+	s.opts.DB.Store().StartEpoch(epoch)
+}
+
 func (g *epochGuard) nextIDLocked() string {
 	if g.nextID == "" {
 		g.nextID = changevector.NewEpochID(g.set.opts.DB.ID(), g.set.opts.Epochs.Rand)
@@ -233,6 +245,7 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 	if err != nil {
 		return bundle.Position{}, err
 	}
+	last = max(last, db.ProposedEtag())
 	from := response.Position
 	received := max(from.Own, from.Relayed)
 	known := peerKnown.Latest(g.set.opts.Tag, db.ID()).Etag

@@ -257,6 +257,9 @@ func (c saveDestinations) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
+// Local marks the command as a database.LocalCommand.
+func (c saveDestinations) Local() {}
+
 func (c saveDestinations) SizeBytes() (n int) {
 	for _, record := range c {
 		n += len(record)

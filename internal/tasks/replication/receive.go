@@ -166,6 +166,11 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 			return ack{}, err
 		}
 	}
+	if len(items) > 0 && r.set.opts.BeforeChanges != nil {
+		if err := r.set.opts.BeforeChanges(ctx); err != nil {
+			return ack{}, err
+		}
+	}
 	known, err := parseVector(h.Known)
 	if err != nil {
 		return ack{}, err

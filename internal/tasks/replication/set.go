@@ -46,6 +46,9 @@ type Options struct {
 	// stored, and with Intact when this replica has all changes of an intact source. An error ends
 	// the session.
 	OnSourceState func(RefillState) error
+	// BeforeChanges, if not nil, is called before a batch with changes is stored. An error ends the
+	// session.
+	BeforeChanges func(context.Context) error
 	// Mentoring returns the current mentoring state of the replica on the node with the given tag,
 	// which determines the member that sends it changes. It is called for each batch. If it is nil,
 	// all replicas are regular members.

@@ -147,6 +147,10 @@ const (
 // the database keeps open for a client, so that several requests can read the same state.
 const SnapshotHeader = "Rookery-Snapshot"
 
+// ConsistencyHeader, with the value "stale", lets a strict database serve a read from its local
+// replica, without a majority.
+const ConsistencyHeader = "Rookery-Consistency"
+
 // View calls fn with the snapshot that the request reads: a leased snapshot, the snapshot that a
 // multi_get shares, or the newest. Handlers read documents only through View, so that all of them
 // support snapshots.

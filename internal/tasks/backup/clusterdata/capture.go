@@ -322,6 +322,9 @@ func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, prevMa
 		if err != nil {
 			return err
 		}
+		if t.WriteSet != nil {
+			continue // A backup has a prefix of the write sets, in its documents.
+		}
 		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
 		id := e.id()
 		if c.mark.transactions[id] = t.Index; prevMark.transactions[id] == 0 {

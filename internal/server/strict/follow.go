@@ -1,0 +1,85 @@
+package strict
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// Update starts the replica's goroutine if the database is strict. That goroutine lasts until Close,
+// and is idle while the log is.
+func (r *Replica) Update() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.isFollowing && r.ctx.Err() == nil && r.IsStrict() {
+		r.isFollowing = true
+		r.following.Go(r.follow)
+	}
+	select {
+	case r.recordChanged <- struct{}{}:
+	default:
+	}
+}
+
+// follow calls step whenever the log or the record changes, until Close.
+func (r *Replica) follow() {
+	for {
+		changed := r.cluster.StrictLogChanged(r.replica.Record.ID)
+		var retry <-chan time.Time
+		if err := r.step(); err != nil {
+			r.log.Debug("failed to follow the log of a strict database", "db", r.replica.Record.Name, "err", err)
+			changed, retry = nil, time.After(followRetryDelay)
+		}
+		select {
+		case <-changed:
+		case <-r.recordChanged:
+		case <-retry:
+		case <-r.ctx.Done():
+			return
+		}
+	}
+}
+
+// step enters strict mode, or applies the write sets of other nodes, so that indexes and tasks see
+// them without waiting for a read.
+func (r *Replica) step() error {
+	d := r.record()
+	log, err := r.readLog(d)
+	if err != nil || !d.IsStrict() {
+		return err
+	}
+	ctx, cancel := r.NewContext()
+	defer cancel()
+	switch tag := r.cluster.Tag(); {
+	case !log.Started && !slices.Contains(log.Entered, tag) && d.Topology.Has(tag):
+		return r.enter(ctx, d)
+	case log.LastTag == tag:
+		return nil // The committer stores its own write set, after all earlier ones.
+	}
+	err = r.replica.ApplyUpTo(ctx, log.LastIndex)
+	r.markIfIncomplete(err)
+	return err
+}
+
+// enter reports to the log which writes the replica had when it stopped writing on its own.
+func (r *Replica) enter(ctx context.Context, d *state.Database) error {
+	// A batch that began before the switch has ended once a later command has.
+	if err := r.replica.DB.Do(ctx, &database.AdvanceKnown{}); err != nil {
+		return err
+	}
+	known, err := r.knownVector()
+	if err != nil {
+		return err
+	}
+	// Each replica applies cluster-wide transactions from the log, but may learn their entries late.
+	known = slices.DeleteFunc(known.Local(), docstore.IsClusterTxEntry)
+	cmd := values.EnterStrictMode{StrictProposer: r.proposer(d), Known: known.String()}
+	_, err = r.cluster.Propose(ctx, cluster.Proposal{Command: cmd})
+	return err
+}
