@@ -86,7 +86,7 @@ func TestPatch_OverwriteMatchesWholeDocument(t *testing.T) {
 				for _, db := range dbs {
 					db.Store().SetCompressionPolicy(&docpolicy.Compression{})
 					must(t, db.Do(t.Context(), newPut("a", text)))
-					db.Store().SetCompressionPolicy(&docpolicy.Compression{All: seed%4 == 2 && step%2 == 0})
+					db.Store().SetCompressionPolicy(&docpolicy.Compression{All: seed%4 == 2 && step%2 == 0, Revisions: step%2 == 0})
 				}
 			}
 			name := fmt.Sprintf("seed %d, step %d", seed, step)
