@@ -40,6 +40,10 @@ func (db *DB) lastEtag() (last int64, err error) {
 	return last, err
 }
 
+// NextCommit returns a channel that is closed when the next commit of any kind has become readable,
+// or has failed. Call it before reading a snapshot, so that no commit is missed.
+func (db *DB) NextCommit() <-chan struct{} { return db.commitSignal.next() }
+
 // commitSignal wakes the goroutines that wait for the next commit. Without waiters, it costs a
 // commit one atomic load.
 //

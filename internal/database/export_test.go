@@ -15,8 +15,5 @@ const UploadBufferBytesMax = uploadBufferBytesMax
 // channel, and the commit removes it.
 func (db *DB) IsAwaited() bool { return db.commitSignal.channel.Load() != nil }
 
-// NextCommit returns the channel that the next commit closes.
-func (db *DB) NextCommit() <-chan struct{} { return db.commitSignal.next() }
-
 // Wake wakes the waiters, as a commit does.
 func (db *DB) Wake() { db.commitSignal.wake() }

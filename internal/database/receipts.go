@@ -8,6 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// HasReceipts reports whether the database stores any receipt, expired or not.
+func (db *DB) HasReceipts() (has bool, err error) {
+	err = db.View(func(tx *storage.ReadTx) (err error) {
+		has, err = db.store.Receipts().HasAny(tx)
+		return err
+	})
+	return has, err
+}
+
 // CleanReceipts removes the receipts that no retry needs any more (see Idempotency), and returns
 // their number. It first looks for a single expired receipt on a snapshot, so that it writes
 // nothing if there is none. It stops early if ctx ends.

@@ -43,6 +43,14 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
+// HasAny reports whether there is at least one receipt.
+func (s *Store) HasAny(tx storage.Tx) (bool, error) {
+	for _, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
+		return err == nil, err
+	}
+	return false, nil
+}
+
 // ExpiredWriters returns up to limit writers whose receipts are older than Retention. It scans in
 // etag order, which is normally the order in time, and stops at the first receipt that has not
 // expired.

@@ -35,6 +35,16 @@ func Sweep(ctx context.Context, db *database.DB, isDeleted func(task uint64) boo
 	return count, nil
 }
 
+// IsEmpty reports whether db has none of the documents that Sweep examines.
+func IsEmpty(db *database.DB) (bool, error) {
+	for _, collection := range taskCollections {
+		if id, err := nextDocumentID(db, collection+"/", ""); err != nil || id != "" {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 func sweepCollection(ctx context.Context, db *database.DB, collection string, isDeleted func(task uint64) bool) (count int, err error) {
 	for after := ""; ; {
 		id, err := nextDocumentID(db, collection+"/", after)

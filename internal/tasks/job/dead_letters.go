@@ -15,10 +15,12 @@ var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove dead letters",
 	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
-		return Plan{Interval: time.Minute, Pass: func(ctx context.Context) (int64, error) {
+		pass := func(ctx context.Context) (int64, error) {
 			removed, err := deadletter.Sweep(ctx, o.DB, o.isTaskDeleted)
 			return int64(removed), err
-		}}, nil
+		}
+		isIdle := func() (bool, error) { return deadletter.IsEmpty(o.DB) }
+		return Plan{Interval: time.Minute, Pass: pass, IsIdle: isIdle}, nil
 	}),
 }
 

@@ -20,7 +20,8 @@
 // the jobs on this node, and Tasks (status.go) reports the tasks in the cluster.
 //
 // Each enabled job has one goroutine (runner.go), which runs passes on a timer. Close waits for it.
-// The logic of the larger passes is in separate packages: expiry, rollup and tombstone.
+// A cleanup job with nothing to clean waits for the next commit instead (Plan.IsIdle). The logic of
+// the larger passes is in separate packages: expiry, rollup and tombstone.
 //
 // The goroutine of a task first waits until this node owns the task, and then claims it
 // (ownership.go). While it runs passes, a second goroutine watches for the end of the ownership,

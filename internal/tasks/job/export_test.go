@@ -3,5 +3,9 @@ package job
 // NewWithTable is like New, but takes a custom jobs table.
 var NewWithTable = newSet
 
-// DeadLetterCleanup exports the job for tests.
-var DeadLetterCleanup = deadLetterCleanup
+// The cleanup jobs are exported for tests.
+var (
+	DeadLetterCleanup = deadLetterCleanup
+	ReceiptCleanup    = receiptCleanup
+	TombstoneCleanup  = tombstoneCleanup
+)

@@ -11,9 +11,14 @@ var receiptCleanup = Job{
 	Name: "ReceiptCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove receipts",
 	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
-		return Plan{Interval: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
+		pass := func(ctx context.Context) (int64, error) {
 			removed, err := o.DB.CleanReceipts(ctx)
 			return int64(removed), err
-		}}, nil
+		}
+		isIdle := func() (bool, error) {
+			has, err := o.DB.HasReceipts()
+			return !has, err
+		}
+		return Plan{Interval: receipt.Retention / 4, Pass: pass, IsIdle: isIdle}, nil
 	}),
 }

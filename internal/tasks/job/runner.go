@@ -144,6 +144,9 @@ func (r *runner) run(ctx context.Context, p Plan) {
 		if p.NextDelay != nil {
 			wait = p.NextDelay()
 		}
+		if last.Err == nil && p.IsIdle != nil {
+			wait = r.waitWhileIdle(ctx, p, last, wait)
+		}
 		timer.Reset(wait)
 		r.updateState(func(s *State) {
 			s.NextRunAt, s.LastRun = r.options.Now().Add(wait), last
@@ -152,6 +155,25 @@ func (r *runner) run(ctx context.Context, p Plan) {
 			}
 		})
 	}
+}
+
+// waitWhileIdle waits for the next commit if p.IsIdle says so. last is the pass that has just ended,
+// and wait the time until the next one is due. It returns the time until the next pass on that same
+// schedule, so that the commit does not postpone any work.
+func (r *runner) waitWhileIdle(ctx context.Context, p Plan, last Run, wait time.Duration) time.Duration {
+	due, committed := time.Now().Add(wait), r.options.DB.NextCommit()
+	if idle, err := p.IsIdle(); err != nil || !idle {
+		return wait
+	}
+	r.updateState(func(s *State) { s.LastRun = last })
+	select {
+	case <-committed:
+	case <-ctx.Done():
+	}
+	if wait = time.Until(due); wait < 0 {
+		wait = wait%p.Interval + p.Interval
+	}
+	return wait
 }
 
 // runsElsewhere reports whether another node runs the next pass, in a cluster whose version

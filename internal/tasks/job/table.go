@@ -148,6 +148,12 @@ type Plan struct {
 	NextDelay func() time.Duration
 	Wake      <-chan struct{}
 
+	// IsIdle, if set, is called after each successful pass. It reports whether no pass can find work
+	// until something is written to the database. If so, the job has no timer until the next commit,
+	// and the passes that are due before it are skipped. An error counts as false. IsIdle requires a
+	// positive Interval, and cannot be combined with NextDelay or Wake.
+	IsIdle func() (bool, error)
+
 	// Lag, if set, returns the work that remains for a task at the given position. Any node that
 	// hosts the database may call it, concurrently with passes.
 	Lag func(position string) (Lag, error)

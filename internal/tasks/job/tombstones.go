@@ -11,9 +11,9 @@ var tombstoneCleanup = Job{
 	Name: "TombstoneCleanup", Placement: EachNode,
 	FailureMessage: "failed to remove tombstones",
 	Definitions: FromRecord("", func(o Options, _ []byte) (Plan, error) {
-		c := tombstone.Cleaner{DB: o.DB}
+		c := &tombstone.Cleaner{DB: o.DB}
 		isFirstPass := true
-		return Plan{Interval: o.TombstoneCleanupInterval, Pass: func(ctx context.Context) (int64, error) {
+		return Plan{Interval: o.TombstoneCleanupInterval, IsIdle: c.IsIdle, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := c.Pass(ctx)
 			if err == nil && isFirstPass {
 				isFirstPass = false

@@ -3,6 +3,7 @@ package tombstone
 import (
 	"cmp"
 	"context"
+	"math"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/retry"
@@ -55,6 +56,20 @@ func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	}
 	c.previousEtag = last
 	return removed, err
+}
+
+// IsIdle reports whether the database has nothing that a Pass could remove, now or later.
+func (c *Cleaner) IsIdle() (idle bool, err error) {
+	err = c.DB.View(func(tx *storage.ReadTx) error {
+		if count, err := c.DB.Store().CountDeletionMarkers(tx, 0); err != nil || count > 0 {
+			return err
+		}
+		// The count omits departures, which are purgeable as soon as the limits include them.
+		hasDepartures, err := c.DB.Store().HasPurgeable(tx, bundle.PurgeLimitsAt(math.MaxInt64))
+		idle = err == nil && !hasDepartures
+		return err
+	})
+	return idle, err
 }
 
 // RemoveBacklog removes the tombstones of deletes before the given time that all consumers have seen,
