@@ -23,6 +23,10 @@ const (
 	// the operating system, before a Scavenger decides to return memory again. Returning memory
 	// costs a garbage collection, which is not worthwhile for less.
 	scavengeBytesMin = 8 << 20
+	// peakDivisor sets the smallest peak after which memory is released early, as a quarter of the
+	// live heap. A collection takes time in proportion to that heap, and monitoring many databases
+	// causes small peaks several times a minute.
+	peakDivisor = 4
 	// idleScavengeInterval is the shortest time between two releases of a process that stays idle. It
 	// is just below the two minutes after which the Go runtime forces a collection anyway.
 	idleScavengeInterval = 115 * time.Second

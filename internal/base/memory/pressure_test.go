@@ -108,7 +108,7 @@ func TestScavenger_ReleasesOnceAfterEachPeak(t *testing.T) {
 	allocated := uint64(0)
 	step := func(i int, grown uint64) {
 		allocated += grown
-		if s.Step(allocated, stepTime(i)) {
+		if s.Step(allocated, 4*mib, stepTime(i)) {
 			got.WriteString("!")
 		} else {
 			got.WriteString(".")
@@ -155,11 +155,34 @@ func TestScavenger_RarelyReleasesGarbageOfMonitoring(t *testing.T) {
 	s := memory.NewScavenger(5 * time.Second)
 	releases := 0
 	for i := range 300 {
-		if s.Step(uint64(i)<<20, stepTime(i)) {
+		if s.Step(uint64(i)<<20, 4<<20, stepTime(i)) {
 			releases++
 		}
 	}
 	if releases != 3 {
 		t.Errorf("%d releases in five minutes at 1 MiB/s, want 3", releases)
 	}
+}
+
+// Monitoring many databases allocates in bursts, which are small compared with the heap.
+func TestScavenger_IgnoresSmallPeaksOfLargeHeap(t *testing.T) {
+	const liveBytes = 200 << 20
+	f := func(burstBytes uint64, want int) {
+		t.Helper()
+		s := memory.NewScavenger(5 * time.Second)
+		releases, allocated := 0, uint64(0)
+		for i := range 300 {
+			if i%30 == 0 {
+				allocated += burstBytes
+			}
+			if s.Step(allocated, liveBytes, stepTime(i)) {
+				releases++
+			}
+		}
+		if releases != want {
+			t.Errorf("%d releases in five minutes with %d bytes every 30 s, want %d", releases, burstBytes, want)
+		}
+	}
+	f(10<<20, 3)
+	f(60<<20, 10)
 }

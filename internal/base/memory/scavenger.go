@@ -19,15 +19,16 @@ type Scavenger struct {
 	releasedAt        time.Time // when Step last returned true
 	lastAllocated     uint64    // total bytes allocated as of the last step
 	bytesSinceRelease uint64    // bytes allocated since memory was last released
+	peakBytes         uint64    // the part of bytesSinceRelease that was allocated while busy
 }
 
 // NewScavenger returns a Scavenger that considers the process idle once its allocation rate has
 // stayed at or below idleBytesPerSecond for idleTimeout.
 func NewScavenger(idleTimeout time.Duration) *Scavenger { return &Scavenger{idleTimeout: idleTimeout} }
 
-// Step takes the total number of bytes that the process has allocated, and reports whether memory
-// should be released now.
-func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
+// Step takes the total number of bytes that the process has allocated, and the size of its live
+// heap. It reports whether memory should be released now.
+func (s *Scavenger) Step(allocated, liveBytes uint64, now time.Time) bool {
 	if s.lastStepAt.IsZero() {
 		s.busyAt, s.lastStepAt = now, now
 	}
@@ -36,25 +37,32 @@ func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
 	s.bytesSinceRelease += grown
 	if float64(grown) > elapsed.Seconds()*idleBytesPerSecond {
 		s.busyAt = now
+		s.peakBytes += grown
 	}
 	if s.bytesSinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
 		return false
 	}
-	if s.busyAt.Before(s.releasedAt) && now.Sub(s.releasedAt).Abs() < idleScavengeInterval {
+	if s.peakBytes <= liveBytes/peakDivisor && now.Sub(s.releasedAt).Abs() < idleScavengeInterval {
 		return false // there has been no peak, only the garbage of monitoring
 	}
-	s.bytesSinceRelease, s.releasedAt = 0, now
+	s.MarkReleased()
+	s.releasedAt = now
 	return true
 }
 
 // MarkReleased records that the caller has released memory without being asked to by Step, for
 // example because memory was low.
-func (s *Scavenger) MarkReleased() { s.bytesSinceRelease = 0 }
+func (s *Scavenger) MarkReleased() { s.bytesSinceRelease, s.peakBytes = 0, 0 }
 
 // AllocatedBytes returns the total number of bytes that the process has allocated on the heap since
 // it started.
-func AllocatedBytes() uint64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+func AllocatedBytes() uint64 { return readRuntimeBytes("/gc/heap/allocs:bytes") }
+
+// LiveBytes returns the size of the heap objects that the last garbage collection found in use.
+func LiveBytes() uint64 { return readRuntimeBytes("/gc/heap/live:bytes") }
+
+func readRuntimeBytes(name string) uint64 {
+	sample := []metrics.Sample{{Name: name}}
 	metrics.Read(sample)
 	return sample[0].Value.Uint64()
 }

@@ -57,7 +57,7 @@ func (m *memoryMonitor) run(ctx context.Context) {
 // check reads the heap size, the available memory and the address space, reacts to them, and
 // publishes the status.
 func (m *memoryMonitor) check(now time.Time) {
-	if m.scavenger.Step(memory.AllocatedBytes(), now) {
+	if m.scavenger.Step(memory.AllocatedBytes(), memory.LiveBytes(), now) {
 		m.releaseMemory()
 	}
 	previous := m.pressure.Status().Severity
