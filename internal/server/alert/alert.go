@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/server/metrics"
 )
 
 // Severity is the urgency of an alert.
@@ -43,6 +45,10 @@ type Rule struct {
 
 	scope scope
 	check func(*evaluation)
+	// inputs is set if check depends only on the latest series of these metrics, and sets no Since.
+	// A Tracker then repeats the rule's findings until one of the series changes. That pays for a
+	// rule that can have a finding for each database of a healthy node.
+	inputs []metrics.Name
 }
 
 // Rules returns all rules, causes before their effects. The caller must not modify the result.

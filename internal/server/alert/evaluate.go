@@ -30,16 +30,53 @@ type Finding struct {
 
 // Evaluate returns the findings for the latest snapshot of h, in the order of Rules. A rule whose
 // metrics are absent finds nothing.
-func Evaluate(h *metrics.History) []Finding { return appendFindings(nil, h) }
+func Evaluate(h *metrics.History) []Finding { return appendFindings(nil, h, nil) }
 
-func appendFindings(dst []Finding, h *metrics.History) []Finding {
+// appendFindings appends the findings of all rules to dst. It uses and updates cache, unless that is
+// nil.
+func appendFindings(dst []Finding, h *metrics.History, cache map[Name]*ruleResult) []Finding {
 	e := evaluation{history: h, now: h.Latest().At, node: NodeTag(h.Latest()), findings: dst}
 	e.nextIndex = map[metrics.Name]int{}
 	for i := range rules {
 		e.rule = &rules[i]
-		e.rule.check(&e)
+		if cache == nil || e.rule.inputs == nil {
+			e.rule.check(&e)
+		} else {
+			cache[e.rule.Name] = e.checkUnlessUnchanged(cache[e.rule.Name])
+		}
 	}
 	return e.findings
+}
+
+// ruleResult holds the findings of a rule, and the series of its Rule.inputs that led to them.
+type ruleResult struct {
+	inputs   [][]metrics.Series
+	findings []Finding
+}
+
+// checkUnlessUnchanged adds the findings of the current rule, and returns its result. It repeats the
+// findings of previous, which may be nil, if the rule's inputs are the same.
+func (e *evaluation) checkUnlessUnchanged(previous *ruleResult) *ruleResult {
+	var inputs [][]metrics.Series
+	for _, name := range e.rule.inputs {
+		inputs = append(inputs, e.all(name))
+	}
+	if previous != nil && slices.EqualFunc(inputs, previous.inputs, isSameSlice) {
+		for _, f := range previous.findings {
+			f.Since = e.now
+			e.findings = append(e.findings, f)
+		}
+		return previous
+	}
+	start := len(e.findings)
+	e.rule.check(e)
+	return &ruleResult{inputs: inputs, findings: slices.Clone(e.findings[start:])}
+}
+
+// isSameSlice reports whether a and b share their memory, as the unchanged series of consecutive
+// snapshots do. Series in a snapshot are immutable.
+func isSameSlice(a, b []metrics.Series) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
 }
 
 // NodeTag returns the tag of the node that took the snapshot, or "?" if the snapshot lacks it.

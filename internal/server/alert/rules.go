@@ -1,6 +1,10 @@
 package alert
 
-import "time"
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/metrics"
+)
 
 // Name is the name of an alert or hint. Released names never change.
 type Name string
@@ -310,6 +314,7 @@ var rules = []Rule{
 	},
 	{
 		Name: NoBackup, Severity: Warning, Hold: 600 * time.Second, scope: clusterScope, check: checkNoBackup,
+		inputs: []metrics.Name{metrics.BackupRequired, metrics.BackupTasks, metrics.DatabaseDocuments},
 		Condition: "A database with documents has no enabled backup task. Without `Security.Production` this is a " +
 			"hint.",
 		Cause: "No backup was scheduled, or all backup tasks are disabled.",

@@ -17,6 +17,8 @@ type Tracker struct {
 	lastStep   time.Time
 	conditions map[conditionKey]*condition
 	findings   []Finding // a buffer for Step
+	results    map[Name]*ruleResult
+	active     []Alert // the result of Active; nil if there is none, or if it must be rebuilt
 }
 
 type conditionKey struct {
@@ -35,14 +37,17 @@ type condition struct {
 
 // Step evaluates the latest snapshot of h, and returns the alerts that it raises and clears.
 func (t *Tracker) Step(h *metrics.History) (raised, cleared []Alert) {
-	t.findings = appendFindings(t.findings[:0], h)
+	if t.results == nil {
+		t.results = map[Name]*ruleResult{}
+	}
+	t.findings = appendFindings(t.findings[:0], h, t.results)
 	return t.step(h.Latest(), t.findings)
 }
 
 func (t *Tracker) step(s *metrics.Snapshot, findings []Finding) (raised, cleared []Alert) {
 	now := s.At
 	if node := NodeTag(s); node != t.node { // the first step, or the node has joined a cluster
-		cleared = t.Active()
+		cleared = slices.Clone(t.Active())
 		t.node = node
 		t.conditions = map[conditionKey]*condition{}
 	}
@@ -62,7 +67,10 @@ func (t *Tracker) step(s *metrics.Snapshot, findings []Finding) (raised, cleared
 			c.alert.Since = c.holdStart.UTC()
 			raised = append(raised, *c.alert)
 		case met:
-			c.alert.Text = c.finding.Text
+			if c.alert.Text != c.finding.Text {
+				c.alert.Text = c.finding.Text
+				t.active = nil
+			}
 			c.falseSince = time.Time{}
 		case c.alert == nil:
 		case c.falseSince.IsZero():
@@ -76,6 +84,9 @@ func (t *Tracker) step(s *metrics.Snapshot, findings []Finding) (raised, cleared
 			delete(t.conditions, key)
 		}
 		c.found = false
+	}
+	if len(raised)+len(cleared) > 0 {
+		t.active = nil
 	}
 	slices.SortFunc(raised, compareAlerts)
 	slices.SortFunc(cleared, compareAlerts)
@@ -129,8 +140,12 @@ func (c *condition) shift(d time.Duration) {
 	}
 }
 
-// Active returns the raised alerts, the most severe first.
+// Active returns the raised alerts, the most severe first. It returns the same slice until they
+// change, so the caller must not modify it.
 func (t *Tracker) Active() []Alert {
+	if t.active != nil {
+		return t.active
+	}
 	var list []Alert
 	for _, c := range t.conditions {
 		if c.alert != nil {
@@ -138,6 +153,7 @@ func (t *Tracker) Active() []Alert {
 		}
 	}
 	slices.SortFunc(list, compareAlerts)
+	t.active = list
 	return list
 }
 

@@ -1,6 +1,9 @@
 package alert_test
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,5 +64,49 @@ func TestReplayStep_TrustsRecordedAlerts(t *testing.T) {
 	n.want(t, 0, 0) // otherwise an alert would keep itself raised
 	if raised, _ := new(alert.Tracker).ReplayStep(n.history); len(raised) != 1 || raised[0].Text != "text" {
 		t.Errorf("raised %v, want the recorded alert", raised)
+	}
+}
+
+// Consecutive snapshots share the series that have not changed.
+func TestTracker_RepeatsFindingsUntilTheirInputsChange(t *testing.T) {
+	var shared metrics.Snapshot
+	shared.AddValue(metrics.BackupRequired, metrics.Labels{}, 1)
+	for i := range 100 {
+		shared.AddValue(metrics.BackupTasks, metrics.Labels{fmt.Sprint("db", i)}, 0)
+		shared.AddValue(metrics.DatabaseDocuments, metrics.Labels{fmt.Sprint("db", i)}, 1)
+	}
+	addShared := func(s *sample) {
+		for name, list := range shared.Series {
+			s.SetSeries(name, list)
+		}
+	}
+	n := newNode()
+	n.run(600, addShared)
+	n.want(t, 0, 0)
+	n.run(1, addShared)
+	n.want(t, 100, 0)
+	if got := testing.AllocsPerRun(10, func() { n.Step(n.history); n.Active() }); got > 30 {
+		t.Errorf("got %v allocations for unchanged alerts, want at most 30", got)
+	}
+
+	for i, name := range []metrics.Name{metrics.BackupTasks, metrics.DatabaseDocuments} {
+		list := slices.Clone(shared.Series[name])
+		list[i].Value = 1 - list[i].Value
+		shared.SetSeries(name, list)
+		n.run(int(alert.ClearAfter.Seconds())+1, addShared)
+		n.want(t, 100, i+1)
+		if got, want := len(n.Active()), 99-i; got != want {
+			t.Errorf("%d alerts are active after a change of %s, want %d", got, name, want)
+		}
+	}
+}
+
+func TestTracker_ActiveHasTheLatestText(t *testing.T) {
+	n := newNode()
+	for _, note := range []string{"it loses data", "it is slow"} {
+		n.run(2, series(metrics.UnsafeSetting, 1, note, "X"))
+		if got := n.Active(); len(got) != 1 || !strings.Contains(got[0].Text, note) {
+			t.Errorf("Active() = %v, want one alert with %q", got, note)
+		}
 	}
 }

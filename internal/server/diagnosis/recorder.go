@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -22,8 +21,8 @@ type recorder struct {
 
 	// The fields below describe the last attempt to save, whether or not it succeeded.
 	periodStart time.Time
-	earlySaves  int // extra saves since periodStart, triggered by alerts or memory growth
-	alerts      map[metrics.Labels]metrics.Series
+	earlySaves  int              // extra saves since periodStart, triggered by alerts or memory growth
+	alerts      []metrics.Series // the active alerts at the last save
 	memoryBytes float64
 }
 
@@ -65,8 +64,8 @@ func (s *Service) record(ctx context.Context) {
 // when an alert is raised or cleared, and when memory has grown by a quarter, which may precede an
 // OOM kill.
 func (r *recorder) claimSaveIfDue(latest *metrics.Snapshot) bool {
-	alerts := latest.ByLabels(metrics.AlertActive)
-	sameAlerts := maps.EqualFunc(alerts, r.alerts, func(_, _ metrics.Series) bool { return true })
+	alerts := latest.Series[metrics.AlertActive] // always in the same order
+	sameAlerts := slices.EqualFunc(alerts, r.alerts, func(a, b metrics.Series) bool { return a.Labels == b.Labels })
 	memoryBytes := latest.Sum(metrics.MemoryBytes)
 	switch {
 	case latest.At.Sub(r.periodStart).Abs() >= saveInterval:

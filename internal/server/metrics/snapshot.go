@@ -43,6 +43,19 @@ func (s *Snapshot) Add(name Name, series Series) {
 	s.Series[name] = append(s.Series[name], series)
 }
 
+// SetSeries replaces all series of a metric with list, which must not be modified afterwards. Several
+// snapshots can share it.
+func (s *Snapshot) SetSeries(name Name, list []Series) {
+	if len(list) == 0 {
+		delete(s.Series, name)
+		return
+	}
+	if s.Series == nil {
+		s.Series = map[Name][]Series{}
+	}
+	s.Series[name] = slices.Clip(list)
+}
+
 // AddValue adds a gauge or counter without a note.
 func (s *Snapshot) AddValue(name Name, labels Labels, value float64) {
 	s.Add(name, Series{Labels: labels, Value: value})

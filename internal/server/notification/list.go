@@ -11,10 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/alert"
 )
 
-// Report returns the alerts of this node for its health report, the most severe first.
-func (s *Service) Report() []gossip.Alert {
+// Report returns the alerts of this node for its health report, the most severe first. The caller
+// must not modify the result.
+func (s *Service) Report() []gossip.Alert { return *s.report.Load() }
+
+// toReport converts alerts to their form in a health report.
+func toReport(alerts []alert.Alert) []gossip.Alert {
 	var list []gossip.Alert
-	for _, a := range *s.active.Load() {
+	for _, a := range alerts {
 		reported := gossip.Alert{
 			Name: string(a.Name), Severity: string(a.Severity), Database: a.Database, Subject: a.Subject,
 			Since: a.Since, Text: a.Text, Optional: a.Severity == alert.Hint,
@@ -27,7 +31,7 @@ func (s *Service) Report() []gossip.Alert {
 	return list
 }
 
-// fromReport is the inverse of Service.Report for one alert of the node with the given tag.
+// fromReport is the inverse of toReport for one alert of the node with the given tag.
 func fromReport(tag string, reported gossip.Alert) alert.Alert {
 	a := alert.New(tag, alert.Finding{
 		Name: alert.Name(reported.Name), Severity: alert.Severity(reported.Severity),

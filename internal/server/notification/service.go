@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -50,9 +51,15 @@ type Options struct {
 
 // Service is the notification center of one node. Its methods are safe for concurrent use.
 type Service struct {
-	opts     Options
-	tracker  alert.Tracker                 // used only by step
-	active   atomic.Pointer[[]alert.Alert] // the alerts of this node, the most severe first
+	opts Options
+
+	// These fields are used only by step.
+	tracker alert.Tracker
+	tracked []alert.Alert    // the result of tracker.Active from which active was made
+	series  []metrics.Series // the series of metrics.AlertActive for active
+
+	active   atomic.Pointer[[]alert.Alert]  // the alerts of this node, the most severe first
+	report   atomic.Pointer[[]gossip.Alert] // the same alerts, for Report
 	logQueue chan changes
 	unlogged atomic.Int64 // changes that did not fit in logQueue
 }
@@ -67,7 +74,7 @@ func New(opts Options) *Service {
 		tracker:  alert.Tracker{Holds: opts.Config.Alerts.Holds},
 		logQueue: make(chan changes, logQueueMax),
 	}
-	s.active.Store(new([]alert.Alert))
+	s.publish(nil)
 	s.addSources()
 	opts.Sampler.BeforePublish(s.step)
 	return s
@@ -77,14 +84,10 @@ func New(opts Options) *Service {
 // a critical alert has changed, so that the history records the moment.
 func (s *Service) step(h *metrics.History, next *metrics.Snapshot) bool {
 	raised, cleared := s.tracker.Step(h)
-	active := s.tracker.Active()
-	for i := range active {
-		a := &active[i]
-		a.Examples = s.opts.Hints.Examples(a.Name, a.Database)
-		labels := metrics.Labels{string(a.Name), string(a.Severity), a.Database, a.Subject}
-		next.Add(metrics.AlertActive, metrics.Series{Labels: labels, Value: 1, Note: a.Text})
+	if tracked := s.tracker.Active(); !s.isPublished(tracked) {
+		s.publish(tracked)
 	}
-	s.active.Store(&active)
+	next.SetSeries(metrics.AlertActive, s.series)
 	if len(raised)+len(cleared) == 0 {
 		return false
 	}
@@ -96,6 +99,36 @@ func (s *Service) step(h *metrics.History, next *metrics.Snapshot) bool {
 		s.unlogged.Add(int64(len(raised) + len(cleared)))
 	}
 	return slices.ContainsFunc(slices.Concat(raised, cleared), func(a alert.Alert) bool { return a.Severity != alert.Hint })
+}
+
+// isPublished reports whether s.active has the given result of Tracker.Active, with the current
+// examples.
+func (s *Service) isPublished(tracked []alert.Alert) bool {
+	if len(tracked) != len(s.tracked) || len(tracked) > 0 && &tracked[0] != &s.tracked[0] {
+		return false
+	}
+	active := *s.active.Load()
+	for i := range active {
+		if a := &active[i]; !slices.Equal(a.Examples, s.opts.Hints.Examples(a.Name, a.Database)) {
+			return false
+		}
+	}
+	return true
+}
+
+// publish replaces s.active, s.report and s.series, given the result of Tracker.Active.
+func (s *Service) publish(tracked []alert.Alert) {
+	active := slices.Clone(tracked)
+	var snapshot metrics.Snapshot
+	for i := range active {
+		a := &active[i]
+		a.Examples = s.opts.Hints.Examples(a.Name, a.Database)
+		labels := metrics.Labels{string(a.Name), string(a.Severity), a.Database, a.Subject}
+		snapshot.Add(metrics.AlertActive, metrics.Series{Labels: labels, Value: 1, Note: a.Text})
+	}
+	s.tracked, s.series = tracked, snapshot.Series[metrics.AlertActive]
+	s.active.Store(&active)
+	s.report.Store(new(toReport(active)))
 }
 
 // addEvents writes the events for alerts, in which the alerts of each rule are adjacent.

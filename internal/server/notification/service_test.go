@@ -209,3 +209,25 @@ func TestRecordStalls_ReportsEachLongStallOnce(t *testing.T) {
 		t.Errorf("got %+v, want one occurrence of %q", got, want)
 	}
 }
+
+func TestStep_PublishesAlertsOnlyWhenTheyChange(t *testing.T) {
+	n := newTestNode(t, "A")
+	hints := n.opts.Hints
+	hints.Record(alert.LargeDocument, "Shop", alert.Example{Key: "a", Text: "It is large.", At: n.now})
+	hints.AddTo(&n.faults)
+	want := "A:" + string(alert.LargeDocument)
+	n.wantAfter(1, want)
+	published := n.active.Load()
+	n.wantAfter(2, want)
+	if n.active.Load() != published {
+		t.Error("unchanged alerts were published again")
+	}
+	if got := n.opts.Sampler.History().Latest().Sum(metrics.AlertActive); got != 1 {
+		t.Errorf("the snapshot has %v active alerts, want 1", got)
+	}
+	hints.Record(alert.LargeDocument, "Shop", alert.Example{Key: "b", Text: "It is large.", At: n.now})
+	n.step(n.opts.Sampler.History(), new(metrics.Snapshot))
+	if got := n.Report()[0].Examples; len(got) == 0 || got[0].Key != "b" {
+		t.Errorf("the report has the examples %v, want the new one first", got)
+	}
+}
