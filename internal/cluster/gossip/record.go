@@ -148,8 +148,10 @@ func (r Record) Encode() ([]byte, error) {
 	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.priority(), a.priority()) })
 	all := r.Databases
 	for len(payload) > PayloadBytesMax && len(r.Databases) > 0 {
-		// Drop a tenth and encode again. A few attempts are cheaper than measuring each database.
-		r.Databases = all[:len(r.Databases)*9/10]
+		// Keep the share that would fit if all databases had the same size, less a twentieth,
+		// and encode again. A few attempts are cheaper than measuring each database.
+		share := 0.95 * PayloadBytesMax / float64(len(payload))
+		r.Databases = all[:int(float64(len(r.Databases))*share)]
 		r.Omitted = len(all) - len(r.Databases)
 		if payload, err = json.Marshal(r); err != nil {
 			return nil, err

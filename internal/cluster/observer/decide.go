@@ -17,17 +17,20 @@ func Decide(v View, o Options) (changes []state.Change) {
 	if v.State.ObserverSuspended() {
 		return nil
 	}
+	databases := slices.Collect(v.State.Databases())
 	replicaCounts := map[string]int{}
-	for d := range v.State.Databases() {
+	for _, d := range databases {
 		for _, tag := range d.Topology.Nodes() {
 			replicaCounts[tag]++
 		}
 	}
-	for d := range v.State.Databases() {
+	backlogs := v.databasesWithBacklog(o.DistanceMax)
+	for _, d := range databases {
 		if d.Disabled {
 			continue // its replicas are closed, so their health is unknown
 		}
 		g := group{View: v, options: o, db: d, topology: &d.Topology, replicaCounts: replicaCounts}
+		g.hasBacklog = backlogs[d.Name]
 		if c := g.decide(); c != nil {
 			c.Database, c.Stamp = d.Name, d.Topology.Stamp.Index
 			if changes = append(changes, *c); len(changes) == state.RegroupChangesMax {
@@ -38,6 +41,24 @@ func Decide(v View, o Options) (changes []state.Change) {
 	return changes
 }
 
+// databasesWithBacklog returns the names of the databases for which some node reports a link with
+// more than itemsMax items to send. One pass over the reports costs far less than looking up each
+// link of each database.
+func (v View) databasesWithBacklog(itemsMax int64) map[string]bool {
+	names := map[string]bool{}
+	for _, sample := range v.Nodes {
+		if sample.Report == nil {
+			continue
+		}
+		for _, d := range sample.Report.Databases {
+			if slices.ContainsFunc(d.Links, func(l gossip.Link) bool { return l.Items > itemsMax }) {
+				names[d.Name] = true
+			}
+		}
+	}
+	return names
+}
+
 // group is the leader's view of one database group.
 type group struct {
 	View
@@ -45,6 +66,7 @@ type group struct {
 	db            *state.Database
 	topology      *state.Topology
 	replicaCounts map[string]int // replicas per node, including the ones that this call of Decide has added
+	hasBacklog    bool           // a link exceeds Options.DistanceMax; otherwise no member can lag
 }
 
 // decide tries the rules in order, and returns the change of the first one that applies. Until it
@@ -236,6 +258,9 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 // After the group's topology has changed, lag finds nothing until both Options.Stabilization and
 // Options.ReportAgeMax have passed, because the reports may predate the new topology.
 func (g *group) lag(tag string) (from string, missing int64) {
+	if !g.hasBacklog {
+		return "", 0
+	}
 	if !g.isHealthy(tag) || g.Now.Sub(g.GroupChangedAt[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
 		return "", 0
 	}

@@ -137,9 +137,15 @@ func (s *State) Databases() iter.Seq[*Database] {
 
 // AllDatabases yields the databases sorted by name, including the ones that are being deleted.
 func (s *State) AllDatabases() iter.Seq[*Database] {
-	return slices.Values(slices.SortedFunc(maps.Values(s.databases), func(a, b *Database) int {
-		return cmp.Or(cmp.Compare(Key(a.Name), Key(b.Name)), cmp.Compare(a.Name, b.Name))
-	}))
+	keys := slices.AppendSeq(make([]string, 0, len(s.databases)), maps.Keys(s.databases))
+	slices.Sort(keys)
+	return func(yield func(*Database) bool) {
+		for _, key := range keys {
+			if !yield(s.databases[key]) {
+				return
+			}
+		}
+	}
 }
 
 // DatabaseTopologyEtag returns the etag of d's topology. It increases when d's nodes change, or
