@@ -10,7 +10,7 @@ import (
 
 // Names of the workloads with 500 databases, each with 20 orders and an index.
 const (
-	DatabasesCPU    = "databases/cpu"    // percent of a core that the idle server uses
+	DatabasesCPU    = "databases/cpu"    // percent of a core that the idle server uses in 130 s
 	DatabasesMemory = "databases/memory" // memory of the idle server in megabytes
 	DatabasesFiles  = "databases/files"  // open files of the idle server
 	DatabasesStart  = "databases/start"  // milliseconds to start, and to read from each database
@@ -98,7 +98,7 @@ func (r *applicationRound) measureIdleUsage() error {
 		return err
 	}
 	began := time.Now()
-	<-time.After(r.config.idleTime())
+	<-time.After(r.config.idleWindow())
 	after, err := usageOf(r.server.PID())
 	if err != nil {
 		return err

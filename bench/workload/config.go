@@ -84,6 +84,15 @@ func (c *Config) idleTime() time.Duration {
 	return 20 * time.Second
 }
 
+// idleWindow returns how long the CPU time of an idle server is measured. It is long enough to
+// include work that recurs each minute, and the garbage collection that Go forces every two minutes.
+func (c *Config) idleWindow() time.Duration {
+	if c.Short {
+		return c.duration()
+	}
+	return 2*time.Minute + 10*time.Second
+}
+
 // warmUp returns how long a time-bounded workload runs before the measurement starts.
 func (c *Config) warmUp() time.Duration { return c.duration() / 5 }
 
