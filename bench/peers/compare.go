@@ -85,7 +85,8 @@ func compare(args []string) error {
 		return err
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
-	raftWorkloads, putWorkloads := []string{workload.Raft32, workload.Raft256}, []string{workload.PutLocal, workload.PutMajority}
+	raftWorkloads := append(workload.StrictPeerWorkloads(), workload.Raft32, workload.Raft256)
+	putWorkloads := append(workload.StrictPeerWorkloads(), workload.PutLocal, workload.PutMajority)
 	application := func(name, program string, args ...string) subject {
 		command := slices.Concat([]string{program, "application", "-subject", name}, args, options.Args())
 		return subject{"application", name, command, nil}
@@ -110,7 +111,7 @@ func compare(args []string) error {
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
 		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
-		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, slices.Concat(raftWorkloads, putWorkloads)},
+		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, append(raftWorkloads, workload.PutLocal, workload.PutMajority)},
 		{"cluster", "etcd", []string{self, "etcd"}, raftWorkloads},
 		{"cluster", "mongodb", []string{self, "mongodb"}, putWorkloads},
 		{"subscriptions", "rookery", []string{*bench, "subscriptions", "-bin", *server}, nil},

@@ -17,10 +17,11 @@ import (
 type etcdCluster struct {
 	members
 	client *etcd.Client
+	orders workload.OrderGenerator
 }
 
-func openEtcd(dir string, _ workload.OrderGenerator) (workload.Cluster, error) {
-	c := &etcdCluster{}
+func openEtcd(dir string, orders workload.OrderGenerator) (workload.Cluster, error) {
+	c := &etcdCluster{orders: orders}
 	if err := c.open(dir); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -62,9 +63,21 @@ func (c *etcdCluster) open(dir string) error {
 }
 
 // Writer returns a function that creates one key in a transaction, on the condition that the key
-// does not exist. It returns nil for workloads other than workload.Raft32 and workload.Raft256.
+// does not exist. For the strict workloads, the function puts or gets an order instead.
 func (c *etcdCluster) Writer(workloadName string) (func(uint64) error, error) {
-	if workloadName != workload.Raft32 && workloadName != workload.Raft256 {
+	switch workloadName {
+	case workload.Raft32, workload.Raft256:
+	case workload.StrictPut32, workload.StrictPut256:
+		return func(number uint64) error {
+			_, err := c.client.Put(context.Background(), orderKey(number), string(c.orders(nil, number)))
+			return err
+		}, nil
+	case workload.StrictGet:
+		return func(number uint64) error {
+			_, err := c.client.Get(context.Background(), orderKey(number))
+			return err
+		}, nil
+	default:
 		return nil, nil
 	}
 	return func(number uint64) error {

@@ -10,6 +10,7 @@ import (
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
 	"go.mongodb.org/mongo-driver/v2/mongo/options"
+	"go.mongodb.org/mongo-driver/v2/mongo/readconcern"
 	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
 	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
 
@@ -88,9 +89,19 @@ func (s *replicaSet) collection(w any) *mongo.Collection {
 }
 
 // Writer returns a function that inserts one order, with the write concern 1 for workload.PutLocal
-// and "majority" for workload.PutMajority. It returns nil for other workloads.
+// and "majority" for the other writes. For workload.StrictGet, the function finds an order with the
+// read concern "linearizable". Writer returns nil for other workloads.
 func (s *replicaSet) Writer(workloadName string) (func(uint64) error, error) {
-	w, ok := map[string]any{workload.PutLocal: 1, workload.PutMajority: "majority"}[workloadName]
+	if workloadName == workload.StrictGet {
+		orders := s.collection("majority").Clone(options.Collection().SetReadConcern(readconcern.Linearizable()))
+		return func(number uint64) error {
+			_, err := orders.FindOne(context.Background(), bson.D{{Key: "_id", Value: orderKey(number)}}).Raw()
+			return err
+		}, nil
+	}
+	w, ok := map[string]any{
+		workload.PutLocal: 1, workload.PutMajority: "majority", workload.StrictPut32: "majority", workload.StrictPut256: "majority",
+	}[workloadName]
 	if !ok {
 		return nil, nil
 	}
@@ -101,9 +112,11 @@ func (s *replicaSet) Writer(workloadName string) (func(uint64) error, error) {
 	}, nil
 }
 
+func orderKey(number uint64) string { return "orders/" + strconv.FormatUint(number, 10) }
+
 // withID returns a copy of order with an _id derived from number.
 func withID(order bson.Raw, number uint64) bson.Raw {
-	id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
+	id := bsoncore.AppendStringElement(nil, "_id", orderKey(number))
 	// The slice holds the elements of order, without its length prefix and terminator.
 	return bsoncore.BuildDocument(nil, id, order[4:len(order)-1])
 }

@@ -38,10 +38,10 @@ const (
 )
 
 func clusterWorkloads() []string {
-	return []string{
+	return append([]string{
 		Raft32, Raft256, PutLocal, PutMajority, PutSlowMember, LagMedian, LagP99, LagBaselineMedian, LagBaselineP99, BulkUnreplicated,
 		CatchUp, KillGap, KillErrors, StopGap, StopErrors,
-	}
+	}, strictWorkloads()...)
 }
 
 // RaftValue is the value that raft/32 and raft/256 write to every key.
@@ -49,8 +49,8 @@ const RaftValue = "users/0000000000000000000000000000000000000000000000000000000
 
 // Cluster is a replicated system of three processes on this machine.
 type Cluster interface {
-	// Writer returns the write function of a new client for the workload raft/32, raft/256,
-	// put/local or put/majority. The function writes the key or order with the given number. The
+	// Writer returns the write function of a new client for a workload such as raft/32 or put/local.
+	// The function writes the key or order with the given number, or reads it for strict/get. The
 	// client connects to the leader, if the system has one. Writer returns nil if the system does
 	// not support the workload.
 	Writer(workload string) (func(number uint64) error, error)
@@ -100,6 +100,9 @@ func (r *clusterRound) run() error {
 		if err := errors.Join(r.measureWrites(w.name, w.name, w.clients), r.cluster.Settle()); err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
+	}
+	if err := r.measureStrict(); err != nil {
+		return err
 	}
 	if rookery, ok := r.cluster.(*httpCluster); ok {
 		return r.measureFaults(rookery)

@@ -1,8 +1,6 @@
 package workload
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -141,11 +139,13 @@ const outageDuration = 1500 * time.Millisecond
 
 // measureKills measures KillGap and KillErrors: each node in turn is killed, and later restarted.
 func (r *clusterRound) measureKills(cluster *httpCluster) error {
-	return r.measureFailover(cluster, KillGap, KillErrors, func(p *process) error {
-		p.kill()
-		<-time.After(outageDuration)
-		return nil
-	}, cluster.restart)
+	return r.measureFailover(cluster, KillGap, KillErrors, killForOutage, cluster.restart)
+}
+
+func killForOutage(p *process) error {
+	p.kill()
+	<-time.After(outageDuration)
+	return nil
 }
 
 // measureFreezes measures StopGap and StopErrors: each node in turn is paused with SIGSTOP, and
@@ -173,11 +173,7 @@ func (r *clusterRound) measureFailover(
 				for o := (goclient.SessionOptions{RoutingKey: fmt.Sprint(i)}); !done.Load(); {
 					order := r.lastNumber.Add(1)
 					stats.record(func() error { return cluster.saveOrder(o, order) })
-					stats.record(func() error {
-						_, _, err := goclient.Load[json.RawMessage](context.Background(), cluster.store.SessionWith(o),
-							fmt.Sprint("orders/", order))
-						return err
-					})
+					stats.record(func() error { return cluster.loadOrder(o, order) })
 				}
 			})
 		}

@@ -23,7 +23,7 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 		return nil, errors.New("-bin must name the program to start")
 	}
 	return RunCluster(c, subject, func(dir string, orders OrderGenerator) (Cluster, error) {
-		cluster := &httpCluster{server: s, dir: dir, orders: orders}
+		cluster := &httpCluster{server: s, dir: dir, orders: orders, name: replicatedDatabaseName}
 		if err := cluster.start(); err != nil {
 			return nil, errors.Join(err, cluster.Close())
 		}
@@ -39,6 +39,7 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 type httpCluster struct {
 	server    Server
 	dir       string
+	name      string // of the database
 	orders    OrderGenerator
 	processes []*process
 	conns     []*httpConn
@@ -47,7 +48,7 @@ type httpCluster struct {
 
 // start starts three nodes, of which the second and third join the first. It then creates the
 // replicated database, and opens a store of the Go client for it.
-func (h *httpCluster) start() (err error) {
+func (h *httpCluster) start() error {
 	var join []string
 	for i := range 3 {
 		p, err := h.startNode(i, join...)
@@ -70,7 +71,12 @@ func (h *httpCluster) start() (err error) {
 	if err := dbOnLeader.createOnNodes(`"A","B","C"`); err != nil {
 		return err
 	}
-	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: replicatedDatabaseName})
+	return h.openStore()
+}
+
+// openStore opens a store of the Go client, and waits until all nodes have the database.
+func (h *httpCluster) openStore() (err error) {
+	h.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{h.processes[0].url}, Database: h.name})
 	return errors.Join(err, h.Settle())
 }
 
@@ -115,11 +121,17 @@ func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
 // key does not exist yet. Each request carries an ID that would make a retry safe, as with the
 // drivers of the compared products.
 func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
-	c, err := h.connect(0, replicatedDatabaseName)
+	node := 0
+	if workload == StrictSpread {
+		node = len(h.conns) % len(h.processes)
+	}
+	c, err := h.connect(node, h.name)
 	switch {
 	case err != nil:
 		return nil, err
-	case workload == PutLocal:
+	case workload == StrictGet:
+		return c.Get, nil
+	case workload == PutLocal || h.name == strictDatabaseName:
 		return func(order uint64) error { return c.putRetryable(order, "") }, nil
 	case workload == PutMajority:
 		return func(order uint64) error { return c.putRetryable(order, "?numberOfReplicasToWaitFor=majority") }, nil
@@ -150,7 +162,7 @@ func (h *httpCluster) awaitSameCount(nodes ...int) error {
 	return WaitUntil("the nodes have the same orders", func() bool {
 		counts := make([]struct{ CountOfDocuments int }, len(nodes))
 		for i, node := range nodes {
-			if h.database(node, replicatedDatabaseName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
+			if h.database(node, h.name).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}
 		}
@@ -158,15 +170,20 @@ func (h *httpCluster) awaitSameCount(nodes ...int) error {
 	})
 }
 
-func (h *httpCluster) Close() (err error) {
+func (h *httpCluster) Close() error {
+	err := h.closeClients()
+	for _, p := range h.processes {
+		p.kill()
+	}
+	return err
+}
+
+func (h *httpCluster) closeClients() (err error) {
 	if h.store != nil {
 		err = h.store.Close(context.Background())
 	}
 	for _, c := range h.conns {
 		c.Close()
-	}
-	for _, p := range h.processes {
-		p.kill()
 	}
 	return err
 }
@@ -187,7 +204,11 @@ type sessionCluster struct{ *httpCluster }
 
 func (s sessionCluster) Writer(workload string) (func(uint64) error, error) {
 	switch workload {
-	case PutLocal:
+	case StrictSpread:
+		return nil, nil
+	case StrictGet:
+		return func(order uint64) error { return s.loadOrder(goclient.SessionOptions{}, order) }, nil
+	case PutLocal, StrictPut32, StrictPut256:
 		return func(order uint64) error { return s.saveOrder(goclient.SessionOptions{}, order) }, nil
 	case PutMajority:
 		return func(order uint64) error {
