@@ -157,7 +157,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 	var replicas uint16
 	var encrypted, ifMissing bool
 	var nodes []string
-	var keyFile string
+	var keyFile, consistency string
 	cmd := cli.DatabaseCommand("create URL/DATABASE", "Create a database", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		if ifMissing {
 			if _, err := getDatabaseInfo(cmd.Context(), db); err == nil {
@@ -168,6 +168,9 @@ func newDatabaseCreateCommand() *cobra.Command {
 			return err
 		}
 		record := map[string]any{"DatabaseName": db.Name, "Encrypted": encrypted || keyFile != ""}
+		if cmd.Flags().Changed("consistency") {
+			record["Settings"] = map[string]string{"Consistency.Mode": consistency}
+		}
 		factor := int(replicas)
 		if len(nodes) > 0 {
 			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
@@ -193,6 +196,8 @@ func newDatabaseCreateCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt the files with a new key; you cannot change this later")
 	cmd.Flags().StringVar(&keyFile, "database-key", "",
 		"encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
+	cmd.Flags().StringVar(&consistency, "consistency", "available",
+		"`mode`: available lets each replica write on its own; strict orders all reads and writes through a majority")
 	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
 	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
 	cmd.Example = `  rookery database create http://127.0.0.1:8080/Shop --if-not-exists
