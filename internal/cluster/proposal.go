@@ -56,7 +56,11 @@ type commandHeader struct {
 	SealedFor string `json:",omitempty"`
 }
 
-// AppendProposal appends the log encoding of p, which is a JSON object, to dst.
+// payloadSeparator precedes the changes of a values.AppendWriteSet, which follow the envelope
+// because they are binary and large. JSON never contains this byte.
+const payloadSeparator = 0
+
+// AppendProposal appends the log encoding of p to dst: a JSON object, and for a write set its changes.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	header := commandHeader{
 		Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor,
@@ -72,12 +76,31 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	if err != nil {
 		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Reason: err.Error()}
 	}
-	return append(dst, encoded...), nil
+	dst = append(dst, encoded...)
+	if set, ok := p.Command.(values.AppendWriteSet); ok && len(set.Changes) > 0 {
+		dst = append(append(dst, payloadSeparator), set.Changes...)
+	}
+	return dst, nil
 }
 
 // DecodeProposal decodes the output of AppendProposal. Errors: *state.DecodeError,
-// *state.NewerVersionError.
+// *state.NewerVersionError. The changes of a write set point into data.
 func DecodeProposal(data []byte) (Proposal, error) {
+	text, payload, hasPayload := bytes.Cut(data, []byte{payloadSeparator})
+	p, err := decodeProposalEnvelope(text)
+	if err != nil || !hasPayload {
+		return p, err
+	}
+	set, ok := p.Command.(values.AppendWriteSet)
+	if !ok || len(payload) == 0 {
+		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: errors.New("it has bytes after its end")}
+	}
+	set.Changes = payload
+	p.Command = set
+	return p, nil
+}
+
+func decodeProposalEnvelope(data []byte) (Proposal, error) {
 	// Every node decodes every entry, so avoid parsing it twice. AppendProposal writes the type
 	// first, so the type name can be cut from the start of data. If that guess turns out wrong, the
 	// header is decoded separately below.

@@ -125,7 +125,7 @@ type AppendWriteSet struct {
 	After    uint64 `json:",omitempty"` // the log index up to which the replica had applied the log
 	Known    string `json:",omitempty"` // the change vector of the writes that the replica had
 	Written  string `json:",omitempty"` // the change vector entry of the last write in Changes
-	Changes  []byte `json:",omitempty"` // encoded by package writeset
+	Changes  []byte `json:"-"`          // encoded by package writeset
 }
 
 // Type returns the command's name in the log.

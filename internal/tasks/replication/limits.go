@@ -3,6 +3,10 @@ package replication
 import "time"
 
 const (
+	// strictScanDelay keeps the link of a strict database from scanning the feed after every write
+	// set of another node, none of which it has to send.
+	strictScanDelay = 100 * time.Millisecond
+
 	// batchBytesMax and batchItemsMax limit a batch, which the receiver applies in one transaction
 	// of some tens of milliseconds.
 	batchBytesMax = 2 << 20

@@ -183,6 +183,8 @@ type session struct {
 	knownChanged     <-chan struct{}
 	offerResponse    []byte          // the response to the last offer
 	recordsPublished <-chan struct{} // closed when there are new destination records to send
+
+	sentLocalWrites bool // a batch has had writes of this node since the session was last idle
 }
 
 // ack reports that the receiver has stored a batch durably. To repeats the batch's end position,
@@ -275,7 +277,10 @@ func (s *session) readLoop() error {
 // this node is the receiver's mentor, it leaves the sending to feedStep.
 func (s *session) run(ctx context.Context) error {
 	for {
-		if s.inFlight == inFlightMax {
+		// In a strict database, the log delivers the changes. Each acknowledgment shows which ones it
+		// has delivered, so waiting for it keeps the next batch small.
+		isStrict := s.set.opts.DB.IsStrict() && !s.reader.feeding
+		if s.inFlight == inFlightMax || isStrict && s.inFlight > 0 {
 			if err := s.await(ctx, nil); err != nil {
 				return err
 			}
@@ -310,6 +315,10 @@ func (s *session) run(ctx context.Context) error {
 			if err := s.idle(ctx); err != nil {
 				return err
 			}
+			if isStrict && !s.sentLocalWrites {
+				s.pause(ctx, strictScanDelay)
+			}
+			s.sentLocalWrites = false
 			continue
 		}
 		if err := s.sendBatch(&b); err != nil {
@@ -320,6 +329,7 @@ func (s *session) run(ctx context.Context) error {
 
 func (s *session) sendBatch(b *batch) error {
 	if s.inFlight++; b.hasLocalWrites {
+		s.sentLocalWrites = true
 		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
 	s.spans.add(b)
@@ -328,6 +338,14 @@ func (s *session) sendBatch(b *batch) error {
 		return s.preferRemoteError(err)
 	}
 	return nil
+}
+
+// pause waits for d, or until ctx ends.
+func (s *session) pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
 }
 
 // preferRemoteError returns the error from readLoop if there is one, since a failed send is usually
