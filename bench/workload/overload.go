@@ -16,9 +16,14 @@ const (
 	overloadBurst    = 1000 // simultaneous requests, which must all succeed
 
 	throughputPercentMin = 80
-	refusalLatencyMax    = 500 * time.Millisecond // at the 99th percentile
-	probeLatencyMax      = time.Second            // the default timeout of a Kubernetes probe
-	recoveryMax          = 10 * time.Second
+	// A refusal costs about a fifteenth of a short query, mostly in the kernel and in net/http. Four
+	// refusals for each query of the peak rate therefore leave about 70%, and less indicates that
+	// clients are opening connections faster than the node reads them.
+	shortThroughputPercentMin = 60
+
+	refusalLatencyMax = 500 * time.Millisecond // at the 99th percentile
+	probeLatencyMax   = time.Second            // the default timeout of a Kubernetes probe
+	recoveryMax       = 10 * time.Second
 	// The node has recovered once all requests succeed within recoveredLatency.
 	recoveredLatency = 500 * time.Millisecond
 )
@@ -28,7 +33,8 @@ const (
 type overloadRequest struct {
 	name, path string
 	body       []byte
-	addedDocs  int // documents that each successful request adds
+	addedDocs  int     // documents that each successful request adds
+	percentMin float64 // of the peak throughput
 }
 
 // overloadRequests returns requests for each bottleneck: the processors, the script engine and
@@ -42,10 +48,10 @@ func overloadRequests() []overloadRequest {
 	}
 	const query = `{"Query":"from Orders filter Company = 'none'`
 	return []overloadRequest{
-		{"query", "/queries", []byte(query + `"}`), 0},
-		{"short", "/queries", []byte(query + ` filter_limit 400"}`), 0},
-		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1},
-		{"write", "/bulk_docs", append(puts, "]}"...), 1},
+		{"query", "/queries", []byte(query + `"}`), 0, throughputPercentMin},
+		{"short", "/queries", []byte(query + ` filter_limit 400"}`), 0, shortThroughputPercentMin},
+		{"script", "/bulk_docs", []byte(batch + `,{"Type":"PATCH","Id":"orders/1","Patch":{"Script":"` + script + `"}}]}`), 1, throughputPercentMin},
+		{"write", "/bulk_docs", append(puts, "]}"...), 1, throughputPercentMin},
 	}
 }
 
@@ -161,7 +167,7 @@ func (r *overloadRound) checkOutcomes(outcomes *overloadOutcomes, peak float64, 
 		recoveredAt = max(recoveredAt, o.due)
 	}
 	r.checkAtLeast("peak", "requests/s", peak, 1)
-	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, throughputPercentMin)
+	r.checkAtLeast("throughput", "% of peak", 100*float64(served)/end.Seconds()/peak, r.load.request.percentMin)
 	r.checkAtLeast("refused", "requests", float64(len(outcomes.refused)), 1)
 	r.checkAtMost("refusal-p99", "ms", milliseconds(refusals.percentile(99)), milliseconds(refusalLatencyMax))
 	r.checkAtMost("recovery", "s", (recoveredAt - end).Seconds(), recoveryMax.Seconds())

@@ -28,6 +28,9 @@
 // their commands through the context, and wait for the other replicas before the caller
 // acknowledges the writes.
 //
+// In a strict database, the committer commits a batch only after a Sequencer has ordered its effects
+// among all replicas (sequencer.go, strict_batch.go).
+//
 // Changes are published to subscribers (outbox.go, package changes) after they are durable and
 // readable, so a subscriber can always read what it is notified of. They are published before Do
 // returns, so a subscriber that starts to watch after a response does not see that write, and a

@@ -11,6 +11,8 @@
 // not part of the in-memory state.State. A cluster-wide transaction (transaction.go) is one of the
 // commands. Its documents stay in the store until every replica of the database has applied them.
 //
+// The write sets of strict databases (strict.go) are stored and confirmed like such transactions.
+//
 // An atomic guard is a compare-exchange value that records which cluster-wide transaction last
 // wrote a document, so that conflicting transactions are detected. A document that was restored
 // from a backup or imported may need a guard although no transaction in this cluster's log has

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"net/http"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -31,5 +32,5 @@ func readsBeforeWriter(rt *web.Route) bool {
 	case "POST /snapshots", "GET /smuggler/export", "POST /smuggler/export", "POST /revisions/revert":
 		return true
 	}
-	return rt.Needs.Processor
+	return rt.Needs.Processor || rt.Method == http.MethodPost && strings.Contains(rt.Path, "/dead-letters/")
 }

@@ -8,6 +8,8 @@
 // transaction until all replicas have confirmed it. Service.View (snapshot.go) is the linearizable
 // read of a cluster-wide session, and guards.go relates atomic guards to change vectors.
 //
+// The write sets of a strict database (see package strict) are applied and confirmed in the same way.
+//
 // The server runs two loops of this package: RunApplier applies the transactions that no request
 // waits for and sends the confirmations, and RunExpiration deletes expired values. Each Replica has
 // one lock, a channel, which is held while transactions are applied to it.

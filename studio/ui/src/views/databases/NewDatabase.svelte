@@ -17,6 +17,7 @@
   let nameInput = $state("");
   const name = $derived(nameInput.trim());
   let replicas = $state<number>();
+  let isStrict = $state(false);
   let key = $state(""); // set if the database will be encrypted
   let keySaved = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
@@ -42,7 +43,11 @@
     try {
       const replicationFactor = replicas ?? defaultReplicas(await countNodes());
       if (key) await post("admin/secrets", { query: { name }, body: key });
-      await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name, Encrypted: key !== "" } });
+      const settings = isStrict ? { Settings: { "Consistency.Mode": "Strict" } } : {};
+      await put("admin/databases", {
+        query: { name, replicationFactor },
+        body: { DatabaseName: name, Encrypted: key !== "", ...settings },
+      });
       await refreshDatabases();
       close();
       navigate(link("documents", {}, name));
@@ -60,6 +65,9 @@
   </label>
   {#if !isPlayground()}
     <ReplicasField bind:value={replicas} />
+    <label class="checkbox-label">
+      <input type="checkbox" bind:checked={isStrict} /> Strict consistency: reads and writes need a majority
+    </label>
     <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
   {/if}
   {#if key}

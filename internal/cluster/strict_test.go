@@ -1,0 +1,52 @@
+package cluster_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+)
+
+func TestAppendWriteSet_AcceptsOnlyCurrentReplicasAndDecidesOnce(t *testing.T) {
+	t.Parallel()
+	c := openWithDatabase(t, testOptions(memfs.New()))
+	setMode := func(mode string) values.StrictProposer {
+		propose(t, c, state.PutSettings{Name: "db", Settings: json.RawMessage(`{"consistency.mode":"` + mode + `"}`)})
+		d, _ := c.State().Database("db")
+		return values.StrictProposer{Name: d.Name, DatabaseID: d.ID, Tag: c.Tag(), Generation: d.StrictSince}
+	}
+	proposer := setMode("strict")
+	const first, second = "A:1-AAAAAAAAAAAAAAAAAAAAAA", "A:2-AAAAAAAAAAAAAAAAAAAAAA"
+	f := func(sequence int64, after uint64, known string, wantAccepted bool) uint64 {
+		t.Helper()
+		index := propose(t, c, values.AppendWriteSet{
+			StrictProposer: proposer, Sequence: sequence, After: after, Known: known, Written: second, Changes: []byte{0, 1},
+		}).Outcome.Numbers[0]
+		if got := index > 0; got != wantAccepted {
+			t.Errorf("accepted = %v, want %v", got, wantAccepted)
+		}
+		return uint64(index)
+	}
+	f(1, 0, first, false) // The replica has not entered strict mode.
+	propose(t, c, values.EnterStrictMode{StrictProposer: proposer, Known: first})
+	f(1, 0, first, false) // A repeat gets the first outcome.
+	f(2, 0, "", false)    // It lacks a write from before the switch.
+	index := f(4, 0, first, true)
+	if got := f(4, 0, first, true); got != index {
+		t.Errorf("a repeat was accepted at %d, want %d", got, index)
+	}
+	f(3, index, second, false) // It was overtaken.
+	f(5, 0, second, false)     // It has not applied the log.
+	index = f(6, index, second, true)
+
+	transaction := propose(t, c, values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite("a", 0)}})
+	f(7, index, second, false)
+	index = f(8, transaction.Index, second, true)
+
+	setMode("available")
+	f(9, index, second, false)
+	setMode("strict")
+	f(10, index, second, false) // It is from the earlier period.
+}
