@@ -285,23 +285,8 @@ func TestTunnel_ReplacesFrozenAgentAndEndsItsStreams(t *testing.T) {
 		t.Skip("waits for a timeout")
 	}
 	t.Parallel()
-	secret := writeSecret(t, rand.Text()+rand.Text())
-	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
-	clients, agents := nextAddress(), nextAddress()
-	config, err := loadTunnelTLS(secret, agentRole, relayRole)
-	must(t, err)
-
 	// The test acts as an agent that opens one stream and then freezes.
-	control := tls.Client(connect(t, agents), config)
-	must(t, writeID(control, controlID))
-	client := connect(t, clients)
-	id := controlID
-	for id == controlID {
-		id, err = readID(control)
-		must(t, err)
-	}
-	stream := tls.Client(connect(t, agents), config)
-	must(t, writeID(stream, id))
+	client, stream, id := openRelayedStream(t)
 	must(t, writeID(client, id))
 	_, err = readID(stream)
 	must(t, err)
@@ -343,21 +328,7 @@ func wantReset(t *testing.T, conn net.Conn) {
 }
 
 func TestTunnel_RelayResetsTruncatedStream(t *testing.T) {
-	secret := writeSecret(t, rand.Text()+rand.Text())
-	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
-	clients, agents := nextAddress(), nextAddress()
-	config, err := loadTunnelTLS(secret, agentRole, relayRole)
-	must(t, err)
-	control := tls.Client(connect(t, agents), config)
-	must(t, writeID(control, controlID))
-	client := connect(t, clients)
-	id := controlID
-	for id == controlID {
-		id, err = readID(control)
-		must(t, err)
-	}
-	stream := tls.Client(connect(t, agents), config)
-	must(t, writeID(stream, id))
+	client, stream, _ := openRelayedStream(t)
 	must(t, closeWrite(stream.NetConn()))
 	wantReset(t, client)
 }
@@ -373,4 +344,26 @@ func TestTunnel_AgentReportsTruncatedStream(t *testing.T) {
 	must(t, err)
 	defer stream.Close()
 	wantReset(t, stream)
+}
+
+// openRelayedStream starts a relay, connects a client to it, and acts as the agent that opens the
+// stream for that client.
+func openRelayedStream(t *testing.T) (client net.Conn, stream *tls.Conn, id streamID) {
+	t.Helper()
+	secret := writeSecret(t, rand.Text()+rand.Text())
+	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
+	clients, agents := nextAddress(), nextAddress()
+	config, err := loadTunnelTLS(secret, agentRole, relayRole)
+	must(t, err)
+	control := tls.Client(connect(t, agents), config)
+	must(t, writeID(control, controlID))
+	client = connect(t, clients)
+	id = controlID
+	for id == controlID {
+		id, err = readID(control)
+		must(t, err)
+	}
+	stream = tls.Client(connect(t, agents), config)
+	must(t, writeID(stream, id))
+	return client, stream, id
 }

@@ -294,9 +294,6 @@ func TestRouter_UnmatchedVersionSupersedesDocumentInFlight(t *testing.T) {
 }
 
 func TestRouter_SubscriptionThatFallsBehindMissesNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 20,000 documents")
-	}
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
 		_, workers := n.startForCustomers(options{}, "ann", "bob")

@@ -92,8 +92,8 @@ func (s *searcher) selectFromColumn(c *column.Column, r *fieldRange) (rowSet, er
 	return builder.build(), nil
 }
 
-// probeColumn returns the candidates that are in r. Only those that share a bucket with a bound of
-// r need the terms or the records.
+// probeColumn returns the candidates that are in r. It reads terms or records only for the
+// candidates that share a bucket with a bound of r.
 func (s *searcher) probeColumn(candidates rowSet, c *column.Column, r *fieldRange) (rowSet, error) {
 	if err := s.chargeBudget(candidates.count / probedRowsPerTerm); err != nil {
 		return rowSet{}, err
