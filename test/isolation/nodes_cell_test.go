@@ -23,6 +23,7 @@ type cell struct {
 	t          *testing.T
 	stores     []*client.Store // one for each node
 	mode       mode
+	isStrict   bool
 	collection string
 }
 
@@ -102,7 +103,10 @@ func (c *cell) tryRead(ctx context.Context, node int) (xy [2]int, err error) {
 		}
 		return xy, err
 	}
-	s := c.begin(node).session
+	s, err := c.openSession(ctx, node)
+	if err != nil {
+		return xy, err
+	}
 	defer s.End()
 	for i, key := range []string{"x", "y"} {
 		doc, ok, err := client.Load[item](ctx, s, c.id(key))
@@ -126,16 +130,21 @@ type transaction struct {
 
 func (c *cell) begin(node int) *transaction {
 	tx := &transaction{cell: c, node: node}
-	switch c.mode {
-	case singleRequest:
-	case snapshotSession:
+	if c.mode != singleRequest {
 		var err error
-		tx.session, err = c.stores[node].SnapshotSession(c.t.Context())
+		tx.session, err = c.openSession(c.t.Context(), node)
 		c.must(err)
-	default:
-		tx.session = c.stores[node].SessionWith(client.SessionOptions{LastWriteWins: c.mode == ordinarySession, ClusterWide: c.mode == clusterSession})
 	}
 	return tx
+}
+
+// openSession opens a session of the cell's mode, which must not be singleRequest.
+func (c *cell) openSession(ctx context.Context, node int) (*client.Session, error) {
+	if c.mode == snapshotSession {
+		return c.stores[node].SnapshotSession(ctx)
+	}
+	options := client.SessionOptions{LastWriteWins: c.mode == ordinarySession, ClusterWide: c.mode == clusterSession}
+	return c.stores[node].SessionWith(options), nil
 }
 
 // get loads a document in a session, and creates it if it is missing.

@@ -18,12 +18,22 @@ import (
 // This test checks every cell of the multi-node table in docs/develop/isolation.md. The attempt to
 // cause an anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
-	table := readMatrix(t, "Several nodes")
+	checkMatrixOnNodes(t, readMatrix(t, "Several nodes"), nodes.Options{})
+}
+
+// In a strict database, the same attempts must have the results of the table for one node.
+func TestMatrix_StrictNodesMatchSingleNode(t *testing.T) {
+	checkMatrixOnNodes(t, readMatrix(t, "One node"), nodes.Options{Strict: true})
+}
+
+// checkMatrixOnNodes starts a cluster, and runs the attempt for each cell of table as a subtest.
+func checkMatrixOnNodes(t *testing.T, table map[mode]map[isolation.Kind]bool, options nodes.Options) {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("takes ten seconds: see make histories")
 	}
 	t.Parallel()
-	cluster := nodes.Start(t, nodes.Options{})
+	cluster := nodes.Start(t, options)
 	var stores []*client.Store
 	for _, url := range cluster.PublicURLs() {
 		stores = append(stores, openNodeClient(t, url))
@@ -31,7 +41,10 @@ func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 	for i, m := range slices.Sorted(maps.Keys(table)) {
 		for j, kind := range slices.Sorted(maps.Keys(table[m])) {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
-				c := &cell{Cluster: cluster.ForSubtest(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
+				c := &cell{
+					Cluster: cluster.ForSubtest(t), t: t, stores: stores, mode: m, isStrict: options.Strict,
+					collection: fmt.Sprintf("Cell%d%d", i, j),
+				}
 				c.reset()
 				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
 					t.Errorf("anomaly happened = %t, but docs/develop/isolation.md says possible = %t", happened, possible)
@@ -84,12 +97,12 @@ var attempts = map[isolation.Kind]func(c *cell) bool{
 		reader := (writer + 1) % nodes.Count
 		c.Cut(nodes.Between(reader, nodes.Any, nodes.Everything)...)
 		c.begin(writer).set("x", 1).mustCommit()
-		if c.mode != clusterSession {
+		if c.mode != clusterSession && !c.isStrict {
 			return c.read(reader)[0] == 0
 		}
-		// A cluster-wide load waits for a majority, which the isolated reader cannot reach, so give
-		// up early. Then restore Raft traffic, but not replication, and read again. Neither read
-		// may return the old x.
+		// A cluster-wide load, and any load from a strict database, waits for a majority. The isolated
+		// reader cannot reach one, so give up early. Then restore Raft traffic, but not replication,
+		// and read again. Neither read may return the old x.
 		ctx, cancel := context.WithTimeout(c.t.Context(), 100*time.Millisecond)
 		defer cancel()
 		xy, err := c.tryRead(ctx, reader)

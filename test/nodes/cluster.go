@@ -36,6 +36,7 @@ type Options struct {
 	LogDir   string   // directory for one log file per node; if empty, a temporary one
 	Replicas int      // number of nodes that hold the database, starting with the first; 0 means all
 	Settings []string // command-line arguments
+	Strict   bool     // the database has the setting Consistency.Mode=Strict
 
 	Nodes   int           // 0 means Count, which Inject and StartInNamespaces require
 	Profile *SmallProfile // if not nil, it confines each process; requires Binary
@@ -188,6 +189,9 @@ func (c *Cluster) createDatabase(replicas int) {
 	}
 	c.WaitUntil("the database is created", func() error {
 		record := Object{"DatabaseName": Database, "Topology": Object{"Members": members}}
+		if c.options.Strict {
+			record["Settings"] = Object{"Consistency.Mode": "Strict"}
+		}
 		return c.Do(c.t.Context(), 0,
 			fmt.Sprintf("PUT /admin/databases?name=%s&replicationFactor=%d&raft-request-id=create", Database, replicas),
 			record, nil)
