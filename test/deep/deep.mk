@@ -208,11 +208,11 @@ acme: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## order and renew certificates
 	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
 
 .PHONY: histories
-histories: ## check client histories of three nodes over HISTORY_ROUNDS of faults; SEED repeats them, PLANTED names a bug to find
+histories: $(NODE_CLIENTS) ## check client histories of three nodes over HISTORY_ROUNDS of faults; CONSISTENCY selects one mode, SEED repeats the faults, PLANTED names a bug to find
 	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/base/mutation.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
-	$(LONG_TEST) -timeout $$((10 + 2 * $(HISTORY_ROUNDS)))m -v -run TestHistories ./test/histories \
+	$(LONG_TEST) -timeout $$((10 + 4 * $(HISTORY_ROUNDS)))m -v -run TestHistories/$(CONSISTENCY) ./test/histories \
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
-	$(LONG_TEST) -run TestMatrix_SeveralNodesMatchDocs ./test/isolation
+	$(LONG_TEST) -run 'TestMatrix_(Several|Strict)Nodes' ./test/isolation
 
 .PHONY: upgrade
 upgrade: ## upgrade three nodes under load from each commit in OLD, and roll back; prints the longest pauses

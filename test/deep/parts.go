@@ -67,8 +67,9 @@ var parts = []part{
 		name:        "histories",
 		description: "clients of three real nodes see no anomalies while the nodes are killed, paused and partitioned",
 		packages:    []string{binaryPackage, "./test/histories", "./test/isolation"},
+		paths:       []string{"test/e2e/session_driver.mjs"},
 		targets:     []string{"histories"},
-		duration:    3 * time.Minute,
+		duration:    6 * time.Minute,
 	},
 	{
 		name:        "nettools",

@@ -13,4 +13,7 @@
 // (workloads_unix_test.go) use three real processes, which are killed, paused and partitioned
 // (nodes.Faults). At the end, one node is lost permanently. The seed determines the faults and the
 // clients' choices, but not the timing, so a failed run saves its history and the nodes' logs.
+//
+// A second run uses a strict database. Its workloads (strict_workloads_unix_test.go) use ordinary
+// sessions of the Go client, and of the official Node.js client, which runs in a child process.
 package histories

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -39,6 +40,8 @@ const (
 	// because the checkers take more than linear time. A step is one call of workload.step by any
 	// client.
 	groupSteps = 300
+	// longOutage exceeds the 30 seconds for which the log keeps writes for a replica that is away.
+	longOutage = 40 * time.Second
 )
 
 // testRun is the state of one run of TestHistories.
@@ -48,10 +51,18 @@ type testRun struct {
 	store     *client.Store
 	seed      uint64
 	startedAt time.Time
+	isStrict  bool
+	// Only the workloads of a strict database use driver and nodeStores, which has a store for each node.
+	driver     *sessionDriver
+	nodeStores []*client.Store
 	// lastNumber is the number that uniqueNumber returned last.
 	lastNumber atomic.Int64
 	retried    atomic.Int64 // requests that were sent to another node because they got no response
 	repeated   atomic.Int64 // requests that were sent to another node to compare the responses
+	// resentPatches holds the numbers of the patches that the official client has sent more than once,
+	// and repeatedPatches those that the final reads have found to have run more than once.
+	resentPatches   sync.Map
+	repeatedPatches map[int]bool
 	// active lists the workloads whose clients are still running.
 	active   []*workloadRun
 	faultLog bytes.Buffer // log of the injected faults, with their times
@@ -69,23 +80,38 @@ type workloadRun struct {
 	history []histories.Op
 }
 
-// TestHistories runs all workloads at once, and injects each fault in turn. It then checks the
-// workloads whose writes need not survive the loss of a node, on all three nodes. The others keep
-// running while the leader is lost permanently, and are checked on the two remaining nodes.
+// TestHistories checks a database in each consistency mode, on a cluster of its own.
 func TestHistories(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make histories")
 	}
-	r := &testRun{t: t, seed: cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))}
-	t.Logf("seed %d; repeat with: make histories SEED=%d HISTORY_ROUNDS=%d", r.seed, r.seed, *roundsFlag)
-	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", r.seed))
+	seed := cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))
+	t.Run("Available", func(t *testing.T) { (&testRun{t: t, seed: seed}).runWorkloads(availableWorkloads) })
+	t.Run("Strict", func(t *testing.T) { (&testRun{t: t, seed: seed, isStrict: true}).runWorkloads(strictWorkloads()) })
+}
+
+// runWorkloads runs all workloads at once, and injects each fault in turn. It then checks the
+// workloads whose writes need not survive the loss of a node, on all three nodes. The others keep
+// running while the leader is lost permanently, and are checked on the two remaining nodes.
+func (r *testRun) runWorkloads(workloads []workload) {
+	t, mode := r.t, path.Base(r.t.Name())
+	t.Logf("seed %d; repeat with: make histories CONSISTENCY=%s SEED=%[1]d HISTORY_ROUNDS=%[3]d", r.seed, mode, *roundsFlag)
+	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", r.seed, "-", mode))
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		t.Fatal(err)
 	}
 	var runs []*workloadRun
 	t.Cleanup(func() { r.saveOnFailure(dir, runs) })
-	r.Cluster, r.startedAt = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir}), time.Now()
+	r.Cluster = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Strict: r.isStrict})
+	r.startedAt = time.Now()
 	r.store = r.openStore()
+	if r.isStrict {
+		r.driver = r.startSessionDriver()
+		for node := range nodes.Count {
+			r.nodeStores = append(r.nodeStores, r.openNodeStore(node))
+		}
+		r.repeatedPatches = map[int]bool{}
+	}
 	for i, w := range workloads {
 		runs = append(runs, r.start(w, i))
 	}
@@ -98,12 +124,18 @@ func TestHistories(t *testing.T) {
 			r.injectFault(nodes.Faults[i], random)
 		}
 	}
+	if r.isStrict {
+		r.isolateForLong(random.IntN(nodes.Count))
+	}
 	r.stopAndCheck(func(w *workloadRun) bool { return !w.survivesLoss }, 0, 1, 2)
 	lost := r.Leader()
 	r.loseNode(lost)
 	r.stopAndCheck(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
 
 	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeated.Load())
+	if r.isStrict {
+		t.Logf("%d patches ran twice because the official client had resent them", len(r.repeatedPatches))
+	}
 	if r.retried.Load() == 0 || r.repeated.Load() == 0 {
 		t.Error("the run proves nothing: retries were not tested")
 	}
@@ -144,6 +176,22 @@ func (r *testRun) injectFault(f nodes.Fault, random *rand.Rand) {
 		r.Break(nodes.Everything)
 	}
 	endFault()
+	r.awaitProgress()
+}
+
+// isolateForLong cuts a node off until the log of a strict database has dropped writes that the node
+// lacks. The node must then refuse its clients until replication has delivered them.
+func (r *testRun) isolateForLong(node int) {
+	r.logFault("isolate " + nodes.Tag(node) + " for " + longOutage.String())
+	r.Cut(nodes.Between(node, nodes.Any, nodes.Everything)...)
+	<-time.After(longOutage)
+	r.Break(nodes.Everything)
+	r.Heal()
+	r.WaitUntil("the node serves reads again", func() error {
+		_, err := r.Load(r.t.Context(), node, "none")
+		return err
+	})
+	r.logFault(nodes.Tag(node) + " serves reads again")
 	r.awaitProgress()
 }
 
@@ -189,11 +237,18 @@ func (r *testRun) stopAndCheck(isSelected func(*workloadRun) bool, readNodes ...
 	r.active = rest
 	for _, w := range stopped {
 		outcomes := map[histories.Outcome]int{}
+		writesByNode := map[string]int{}
 		for _, op := range w.history {
 			outcomes[op.Outcome]++
+			if op.Outcome == histories.OK && len(op.Writes) > 0 {
+				writesByNode[op.Node]++
+			}
 		}
-		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history),
-			w.ackedWrites.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
+		r.t.Logf("%s: %d operations, %d acknowledged writes (%v), %d refused, %d unknown", w.name, len(w.history),
+			w.ackedWrites.Load(), writesByNode, outcomes[histories.Conflict], outcomes[histories.Unknown])
+		if len(writesByNode) < nodes.Count && writesByNode[anyNode] == 0 {
+			r.t.Errorf("the run proves nothing: %s did not write on all nodes", w.name)
+		}
 		for _, a := range r.readFinalAndCheck(w, readNodes) {
 			r.t.Errorf("anomaly: %v", a)
 		}

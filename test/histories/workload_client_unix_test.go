@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/client"
 	"github.com/rookerydb/rookery/test/histories"
 	"github.com/rookerydb/rookery/test/nodes"
 )
@@ -27,20 +29,42 @@ type workloadClient struct {
 }
 
 // runSteps performs steps of the workload until ctx is done, and switches to another node after an
-// error. The injected faults can cause timeouts and unavailability, but not the status 400 or 500,
-// so a response with either status fails the test.
+// error.
 func (c *workloadClient) runSteps(ctx context.Context) {
 	for ctx.Err() == nil {
 		c.group = c.run.groupName(c.run.steps.Add(1))
 		if err := c.run.step(ctx, c); err != nil {
-			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
-				c.t.Errorf("%s, %s: got an error that the injected faults cannot cause: %v", c.group, c.name, err)
+			if !c.isExpected(err) {
+				c.reportUnexpected(err)
 			}
 			c.switchNode()
 		}
 		c.maybeSwitchNode()
 		<-time.After(time.Duration(c.random.IntN(10_000)) * time.Microsecond)
 	}
+}
+
+// isExpected reports whether the injected faults can cause err. They cause timeouts and
+// unavailability, but not the status 400 or 500. A strict database also responds with 500 if the
+// outcome of a write is unknown, and has no documents in conflict (409).
+func (c *workloadClient) isExpected(err error) bool {
+	status := nodes.Status(err)
+	if e, ok := errors.AsType[*client.ServerError](err); ok {
+		status = e.Status
+	}
+	switch status {
+	case http.StatusBadRequest:
+		return false
+	case http.StatusConflict:
+		return !c.isStrict
+	case http.StatusInternalServerError:
+		return c.isStrict && strings.Contains(err.Error(), "may or may not take effect")
+	}
+	return true
+}
+
+func (c *workloadClient) reportUnexpected(err error) {
+	c.t.Errorf("%s, %s: got an error that the injected faults cannot cause: %v", c.group, c.name, err)
 }
 
 func (c *workloadClient) switchNode() {
@@ -71,6 +95,13 @@ func (c *workloadClient) uniqueNumber() int { return int(c.lastNumber.Add(1)) }
 // documentID returns the document ID for a key of the current group. The workloads also use it as
 // the key of a compare-exchange value.
 func (c *workloadClient) documentID(key string) string { return c.group + "/" + key }
+
+func (c *workloadClient) documentIDs(keys []string) (ids []string) {
+	for _, key := range keys {
+		ids = append(ids, c.documentID(key))
+	}
+	return ids
+}
 
 // pickKeys returns n distinct random keys.
 func (c *workloadClient) pickKeys(n int) (picked []string) {
@@ -155,11 +186,7 @@ func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, s
 func (c *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
-	var ids []string
-	for _, key := range keys {
-		ids = append(ids, c.documentID(key))
-	}
-	return c.LoadClusterWide(ctx, c.node, ids...)
+	return c.LoadClusterWide(ctx, c.node, c.documentIDs(keys)...)
 }
 
 // save sends a cluster-wide transaction, and records op.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -30,7 +31,8 @@ type action func(context.Context, *workloadClient) error
 // replicationTimeout is how long the replicas may take to converge after ordinary writes.
 const replicationTimeout = 30 * time.Second
 
-var workloads = []workload{
+// availableWorkloads are the workloads for a database in the default consistency mode.
+var availableWorkloads = []workload{
 	{name: "list-append", step: randomAction(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
 	{name: "register-documents", step: randomAction(readDocuments, compareAndSwapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
 	{name: "register-compare-exchange", step: randomAction(readValues, compareAndSwapOneValue, compareAndSwapTwoValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
@@ -233,9 +235,12 @@ func addToSet(parameters string) action {
 		op, element := c.beginOp(), c.uniqueNumber()
 		op.Writes[histories.SetKey] = element
 		err := c.Do(ctx, c.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(c.documentID(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
-		if err == nil {
+		switch {
+		case err == nil:
 			c.record(op, histories.OK)
-		} else if !errors.Is(err, nodes.ErrDown) {
+		case c.isStrict && nodes.Status(err) == http.StatusServiceUnavailable:
+			c.record(op, histories.Conflict) // a strict database promises that nothing was written
+		case !errors.Is(err, nodes.ErrDown):
 			c.record(op, histories.Unknown)
 		}
 		return err
