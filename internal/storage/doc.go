@@ -36,5 +36,7 @@
 //   - frameCache.mu, then keyCache.mu, then the locks of package secret
 //
 // flushMu, syncMu and writerMu are held across I/O: they serialize whole operations rather than
-// guard fields.
+// guard fields. The committer of a strict database even holds writerMu while it waits for other
+// nodes. Goroutines therefore wait for writerMu and flushMu on channels, so that the virtual time of
+// testing/synctest can advance meanwhile.
 package storage

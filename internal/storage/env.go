@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -33,7 +34,7 @@ type Env struct {
 	// writerMu is the writer lock. It is held from Write to CommitAsync or Rollback, and while a
 	// flush publishes its snapshot. The fields writeTxStatus and commitStatus describe the open
 	// write transaction and the pending commit; Env.Transactions reads them without the lock.
-	writerMu                    sync.Mutex
+	writerMu                    ctxsync.Mutex
 	log                         *journal.Log // until writable is set, only the holder of initMu may use it
 	writer                      writer
 	writeTxStatus, commitStatus writeStatus
@@ -42,8 +43,8 @@ type Env struct {
 
 	filesClosed, unlocked atomic.Bool // the last steps of Close; see unlockIfUnused
 
-	flushMu      sync.Mutex   // held while pages are written to the data file
-	flushWaiters atomic.Int32 // number of goroutines waiting for flushMu; see lockFlush
+	flushMu      ctxsync.Mutex // held while pages are written to the data file
+	flushWaiters atomic.Int32  // number of goroutines waiting for flushMu; see lockFlush
 	data         *dataFile
 	flushed      atomic.Pointer[commitState] // the last state written to the data file, possibly not durable yet
 
