@@ -71,7 +71,11 @@ func (r *Refill) Update(source replication.RefillState, isPromotable bool) error
 		return r.Begin()
 	}
 	if source == replication.Intact && r.pending.CompareAndSwap(true, false) {
-		_ = r.fs.Remove(r.marker) // a remaining marker is removed at the first catch-up after a restart
+		// A marker that remains after an error is removed at the first catch-up after a restart.
+		// Until then, a strict database refuses requests, so the removal must survive a power cut.
+		if r.fs.Remove(r.marker) == nil {
+			_ = r.fs.SyncDir(path.Dir(r.marker))
+		}
 	}
 	return nil
 }
