@@ -62,11 +62,12 @@ raft_modfile_flag() {
 	go mod edit -print -replace "go.etcd.io/raft/v3=$patched/raft" >"$patched/go.mod"
 	echo "-modfile=$patched/go.mod"
 }
-# needs_simulation reports whether a fault needs the cluster simulation, as faults in the Raft log
-# and membership do.
+# needs_simulation reports whether a fault needs the cluster simulation, as faults in the Raft log,
+# in membership and in strict databases do.
 needs_simulation() {
 	case $1 in
 	forget-vote | forget-commit | read-unapplied | forget-members | apply-twice) return 0 ;;
+	skip-write-set-validation | stale-strict-read | acknowledge-early) return 0 ;;
 	esac
 	return 1
 }

@@ -276,8 +276,8 @@ bin/simulation.test:
 	go test -vet=off $(if $(BRIEF),$(NO_INLINING)) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o $@ ./test/simulation
 
 .PHONY: simulation
-simulation: bin/simulation.test ## simulate whole clusters with faults in virtual time: SEEDS seeds from FIRST; PLANTED names a bug to find
-	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST)
+simulation: bin/simulation.test ## simulate whole clusters with faults in virtual time: SEEDS seeds from FIRST; PLANTED names a bug to find; STRICT=yes uses strict databases in all seeds
+	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST) $(if $(STRICT),-strict)
 
 .PHONY: subscription-failovers
 subscription-failovers: bin/simulation.test ## simulate FAILOVERS losses of a subscription's owner; prints the gaps

@@ -26,7 +26,8 @@ func (sim *simulation) checkCluster(size int) {
 	proc := sim.checkData(size)
 	ctx, cancel := context.WithTimeout(sim.t.Context(), 10*time.Second)
 	defer cancel()
-	if _, err := proc.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
+	sameSettings := state.PutSettings{Name: dbName, Settings: modeSettings(sim.strictPeriod() != nil)}
+	if _, err := proc.Propose(ctx, "", sameSettings); err != nil {
 		sim.t.Errorf("the cluster cannot commit a command: %v", err)
 	}
 	sim.checkIdentities()
@@ -40,7 +41,7 @@ func (sim *simulation) checkData(size int) *process {
 		if problem := sim.describeDivergence(size); problem != "" {
 			return problem
 		}
-		for _, n := range sim.replicaNodes(size) {
+		for _, n := range sim.currentReplicas(size) {
 			if problem := describeTotalsMismatch(n.current().db(sim.t.Context())); problem != "" {
 				return n.address + ": " + problem
 			}
@@ -48,7 +49,7 @@ func (sim *simulation) checkData(size int) *process {
 		return ""
 	})
 	sim.tracef("all replicas have converged")
-	replicas := sim.replicaNodes(size)
+	replicas := sim.currentReplicas(size)
 	proc := replicas[int(sim.seed)%len(replicas)].current()
 	db := proc.db(sim.t.Context())
 	sim.checkOwned(db)
@@ -60,15 +61,35 @@ func (sim *simulation) checkData(size int) *process {
 			}
 			sim.log.coverage[kindCoverageName(c.Kind)]++
 		}
-		for err := range db.Store().Check(tx) {
-			sim.t.Errorf("the storage of %s: %v", proc.node.address, err)
-		}
 		return nil
 	})
 	if err != nil {
 		sim.t.Error(err)
 	}
+	for _, n := range replicas {
+		sim.checkStorage(n)
+	}
 	return proc
+}
+
+// checkStorage checks the invariants of a replica's tables, such as that each attachment has its
+// content.
+func (sim *simulation) checkStorage(n *node) {
+	db := n.current().db(sim.t.Context())
+	sim.must("check the storage", db.View(func(tx *storage.ReadTx) error {
+		for err := range db.Store().Check(tx) {
+			sim.t.Errorf("the storage of %s: %v", n.address, err)
+		}
+		return nil
+	}))
+}
+
+// currentReplicas returns the nodes whose replicas must converge. A replica of a strict database
+// takes no changes while its node cannot follow the Raft log.
+func (sim *simulation) currentReplicas(size int) []*node {
+	return slices.DeleteFunc(sim.replicaNodes(size), func(n *node) bool {
+		return n == sim.failedLogNode && sim.strictPeriod() != nil
+	})
 }
 
 // kindCoverageName returns the name under which logChecker.coverage counts a kind of replicated
@@ -80,7 +101,7 @@ func kindCoverageName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 // longer follow the Raft log (sim.failedLogNode), only the documents are compared.
 func (sim *simulation) describeDivergence(size int) string {
 	var firstDump, firstState string
-	replicas := sim.replicaNodes(size)
+	replicas := sim.currentReplicas(size)
 	for i, n := range replicas {
 		proc := n.current()
 		if proc == nil || proc.Server == nil {

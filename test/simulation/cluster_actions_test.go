@@ -193,6 +193,9 @@ func (sim *simulation) newDatabase(name string, replicas int) state.CreateDataba
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
 		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"},` +
 		`"Imported":{"Script":"return {v: Math.min(...docs.map(d => d.v))};"}}}}`
+	if c := sim.consistency; name == dbName && c.usesStrict() {
+		record = fmt.Sprintf(`{"Encrypted":%t,"Settings":%s,%s`, c.encrypted, modeSettings(c.startsStrict), record[1:])
+	}
 	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, sim.mayUseSpareNode(name), sim.seed%4 != 0))}
 }
 

@@ -57,6 +57,7 @@ type simulation struct {
 	defaultObserver bool // keep the observer's default timeouts, so that it demotes and replaces nothing
 	orderWrites     int  // the number of writes that writeOrders has made
 
+	consistency   consistency
 	skews         []time.Duration // the initial clock skew of each node; nil means none
 	stage         string          // the running stage; empty during the random faults
 	extraActions  int             // the number of actions that runExtraAction has run
@@ -181,7 +182,8 @@ func (n *node) start() {
 	sim := n.sim
 	cfg, _, err := config.Parse(append(sim.observerSettings(), "--DataDir="+dataDir,
 		"--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300",
-		"--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"),
+		"--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5",
+		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"),
 		nil, nil)
 	if err != nil {
 		sim.t.Fatal(err)
@@ -307,6 +309,9 @@ func (sim *simulation) formCluster(size int) {
 			sim.t.Fatalf("%s failed to join: %v", n.address, err)
 		}
 	}
+	if sim.consistency.encrypted {
+		sim.storeKeys()
+	}
 	if _, err := first.CreateDatabase(ctx, "", sim.newDatabase(dbName, size)); err != nil {
 		sim.t.Fatal(err)
 	}
@@ -410,6 +415,7 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 	if applied.ClusterID != c.clusterID {
 		return // from a node that has not joined yet
 	}
+	sim.trackMode(applied)
 	command, err := json.Marshal(applied.Command)
 	if err != nil {
 		sim.t.Error(err)

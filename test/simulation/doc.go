@@ -31,6 +31,11 @@
 // although clients give back the unused parts of their ranges (hilo_test.go). Short partitions are
 // timed to provoke such lost updates and repeated IDs (divergence_test.go).
 //
+// In every third seed, and in all seeds with the flag -strict, the checked database is strict, or is
+// switched between the consistency modes while clients write. Some of these databases are encrypted.
+// strict_plan_test.go adds faults that interrupt write sets, compactions, and absences for which the
+// log does not retain write sets. strict_test.go checks the guarantees of docs/operate/consistency.md.
+//
 // Three stages follow the random faults. The flag -skip-stages omits them.
 //
 //   - restore (ledger_test.go): the database is restored to a time between cluster-wide

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -198,6 +199,9 @@ func (sim *simulation) restoreLedger(size int) {
 
 	const name = "copy"
 	source := restore.Source{BackupLocation: "/continuous", PointInTime: restorePoint.UTC().Format(time.RFC3339Nano)}
+	if sim.consistency.encrypted {
+		source.BackupEncryptionSettings.Key = base64.StdEncoding.EncodeToString(databaseKey[:])
+	}
 	id, err := proc.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
 	sim.must("start the restore", err)
 	sim.waitUntil("the restore ends", convergeTimeout, func() string {
@@ -310,5 +314,9 @@ func (sim *simulation) recoverCluster(size int) {
 	if !s.save(fresh, 1, "") {
 		sim.reportViolation(brokenGuard, "%s does not exist, and cannot be created", fresh)
 	}
+	if survivor == sim.failedLogNode {
+		sim.model.forgetWrites() // The survivor has nothing from after its rollback.
+	}
+	sim.checkStrictService(survivor)
 	sim.log.coverage[recoveryStage]++
 }

@@ -26,6 +26,9 @@ type model struct {
 	// the number of acknowledged transactions in the ledger; see ledger_test.go
 	ledgerLength int
 
+	period    *strictPeriod // nil unless the database is strict; see strict_test.go
+	modeIndex uint64        // the Raft index of the last command that has set the consistency mode
+
 	history   []histories.Op // operations on registers; see registers_test.go
 	lastStamp time.Duration  // the latest timestamp in history
 }

@@ -162,6 +162,9 @@ func (c *client) updateOwned(t trigger, triggerJob bool) error {
 	}
 	defer c.sim.model.releaseOwned(d)
 
+	if err := c.proc.SyncStrict(c.ctx, dbName); err != nil {
+		return err
+	}
 	version, err := readVersion(c.db, id)
 	if err = c.errOrDied(err); err != nil {
 		return err

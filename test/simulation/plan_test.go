@@ -145,9 +145,16 @@ func (sim *simulation) runAction(e event) {
 
 // runExtraAction runs an action that is not in the plan, and waits for it.
 func (sim *simulation) runExtraAction(n *node, a *action) {
+	sim.runAction(event{number: sim.nextExtraNumber(), node: slices.Index(sim.nodes, n), action: a})
+}
+
+// nextExtraNumber returns a unique number for an action that is not in the plan.
+func (sim *simulation) nextExtraNumber() int {
 	const firstNumber = 10_000 // above the number of any planned event
+	sim.model.mu.Lock()
+	defer sim.model.mu.Unlock()
 	sim.extraActions++
-	sim.runAction(event{number: firstNumber + sim.extraActions, node: slices.Index(sim.nodes, n), action: a})
+	return firstNumber + sim.extraActions
 }
 
 // withClient calls run with a client of a node, unless the node is down.

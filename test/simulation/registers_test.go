@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -207,7 +208,15 @@ func (sim *simulation) checkRegisters(ctx context.Context, proc *process) {
 	if err := errors.Join(readValueRegisters(finalReader), readDocumentRegisters(finalReader)); err != nil {
 		sim.t.Errorf("the final read of the registers: %v", err)
 	}
+	sim.checkHistory()
+}
+
+// checkHistory checks that the operations on all registers are linearizable.
+func (sim *simulation) checkHistory() {
 	for _, anomaly := range histories.CheckRegisters(sim.model.history) {
+		if strings.HasPrefix(anomaly.Group, strictPrefix) && !sim.model.hasRead(anomaly.Group) {
+			continue // The period was too short.
+		}
 		sim.t.Error(anomaly)
 		sim.tracef("%v", anomaly) // also in the trace, because a failure may show only the end of the output
 	}

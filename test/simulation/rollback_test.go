@@ -63,6 +63,9 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	i := sim.rand.IntN(len(replicas))
 	n, peer := replicas[i], replicas[(i+1)%len(replicas)]
 	mode := []rollbackKind{oldDisk, oldDisk, oldDatabases, missingDatabases}[sim.rand.IntN(4)]
+	if mode == missingDatabases && sim.consistency.encrypted {
+		mode = oldDatabases // The folder holds the key, without which the database stays closed.
+	}
 	if mode == oldDisk { // the observer's timeouts are so short that it would replace the replica at once
 		_, err := n.current().Propose(sim.t.Context(), "", state.SuspendObserver{Suspended: true})
 		sim.must("suspend the observer", err)
@@ -90,6 +93,9 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	workers.allowRepeats()
 	n.kill(memfs.AllWritten, 0)
 	n.restoreOldFiles(mode, snapshot)
+	if sim.consistency.switches && mode != oldDisk && sim.rand.IntN(2) == 0 {
+		sim.runExtraAction(peer, &action{name: "switch", run: toggleMode})
+	}
 	for range 1 + sim.rand.IntN(4)/3 {
 		n.kill(memfs.SyncedOnly, 0)
 		n.start()
@@ -109,8 +115,10 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 		sim.failedLogNode = n
 	} else {
 		sim.checkGroups()
+		sim.checkStrictService(sim.replicaNodes(size)...)
 	}
 	sim.checkData(size)
+	sim.checkHistory()
 	if sim.failedLogNode == nil {
 		sim.checkSubscription(workers, size)
 	}
@@ -163,6 +171,11 @@ func (sim *simulation) writeRandomItems(n *node) {
 	for i := range rollbackActions {
 		if i == 0 || sim.rand.IntN(2) == 0 {
 			sim.runExtraAction(n, &rollbackActions[i])
+		}
+	}
+	if sim.strictPeriod() != nil {
+		for _, i := range sim.rand.Perm(len(strictActions))[:2] {
+			sim.runExtraAction(n, &strictActions[i])
 		}
 	}
 }

@@ -26,6 +26,7 @@ var (
 	seedsFlag      = flag.Int("seeds", 0, "how many seeds to run")
 	firstSeedFlag  = flag.Uint64("first", 1, "the first seed to run")
 	printTraceFlag = flag.Bool("tell", false, "with -seed, print the full trace")
+	strictFlag     = flag.Bool("strict", false, "use strict consistency in every seed, not only in every third")
 	skipStagesFlag = flag.String("skip-stages", "", "comma-separated stages to skip: restore, rollback, recovery")
 )
 
@@ -38,6 +39,10 @@ func TestSeed(t *testing.T) {
 	}
 	simulate(t, func(sim *simulation) {
 		p := newPlan(sim.seed)
+		if sim.consistency = newConsistency(sim.seed); sim.consistency.usesStrict() {
+			p.addStrictEvents(sim.seed, sim.consistency)
+			sim.tracef("%+v", sim.consistency)
+		}
 		sim.tracef("%v", p)
 		sim.skews = p.skews
 		sim.formCluster(p.size)
@@ -49,6 +54,7 @@ func TestSeed(t *testing.T) {
 		sim.runPlan(p)
 		sim.heal()
 		sim.checkGroups()
+		sim.checkStrictService(sim.replicaNodes(p.size)...)
 		sim.checkCluster(p.size)
 		sim.checkSubscription(workers, p.size)
 
@@ -115,7 +121,7 @@ var printedResult = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 func runSeed(t *testing.T, test string, seed uint64) (result seedResult) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
-	cmd.Args = append(cmd.Args, "-skip-stages="+*skipStagesFlag)
+	cmd.Args = append(cmd.Args, "-skip-stages="+*skipStagesFlag, "-strict="+strconv.FormatBool(*strictFlag))
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=memprofilerate=0")
 	var text bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &text, &text
