@@ -297,7 +297,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
 	r.strict = strict.NewReplica(strict.Options{
 		Replica: r.clusterTx, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout, Now: s.now,
-		Logger: withhold.For(r.Record).Logger(s.log),
+		Rand: s.newRand(), Logger: withhold.For(r.Record).Logger(s.log),
 	})
 	r.Links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Keys: r.ExternalKeys(), Dial: s.cluster.Dial,

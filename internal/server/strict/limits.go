@@ -16,6 +16,9 @@ const (
 	// turnTimeoutMin is how long nodes wait for one that has the turn, in addition to twice the time
 	// that its rejected attempt took. A node that fails during its turn delays writes for this long.
 	turnTimeoutMin = 250 * time.Millisecond
+	// sequenceOffsetMax bounds the random part of a replica's first sequence number. Sequence numbers
+	// follow the clock in nanoseconds, so it amounts to about a second.
+	sequenceOffsetMax = 1 << 30
 	// replicationDelay holds back each replication batch on a current replica. Its acknowledgment then
 	// covers what the log has delivered meanwhile, so that the source need not send that.
 	replicationDelay = 50 * time.Millisecond

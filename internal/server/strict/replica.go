@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -28,6 +29,7 @@ type Options struct {
 	Cluster *cluster.Cluster
 	Timeout time.Duration // limits the ordering of a batch, and a call of Sync
 	Now     func() time.Time
+	Rand    *rand.Rand // used only during NewReplica
 	Logger  *slog.Logger
 }
 
@@ -46,8 +48,9 @@ type Replica struct {
 	// readyGeneration is the StrictSince for which the replica was last found to have all writes.
 	readyGeneration atomic.Uint64
 	// syncedIndex is a log index up to which a check has found the replica to have all writes.
-	syncedIndex atomic.Uint64
-	sequence    int64 // the last values.AppendWriteSet.Sequence; the committer owns it
+	syncedIndex    atomic.Uint64
+	sequence       int64 // the last values.AppendWriteSet.Sequence; the committer owns it
+	sequenceOffset int64 // see advanceSequence
 
 	recordChanged chan struct{} // wakes the goroutine; capacity 1
 
@@ -60,6 +63,7 @@ type Replica struct {
 // Update with each new record, and Close before it closes the database.
 func NewReplica(o Options) *Replica {
 	r := &Replica{replica: o.Replica, cluster: o.Cluster, timeout: o.Timeout, now: o.Now, log: o.Logger}
+	r.sequenceOffset = o.Rand.Int64N(sequenceOffsetMax)
 	r.recordChanged = make(chan struct{}, 1)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	o.Replica.DB.SetSequencer(r)

@@ -96,8 +96,7 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 	if err := r.checkPosition(d, &log, s); err != nil {
 		return 0, err
 	}
-	// The clock keeps the sequence above the proposals that an earlier process may have in flight.
-	r.sequence = max(r.sequence+1, log.Decisions[r.cluster.Tag()].Sequence+1, r.now().UnixNano())
+	r.advanceSequence(&log)
 	result, isUnknown, err := r.propose(ctx, values.AppendWriteSet{
 		StrictProposer: r.proposer(d), Sequence: r.sequence,
 		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: s.Changes,
@@ -111,6 +110,19 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 		return 0, database.ErrRejected
 	}
 	return result.Outcome.Numbers[0], nil
+}
+
+// advanceSequence chooses the sequence number of the next write set.
+//
+// An earlier process of this node may still have a proposal in flight. The log would take a write
+// set with the same number for a repetition, and acknowledge it without storing it. The clock alone
+// does not prevent that, because it may have been set back, so the first number has a random offset.
+func (r *Replica) advanceSequence(log *values.StrictLog) {
+	next := max(r.sequence+1, log.Decisions[r.cluster.Tag()].Sequence+1, r.now().UnixNano())
+	if r.sequence == 0 {
+		next += r.sequenceOffset
+	}
+	r.sequence = next
 }
 
 // checkPosition returns an error if the log would not accept s, according to this node's copy.
