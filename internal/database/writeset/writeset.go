@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -167,8 +168,7 @@ func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
 	if err != nil {
 		return err
 	}
-	// A content is missing only if replication has already delivered a later version without it.
-	retained, _, err := store.RetainContents(tx, set.items, func(h blob.Hash) (bundle.Content, bool) {
+	retained, missing, err := store.RetainContents(tx, set.items, func(h blob.Hash) (bundle.Content, bool) {
 		c, ok := uploads[h]
 		return c, ok
 	})
@@ -182,11 +182,27 @@ func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
 	}
 	settled = changevector.Merge(settled, set.settled)
 	for i := range set.items {
+		// A content is missing if replication has delivered a later version without it, or has yet
+		// to deliver earlier writes. An item stored without it would make the replica skip the
+		// complete item as a duplicate.
+		if needsAny(&set.items[i], missing) {
+			continue
+		}
 		if err := store.Apply(tx, &set.items[i], settled); err != nil {
 			return fmt.Errorf("change %q of a write set: %w", set.items[i].ID, err)
 		}
 	}
 	return store.ReleaseContents(tx, retained)
+}
+
+// needsAny reports whether item has the content of any of the attachments.
+func needsAny(item *bundle.Item, attachments []bundle.Attachment) bool {
+	for _, a := range attachments {
+		if slices.ContainsFunc(item.Attachments, func(own bundle.Attachment) bool { return own.Hash == a.Hash }) {
+			return true
+		}
+	}
+	return false
 }
 
 // upload writes the contents that the store lacks.

@@ -1,0 +1,117 @@
+package simulation_test
+
+import (
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// The tests in this file arrange faults that random seeds rarely combine.
+
+var putAction = &action{name: "put", run: putWriteOnceDocument}
+
+// simulateStrict runs a scenario on a strict database with size replicas. Afterwards, all replicas
+// must serve requests, and have every acknowledged write.
+func simulateStrict(t *testing.T, size int, scenario func(*simulation)) {
+	t.Helper()
+	simulate(t, func(sim *simulation) {
+		sim.consistency = consistency{startsStrict: true}
+		sim.defaultObserver = true
+		sim.formCluster(size)
+		latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: 2 * time.Millisecond}
+		sim.network.SetFaults(latency, rand.New(rand.NewPCG(sim.seed, 15)))
+		sim.checkStrictService(sim.nodes...)
+		scenario(sim)
+		sim.clients.Wait()
+		sim.checkStrictService(sim.nodes...)
+		sim.checkData(size)
+	})
+}
+
+// A node proposes a write set, loses power, and proposes another one before the log has decided on
+// the first. Its clock was set back, so the time does not distinguish the two proposals. The second
+// must not get the outcome of the first.
+func TestStrict_DistinguishesWriteSetsOfTwoProcesses(t *testing.T) {
+	simulateStrict(t, 2, func(sim *simulation) {
+		leader, follower := sim.nodes[0], sim.nodes[1]
+		restartLeader := func() {
+			leader.kill(memfs.AllWritten, 0)
+			leader.skew -= time.Hour
+			leader.start()
+		}
+		restartLeader()
+		sim.waitUntil("the first node leads", convergeTimeout, func() string {
+			if proc := leader.current(); proc.Cluster().Leadership().Leader != proc.NodeTag() {
+				follower.current().Membership().TransferLeadership(sim.t.Context())
+				return "it does not"
+			}
+			return ""
+		})
+		sleep(time.Second)
+
+		sim.network.Cut(follower.address)
+		sim.clients.Go(func() { sim.runExtraAction(leader, putAction) })
+		sleep(50 * time.Millisecond)
+		restartLeader()
+		sim.clients.Go(func() {
+			sim.runExtraAction(leader, putAction)
+			sim.checkLogHasOwnWrites(leader)
+		})
+		sleep(500 * time.Millisecond)
+		sim.network.Heal(follower.address)
+	})
+}
+
+// checkLogHasOwnWrites checks that the log's write sets include the last acknowledged document,
+// which n has written. A read would not show that, because replication also delivers the document.
+func (sim *simulation) checkLogHasOwnWrites(n *node) {
+	proc := n.current()
+	db, id := proc.db(sim.t.Context()), strings.TrimPrefix(sim.model.order[len(sim.model.order)-1], "document ")
+	var written, required changevector.Vector
+	err := db.View(func(tx *storage.ReadTx) error {
+		doc, _, err := db.Store().Get(tx, id)
+		written, _ = changevector.Parse(doc.ChangeVector)
+		return err
+	})
+	err = errors.Join(err, proc.Cluster().ViewValues(dbName, func(v *values.View) error {
+		log, err := v.StrictLog()
+		required, _ = changevector.Parse(log.Required)
+		return err
+	}))
+	if err != nil || len(written) == 0 || !docstore.ContainsLocalWrites(required, written) {
+		sim.t.Errorf("the log has the writes %s, want %s %s too: %v", required, id, written, err)
+	}
+}
+
+// A replica has lost its files, and the database is no longer strict. The log still has write sets
+// that change documents with attachments, but not the earlier ones with the contents.
+func TestStrict_KeepsAttachmentsOfWriteSetsAfterGap(t *testing.T) {
+	simulateStrict(t, 3, func(sim *simulation) {
+		peer, absent, n := sim.nodes[0], sim.nodes[1], sim.nodes[2]
+		attachSeveral := func() {
+			for range sharedCount + 1 {
+				sim.runExtraAction(peer, &action{name: "attach", run: attach})
+			}
+		}
+		sim.createSharedDocuments()
+		attachSeveral()
+		sleep(3 * time.Second) // All replicas confirm the write sets, so the log drops them.
+		absent.stop()
+		attachSeveral()
+		sim.runExtraAction(peer, &action{name: "switch", run: toggleMode})
+		sleep(time.Second)
+		n.stop()
+		n.restoreOldFiles(missingDatabases, nil)
+		n.start()
+		absent.start()
+	})
+}
