@@ -67,6 +67,8 @@ type Store struct {
 	// index of the file that Write appends to
 	current int
 	files   [2]imageFile
+	// create has failed, as on a full disk, so a file may exist whose name is not durable yet
+	needsDirSync bool
 	// buffer for encoding a batch, reused by each Write
 	batch     []byte
 	recovered map[page.No]Image // during recovery: the newest image of each page
@@ -181,9 +183,10 @@ func (s *Store) Write(entries []Image, sealedPages []byte) error {
 // create creates the image files if f does not exist. It creates both, because the disk may be full
 // by the time that the second one is needed.
 func (s *Store) create(f *imageFile) error {
-	if f.file != nil {
+	if f.file != nil && !s.needsDirSync {
 		return nil
 	}
+	s.needsDirSync = true
 	for i, name := range FileNames {
 		if s.files[i].file != nil {
 			continue
@@ -203,6 +206,7 @@ func (s *Store) create(f *imageFile) error {
 	if err := s.opts.FS.SyncDir(s.opts.Dir); err != nil {
 		return fmt.Errorf("sync directory: %w", vfs.Permanent(err))
 	}
+	s.needsDirSync = false
 	return nil
 }
 
