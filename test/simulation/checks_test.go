@@ -192,6 +192,12 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			if d.Flags&docstore.FromIndex != 0 {
 				continue // each replica's totalsIndex writes its own output documents; see describeTotalsMismatch
 			}
+			if sim.consistency.switches && strings.HasSuffix(d.ID, "/"+mixedRegister) {
+				// After a switch to Available, a cluster-wide transaction may race with an ordinary
+				// write. Flags and revisions then depend on the order in which a replica got them.
+				fmt.Fprintln(&b, d.ID, d.ChangeVector, string(d.Data.Text()))
+				continue
+			}
 			currentVersion := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
 			if strings.HasSuffix(d.ID, "/"+retentionTrigger) {
