@@ -203,7 +203,11 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			if strings.HasSuffix(d.ID, "/"+retentionTrigger) {
 				series = "" // a series that retention empties is removed only on the node that runs the job
 			}
-			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), series)
+			counters := string(d.Extensions.Counters)
+			if d.Flags&docstore.Conflicted != 0 {
+				counters = "" // A counter that arrives during a conflict is listed only after the resolution.
+			}
+			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), counters, series)
 			// The revisions and conflicting versions are sorted below, because each node keeps them
 			// in arrival order.
 			var versions []string
