@@ -284,22 +284,7 @@ func (sim *simulation) recoverCluster(size int) {
 		return
 	}
 	survivor, loggedLength := sim.chooseSurvivor(replicas)
-	for _, n := range sim.nodes {
-		n.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
-	}
-	sim.network.HealAll()
-	options := cluster.Options{
-		FS:     survivor.disk,
-		Dir:    dataDir,
-		Now:    func() time.Time { return time.Now().Add(survivor.skew) },
-		Rand:   rand.New(rand.NewPCG(sim.seed, 11)),
-		Logger: sim.logger(survivor),
-	}
-	plan, err := server.RecoverCluster(options, true)
-	sim.must("recover the cluster", err)
-	sim.tracef("%s is recovered at Raft index %d", survivor.address, plan.Index)
-	sim.log.reset()
-	survivor.start()
+	sim.recoverFrom(survivor)
 
 	s := session{sim, survivor.current(), dbName}
 	for n := 1; n <= loggedLength; n++ {
@@ -319,4 +304,24 @@ func (sim *simulation) recoverCluster(size int) {
 	}
 	sim.checkStrictService(survivor)
 	sim.log.coverage[recoveryStage]++
+}
+
+// recoverFrom cuts the power of all nodes, and starts one of them as the only node of the cluster.
+func (sim *simulation) recoverFrom(survivor *node) {
+	for _, n := range sim.nodes {
+		n.kill(memfs.CrashModes()[sim.rand.IntN(len(memfs.CrashModes()))], sim.rand.Uint64())
+	}
+	sim.network.HealAll()
+	options := cluster.Options{
+		FS:     survivor.disk,
+		Dir:    dataDir,
+		Now:    func() time.Time { return time.Now().Add(survivor.skew) },
+		Rand:   rand.New(rand.NewPCG(sim.seed, 11)),
+		Logger: sim.logger(survivor),
+	}
+	plan, err := server.RecoverCluster(options, true)
+	sim.must("recover the cluster", err)
+	sim.tracef("%s is recovered at Raft index %d", survivor.address, plan.Index)
+	sim.log.reset()
+	survivor.start()
 }

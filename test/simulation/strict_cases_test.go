@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -19,17 +20,22 @@ import (
 
 var putAction = &action{name: "put", run: putWriteOnceDocument}
 
+// formStrictCluster starts size nodes with a strict database, and waits until all of them serve it.
+func (sim *simulation) formStrictCluster(size int) {
+	sim.consistency = consistency{startsStrict: true}
+	sim.defaultObserver = true
+	sim.formCluster(size)
+	latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: 2 * time.Millisecond}
+	sim.network.SetFaults(latency, rand.New(rand.NewPCG(sim.seed, 15)))
+	sim.checkStrictService(sim.nodes...)
+}
+
 // simulateStrict runs a scenario on a strict database with size replicas. Afterwards, all replicas
 // must serve requests, and have every acknowledged write.
 func simulateStrict(t *testing.T, size int, scenario func(*simulation)) {
 	t.Helper()
 	simulate(t, func(sim *simulation) {
-		sim.consistency = consistency{startsStrict: true}
-		sim.defaultObserver = true
-		sim.formCluster(size)
-		latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: 2 * time.Millisecond}
-		sim.network.SetFaults(latency, rand.New(rand.NewPCG(sim.seed, 15)))
-		sim.checkStrictService(sim.nodes...)
+		sim.formStrictCluster(size)
 		scenario(sim)
 		sim.clients.Wait()
 		sim.checkStrictService(sim.nodes...)
@@ -113,5 +119,28 @@ func TestStrict_KeepsAttachmentsOfWriteSetsAfterGap(t *testing.T) {
 		n.restoreOldFiles(missingDatabases, nil)
 		n.start()
 		absent.start()
+	})
+}
+
+// The only surviving replica lacks writes that the log has dropped. It refuses requests until an
+// operator gives up those writes by switching the mode twice.
+func TestStrict_ContinuesWithoutLostWritesAfterTwoSwitches(t *testing.T) {
+	simulate(t, func(sim *simulation) {
+		sim.formStrictCluster(2)
+		survivor := sim.nodes[0]
+		snapshot := survivor.disk.AfterCrash(memfs.AllWritten, 0)
+		sim.checkStrictService(sim.nodes...)
+		sleep(3 * time.Second) // All replicas confirm the write sets, so the log drops them.
+		survivor.stop()
+		survivor.restoreOldFiles(oldDatabases, snapshot)
+		sim.recoverFrom(survivor)
+
+		sim.withClient(survivor, 1, sim.rand, func(c *client) {
+			if err := readStrict(c); !errors.As(err, new(*database.IncompleteError)) {
+				sim.t.Errorf("the read returns %v, want an *IncompleteError", err)
+			}
+			sim.must("switch twice", errors.Join(toggleMode(c), toggleMode(c)))
+		})
+		sim.checkStrictService(survivor)
 	})
 }

@@ -62,6 +62,7 @@ var strictFaults = []fault{
 	{"competing writes", func(f *faultRun) { f.startStrictClients(f.sim.nodes...) }},
 	{"interrupted writes", interruptWrites},
 	{"compaction", compact},
+	{"replica removed and added", replaceReplica},
 }
 
 var (
@@ -146,6 +147,30 @@ func compact(f *faultRun) {
 	f.runClient(f.node, func(c *client) {
 		_, err := c.proc.Compact(c.ctx, dbName, func(database.CompactionProgress) {})
 		f.sim.tracef("%s has compacted the database: %v", f.node.address, c.errOrDied(err))
+	})
+	f.startStrictClients(f.node)
+}
+
+// replaceReplica removes a node's replica from the group while it is writing, and adds an empty one.
+func replaceReplica(f *faultRun) {
+	if !f.sim.mayUseSpareNode(dbName) {
+		return // The checks expect the initial replicas.
+	}
+	f.startStrictClients(f.node)
+	sleep(f.randomDuration(30 * time.Millisecond))
+	f.runClient(f.node, func(c *client) {
+		tag := c.proc.NodeTag()
+		d, ok := c.proc.Cluster().State().Database(dbName)
+		if !ok || len(d.Topology.Members) < 3 || !d.Topology.Has(tag) {
+			return
+		}
+		remove := state.DeleteDatabases{Names: []string{dbName}, FromNodes: []string{tag}, HardDelete: true}
+		_, _, err := c.proc.DeleteDatabases(c.ctx, "", remove, 3*time.Second)
+		f.sim.tracef("%s removes its replica: %v", f.node.address, c.errOrDied(err))
+		f.startStrictClients(f.sim.nodes...)
+		sleep(f.randomDuration(3 * time.Second))
+		_, err = c.proc.Cluster().Propose(c.ctx, cluster.Proposal{Command: state.AddReplica{Name: dbName, Tag: tag}})
+		f.sim.tracef("%s adds a replica: %v", f.node.address, c.errOrDied(err))
 	})
 	f.startStrictClients(f.node)
 }
