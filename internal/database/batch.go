@@ -188,9 +188,10 @@ func (b *batch) setOutcomes(err error) {
 	if baseErr := b.previousCommit.Wait(); baseErr != nil {
 		err = b.wrapError(baseErr)
 	}
+	b.db.lastCommitFailed.Store(err != nil)
 	for _, p := range b.commands {
-		_, isUnknown := errors.AsType[*UnknownOutcomeError](p.err)
-		if err != nil && !isPanic(p.err) && !isUnknown && !(b.isInLog && isOrdered(p)) {
+		isDecidedByLog := isUnknownOutcome(p.err) || b.isInLog && isOrdered(p)
+		if err != nil && !isPanic(p.err) && !isDecidedByLog {
 			p.err = err
 		}
 	}

@@ -156,7 +156,8 @@ type DB struct {
 	sequencer           atomic.Pointer[Sequencer] // nil until SetSequencer
 	proposedEtag        atomic.Int64              // see ProposedEtag
 	abandonedEtag       int64                     // the proposedEtag for which the committer has last started an epoch
-	lacksProposedWrites atomic.Bool               // see LacksProposedWrites
+	lastCommitFailed    atomic.Bool
+	lacksProposedWrites atomic.Bool // see LacksProposedWrites
 
 	changes       changes.Hub
 	outbox        outbox

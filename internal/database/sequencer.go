@@ -66,6 +66,11 @@ func (e *UnknownOutcomeError) Error() string {
 	return "a majority has not confirmed the write, so it may or may not take effect: " + e.Reason
 }
 
+func isUnknownOutcome(err error) bool {
+	_, ok := errors.AsType[*UnknownOutcomeError](err)
+	return ok
+}
+
 // IncompleteError reports that a replica of a strict database lacks writes that the log no longer
 // has, or never had. Replication delivers them.
 type IncompleteError struct{ Required, Known changevector.Vector }

@@ -82,7 +82,7 @@ func (a *strictAttempt) run(ctx context.Context) (*storage.PendingCommit, error)
 			}
 			return nil, err
 		}
-		if a.onlyDeletes() {
+		if !slices.ContainsFunc(a.commands, func(p *pendingCommand) bool { return !onlyDeletes(p.cmd) }) {
 			tx.UseDeleteReserve()
 		}
 		commit, err := tx.CommitAsync()
@@ -101,7 +101,7 @@ func (a *strictAttempt) runIn(ctx context.Context, tx *storage.WriteTx) error {
 	}
 	for _, p := range a.commands {
 		if isOrdered(p) {
-			if a.refusal != nil && !errors.Is(p.err, errResubmit) {
+			if a.refusal != nil && !errors.Is(p.err, errResubmit) && !isUnknownOutcome(p.err) {
 				p.err = a.refusal
 			}
 		} else if a.runCommand(tx, p) {
@@ -137,7 +137,9 @@ func (a *strictAttempt) catchUp(tx *storage.WriteTx) error {
 		if a.entries, more, err = a.sequencer.Entries(position); err != nil {
 			return err
 		}
-		if more {
+		// After a failed commit, as on a full disk, the replica must show that it can store the log
+		// before it adds to it.
+		if more || a.db.lastCommitFailed.Load() && len(a.entries) > 0 {
 			a.refusal = errResubmit
 		}
 	}
@@ -210,7 +212,14 @@ func (a *strictAttempt) append(ctx context.Context, tx *storage.WriteTx, set *Wr
 		a.db.proposedEtag.Store(set.Written[0].Etag)
 	}
 	position, err := a.sequencer.Append(ctx, set)
-	if _, isUnknown := errors.AsType[*UnknownOutcomeError](err); err != nil && !isUnknown {
+	if isUnknownOutcome(err) {
+		// No later error may replace this one, because it would claim that nothing was written.
+		for _, p := range a.commands {
+			if p.err == nil && isOrdered(p) {
+				p.err = err
+			}
+		}
+	} else if err != nil {
 		a.db.proposedEtag.Store(previous)
 	}
 	switch {

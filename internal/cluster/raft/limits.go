@@ -29,6 +29,8 @@ const (
 	// checkpointEveryDefault is the number of entries applied between snapshots. Replaying that
 	// many entries takes milliseconds.
 	checkpointEveryDefault = 1024
+	// checkpointBytes causes a checkpoint after fewer entries if they are large, as write sets can be.
+	checkpointBytes = 64 << 20
 	// tailEntriesMax and tailBytesMax limit the entries that are kept in the log after compaction.
 	// A follower that is further behind needs a snapshot.
 	tailEntriesMax = 8192

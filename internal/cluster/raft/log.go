@@ -69,11 +69,12 @@ type Log struct {
 	ticks          <-chan time.Time
 	logger         *slog.Logger
 
-	confState       *raftpb.ConfState // configuration as of the last applied entry
-	applied         uint64
-	appliedTerm     uint64 // term of the last applied entry
-	checkpointIndex uint64 // index of the latest snapshot
-	checkpointEvery uint64 // entries between snapshots
+	confState           *raftpb.ConfState // configuration as of the last applied entry
+	applied             uint64
+	appliedTerm         uint64 // term of the last applied entry
+	checkpointIndex     uint64 // index of the latest snapshot
+	uncheckpointedBytes int    // size of the entries applied since then
+	checkpointEvery     uint64 // entries between snapshots
 	// a proposal that the leader holds back, because it has too many uncommitted entries or is
 	// transferring leadership
 	blockedProposal   *Proposal

@@ -125,6 +125,9 @@ func (l *Log) apply(committed []*raftpb.Entry) error {
 		}
 	}
 	l.applied, l.appliedTerm = last, entries[len(entries)-1].Term
+	for i := range entries {
+		l.uncheckpointedBytes += len(entries[i].Data)
+	}
 	l.machine.Publish()
 	return nil
 }
@@ -170,7 +173,7 @@ func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, erro
 // the last snapshot. Unless this node is the only voter, it keeps the latest entries, so that a
 // follower that lags a little needs no snapshot. A full disk only postpones the checkpoint.
 func (l *Log) takeCheckpoint() error {
-	if l.applied < l.checkpointIndex+l.checkpointEvery {
+	if l.applied < l.checkpointIndex+l.checkpointEvery && l.uncheckpointedBytes < checkpointBytes {
 		return nil
 	}
 	compactTo := l.applied
@@ -190,7 +193,7 @@ func (l *Log) takeCheckpoint() error {
 		return nil
 	}
 	if err == nil {
-		l.checkpointIndex = l.applied
+		l.checkpointIndex, l.uncheckpointedBytes = l.applied, 0
 	}
 	return err
 }

@@ -47,14 +47,16 @@ func recordSettings(record json.RawMessage) json.RawMessage {
 	return r.Settings
 }
 
-// withConsistencyModes updates StrictSince of each database whose record e has changed.
+// withConsistencyModes updates StrictSince of each database whose record e has changed, and of all
+// databases if e has raised the cluster version.
 func (s *State) withConsistencyModes(previous *State, e Entry) *State {
 	if s.ClusterVersion() < StrictVersion {
 		return s
 	}
 	next := s
 	for key, d := range s.databases {
-		if d == previous.databases[key] || selectsStrictMode(d.Settings) == d.IsStrict() {
+		isUnchanged := d == previous.databases[key] && previous.ClusterVersion() >= StrictVersion
+		if isUnchanged || selectsStrictMode(d.Settings) == d.IsStrict() {
 			continue
 		}
 		updated := d.modifiedBy(e)

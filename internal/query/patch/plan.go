@@ -32,6 +32,9 @@ type Plan struct {
 	// reads lists the documents that the plan depends on. If the plan has a target, reads[0] is the
 	// read of the target.
 	reads []documentRead
+	// writeTx is set if the plan has read a write transaction. The plan is then valid in no other
+	// one, because after a rollback its etags are given to other versions.
+	writeTx *storage.WriteTx
 	// needsReplan is set if the plan depends on values that are assigned only in the writer, such
 	// as the change vector of a pending document. Such a plan is never valid.
 	needsReplan    bool
@@ -56,7 +59,7 @@ type Plan struct {
 // document does not match request.Expected. Script time is deducted from state.TimeLeft; when that
 // runs out, the error is a *script.LimitError.
 func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, state *PlanState) (*Plan, error) {
-	p := &Plan{request: request}
+	p := &Plan{request: request, writeTx: asWriteTx(tx)}
 	doc, exists, err := state.getLazily(tx, r.Store, request.ID, p)
 	defer doc.Release()
 	if err == nil && request.Show != (Show{}) {
@@ -97,7 +100,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 // `this`, and its changes to input are discarded. The errors are the same as for Runner.Plan.
 func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, state *PlanState) (*Plan, error) {
 	started := time.Now()
-	p := &Plan{request: request, original: docstore.Document{Data: input}, usedEtags: state.usedEtags}
+	p := &Plan{request: request, writeTx: asWriteTx(tx), original: docstore.Document{Data: input}, usedEtags: state.usedEtags}
 	_, err := r.runScript(ctx, tx, p, &request.Change, state)
 	state.TimeLeft -= time.Since(started)
 	if err != nil {
@@ -389,6 +392,9 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 	if p.needsReplan || mutation.Is(mutation.SkipPatchValidation) {
 		return !p.needsReplan, nil
 	}
+	if p.writeTx != nil && p.writeTx != asWriteTx(tx) {
+		return false, nil
+	}
 	for _, r := range p.reads {
 		if ok, err := r.isCurrent(tx, store); err != nil || !ok {
 			return false, err
@@ -450,4 +456,10 @@ func (p *Plan) updateOutcome(out *Outcome, doc *docstore.Document) {
 	if p.request.Show.Modified {
 		out.Modified = doc.AppendJSON(nil)
 	}
+}
+
+// asWriteTx returns tx if it is a write transaction, and otherwise nil.
+func asWriteTx(tx storage.Tx) *storage.WriteTx {
+	writeTx, _ := tx.(*storage.WriteTx)
+	return writeTx
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -26,8 +27,8 @@ func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now tim
 		return 0, err
 	}
 	var done int64
-	for {
-		limit := int64(batchDocumentsMax)
+	for batchSize := int64(batchDocumentsMax); ; {
+		limit := batchSize
 		if itemsMax > 0 {
 			limit = min(limit, itemsMax-done)
 		}
@@ -36,7 +37,12 @@ func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now tim
 			return done, err
 		}
 		cmd := database.ApplySchedule{Schedule: schedule, Now: now, Limit: int(limit)}
-		if err := db.Do(ctx, &cmd); err != nil {
+		err = db.Do(ctx, &cmd)
+		if err != nil && fault.Of(err) == fault.TooLarge && limit > 1 {
+			batchSize = limit / 2 // A strict database limits the size of a transaction.
+			continue
+		}
+		if err != nil {
 			return done, err
 		}
 		done += int64(cmd.Processed)

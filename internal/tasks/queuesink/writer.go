@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -35,6 +36,14 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 		}
 		cmd := commitCommand{sink: s, items: items[:n], rejectedIndex: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
+			if cmd.rejectedIndex < 0 && fault.Of(err) == fault.TooLarge && (n > 1 || !items[0].writeRejected) {
+				// The transaction as a whole exceeds the limit of a strict database.
+				if n > 1 {
+					itemsMax = n / 2
+					continue
+				}
+				cmd.rejectedIndex = 0
+			}
 			if cmd.rejectedIndex < 0 || !isMessageFault(err) {
 				return total, 0, err
 			}
@@ -108,13 +117,16 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 // A previous owner's receipt does not count if it was replicated here after this pass began to
 // write, because the writes that came with it may have lost a conflict with the writes of this
 // pass. A receipt with an etag above sink.firstWriteAfter therefore counts only if its change
-// vector shows that this pass wrote it.
+// vector shows that this pass wrote it. A strict database has no conflicts, so all receipts count.
 func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil
 	}
 	receiptID = s.checkpoints.receiptID(m)
 	d, seen, err := s.DB.Store().Get(tx, receiptID)
+	if s.DB.IsStrict() {
+		return receiptID, seen, err
+	}
 	if firstWriteAfter := s.firstWriteAfter.Load(); seen && firstWriteAfter != nil && d.Etag > *firstWriteAfter {
 		vector, _ := changevector.Parse(d.ChangeVector) // stored vectors are valid
 		seen = vector.Etag(s.DB.Store().LastWriter()) > *firstWriteAfter

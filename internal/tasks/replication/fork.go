@@ -51,6 +51,10 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *forkCommand) SizeBytes() int { return 0 }
 
+// Local marks the command as a database.LocalCommand. A replica that needs a fork may lack writes,
+// and cannot receive them before the fork.
+func (c *forkCommand) Local() {}
+
 // isEpochShadowedLocked reports whether a peer's vector covers the epoch that this process has
 // started, although the peer has no write of that epoch.
 //

@@ -1,0 +1,119 @@
+package database_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// scriptedSequencer answers the calls of Append with the given errors, and accepts all later ones.
+// After the first call, the log has the given entries of another node.
+type scriptedSequencer struct {
+	answers   []error
+	entries   []database.Command
+	appended  []*database.WriteSet
+	usedEtags []int64 // the arguments of StartEpoch
+}
+
+func (*scriptedSequencer) IsStrict() bool                                 { return true }
+func (*scriptedSequencer) LogID() string                                  { return strings.Repeat("A", 22) }
+func (*scriptedSequencer) AwaitReady(context.Context) error               { return nil }
+func (*scriptedSequencer) AwaitTurn(context.Context, time.Duration) error { return nil }
+func (s *scriptedSequencer) StartEpoch(usedEtag int64)                    { s.usedEtags = append(s.usedEtags, usedEtag) }
+
+func (*scriptedSequencer) NewContext() (context.Context, context.CancelFunc) {
+	return context.WithCancel(context.Background())
+}
+
+func (s *scriptedSequencer) Entries(int64) ([]database.Command, bool, error) {
+	if len(s.appended) == 0 {
+		return nil, false, nil
+	}
+	return s.entries, false, nil
+}
+
+func (s *scriptedSequencer) Append(_ context.Context, set *database.WriteSet) (int64, error) {
+	if s.appended = append(s.appended, set); len(s.appended) <= len(s.answers) {
+		return 0, s.answers[len(s.appended)-1]
+	}
+	return int64(len(s.appended)), nil
+}
+
+// runOnlyOnce is a command that has no effect when it runs again, like a conditional write whose
+// condition has become false.
+type runOnlyOnce struct {
+	database.Command
+	hasRun bool
+}
+
+func (c *runOnlyOnce) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	if c.hasRun {
+		return nil
+	}
+	c.hasRun = true
+	return c.Command.Run(tx, store)
+}
+
+// The rejected attempt and the other node's write give the same etag to different versions.
+func TestStrict_PatchForgetsWhatItReadInARejectedAttempt(t *testing.T) {
+	t.Parallel()
+	db := openScripted(t, memfs.New(), script.Limits{})
+	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
+		t.Fatal(err)
+	}
+	db.SetSequencer(&scriptedSequencer{
+		answers: []error{database.ErrRejected},
+		entries: []database.Command{newPut("a", `{"v":10}`)},
+	})
+	batch := &database.Batch{Commands: []database.Command{
+		&runOnlyOnce{Command: newPut("a", `{"v":100}`)}, newPatch("a", `this.v++`),
+	}}
+	if err := db.Do(t.Context(), batch); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := documentJSON(t, db, "a"), `{"v":11}`; got != want {
+		t.Errorf("a is %s, want %s", got, want)
+	}
+}
+
+func TestStrict_OnlyAnUnknownOutcomeEndsTheEpoch(t *testing.T) {
+	t.Parallel()
+	f := func(answer error, wantUsedEtags []int64) {
+		t.Helper()
+		db, sequencer := openDB(t, memfs.New()), &scriptedSequencer{answers: []error{answer}}
+		db.SetSequencer(sequencer)
+		if err := db.Do(t.Context(), newPut("a", `{}`)); !errors.Is(err, answer) {
+			t.Errorf("Do = %v, want %v", err, answer)
+		}
+		if got := documentJSON(t, db, "a"); got != "" {
+			t.Errorf("a is %s, want no document", got)
+		}
+		if !slices.Equal(sequencer.usedEtags, wantUsedEtags) {
+			t.Errorf("epochs were started after %v, want %v", sequencer.usedEtags, wantUsedEtags)
+		}
+		if err := db.Close(); err != nil || db.LacksProposedWrites() != (wantUsedEtags != nil) {
+			t.Errorf("Close = %v, and then LacksProposedWrites = %v", err, db.LacksProposedWrites())
+		}
+	}
+	f(&database.UnknownOutcomeError{}, []int64{1})
+	f(errors.New("there is no leader"), nil)
+}
+
+func TestStrict_RefusesChangesFromOtherClusters(t *testing.T) {
+	t.Parallel()
+	db := openDB(t, memfs.New())
+	db.SetSequencer(&scriptedSequencer{})
+	err := db.Do(t.Context(), &database.ReplicationBatch{External: &bundle.ExternalBatch{}})
+	if err == nil || !strings.Contains(err.Error(), "is strict") {
+		t.Errorf("Do = %v, want a refusal", err)
+	}
+}
