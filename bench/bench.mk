@@ -56,9 +56,8 @@ bench-application: build peers ## compare sorted pages, updates and large docume
 
 .PHONY: overload
 overload: build ## offer a node five times its peak load for three minutes; fails unless it refuses quickly, keeps its throughput and recovers
-	bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 -only query,script,write $(SHORT) $(BENCHFLAGS)
-	@# Sending short queries takes a tenth of the machine, so the client gets a processor of its own.
-	taskset -c 1 bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 -only short -cpus 0 $(SHORT) $(BENCHFLAGS)
+	@# The client gets a processor of its own, so that sending the excess does not slow the node.
+	taskset -c 1 bin/rookery-bench overload -dir bin -bin bin/rookery -rounds 1 -cpus 0 $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-cluster
 bench-cluster: build peers ## compare three nodes with etcd and MongoDB, if they are on PATH, ROUNDS times; two minutes per round

@@ -96,6 +96,9 @@ type overloadRound struct {
 }
 
 func (r *overloadRound) run() error {
+	if err := r.loadOrders(); err != nil {
+		return err
+	}
 	peak, err := r.measurePeak()
 	if err != nil {
 		return err
@@ -120,7 +123,12 @@ func (r *overloadRound) run() error {
 		return err
 	}
 
-	r.checkOutcomes(outcomes, peak, end)
+	// The speed of a shared machine drifts, so the throughput is compared with the peak on both sides.
+	peakAfter, err := r.measurePeak()
+	if err != nil {
+		return err
+	}
+	r.checkOutcomes(outcomes, (peak+peakAfter)/2, end)
 	r.checkAtMost("probe-max", "ms", milliseconds(probes.slowest), milliseconds(probeLatencyMax))
 	if probes.memoryBytes > 0 {
 		r.checkAtMost("memory", "MB", float64(probes.memoryBytes>>20), overloadMemoryMB)
@@ -131,16 +139,17 @@ func (r *overloadRound) run() error {
 	return errors.Join(r.missed...)
 }
 
-// measurePeak loads the orders, and returns the requests per second of a closed loop.
-func (r *overloadRound) measurePeak() (float64, error) {
+func (r *overloadRound) loadOrders() error {
 	conn, err := r.load.db.Connect()
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer conn.Close()
-	if err := conn.Load(0, overloadOrders); err != nil {
-		return 0, err
-	}
+	return conn.Load(0, overloadOrders)
+}
+
+// measurePeak returns the requests per second of a closed loop.
+func (r *overloadRound) measurePeak() (float64, error) {
 	step := func() error {
 		_, err := r.load.sendOne()
 		return err
