@@ -195,7 +195,9 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			if sim.consistency.switches && strings.HasSuffix(d.ID, "/"+mixedRegister) {
 				// After a switch to Available, a cluster-wide transaction may race with an ordinary
 				// write. Flags and revisions then depend on the order in which a replica got them.
-				fmt.Fprintln(&b, d.ID, d.ChangeVector, string(d.Data.Text()))
+				if d.Flags&docstore.Conflicted == 0 {
+					fmt.Fprintln(&b, d.ID, d.ChangeVector, string(d.Data.Text()))
+				}
 				continue
 			}
 			currentVersion := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
