@@ -81,7 +81,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Tombstones.CleanupIntervalInMin", IfMisconfigured: Local, Type: Int, Unit: Minutes, Default: "5", Min: 1, Max: 525_600,
-			Doc:   "Interval of the tombstone cleanup. Tombstones are removed once all indexes and other consumers of the change feed have processed them.",
+			Doc:   "Interval of the tombstone cleanup. A tombstone is removed after at least one interval, once all indexes and other consumers of the change feed have processed it.",
 			store: func(c *Config, v value) { c.TombstoneCleanupInterval = v.duration() },
 		},
 		{
