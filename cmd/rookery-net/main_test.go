@@ -286,13 +286,14 @@ func TestTunnel_ReplacesFrozenAgentAndEndsItsStreams(t *testing.T) {
 	}
 	t.Parallel()
 	// The test acts as an agent that opens one stream and then freezes.
-	client, stream, id := openRelayedStream(t)
+	r := openRelayedStream(t)
+	client, stream, id, control := r.client, r.stream, r.id, r.control
 	must(t, writeID(client, id))
-	_, err = readID(stream)
+	_, err := readID(stream)
 	must(t, err)
 
-	start(t, "tunnel", "agent", "--secret-file", secret, agents, startBackend(t, echoAfterEOF))
-	wantEcho(t, clients)
+	start(t, "tunnel", "agent", "--secret-file", r.secret, r.agents, startBackend(t, echoAfterEOF))
+	wantEcho(t, r.clients)
 
 	control.Close()
 	setTimeout(client, handshakeTimeout)
@@ -328,7 +329,8 @@ func wantReset(t *testing.T, conn net.Conn) {
 }
 
 func TestTunnel_RelayResetsTruncatedStream(t *testing.T) {
-	client, stream, _ := openRelayedStream(t)
+	r := openRelayedStream(t)
+	client, stream := r.client, r.stream
 	must(t, closeWrite(stream.NetConn()))
 	wantReset(t, client)
 }
@@ -346,9 +348,17 @@ func TestTunnel_AgentReportsTruncatedStream(t *testing.T) {
 	wantReset(t, stream)
 }
 
+// relayedStream is a client's stream through a relay, for which the test acts as the agent.
+type relayedStream struct {
+	secret, clients, agents string // the relay's secret file and its two addresses
+	client                  net.Conn
+	control, stream         *tls.Conn
+	id                      streamID
+}
+
 // openRelayedStream starts a relay, connects a client to it, and acts as the agent that opens the
 // stream for that client.
-func openRelayedStream(t *testing.T) (client net.Conn, stream *tls.Conn, id streamID) {
+func openRelayedStream(t *testing.T) relayedStream {
 	t.Helper()
 	secret := writeSecret(t, rand.Text()+rand.Text())
 	nextAddress := start(t, "tunnel", "relay", "--secret-file", secret)
@@ -357,13 +367,13 @@ func openRelayedStream(t *testing.T) (client net.Conn, stream *tls.Conn, id stre
 	must(t, err)
 	control := tls.Client(connect(t, agents), config)
 	must(t, writeID(control, controlID))
-	client = connect(t, clients)
-	id = controlID
+	client := connect(t, clients)
+	id := controlID
 	for id == controlID {
 		id, err = readID(control)
 		must(t, err)
 	}
-	stream = tls.Client(connect(t, agents), config)
+	stream := tls.Client(connect(t, agents), config)
 	must(t, writeID(stream, id))
-	return client, stream, id
+	return relayedStream{secret, clients, agents, client, control, stream, id}
 }
