@@ -229,6 +229,9 @@ func (db *DB) Close() error {
 		last, _ := db.lastEtag() // After an error, the writes count as missing.
 		db.lacksProposedWrites.Store(last < proposed)
 	}
+	if db.hasUnstoredEpoch() {
+		db.lacksProposedWrites.Store(true)
+	}
 	db.stopRecordingOnClose()
 	db.leases.close()
 	return errors.Join(db.compression.Close(), db.env.Close())

@@ -99,6 +99,18 @@ func (db *DB) ProposedEtag() int64 { return db.proposedEtag.Load() }
 // the log may have. The replica must then start an epoch when it is opened again.
 func (db *DB) LacksProposedWrites() bool { return db.lacksProposedWrites.Load() }
 
+// hasUnstoredEpoch reports whether the store has begun an epoch only in transactions that were
+// rolled back. The files then still continue the previous epoch, whose later etags the log may have.
+func (db *DB) hasUnstoredEpoch() bool {
+	var authored changevector.Vector
+	err := db.env.View(func(tx *storage.ReadTx) (err error) {
+		authored, err = db.store.AuthoredVector(tx)
+		return err
+	})
+	tag, id := db.store.LastWriter()
+	return err == nil && id != db.ID() && authored.Etag(tag, id) == 0
+}
+
 // checkProposedWrites starts an epoch if tx lacks a write set of this replica that the log may
 // have, because its outcome was unknown or its commit failed. Otherwise later writes would reuse
 // the etags of that write set. In the new epoch, it arrives like the write of another replica.
