@@ -23,7 +23,7 @@ func TestAppendWriteSet_AcceptsOnlyCurrentReplicasAndDecidesOnce(t *testing.T) {
 		t.Helper()
 		index := propose(t, c, values.AppendWriteSet{
 			StrictProposer: proposer, Sequence: sequence, After: after, Known: known, Written: second, Changes: []byte{0, 1},
-		}).Outcome.Numbers[0]
+		}).Numbers[0]
 		if got := index > 0; got != wantAccepted {
 			t.Errorf("accepted = %v, want %v", got, wantAccepted)
 		}
@@ -37,8 +37,10 @@ func TestAppendWriteSet_AcceptsOnlyCurrentReplicasAndDecidesOnce(t *testing.T) {
 	if got := f(4, 0, first, true); got != index {
 		t.Errorf("a repeat was accepted at %d, want %d", got, index)
 	}
-	f(3, index, second, false) // It was overtaken.
-	f(5, 0, second, false)     // It has not applied the log.
+	if got := f(3, index, second, false); int64(got) != values.Overtaken {
+		t.Errorf("an earlier sequence number got the outcome %d, want Overtaken", int64(got))
+	}
+	f(5, 0, second, false) // It has not applied the log.
 	index = f(6, index, second, true)
 
 	transaction := propose(t, c, values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite("a", 0)}})

@@ -112,6 +112,10 @@ type RequestTurn struct {
 	Skip    string        `json:",omitempty"`
 }
 
+// Overtaken is the outcome of an AppendWriteSet that arrives after one with a higher Sequence. This
+// copy of the command has had no effect, but the outcome of an earlier copy is no longer known.
+const Overtaken = -1
+
 // AppendWriteSet appends a write set, if its proposer had all earlier writes and no other node has
 // the turn. Outcome.Numbers[0] is the log index at which it was accepted, or 0 if it was rejected.
 //
@@ -120,7 +124,7 @@ type RequestTurn struct {
 type AppendWriteSet struct {
 	StrictProposer
 	// Sequence increases with each write set of the node. A repeated command gets the first outcome,
-	// and a command that a later one has overtaken is rejected.
+	// or else Overtaken.
 	Sequence int64
 	After    uint64 `json:",omitempty"` // the log index up to which the replica had applied the log
 	Known    string `json:",omitempty"` // the change vector of the writes that the replica had
@@ -183,8 +187,10 @@ func (c AppendWriteSet) apply(w *Writer, e state.Entry) (Outcome, error, error) 
 	log, err := readStrictLog(w.tx, w.record)
 	last := log.Decisions[c.Tag]
 	switch {
-	case err != nil || c.DatabaseID != w.databaseID || c.Sequence < last.Sequence:
+	case err != nil || c.DatabaseID != w.databaseID:
 		return Decision{}.outcome(), nil, err
+	case c.Sequence < last.Sequence:
+		return Outcome{Numbers: []int64{Overtaken}}, nil, nil
 	case c.Sequence == last.Sequence:
 		return last.outcome(), nil, nil
 	}

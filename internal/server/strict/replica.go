@@ -42,7 +42,7 @@ type Replica struct {
 	now     func() time.Time
 	log     *slog.Logger
 
-	ctx    context.Context // ends with Close
+	ctx    context.Context //nolint:containedctx // ends with Close; a batch has no single caller whose context could be used
 	cancel context.CancelFunc
 
 	// readyGeneration is the StrictSince for which the replica was last found to have all writes.

@@ -102,14 +102,16 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: s.Changes,
 	})
 	switch {
-	case isUnknown && s.Changes != nil:
+	case err != nil && isUnknown && s.Changes != nil:
 		return 0, &database.UnknownOutcomeError{Reason: err.Error()}
 	case err != nil:
 		return 0, r.notWritten(err)
-	case result.Outcome.Numbers[0] == 0:
+	case result.Numbers[0] == values.Overtaken && isUnknown && s.Changes != nil:
+		return 0, &database.UnknownOutcomeError{Reason: "a delayed proposal of this node has replaced its outcome"}
+	case result.Numbers[0] <= 0:
 		return 0, database.ErrRejected
 	}
-	return result.Outcome.Numbers[0], nil
+	return result.Numbers[0], nil
 }
 
 // advanceSequence chooses the sequence number of the next write set.
@@ -138,13 +140,13 @@ func (r *Replica) checkPosition(d *state.Database, log *values.StrictLog, s *dat
 	return err
 }
 
-// propose commits a command that may be repeated. If it fails, isUnknown reports whether the command
-// may still take effect.
+// propose commits a command that may be repeated. isUnknown reports whether any attempt has ended
+// with an unknown outcome.
 func (r *Replica) propose(ctx context.Context, cmd state.Command) (_ cluster.Result, isUnknown bool, _ error) {
 	for {
 		result, err := r.cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 		if err == nil {
-			return result, false, nil
+			return result, isUnknown, nil
 		}
 		_, isUncertain := errors.AsType[*cluster.UncertainError](err)
 		_, noMajority := errors.AsType[*cluster.NoMajorityError](err)
