@@ -147,8 +147,8 @@ const (
 // the database keeps open for a client, so that several requests can read the same state.
 const SnapshotHeader = "Rookery-Snapshot"
 
-// ConsistencyHeader, with the value "stale", lets a strict database serve a read from its local
-// replica, without a majority.
+// ConsistencyHeader lets a strict database serve a read from its local replica, without a majority.
+// Its only value is "stale".
 const ConsistencyHeader = "Rookery-Consistency"
 
 // View calls fn with the snapshot that the request reads: a leased snapshot, the snapshot that a
