@@ -11,6 +11,7 @@ import (
 //   - "acts": the server must accept the setting, and report that it has an effect.
 //   - "accepted": the server must accept the setting, but it need not have an effect.
 //   - "alone": like "accepted", but the setting cannot be combined with the others of this kind.
+//   - "untested": the key is a pattern, or applies only to a playground, so it is only listed.
 type setting struct {
 	kind, key, value string
 }

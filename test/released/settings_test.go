@@ -66,6 +66,7 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			settings, err := readSettings(filepath.Join(folder, "settings.txt"))
 			must(t, err)
+			settings = slices.DeleteFunc(settings, func(s setting) bool { return s.kind == "untested" })
 			isAlone := func(s setting) bool { return s.kind == "alone" }
 			together := slices.DeleteFunc(slices.Clone(settings), isAlone)
 			for i, source := range settingSources {
