@@ -50,6 +50,19 @@ type ConcurrencyError struct {
 
 func (e *ConcurrencyError) Unwrap() error { return e.ServerError }
 
+// A UniqueError reports that a write would have given two documents the same value in fields with
+// a unique constraint. Nothing of the transaction was saved. [Store.Transact] does not retry it.
+type UniqueError struct {
+	*ServerError
+
+	Constraint string   // the name of the constraint
+	Fields     []string // its fields
+	ID         string   // the rejected document
+	OtherID    string   // the document that has the value
+}
+
+func (e *UniqueError) Unwrap() error { return e.ServerError }
+
 // A ConflictError reports that a document was written concurrently on different nodes, and that the
 // conflict has not been resolved yet.
 type ConflictError struct {

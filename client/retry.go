@@ -53,7 +53,7 @@ func (w *writeID) recordFinalError(n node, err error) {
 	case is[*TimeoutError](err), is[*AnswerError](err):
 		// The write may have committed: it timed out waiting for replicas, or its response was unreadable.
 		w.recordUncertain(n, err)
-	case is[*ConcurrencyError](err), is[*ScriptError](err):
+	case is[*ConcurrencyError](err), is[*UniqueError](err), is[*ScriptError](err):
 		// The node evaluated the write instead of replaying a receipt, so no earlier attempt was
 		// applied there.
 		if w.uncertainTags = slices.DeleteFunc(w.uncertainTags, func(tag string) bool { return tag == n.tag }); len(w.uncertainTags) == 0 {

@@ -14,6 +14,11 @@ type errorBody struct {
 	id               string
 	expected, actual string // change vectors
 	readSetConflicts []string
+	otherID          string
+	constraint       struct {
+		Name   string
+		Fields []string
+	}
 }
 
 // parseErrorBody parses the body of an error response. ok is false if it is not a JSON object.
@@ -40,10 +45,12 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 	for _, d := range moved.Documents {
 		names = append(names, d.ID)
 	}
+	_ = json.Unmarshal(properties["Constraint"], &body.constraint)
 	return errorBody{
 		readSetConflicts: slices.Concat(names, moved.Prefixes, moved.Collections),
 		class:            stringProperty("Type"), message: stringProperty("Message"), id: cmp.Or(stringProperty("Id"), stringProperty("DocId")),
 		expected: stringProperty("ExpectedChangeVector"), actual: stringProperty("ActualChangeVector"),
+		otherID: stringProperty("OtherId"), constraint: body.constraint,
 	}, true
 }
 
@@ -81,6 +88,10 @@ func errorForClass(e *ServerError, body errorBody) error {
 	switch e.Class() {
 	case "ConcurrencyException", "ClusterTransactionConcurrencyException":
 		return concurrencyError(e, body)
+	case "UniqueConstraintViolationException":
+		return &UniqueError{
+			ServerError: e, Constraint: body.constraint.Name, Fields: body.constraint.Fields, ID: body.id, OtherID: body.otherID,
+		}
 	case "DocumentConflictException":
 		return &ConflictError{ServerError: e, ID: body.id}
 	case "DatabaseDoesNotExistException":

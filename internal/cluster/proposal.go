@@ -37,7 +37,7 @@ const (
 	// RaiseVersion to cluster version 3 or later has the new cluster version as its format version,
 	// so that an older build stops at the entry. Otherwise that build would reject the command, and
 	// continue with a diverged State.
-	commandVersion = 7
+	commandVersion = 8
 )
 
 // envelope is the form of a proposal in the log. It is documented in docs/internals/format/raft.md.
@@ -195,10 +195,15 @@ var decoders = map[string]func([]byte) (commandHeader, state.Command, error){
 	values.NextIdentities{}.Type():        decodeEnvelope[values.NextIdentities],
 	values.SeedIdentity{}.Type():          decodeEnvelope[values.SeedIdentity],
 	values.Transaction{}.Type():           decodeEnvelope[values.Transaction],
-	values.ConfirmTransactions{}.Type():   decodeEnvelope[values.ConfirmTransactions],
-	values.EnterStrictMode{}.Type():       decodeEnvelope[values.EnterStrictMode],
-	values.RequestTurn{}.Type():           decodeEnvelope[values.RequestTurn],
-	values.AppendWriteSet{}.Type():        decodeEnvelope[values.AppendWriteSet],
+
+	state.AddUniqueConstraint{}.Type():     decodeEnvelope[state.AddUniqueConstraint],
+	state.AdvanceUniqueConstraint{}.Type(): decodeEnvelope[state.AdvanceUniqueConstraint],
+	state.DeleteUniqueConstraint{}.Type():  decodeEnvelope[state.DeleteUniqueConstraint],
+
+	values.ConfirmTransactions{}.Type(): decodeEnvelope[values.ConfirmTransactions],
+	values.EnterStrictMode{}.Type():     decodeEnvelope[values.EnterStrictMode],
+	values.RequestTurn{}.Type():         decodeEnvelope[values.RequestTurn],
+	values.AppendWriteSet{}.Type():      decodeEnvelope[values.AppendWriteSet],
 }
 
 // CommandTypes returns the sorted type names of all commands that can appear in the log.

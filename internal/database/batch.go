@@ -217,7 +217,7 @@ func (b *batch) addToRecording() {
 // recorded.
 func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *writeUploadPart, *cleanContent, *expireReceipts, *ApplyWriteSet:
+	case *writeUploadPart, *cleanContent, *expireReceipts, *ApplyWriteSet, *UpdateUniqueIndex, *DeleteUniqueIndex, *FindDuplicates:
 		return true
 	case *Batch:
 		// A Batch is not recorded if it was out of order and will be resubmitted (see Begin), if it

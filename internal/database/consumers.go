@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -252,6 +253,11 @@ func (db *DB) listConsumers(tx *storage.ReadTx) (list []ConsumerState, err error
 // purgeLimits returns the etags up to which no consumer needs deletion markers.
 func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
 	limits := bundle.PurgeLimitsAt(math.MaxInt64)
+	indexed, err := unique.PurgeLimit(tx, db.store.Documents())
+	if err != nil {
+		return limits, err
+	}
+	limits.Tombstones = indexed
 	list, err := db.listConsumers(tx)
 	for _, c := range list {
 		if mutation.Is(mutation.PurgeTombstonesEarly) {

@@ -153,6 +153,8 @@ type DB struct {
 	consumers         runningConsumers
 	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
+	uniqueConstraints atomic.Pointer[func() UniqueConstraints] // nil until SetUniqueConstraints
+
 	sequencer           atomic.Pointer[Sequencer] // nil until SetSequencer
 	proposedEtag        atomic.Int64              // see ProposedEtag
 	abandonedEtag       int64                     // the proposedEtag for which the committer has last started an epoch

@@ -14,7 +14,8 @@ import (
 // onlyDeletes reports whether cmd only deletes data.
 func onlyDeletes(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *PurgeTombstones, *unregisterConsumer, *expireReceipts, *cleanContent:
+	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *PurgeTombstones, *unregisterConsumer, *expireReceipts, *cleanContent,
+		*DeleteUniqueIndex:
 		return true
 	case *Batch:
 		for _, sub := range c.Commands {
@@ -37,7 +38,7 @@ func (db *DB) commit(ctx context.Context, cmd Command) error {
 	for errors.Is(err, errResubmit) {
 		err = db.commitOnce(ctx, cmd)
 	}
-	return err
+	return retryAfterUniqueUpdate(ctx, db, cmd, err)
 }
 
 func isDiskFull(err error) bool {

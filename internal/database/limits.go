@@ -106,3 +106,7 @@ const (
 	// for it.
 	cleanChunksMax = 64
 )
+
+// uniqueWaitMax is how long a write waits for a stale unique index, before its client should try
+// another node.
+const uniqueWaitMax = 5 * time.Second

@@ -84,6 +84,8 @@ func (db *DB) checkWriteGuard(cmd Command) error {
 		*TrackDates,
 		*PurgeTombstones,
 		*AdvanceSettled,
+		*UpdateUniqueIndex,
+		*DeleteUniqueIndex,
 		*ApplyClusterTx,
 		*ApplyWriteSet:
 		return nil

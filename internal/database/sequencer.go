@@ -48,6 +48,8 @@ type WriteSet struct {
 	Known   changevector.Vector // the replica's known vector
 	Written changevector.Vector // the entry of the last write in Changes; nil without Changes
 	Changes []byte              // encoded by package writeset; nil if the batch has changed nothing
+
+	UniqueEtag uint64 // the Etag of the UniqueConstraints that the batch satisfies
 }
 
 // ErrRejected reports that the log has not accepted a write set.

@@ -31,6 +31,7 @@ func (b *batch) runStrict(s Sequencer) (*storage.PendingCommit, error) {
 			a.refusal = s.AwaitTurn(ctx, rejectedAfter)
 			b.takeQueued()
 		}
+		a.unique = newUniqueChecker(b.db)
 		start := b.db.options.Now()
 		commit, err := a.run(ctx)
 		if !errors.Is(err, ErrRejected) {
@@ -63,6 +64,7 @@ type strictAttempt struct {
 	// refusal, if not nil, is the error of all ordered commands. The local ones run without them.
 	refusal   error
 	rollbacks int
+	unique    uniqueChecker
 }
 
 // errRollBack makes strictAttempt.run start over without the commands that have failed.
@@ -165,12 +167,16 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 	if err != nil {
 		return nil, err
 	}
+	set.UniqueEtag = a.unique.Etag
+	if err := a.unique.begin(tx); err != nil {
+		return nil, a.refuse(err)
+	}
 	changes := writeset.Builder{Store: store, BytesMax: writeSetBytesMax}
 	for i, p := range a.commands {
 		if p.err != nil || !isOrdered(p) {
 			continue
 		}
-		if a.runCommand(tx, p) {
+		if a.runCommand(tx, p) || a.unique.check(tx, p, etag) {
 			return nil, a.rollBackAt(i)
 		}
 		isFirst := changes.IsEmpty()

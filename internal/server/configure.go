@@ -122,6 +122,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	}
 	r.updateLinks(s, record)
 	r.strict.Update()
+	r.constraints.Update()
 	r.feedFollower.Wake()
 	r.Jobs.Reconcile(record)
 }

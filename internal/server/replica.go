@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/constraint"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/strict"
@@ -50,6 +51,7 @@ type localReplica struct {
 	// reconcile loop reads it while the database is still being opened.
 	clusterTx     *clustertx.Replica
 	strict        *strict.Replica
+	constraints   *constraint.Replica
 	subscriptions *subscriptions.Replica
 	backups       *backups.Replica
 	ongoing       atomic.Pointer[ongoing.Replica]
@@ -221,6 +223,7 @@ func (r *localReplica) closeOnce() error {
 		<-*applied
 	}
 	r.strict.Close()
+	r.constraints.Close()
 	r.ongoing.Load().Close()
 	r.Links.Close()
 	r.feedFollower.Close()
@@ -295,6 +298,10 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.OpenedAt = s.now()
 	r.trackQueries(s)
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
+	r.constraints = constraint.NewReplica(constraint.Options{
+		Replica: &r.Replica, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout,
+		Logger: withhold.For(r.Record).Logger(s.log),
+	})
 	r.strict = strict.NewReplica(strict.Options{
 		Replica: r.clusterTx, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout, Now: s.now,
 		Rand: s.newRand(), Logger: withhold.For(r.Record).Logger(s.log),

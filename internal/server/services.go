@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/advisor"
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/constraint"
 	"github.com/rookerydb/rookery/internal/server/diagnosis"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
@@ -41,6 +42,11 @@ func (s *Server) SyncStrict(ctx context.Context, name string) error {
 		return err
 	}
 	return rep.Sync(ctx)
+}
+
+// Constraints returns the unique constraints of this node's replica of a database.
+func (s *Server) Constraints(ctx context.Context, name string) (*constraint.Replica, error) {
+	return newReplicaSource(s, func(r *localReplica) *constraint.Replica { return r.constraints }).Await(ctx, name)
 }
 
 // ClusterTx returns the service for cluster-wide transactions and compare-exchange values.

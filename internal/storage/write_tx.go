@@ -128,6 +128,12 @@ func (tx *WriteTx) ChangeCount() uint64 { return tx.w.changeCount }
 // ChangedBytes returns the size of the pages that the transaction has changed.
 func (tx *WriteTx) ChangedBytes() int64 { return tx.w.bytes }
 
+// PinnedShare returns the size of the pinned pages as a fraction of Options.TxPageBytesMax. It is 0
+// if the file is mapped.
+func (tx *WriteTx) PinnedShare() float64 {
+	return float64(tx.w.frames.pinnedBytes()) / float64(tx.w.env.opts.TxPageBytesMax)
+}
+
 // MemoryShare returns the size of the changed pages as a fraction of Options.MaxUnflushedBytes. The
 // transaction may fail with a fault.TooLarge error if that exceeds 1.
 func (tx *WriteTx) MemoryShare() float64 {

@@ -65,6 +65,9 @@ func Apply(s *State, e Entry) (*State, Result) {
 	if err != nil {
 		return s.WithIndex(e.Index), result
 	}
+	if err := next.checkUniqueConstraints(e, outcomes); err != nil {
+		return s.WithIndex(e.Index), Result{Index: e.Index, Err: err}
+	}
 	next = next.WithIndex(e.Index)
 	switch cmd := e.Command.(type) {
 	case SaveTasks:
@@ -150,6 +153,12 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.putIndexes(e, cmd)
 	case FinishIndexDeployment:
 		return s, nil, nil // see withIndexDeployments
+	case AddUniqueConstraint:
+		return s.addUniqueConstraint(e, cmd)
+	case AdvanceUniqueConstraint:
+		return s.advanceUniqueConstraint(e, cmd)
+	case DeleteUniqueConstraint:
+		return s.deleteUniqueConstraint(e, cmd)
 	case PutCode:
 		return s.putCode(e, cmd)
 	case ChangeSecurity:
@@ -361,6 +370,7 @@ func (d *Database) withRecord(e Entry, r record) (*Database, error) {
 	}
 	next := d.modifiedBy(e)
 	next.Disabled, next.LockMode, next.Settings, next.Client, next.opaqueProperties = r.disabled, r.lockMode, r.settings, client, r.opaqueProperties
+	next.dropOpaqueUniqueProperty()
 	return next, nil
 }
 

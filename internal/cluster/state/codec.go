@@ -77,6 +77,9 @@ type storedDatabase struct {
 	ConnectionStrings []ConnectionString `json:",omitempty"`
 
 	StrictSince uint64 `json:",omitempty"`
+
+	UniqueConstraints []UniqueConstraint `json:",omitempty"`
+	UniqueEtag        uint64             `json:",omitempty"`
 }
 
 // AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
@@ -119,6 +122,7 @@ func AppendState(dst []byte, s *State) []byte {
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: encodeObject(d.opaqueProperties),
 			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
 			Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings, StrictSince: d.StrictSince,
+			UniqueConstraints: d.UniqueConstraints, UniqueEtag: d.UniqueEtag,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -237,6 +241,7 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 		Client: stored.Client, Tasks: stored.Tasks, opaqueProperties: opaque,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings, StrictSince: stored.StrictSince,
+		UniqueConstraints: stored.UniqueConstraints, UniqueEtag: stored.UniqueEtag,
 	}, nil
 }
 

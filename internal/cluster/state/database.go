@@ -26,6 +26,9 @@ type Database struct {
 	Subscriptions     []Subscription // sorted by Key(Name)
 	SubscriptionsEtag uint64         // the log index of the last change to Subscriptions
 
+	UniqueConstraints []UniqueConstraint // oldest first
+	UniqueEtag        uint64             // the log index of the last change to UniqueConstraints
+
 	Backups []Backup // its own schedules and the server-wide ones that apply to it, sorted by ID
 	Restore *Restore // nil unless the database is being, or was, restored from a backup
 

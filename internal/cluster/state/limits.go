@@ -95,3 +95,11 @@ const (
 	OngoingHistoryMax = 5
 	historyBytesMax   = 128 << 10
 )
+
+// Limits of unique constraints. Each constraint adds a few lookups to every write of its database,
+// and its definition is stored in the State and quoted in errors.
+const (
+	uniqueConstraintsMax = 64
+	uniqueFieldsMax      = 8
+	uniqueTextBytesMax   = 512 // of a name, a collection or a field
+)

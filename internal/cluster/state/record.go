@@ -190,6 +190,9 @@ func (d *Database) AppendRecord(dst, indexesJSON []byte) []byte {
 	} else {
 		dst = append(dst, null...)
 	}
+	if active := d.ActiveUniqueDefinitions(); len(active) > 0 {
+		dst = appendProperty(append(dst, ','), property{UniqueProperty, MustMarshal(active)})
+	}
 	return append(d.appendOpaque(dst, indexesJSON), '}')
 }
 

@@ -18,7 +18,8 @@ const (
 	OngoingVersion       = 5 // ongoing tasks and connection strings
 	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
 	StrictVersion        = 7 // strict databases
-	NewestVersion        = StrictVersion
+	UniqueVersion        = 8 // unique constraints
+	NewestVersion        = UniqueVersion
 )
 
 // ClusterVersion returns the current cluster version.

@@ -56,3 +56,6 @@ func (e *GuardWriteError) Kind() fault.Kind { return fault.Invalid }
 func (e *GuardWriteError) Error() string {
 	return fmt.Sprintf("You cannot manipulate the atomic guard '%s' via the cluster-wide session", e.Key)
 }
+
+// ErrConstraintsChanged rejects a Transaction that its proposer must check again.
+var ErrConstraintsChanged = fault.Errorf(fault.Unavailable, "the unique constraints have changed: try again")

@@ -130,6 +130,8 @@ type AppendWriteSet struct {
 	Known    string `json:",omitempty"` // the change vector of the writes that the replica had
 	Written  string `json:",omitempty"` // the change vector entry of the last write in Changes
 	Changes  []byte `json:"-"`          // encoded by package writeset
+	// UniqueEtag identifies the unique constraints against which the writes were checked.
+	UniqueEtag uint64 `json:",omitempty"`
 }
 
 // Type returns the command's name in the log.
@@ -212,6 +214,9 @@ func (d Decision) outcome() Outcome { return Outcome{Numbers: []int64{int64(d.In
 
 func (c AppendWriteSet) isValid(log *StrictLog, d *state.Database) bool {
 	if !c.isCurrent(d) || len(log.Missing(d)) > 0 || len(c.Changes) > 0 && !log.MayAppend(c.Tag) {
+		return false
+	}
+	if c.UniqueEtag != d.UniqueEtag {
 		return false
 	}
 	if mutation.Is(mutation.SkipWriteSetValidation) {

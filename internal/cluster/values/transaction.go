@@ -35,6 +35,9 @@ type Transaction struct {
 	Documents []DocumentWrite
 	// Unguarded disables the atomic guards of the documents: they are neither checked nor updated.
 	Unguarded bool `json:",omitempty"`
+	// UniqueEtag identifies the unique constraints against which the proposer has checked Documents.
+	// If the database has others, the transaction fails with ErrConstraintsChanged.
+	UniqueEtag uint64 `json:",omitempty"`
 }
 
 // ExchangeWrite puts or deletes a compare-exchange value, which must have the given Index. An Index

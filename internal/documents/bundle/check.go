@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
+	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -27,6 +28,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 			s.checkCounters(tx),
 			s.checkConsumers(tx),
 			s.receipts.Check(tx),
+			unique.Check(tx, s.Store),
 		} {
 			for problem := range part {
 				if !yield(problem) {
@@ -47,6 +49,7 @@ func CopyParts() []storage.Part {
 		blob.CopyParts(),
 		counter.CopyParts(),
 		receipt.CopyParts(),
+		unique.CopyParts(),
 		[]storage.Part{
 			storage.TreePart(consumersTree), storage.TreePart(positionsTree), storage.TreePart(bookmarksTree),
 			storage.TreePart(destinationsTree),

@@ -185,5 +185,11 @@ func CheckPut(id string, data jsondoc.Doc) error {
 	return err
 }
 
+// ReadCollection returns the collection in which Put would store a document, or "" for none.
+func ReadCollection(id string, data jsondoc.Doc) (string, error) {
+	input, err := parseInput(id, data)
+	return string(input.collection), err
+}
+
 // CheckID returns an *InvalidIDError if id is not a valid document ID.
 func CheckID(id string) error { return checkID(id) }

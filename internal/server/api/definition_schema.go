@@ -69,6 +69,8 @@ func definitionFiles() map[string]openapi.File {
 		"hubs":         ongoing("ReplicationHub"),
 		"sinks":        sink,
 
+		"unique-constraints": {Type: "UniqueConstraint", Properties: "Name: string"},
+
 		"revisions":           {Type: "RevisionsConfiguration"},
 		"conflict-revisions":  {Type: "Kept"},
 		"conflict-resolution": {Type: "ConflictResolution", Properties: conflictFileProperties},

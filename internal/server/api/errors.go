@@ -99,6 +99,8 @@ func statusFor(err error) web.ErrorStatus {
 		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "DiskFullException"}
 	case web.IsError[*storage.FailedError](err):
 		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "VoronUnrecoverableErrorException"}
+	case docapi.IsUniqueViolation(err):
+		status.Type = exceptionPrefix + "Documents.UniqueConstraintViolationException"
 	case web.IsError[*docstore.InConflictError](err):
 		status.Type = exceptionPrefix + "Documents.DocumentConflictException"
 	case web.IsError[*docstore.MissingDocumentError](err):
@@ -310,6 +312,7 @@ func appendError(r *web.Request, typ, message string, err error) {
 	if changed, ok := errors.AsType[*database.ReadSetChangedError](err); ok {
 		docapi.WriteReadSetConflict(r, changed)
 	}
+	docapi.WriteUniqueViolation(r, err)
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		r.Str(`,"Import":`)
 		if r.JSON(stopped.Report) != nil {

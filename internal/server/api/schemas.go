@@ -18,7 +18,9 @@ func sharedTypes() []openapi.Type {
 		{Name: "Failure", Description: "An error. The last segment of Type identifies the kind of error.", Definition: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string, TraceId?: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object,
-			Output?: string[]}`},
+			Output?: string[], Constraint?: UniqueConstraint, OtherId?: string,
+			TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
+		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool}`},
 		{
 			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",
 			Definition: `{Id: string, Name: string, Severity: 'hint' | 'warning' | 'critical', Node: string, Database: string,

@@ -93,7 +93,7 @@ func (s *Service) propose(ctx context.Context, requestID string, cmd values.Tran
 		return cluster.Result{}, err
 	}
 
-	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
+	result, err := s.proposeUnlessConstrained(ctx, requestID, cmd)
 	conflict, isConflict := errors.AsType[*values.TransactionConflictError](err)
 	switch {
 	case isConflict && isStale:

@@ -118,6 +118,8 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 			c.warnf("DatabaseName %q in the record is ignored: the parameter name is %q", other, c.Name)
 		}
 		return nil
+	case canonical == state.UniqueProperty:
+		return checkUniqueConstraints(value, stored)
 	case name != canonical:
 		if isEmptyOrDisabled(value) || c.clientView[name] != nil {
 			return nil
@@ -143,6 +145,18 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		return &state.InvalidCommandError{Field: "Record." + name, Reason: "is not valid: " + err.Error()}
 	}
 	return nil
+}
+
+// checkUniqueConstraints rejects a list of constraints that differs from the stored one.
+func checkUniqueConstraints(value, stored any) error {
+	if stored == nil && isEmptyOrDisabled(value) || isSubset(value, stored) && isSubset(stored, value) {
+		return nil
+	}
+	return &UnsupportedError{
+		Property: state.UniqueProperty,
+		Feature:  "changing unique constraints with the record",
+		Remedy:   "omit the property, and use PUT or DELETE /databases/{db}/admin/unique-constraints",
+	}
 }
 
 // checkDefinitions rejects new or changed definitions that are invalid.

@@ -50,7 +50,7 @@ var statusProperties = []string{
 // otherProperties are the remaining properties that this version implements.
 var otherProperties = []string{
 	"DatabaseName", "Disabled", "Encrypted", "LockMode", "Topology", "Settings", "Client",
-	"Etag", "IndexesHistory",
+	"Etag", "IndexesHistory", "UniqueConstraints",
 	"Revisions", "RevisionsForConflicts", "ConflictSolverConfig", "DocumentsCompression", "TimeSeries", "Expiration", "Refresh",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
 }

@@ -98,7 +98,7 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 	}
 	r.advanceSequence(&log)
 	result, isUnknown, err := r.propose(ctx, values.AppendWriteSet{
-		StrictProposer: r.proposer(d), Sequence: r.sequence,
+		StrictProposer: r.proposer(d), Sequence: r.sequence, UniqueEtag: s.UniqueEtag,
 		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: s.Changes,
 	})
 	switch {

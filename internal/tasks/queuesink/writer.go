@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -36,8 +37,9 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 		}
 		cmd := commitCommand{sink: s, items: items[:n], rejectedIndex: -1}
 		if err := s.DB.Do(ctx, &cmd); err != nil {
-			if cmd.rejectedIndex < 0 && fault.Of(err) == fault.TooLarge && (n > 1 || !items[0].writeRejected) {
-				// The transaction as a whole exceeds the limit of a strict database.
+			// A strict database checks its size limit and its constraints on the whole transaction.
+			isRejectedAsWhole := fault.Of(err) == fault.TooLarge || errors.As(err, new(*unique.ViolationError))
+			if cmd.rejectedIndex < 0 && isRejectedAsWhole && (n > 1 || !items[0].writeRejected) {
 				if n > 1 {
 					itemsMax = n / 2
 					continue

@@ -69,7 +69,7 @@ func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 			firstErr = fmt.Errorf("the script did not resolve document %q: %w", next.id, err)
 		}
 		if !resolved && r.Config.resolvesToLatest() {
-			if err := r.write(ctx, next, latestVersion(next.versions).Data); fault.Of(err) == fault.Invalid {
+			if err := r.write(ctx, next, latestVersion(next.versions).Data); isRejected(err) {
 				firstErr = cmp.Or(firstErr, fmt.Errorf("resolve document %q: %w", next.id, err))
 			} else if resolved = true; err != nil {
 				return count, err
@@ -79,6 +79,12 @@ func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 			count++
 		}
 	}
+}
+
+// isRejected reports whether err concerns only one document, which may be invalid or violate a
+// unique constraint. Its conflict remains, and must not block the later ones.
+func isRejected(err error) bool {
+	return fault.Of(err) == fault.Invalid || fault.Of(err) == fault.Conflict
 }
 
 // nextConflict finds the conflicting version with the lowest etag above r.AfterEtag, and returns

@@ -11,6 +11,7 @@ func Commands() []*cobra.Command {
 	return cli.AllWithCredentials(
 		newDatabaseCommand(),
 		newIndexCommand(),
+		newUniqueCommand(),
 		newDefinitionsCommand(),
 		newSettingsCommand(),
 		newClusterCommand(),

@@ -23,9 +23,10 @@ type RemoteError struct {
 	Type string
 	// Problem is the problem type of RFC 9457. The field exists because encoding/json matches names
 	// case-insensitively, and would otherwise overwrite Type with the property "type".
-	Problem    string           `json:"type"`
-	Import     *transfer.Report // the progress that a failed import had made
-	Output     []string         // the lines that a failed console script had written
+	Problem    string            `json:"type"`
+	Import     *transfer.Report  // the progress that a failed import had made
+	Output     []string          // the lines that a failed console script had written
+	Duplicates []json.RawMessage // the values that prevent a unique constraint
 	StatusCode int
 }
 

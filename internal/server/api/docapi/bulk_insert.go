@@ -229,12 +229,19 @@ func (b *bulkInsert) awaitBatch(ctx context.Context, inflight *inflightBatch, re
 	if failed < 0 || ctx.Err() != nil {
 		return err
 	}
-	prefix := database.Batch{Commands: batch.commands[:failed]}
-	if len(prefix.Commands) > 0 {
-		if err := b.db.Do(ctx, &prefix); err != nil {
-			return err
+	for failed > 0 {
+		prefix := database.Batch{Commands: batch.commands[:failed], Failed: -1}
+		prefixErr := b.db.Do(ctx, &prefix)
+		if prefixErr == nil {
+			b.progress.add(batch, failed)
+			break
 		}
-		b.progress.add(batch, failed)
+		if prefix.Failed < 0 {
+			return prefixErr
+		}
+		// Unique constraints are checked after the last command, so an earlier one may fail only now.
+		failed = prefix.Failed
+		err = prefixErr
 	}
 	return batch.positions[failed].wrap(err)
 }

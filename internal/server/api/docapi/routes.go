@@ -42,6 +42,7 @@ func Routes(env *web.Env) []web.Route {
 		h.conflictSolverRoutes(),
 		h.collectionRoutes(),
 		h.documentRoutes(),
+		h.uniqueRoutes(),
 		h.snapshotRoutes(),
 		h.attachmentRoutes(),
 		h.revisionRoutes(),

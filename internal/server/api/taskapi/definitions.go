@@ -36,7 +36,10 @@ func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
 		return nil, err
 	}
 	d := deployment{h, r, record}
-	return slices.Concat([]*deploy.Kind{d.policyKind(), d.analyzerKind(), d.sorterKind(), d.indexKind(), d.subscriptionKind(), d.backupKind()},
+	return slices.Concat([]*deploy.Kind{
+		d.policyKind(), d.uniqueConstraintKind(), d.analyzerKind(), d.sorterKind(), d.indexKind(),
+		d.subscriptionKind(), d.backupKind(),
+	},
 		d.ongoingKinds()), nil
 }
 

@@ -160,3 +160,16 @@ func TestDefinitions_SecretsAreNeitherExportedNorLost(t *testing.T) {
 	task.WantField(t, "Enabled", "TaskState")
 	task.WantField(t, true, "IsEncrypted")
 }
+
+func TestDefinitions_DeploysUniqueConstraints(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	files := definitionsBody("unique-constraints/a.json", `{"Name":"Emails","Collection":"Users","Fields":["Email"]}`)
+	deploy(n, "", files, false, "Refuse")
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":"Strict"}`)
+	deploy(n, "", files, true, "Create unique-constraints/a.json")
+	deploy(n, "", n.Want(http.StatusOK, "GET", definitionsPath, "").Body, true)
+	checkSchemas(n)
+	deploy(n, "", strings.Replace(files, "Users", "People", 1), false, "Refuse")
+	deploy(n, "?prune=true", strings.Replace(files, "Emails", "New", 1), true, "Create unique", "Delete unique-constraints/Emails")
+}

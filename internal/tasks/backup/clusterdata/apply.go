@@ -179,7 +179,7 @@ func (a *applier) restoreIdentities(ctx context.Context) error {
 func (d *Data) RecordField(name string) json.RawMessage { return d.get(recordFieldKind, name) }
 
 // restoreRecord restores the properties of the database record, except LockMode, which
-// restoreLockMode sets in the last step. Settings and Client have commands of their own. It adds a
+// restoreLockMode sets in the last step. Some properties have commands of their own. It adds a
 // note for each property that the backup omitted.
 func (a *applier) restoreRecord(ctx context.Context) error {
 	var commands []state.Command
@@ -189,6 +189,14 @@ func (a *applier) restoreRecord(ctx context.Context) error {
 		case e.Key == "LockMode" || excludedFields[e.Key] != "" || a.SkipIndexes && slices.Contains(indexFields, e.Key):
 		case e.Key == "Settings":
 			commands = append(commands, state.PutSettings{Name: a.databaseName, Settings: e.Value})
+		case e.Key == state.UniqueProperty: // It sorts after Settings, which make the database strict.
+			definitions, err := decode[[]state.UniqueDefinition](&e)
+			if err != nil {
+				return err
+			}
+			for _, d := range definitions {
+				commands = append(commands, state.AddUniqueConstraint{Name: a.databaseName, DatabaseID: a.databaseID, Definition: d})
+			}
 		case e.Key == "Client":
 			commands = append(commands, state.PutClientConfiguration{Name: a.databaseName, Configuration: e.Value})
 		default:

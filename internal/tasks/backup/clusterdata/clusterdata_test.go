@@ -172,8 +172,8 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 			}
 		}
 	}
-	checkFields(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing opaqueProperties",
-		"ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore StrictSince")
+	checkFields(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing UniqueConstraints opaqueProperties",
+		"ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore StrictSince UniqueEtag")
 	checkFields(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
 	checkFields(reflect.TypeFor[state.OngoingTask](), "Key Kind Name ConnectionString Definition", "ID Etag CreatedAt ServerWide Secrets History")
 	checkFields(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")

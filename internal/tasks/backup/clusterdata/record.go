@@ -13,7 +13,7 @@ import (
 // includedFields lists the properties of a database record that every backup includes.
 var includedFields = slices.Concat(indexFields, []string{
 	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
-	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh",
+	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh", state.UniqueProperty,
 	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls", "QueueSinks",
 })
 

@@ -1,0 +1,188 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// UniqueConstraints holds the constraints that the ordered commands of a strict database must
+// satisfy; see docs/internals/adr/0156. It is immutable.
+type UniqueConstraints struct {
+	Etag    uint64 // identifies this set of constraints to the log
+	Indexes []*unique.Index
+}
+
+// SetUniqueConstraints sets the function from which the committer gets the current constraints. It
+// must not block. The caller sets it before the first write.
+func (db *DB) SetUniqueConstraints(current func() UniqueConstraints) {
+	db.uniqueConstraints.Store(&current)
+}
+
+// A uniqueChecker checks the ordered commands of one strictAttempt.
+type uniqueChecker struct {
+	UniqueConstraints
+	store   *docstore.Store
+	isStale []bool // for each index, in the current transaction
+}
+
+func newUniqueChecker(db *DB) uniqueChecker {
+	c := uniqueChecker{store: db.store.Documents()}
+	if current := db.uniqueConstraints.Load(); current != nil {
+		c.UniqueConstraints = (*current)()
+	}
+	return c
+}
+
+// begin indexes the changes that precede the ordered commands in tx, unless there are too many.
+func (c *uniqueChecker) begin(tx *storage.WriteTx) error {
+	c.isStale = c.isStale[:0]
+	for _, x := range c.Indexes {
+		isUpToDate, err := x.Update(tx, c.store)
+		if err != nil {
+			return err
+		}
+		c.isStale = append(c.isStale, !isUpToDate)
+	}
+	return nil
+}
+
+// check checks the writes of p, which have the etags after etagBefore. If it rejects them, it sets
+// the error of p.
+func (c *uniqueChecker) check(tx *storage.WriteTx, p *pendingCommand, etagBefore int64) (mustRollBack bool) {
+	if p.err != nil {
+		return false
+	}
+	for i, x := range c.Indexes {
+		if c.isStale[i] {
+			p.err = c.checkNoPuts(tx, x, etagBefore)
+		} else {
+			p.err = x.Enforce(tx, c.store)
+		}
+		if p.err != nil {
+			setFailedCommand(p.cmd, p.err)
+			return true
+		}
+	}
+	return false
+}
+
+func (c *uniqueChecker) checkNoPuts(tx storage.Tx, x *unique.Index, etagBefore int64) error {
+	hasPuts, err := c.store.ChangeFeed().HasChangesSince(tx, x.Collection, etagBefore, math.MaxInt64)
+	if err == nil && hasPuts {
+		return &staleUniqueIndexError{index: x}
+	}
+	return err
+}
+
+// setFailedCommand sets Batch.Failed to the last put of the document that err rejects, so that a
+// bulk insert can store the documents before it.
+func setFailedCommand(cmd Command, err error) {
+	batch, isBatch := cmd.(*Batch)
+	violation, isViolation := errors.AsType[*unique.ViolationError](err)
+	if !isBatch || !isViolation {
+		return
+	}
+	for i, sub := range slices.Backward(batch.Commands) {
+		if put, ok := sub.(*Put); ok && put.Out.ID == violation.ID {
+			batch.Failed = i
+			return
+		}
+	}
+}
+
+// staleUniqueIndexError rejects a command that needs an index that is not up to date.
+type staleUniqueIndexError struct{ index *unique.Index }
+
+func (e *staleUniqueIndexError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *staleUniqueIndexError) Error() string {
+	return fmt.Sprintf("this replica is still building the index of unique constraint %q: use another node, or try again later",
+		e.index.Name)
+}
+
+// retryAfterUniqueUpdate handles the result err of committing cmd. While that is a stale unique
+// index, it updates the index and commits cmd again, for up to uniqueWaitMax.
+func retryAfterUniqueUpdate(ctx context.Context, db *DB, cmd Command, err error) error {
+	stale, ok := errors.AsType[*staleUniqueIndexError](err)
+	if !ok {
+		return err
+	}
+	for start := db.options.Now(); ok && db.options.Now().Sub(start) < uniqueWaitMax; {
+		update := UpdateUniqueIndex{Index: stale.index}
+		if err := db.commitOnce(ctx, &update); err != nil {
+			return err
+		}
+		if !update.IsUpToDate {
+			continue
+		}
+		for err = errResubmit; errors.Is(err, errResubmit); {
+			err = db.commitOnce(ctx, cmd)
+		}
+		stale, ok = errors.AsType[*staleUniqueIndexError](err)
+	}
+	return err
+}
+
+// UpdateUniqueIndex runs one step of building or updating an index; see unique.Index.Update.
+type UpdateUniqueIndex struct {
+	Index      *unique.Index
+	IsUpToDate bool // the result
+}
+
+// Run implements Command.
+func (c *UpdateUniqueIndex) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.IsUpToDate, err = c.Index.Update(tx, store.Documents())
+	return err
+}
+
+// SizeBytes returns an estimate, so that a batch takes only a few steps.
+func (c *UpdateUniqueIndex) SizeBytes() int { return mergeBytesMax / 4 }
+
+// Local implements LocalCommand.
+func (c *UpdateUniqueIndex) Local() {}
+
+// DeleteUniqueIndex runs one step of deleting an index; see unique.Index.Delete.
+type DeleteUniqueIndex struct{ Index *unique.Index }
+
+// Run implements Command.
+func (c *DeleteUniqueIndex) Run(tx *storage.WriteTx, _ *bundle.Store) error {
+	return c.Index.Delete(tx)
+}
+
+// SizeBytes implements Command.
+func (c *DeleteUniqueIndex) SizeBytes() int { return 0 }
+
+// Local implements LocalCommand.
+func (c *DeleteUniqueIndex) Local() {}
+
+// FindDuplicates reports the duplicates in an index that is nearly up to date. It is an ordered
+// command, so in a strict database the log confirms that it has seen all earlier writes.
+type FindDuplicates struct {
+	Index *unique.Index
+	Out   unique.Report
+}
+
+// Run implements Command.
+func (c *FindDuplicates) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	isUpToDate, err := c.Index.Update(tx, store.Documents())
+	if err != nil {
+		return err
+	}
+	if !isUpToDate {
+		return &staleUniqueIndexError{index: c.Index}
+	}
+	c.Out, err = c.Index.Report(tx, store.Documents())
+	return err
+}
+
+// SizeBytes implements Command.
+func (c *FindDuplicates) SizeBytes() int { return 0 }

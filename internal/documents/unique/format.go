@@ -1,0 +1,133 @@
+package unique
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// The layout is described in docs/internals/format/unique.md.
+const (
+	indexesTree = "unique-indexes"
+	entriesTree = "unique-entries"
+
+	idBytes        = 8
+	keyBytes       = 32
+	keyPrefixBytes = 16
+
+	offsetRemovedEtag = 8
+	offsetDuplicates  = 16
+	offsetDeleting    = 24
+	offsetDefinition  = 25
+)
+
+// The kinds of entries, and what follows the kind in their tree keys.
+const (
+	documentEntry  = 'd' // a document ID; the value holds the document's keys
+	keyEntry       = 'k' // a key and a document ID
+	duplicateEntry = 'm' // a key that several documents have
+	oversizedEntry = 'o' // the ID of a document with more than KeysMax keys
+)
+
+// CopyParts returns the trees that storage.Copy needs to copy the indexes.
+func CopyParts() []storage.Part {
+	return []storage.Part{storage.TreePart(indexesTree), storage.TreePart(entriesTree)}
+}
+
+// header is the stored state of an index.
+type header struct {
+	writtenEtag int64 // the position among the collection's documents
+	removedEtag int64 // the position among its tombstones and departures
+	duplicates  int64 // the number of entries of kind duplicateEntry
+	isDeleting  bool  // some entries may be gone, so the others must be deleted too
+}
+
+func appendHeader(dst []byte, h header) []byte {
+	for _, n := range [...]int64{h.writtenEtag, h.removedEtag, h.duplicates} {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(n))
+	}
+	if h.isDeleting {
+		return append(dst, 1)
+	}
+	return append(dst, 0)
+}
+
+func decodeHeader(src []byte) (h header, rest []byte, err error) {
+	if len(src) < offsetDefinition || src[offsetDeleting] > 1 {
+		return h, nil, corruptf("a header is invalid")
+	}
+	return header{
+		writtenEtag: int64(binary.BigEndian.Uint64(src)),
+		removedEtag: int64(binary.BigEndian.Uint64(src[offsetRemovedEtag:])),
+		duplicates:  int64(binary.BigEndian.Uint64(src[offsetDuplicates:])),
+		isDeleting:  src[offsetDeleting] == 1,
+	}, src[offsetDefinition:], nil
+}
+
+func (x *Index) loadHeader(tx storage.Tx) (h header, exists bool, err error) {
+	value, exists, err := get(tx, indexesTree, x.id[:])
+	if err == nil && exists {
+		h, _, err = decodeHeader(value)
+	}
+	return h, exists, err
+}
+
+func (x *Index) putHeader(tx *storage.WriteTx, h header) error {
+	tree, err := tx.WriteTree(indexesTree)
+	if err != nil {
+		return err
+	}
+	return tree.Put(x.id[:], append(appendHeader(nil, h), x.encoded...))
+}
+
+// List returns the stored indexes. Their definitions have no names.
+func List(tx storage.Tx) (list []*Index, err error) {
+	tree, ok := tx.Tree(indexesTree)
+	if !ok {
+		return nil, nil
+	}
+	c := tree.Cursor()
+	for ok := c.First(); ok; ok = c.Next() {
+		_, text, err := decodeHeader(c.Value())
+		if err != nil {
+			return nil, err
+		}
+		var d Definition
+		err = json.Unmarshal(text, &d)
+		x := NewIndex(d)
+		if err != nil || !bytes.Equal(x.id[:], c.Key()) {
+			return nil, corruptf("the definition of %x is invalid", c.Key())
+		}
+		list = append(list, x)
+	}
+	return list, c.Err()
+}
+
+// treeKey returns the tree key of an entry. Either of key and id may be nil.
+func (x *Index) treeKey(kind byte, key, id []byte) []byte {
+	return slices.Concat(x.id[:], []byte{kind}, key, id)
+}
+
+func get(tx storage.Tx, treeName string, key []byte) (value []byte, exists bool, err error) {
+	tree, ok := tx.Tree(treeName)
+	if !ok {
+		return nil, false, nil
+	}
+	return tree.Get(key)
+}
+
+// listSuffixes returns copies of the first tree keys that start with prefix, without the prefix.
+func listSuffixes(tx storage.Tx, prefix []byte, limit int) (suffixes [][]byte, err error) {
+	tree, ok := tx.Tree(entriesTree)
+	if !ok {
+		return nil, nil
+	}
+	c := tree.Cursor()
+	for ok := c.Seek(prefix); ok && len(suffixes) < limit && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {
+		suffixes = append(suffixes, bytes.Clone(c.Key()[len(prefix):]))
+	}
+	return suffixes, c.Err()
+}

@@ -1,0 +1,94 @@
+package docapi
+
+import (
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/constraint"
+)
+
+func (h *handler) getUniqueConstraints(r *web.Request) error {
+	constraints, err := h.server.Constraints(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	type result struct {
+		state.UniqueDefinition
+		State state.UniqueState
+	}
+	results := []result{}
+	for _, c := range constraints.List() {
+		results = append(results, result{c.UniqueDefinition, c.State})
+	}
+	return r.JSON(struct{ Results []result }{results})
+}
+
+func (h *handler) putUniqueConstraint(r *web.Request) error {
+	isDryRun, err := r.BoolParam("dryRun")
+	if err != nil {
+		return err
+	}
+	text, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	definition, err := constraint.ParseDefinition(text)
+	if err != nil {
+		return err
+	}
+	constraints, err := h.server.Constraints(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	run := constraints.Declare
+	if isDryRun {
+		run = constraints.DryRun
+	}
+	if err := run(r.HTTP.Context(), definition); err != nil {
+		return err
+	}
+	return r.JSON(definition)
+}
+
+func (h *handler) deleteUniqueConstraint(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the name of a unique constraint"}
+	}
+	constraints, err := h.server.Constraints(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	if err := constraints.Remove(r.HTTP.Context(), name); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// IsUniqueViolation reports whether err is about documents that have the same unique value.
+func IsUniqueViolation(err error) bool {
+	violation, ok := errors.AsType[*unique.ViolationError](err)
+	return ok && violation.OtherID != "" || web.IsError[*constraint.DuplicatesError](err)
+}
+
+// WriteUniqueViolation adds the details of err to an error response, if it concerns a constraint.
+func WriteUniqueViolation(r *web.Request, err error) {
+	if violation, ok := errors.AsType[*unique.ViolationError](err); ok {
+		r.Str(`,"Constraint":`)
+		r.Raw(state.MustMarshal(violation.Constraint))
+		r.Str(`,"Id":`)
+		r.Quote(violation.ID)
+		r.Str(`,"OtherId":`)
+		r.Quote(violation.OtherID)
+	}
+	if duplicates, ok := errors.AsType[*constraint.DuplicatesError](err); ok {
+		r.Str(`,"Constraint":`)
+		r.Raw(state.MustMarshal(duplicates.Constraint))
+		r.IntField(`,"TotalDuplicates":`, duplicates.TotalDuplicates)
+		r.Str(`,"Duplicates":`)
+		r.Raw(state.MustMarshal(duplicates.Duplicates))
+	}
+}
