@@ -346,7 +346,7 @@ func (b *bulkInsert) nextBatch() *insertBatch {
 	case batch := <-b.freeBatches:
 		return batch
 	default:
-		batch := newInsertBatch()
+		batch := newInsertBatch(insertBatchCommandLimit(b.db))
 		b.batches = append(b.batches, batch)
 		return batch
 	}

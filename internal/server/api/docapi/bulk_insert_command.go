@@ -16,6 +16,8 @@ import (
 // insertBatch holds the commands of a bulk insert that are stored in one transaction. Its buffers
 // are reused.
 type insertBatch struct {
+	commandsMax int // see insertBatchCommandLimit
+
 	commands  []database.Command
 	positions []insertPosition // parallel to commands
 	// backing array for the puts in commands; never reallocated, because commands point into it
@@ -65,13 +67,17 @@ func (k insertKind) progressCounter(p *insertProgress) *int64 {
 // newInsertBatch returns an empty batch. Its data buffer is a quarter larger than
 // insertBatchBytesMax, because a batch is full only after the command that reaches the limit has
 // been added.
-func newInsertBatch() *insertBatch {
-	return &insertBatch{puts: make([]database.Put, 0, insertBatchCommandsMax), data: make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4)}
+func newInsertBatch(commandsMax int) *insertBatch {
+	return &insertBatch{
+		commandsMax: commandsMax,
+		puts:        make([]database.Put, 0, commandsMax),
+		data:        make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4),
+	}
 }
 
 // isFull reports whether the batch has reached its count or size limit.
 func (b *insertBatch) isFull() bool {
-	return len(b.commands) >= insertBatchCommandsMax || b.sizeBytes >= insertBatchBytesMax
+	return len(b.commands) >= b.commandsMax || b.sizeBytes >= insertBatchBytesMax
 }
 
 // reset empties the batch and closes its uploads. It drops the data buffer if a huge document made

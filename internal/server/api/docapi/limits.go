@@ -18,6 +18,9 @@ const (
 	// without being faster.
 	insertBatchBytesMax    = 2 << 20
 	insertBatchCommandsMax = 4096
+	// insertBatchUniqueKeysMax limits the keys that a batch adds to unique indexes. Each may change a
+	// page of its own, and on a small machine a transaction can hold only 2,048 pages.
+	insertBatchUniqueKeysMax = 768
 	// insertWaitMax is roughly how long the received commands of a bulk insert wait to be stored
 	// while the client sends nothing more.
 	insertWaitMax = 100 * time.Millisecond

@@ -4,9 +4,11 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/constraint"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 func (h *handler) getUniqueConstraints(r *web.Request) error {
@@ -91,4 +93,20 @@ func WriteUniqueViolation(r *web.Request, err error) {
 		r.Str(`,"Duplicates":`)
 		r.Raw(state.MustMarshal(duplicates.Duplicates))
 	}
+}
+
+// insertBatchCommandLimit returns the number of commands in a full batch of a bulk insert into db.
+func insertBatchCommandLimit(db *database.DB) int {
+	var indexes []*unique.Index
+	_ = db.View(func(tx *storage.ReadTx) (err error) { // The insert itself reports an unreadable database.
+		indexes, err = unique.List(tx)
+		return err
+	})
+	limit := insertBatchCommandsMax
+	counts := map[string]int{}
+	for _, x := range indexes {
+		counts[x.Collection]++
+		limit = min(limit, insertBatchUniqueKeysMax/counts[x.Collection])
+	}
+	return max(limit, 1)
 }
