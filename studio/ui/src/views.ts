@@ -371,6 +371,15 @@ export const views: View[] = [
     load: () => import("./views/compression/Compression.svelte"),
   },
   {
+    path: "unique-fields",
+    title: "Unique fields",
+    of: "database",
+    needs: "read",
+    keywords: "constraints duplicates strict",
+    help: "develop/unique-fields.md",
+    load: () => import("./views/unique/UniqueFields.svelte"),
+  },
+  {
     path: "settings",
     title: "Settings",
     tabTitle: "Database",

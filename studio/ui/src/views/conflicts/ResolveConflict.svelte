@@ -97,7 +97,7 @@
       });
       finish(outcome);
     } catch (e) {
-      const conflictChanged = e instanceof ApiError && e.status === 409;
+      const conflictChanged = e instanceof ApiError && e.status === 409 && e.type !== "UniqueConstraintViolationException";
       failure = e;
       if (conflictChanged) {
         const edited = text === proposal.text ? null : text;
