@@ -3,7 +3,7 @@ version: "2"
 
 run:
   build-tags: [invariants, operations, examples, nettools]
-  timeout: 10m
+  timeout: 20m
 
 linters:
   default: none
