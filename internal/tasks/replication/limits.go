@@ -6,6 +6,9 @@ const (
 	// strictScanDelay keeps the link of a strict database from scanning the feed after every write
 	// set of another node, none of which it has to send.
 	strictScanDelay = 100 * time.Millisecond
+	// strictPollInterval is how often the link of a strict database asks which local writes the log
+	// has delivered. A caller that waits for other replicas waits about this long.
+	strictPollInterval = 50 * time.Millisecond
 
 	// batchBytesMax and batchItemsMax limit a batch, which the receiver applies in one transaction
 	// of some tens of milliseconds.

@@ -277,8 +277,8 @@ func (s *session) readLoop() error {
 // this node is the receiver's mentor, it leaves the sending to feedStep.
 func (s *session) run(ctx context.Context) error {
 	for {
-		// In a strict database, the log delivers the changes. Each acknowledgment shows which ones it
-		// has delivered, so waiting for it keeps the next batch small.
+		// In a strict database, each acknowledgement shows which changes the log has delivered, so
+		// waiting for it keeps the next batch small.
 		isStrict := s.set.opts.DB.IsStrict() && !s.reader.feeding
 		if s.inFlight == inFlightMax || isStrict && s.inFlight > 0 {
 			if err := s.await(ctx, nil); err != nil {
@@ -294,6 +294,15 @@ func (s *session) run(ctx context.Context) error {
 				return err
 			}
 			continue
+		}
+		if isStrict {
+			polled, err := s.poll(ctx)
+			if err != nil {
+				return err
+			}
+			if polled {
+				continue
+			}
 		}
 		s.recordsPublished = s.set.external.nextPublish()
 		s.knownChanged = s.set.nextKnownChange()

@@ -34,6 +34,7 @@ type reader struct {
 	relayAdvancedAt          time.Time
 	relayPausedUntil         time.Time // nothing is relayed before this time
 	checkedAt                time.Time // when receiverHasHeldBackChanges last scanned the feed
+	reachedEndAt             time.Time // when the reader last read all local writes
 
 	// caughtUpTo is the etag up to which the receiver has all changes, including relayed ones, once
 	// it has stored the last batch that was read.
@@ -117,6 +118,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		})
 		if err != nil {
 			return err
+		}
+		if directDone {
+			r.reachedEndAt = r.now()
 		}
 		relayDone := false
 		if directDone && !r.now().Before(r.relayPausedUntil) {
