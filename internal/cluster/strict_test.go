@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"testing"
 
@@ -51,4 +52,37 @@ func TestAppendWriteSet_AcceptsOnlyCurrentReplicasAndDecidesOnce(t *testing.T) {
 	f(9, index, second, false)
 	setMode("strict")
 	f(10, index, second, false) // It is from the earlier period.
+}
+
+// The table of write sets is not synced, so a restart must fill it from the log.
+func TestAppendWriteSet_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
+	disk := memfs.New()
+	c := openWithDatabase(t, testOptions(disk))
+	propose(t, c, state.PutSettings{Name: "db", Settings: json.RawMessage(`{"Consistency.Mode":"Strict"}`)})
+	d, _ := c.State().Database("db")
+	proposer := values.StrictProposer{Name: d.Name, DatabaseID: d.ID, Tag: c.Tag(), Generation: d.StrictSince}
+	propose(t, c, values.EnterStrictMode{StrictProposer: proposer})
+	var index uint64
+	var want []byte
+	for i := byte(1); i <= 3; i++ {
+		cmd := values.AppendWriteSet{StrictProposer: proposer, Sequence: int64(i), After: index, Changes: []byte{i}}
+		index = propose(t, c, cmd).Index
+		want = append(want, i)
+
+		var got []byte
+		restarted := mustOpen(t, testOptions(disk.AfterCrash(memfs.SyncedOnly, 0)))
+		err := restarted.ViewValues("db", func(v *values.View) error {
+			for pending, err := range v.Pending(0) {
+				if err != nil {
+					return err
+				}
+				got = append(got, pending.WriteSet.Changes...)
+			}
+			return nil
+		})
+		if err != nil || !bytes.Equal(got, want) {
+			t.Errorf("after a power cut, the write sets are %v, %v, want %v", got, err, want)
+		}
+	}
 }

@@ -19,6 +19,7 @@ import (
 // any. index is the log entry that removed the database.
 func (w *Writer) MarkDatabaseDropped(index uint64, id string) error {
 	w.appliedIndex = index
+	w.needsSync = true
 	if _, wasStrict, err := treeValue(w.tx, strictLogsTree, []byte(id)); wasStrict || err != nil {
 		if err := cmp.Or(err, w.delete(strictLogsTree, []byte(id))); err != nil {
 			return err

@@ -98,6 +98,7 @@ type Writer struct {
 	databaseID          string          // ID of the current entry's database
 	record              *state.Database // that database
 	changedStrictLogs   []string        // IDs of the databases whose StrictLog has changed
+	needsSync           bool            // the transaction has more than commands of strict databases
 	hasDroppedDatabases bool            // MarkDatabaseDropped has scheduled a database for purging
 	tracker             *changeTracker
 	change              Change // the changes of the current entry so far
@@ -113,12 +114,20 @@ func (s *Store) Begin() (*Writer, error) {
 }
 
 // Commit makes w's changes durable, together with its applied index.
+//
+// If w has applied only commands of strict databases, its changes become durable with the next write
+// of the Raft log, which shares the environment. After a crash, the node applies those entries again.
+// No request sees the older state meanwhile, because each consults the leader.
 func (s *Store) Commit(w *Writer) error {
 	if err := w.put(valuesTree, []byte(appliedKey), encodeNumber(w.appliedIndex)); err != nil {
 		w.tx.Rollback()
 		return err
 	}
-	if err := w.tx.Commit(); err != nil {
+	commit := w.tx.Commit
+	if len(w.changedStrictLogs) > 0 && !w.needsSync {
+		commit = w.tx.CommitDeferred
+	}
+	if err := commit(); err != nil {
 		return fmt.Errorf("commit values: %w", err)
 	}
 	s.appliedIndex, s.hasDroppedDatabases = w.appliedIndex, s.hasDroppedDatabases || w.hasDroppedDatabases
@@ -127,7 +136,10 @@ func (s *Store) Commit(w *Writer) error {
 }
 
 // WithTx calls fn with w's storage transaction, so that other changes commit atomically with it.
-func (w *Writer) WithTx(fn func(tx *storage.WriteTx) error) error { return fn(w.tx) }
+func (w *Writer) WithTx(fn func(tx *storage.WriteTx) error) error {
+	w.needsSync = true
+	return fn(w.tx)
+}
 
 // Rollback discards w's changes.
 func (w *Writer) Rollback() { w.tx.Rollback() }
@@ -137,6 +149,7 @@ func (w *Writer) Rollback() { w.tx.Rollback() }
 // error, after which the caller must roll back.
 func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, error) {
 	w.appliedIndex = e.Index
+	w.needsSync = w.needsSync || !IsStrictCommand(cmd)
 	previous, ok, err := findRequest(w.tx, e.RequestID)
 	if err != nil || ok {
 		return previous, w.completeRetry(s, cmd, &previous, err)
