@@ -213,7 +213,7 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // SizeBytes implements Command.
-func (c *ApplyWriteSet) SizeBytes() int { return len(c.Changes) }
+func (c *ApplyWriteSet) SizeBytes() int { return writeset.SizeBytes(c.Changes) }
 
 // AwaitLogPosition waits until the replica has applied the log with the given ID up to position.
 func (db *DB) AwaitLogPosition(ctx context.Context, id string, position int64) error {

@@ -172,6 +172,7 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 		return nil, a.refuse(err)
 	}
 	changes := writeset.Builder{Store: store, BytesMax: writeSetBytesMax}
+	changes.Grow(min(a.sizeBytes+len(a.commands)*commandOverheadBytes, mergeBytesMax))
 	for i, p := range a.commands {
 		if p.err != nil || !isOrdered(p) {
 			continue

@@ -18,7 +18,7 @@ const (
 	OngoingVersion       = 5 // ongoing tasks and connection strings
 	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
 	StrictVersion        = 7 // strict databases
-	UniqueVersion        = 8 // unique constraints
+	UniqueVersion        = 8 // unique constraints, and compressed write sets
 	NewestVersion        = UniqueVersion
 )
 

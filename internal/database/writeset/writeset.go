@@ -39,6 +39,9 @@ type Builder struct {
 	contents map[blob.Hash]bool // the contents in data
 }
 
+// Grow reserves memory for n more bytes.
+func (b *Builder) Grow(n int) { b.data = slices.Grow(b.data, n) }
+
 // IsEmpty reports whether no change has been added.
 func (b *Builder) IsEmpty() bool { return len(b.data) == 0 }
 
@@ -160,7 +163,11 @@ func decodeBytes(src []byte) (data, rest []byte, err error) {
 
 // Apply stores a write set. Changes that the store already has are skipped.
 func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
-	set, err := decode(data)
+	records, err := decompress(data)
+	if err != nil {
+		return err
+	}
+	set, err := decode(records)
 	if err != nil {
 		return err
 	}

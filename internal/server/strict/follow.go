@@ -21,43 +21,60 @@ func (r *Replica) Update() {
 		r.isFollowing = true
 		r.following.Go(r.follow)
 	}
+	r.wake()
+}
+
+func (r *Replica) wake() {
 	select {
-	case r.recordChanged <- struct{}{}:
+	case r.wakeup <- struct{}{}:
 	default:
 	}
 }
 
-// follow calls step whenever the log or the record changes, until Close.
+// follow calls step when the log changes, at most once per followInterval, and at once after wake.
 func (r *Replica) follow() {
-	for {
+	for r.ctx.Err() == nil {
 		changed := r.cluster.StrictLogChanged(r.replica.Record.ID)
-		var retry <-chan time.Time
+		pause := followInterval
 		if err := r.step(); err != nil {
 			r.log.Debug("failed to follow the log of a strict database", "db", r.replica.Record.Name, "err", err)
-			changed, retry = nil, time.After(followRetryDelay)
+			changed, pause = nil, followRetryDelay
 		}
-		select {
-		case <-changed:
-		case <-r.recordChanged:
-		case <-retry:
-		case <-r.ctx.Done():
-			return
-		}
+		r.awaitNextStep(pause, changed)
+	}
+}
+
+// awaitNextStep waits for the pause, and then for changed unless that is nil. It returns early after
+// wake or Close.
+func (r *Replica) awaitNextStep(pause time.Duration, changed <-chan struct{}) {
+	select {
+	case <-time.After(pause):
+	case <-r.wakeup:
+		return
+	case <-r.ctx.Done():
+	}
+	if changed == nil {
+		return
+	}
+	select {
+	case <-changed:
+	case <-r.wakeup:
+	case <-r.ctx.Done():
 	}
 }
 
 // step enters strict mode, or applies the write sets of other nodes, so that indexes and tasks see
-// them without waiting for a read.
+// them without waiting for a read. After a switch to the default mode, it applies the remaining ones.
 func (r *Replica) step() error {
 	d := r.record()
 	log, err := r.readLog(d)
-	if err != nil || !d.IsStrict() {
+	if err != nil {
 		return err
 	}
 	ctx, cancel := r.NewContext()
 	defer cancel()
 	switch tag := r.cluster.Tag(); {
-	case !log.Started && !slices.Contains(log.Entered, tag) && d.Topology.Has(tag):
+	case d.IsStrict() && !log.Started && !slices.Contains(log.Entered, tag) && d.Topology.Has(tag):
 		return r.enter(ctx, d)
 	case log.LastTag == tag:
 		return nil // The committer stores its own write set, after all earlier ones.

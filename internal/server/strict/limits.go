@@ -19,7 +19,7 @@ const (
 	// sequenceOffsetMax bounds the random part of a replica's first sequence number. Sequence numbers
 	// follow the clock in nanoseconds, so it amounts to about a second.
 	sequenceOffsetMax = 1 << 30
-	// replicationDelay holds back each replication batch on a current replica. Its acknowledgment then
-	// covers what the log has delivered meanwhile, so that the source need not send that.
-	replicationDelay = 50 * time.Millisecond
+	// followInterval is the pause after a replica has applied the write sets of other nodes, so that
+	// several share one commit. A read ends the pause.
+	followInterval = 40 * time.Millisecond
 )

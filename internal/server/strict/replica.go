@@ -52,7 +52,7 @@ type Replica struct {
 	sequence       int64 // the last values.AppendWriteSet.Sequence; the committer owns it
 	sequenceOffset int64 // see advanceSequence
 
-	recordChanged chan struct{} // wakes the goroutine; capacity 1
+	wakeup chan struct{} // makes the goroutine read the log at once; capacity 1
 
 	mu          sync.Mutex // guards isFollowing, and starting the goroutine
 	isFollowing bool
@@ -64,7 +64,7 @@ type Replica struct {
 func NewReplica(o Options) *Replica {
 	r := &Replica{replica: o.Replica, cluster: o.Cluster, timeout: o.Timeout, now: o.Now, log: o.Logger}
 	r.sequenceOffset = o.Rand.Int64N(sequenceOffsetMax)
-	r.recordChanged = make(chan struct{}, 1)
+	r.wakeup = make(chan struct{}, 1)
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	o.Replica.DB.SetSequencer(r)
 	return r
@@ -175,9 +175,13 @@ func (r *Replica) checkMembers(d *state.Database, log *values.StrictLog) error {
 	return r.replica.CheckComplete(d)
 }
 
-// applyUpTo makes the replica apply the log up to index. Usually the committer or the replica's
-// goroutine is doing that already.
+// applyUpTo makes the replica apply the log up to index. It usually leaves that to the committer or
+// the replica's goroutine, so that concurrent readers share the work.
 func (r *Replica) applyUpTo(ctx context.Context, index uint64) error {
+	if last, err := r.replica.DB.LastClusterTx(r.LogID()); err != nil || uint64(last) >= index {
+		return err
+	}
+	r.wake()
 	waitCtx, cancel := context.WithTimeout(ctx, applyWaitMax)
 	defer cancel()
 	if r.replica.DB.AwaitLogPosition(waitCtx, r.LogID(), int64(index)) == nil {
@@ -223,12 +227,8 @@ func (r *Replica) markIfIncomplete(err error) {
 // the log first, because replication could otherwise deliver a part of a write set ahead of the rest.
 // That does no harm on a replica that lacks earlier writes, because it serves no requests.
 func (r *Replica) BeforeReplication(ctx context.Context) error {
-	d := r.record()
-	if !d.IsStrict() {
+	if !r.IsStrict() {
 		return nil
-	}
-	if r.readyGeneration.Load() == d.StrictSince && !sleep(ctx, replicationDelay) {
-		return ctx.Err()
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()

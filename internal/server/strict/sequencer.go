@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/writeset"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 )
 
@@ -88,6 +89,12 @@ func (r *Replica) awaitTurnEnd(
 
 // Append proposes s, and repeats the proposal while its outcome is unknown.
 func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position int64, err error) {
+	// After a crash, the replica may have write sets that this node does not yet know to be committed.
+	if uint64(s.After) > r.cluster.State().Index {
+		if err := r.cluster.Barrier(ctx); err != nil {
+			return 0, r.notWritten(err)
+		}
+	}
 	d := r.record()
 	log, err := r.readLog(d)
 	if err != nil {
@@ -96,10 +103,14 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 	if err := r.checkPosition(d, &log, s); err != nil {
 		return 0, err
 	}
+	changes := s.Changes
+	if r.cluster.State().ClusterVersion() >= state.UniqueVersion {
+		changes = writeset.Compress(changes)
+	}
 	r.advanceSequence(&log)
 	result, isUnknown, err := r.propose(ctx, values.AppendWriteSet{
 		StrictProposer: r.proposer(d), Sequence: r.sequence, UniqueEtag: s.UniqueEtag,
-		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: s.Changes,
+		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: changes,
 	})
 	switch {
 	case err != nil && isUnknown && s.Changes != nil:
