@@ -30,7 +30,8 @@ const strictDatabaseName = "strict"
 func StrictPeerWorkloads() []string { return []string{StrictPut32, StrictPut256, StrictGet} }
 
 func strictWorkloads() []string {
-	return append(StrictPeerWorkloads(), StrictSpread, StrictBulk, BulkReplicated, StrictGap, StrictErrors)
+	names := append(StrictPeerWorkloads(), StrictSpread, StrictBulk, BulkReplicated, StrictGap, StrictErrors)
+	return append(names, neighborWorkloads()...)
 }
 
 // measureStrict runs the strict workloads. A Rookery cluster gets another database for them.
@@ -43,7 +44,7 @@ func (r *clusterRound) measureStrict() (err error) {
 	defer func() { r.lastNumber.Store(strict.lastNumber.Load()) }()
 	var nodes *httpCluster
 	if rookery, ok := r.cluster.(interface{ nodes() *httpCluster }); ok {
-		if nodes, err = rookery.nodes().withStrictDatabase(); err != nil {
+		if nodes, err = rookery.nodes().withStrictDatabase(strictDatabaseName); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, nodes.closeClients()) }()
@@ -70,6 +71,9 @@ func (r *clusterRound) measureStrict() (err error) {
 	available, ok := r.cluster.(*httpCluster)
 	if ok && r.config.wants(StrictBulk, BulkReplicated) {
 		err = errors.Join(strict.measureBulk(StrictBulk, nodes), strict.measureBulk(BulkReplicated, available))
+	}
+	if ok && err == nil && r.config.wants(neighborWorkloads()...) {
+		err = strict.measureNeighbors(nodes, available)
 	}
 	if ok && err == nil && r.config.wants(StrictGap, StrictErrors) {
 		err = strict.measureFailover(nodes, StrictGap, StrictErrors, killForOutage, nodes.restart)
@@ -122,8 +126,8 @@ func (h *httpCluster) nodes() *httpCluster { return h }
 
 // withStrictDatabase creates a strict database, and returns a cluster of the same processes that
 // uses it. The caller must call its closeClients.
-func (h *httpCluster) withStrictDatabase() (*httpCluster, error) {
-	strict := &httpCluster{server: h.server, dir: h.dir, orders: h.orders, processes: h.processes, name: strictDatabaseName}
+func (h *httpCluster) withStrictDatabase(name string) (*httpCluster, error) {
+	strict := &httpCluster{server: h.server, dir: h.dir, orders: h.orders, processes: h.processes, name: name}
 	err := h.database(0, strict.name).doOnNewConn("PUT", "/admin/databases?replicationFactor=3&name="+strict.name,
 		[]byte(`{"Topology":{"Members":["A","B","C"]},"Settings":{"Consistency.Mode":"Strict"}}`))
 	if err == nil {
