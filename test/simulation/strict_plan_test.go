@@ -63,6 +63,7 @@ var strictFaults = []fault{
 	{"interrupted writes", interruptWrites},
 	{"compaction", compact},
 	{"replica removed and added", replaceReplica},
+	{"unique constraint removed and added", redeclareSeats},
 }
 
 var (
@@ -218,6 +219,7 @@ func switchMode(f *faultRun) {
 func toggleMode(c *client) error {
 	ctx, cancel := context.WithTimeout(c.ctx, 5*time.Second)
 	defer cancel()
+	_ = c.removeSeatConstraint(ctx) // If the constraint remains, the switch fails.
 	cmd := state.PutSettings{Name: dbName, Settings: modeSettings(c.sim.strictPeriod() == nil)}
 	_, err := c.proc.Cluster().Propose(ctx, cluster.Proposal{Command: cmd})
 	c.sim.tracef("%s puts the settings %s: %v", c.proc.node.address, cmd.Settings, c.errOrDied(err))

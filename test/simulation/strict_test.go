@@ -62,6 +62,7 @@ var strictActions = []action{
 	{name: "strict swap", run: swapStrict},
 	{name: "strict order", run: placeOrder},
 	{name: "strict overwrite", run: overwriteMixed},
+	{name: "unique write", run: takeSeat},
 }
 
 // trackMode starts or ends a strictPeriod when the first node applies a change of the mode.
