@@ -130,6 +130,7 @@ func routesWithoutSample() map[string]string {
 		"they write only on a single server": `PUT /hilo/return`,
 		"they write to the Raft log": `
 			PUT /cmpxchg, DELETE /cmpxchg, POST /identity/next, POST /identity/seed,
+			PUT /admin/unique-constraints, DELETE /admin/unique-constraints,
 			POST /admin/restore/resume-tasks, POST /admin/tasks/pause, POST /admin/tasks/resume,
 			POST /admin/tasks/restart, POST /admin/tasks/assign, POST /admin/tasks/state, DELETE /admin/tasks,
 			PUT /admin/connection-strings, DELETE /admin/connection-strings, POST /admin/periodic-backup,
