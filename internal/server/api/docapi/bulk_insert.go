@@ -37,7 +37,7 @@ func (h *handler) postBulkInsert(r *web.Request) error {
 func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
 	insert := &bulkInsert{
 		h: h, r: r, db: r.DB, fullBatches: make(chan *insertBatch), partialBatch: make(chan *insertBatch, 1), freeBatches: make(chan *insertBatch, 2),
-		stopped: make(chan struct{}), separator: h.executor.Separator(r.DB),
+		stopped: make(chan struct{}), separator: h.executor.Separator(r.DB), batchCommandsMax: insertBatchCommandLimit(r),
 	}
 	var err error
 	if insert.skipUnchanged, err = r.BoolParam("skipOverwriteIfUnchanged"); err != nil {
@@ -83,6 +83,8 @@ func (b *bulkInsert) cleanup() {
 // leaves its partly filled batch in the channel partialBatch, where storeAll can take it on a
 // timer. As a result, the commands of a slow client are stored without much delay.
 type bulkInsert struct {
+	batchCommandsMax int
+
 	h    *handler
 	r    *web.Request
 	db   *database.DB
@@ -346,7 +348,7 @@ func (b *bulkInsert) nextBatch() *insertBatch {
 	case batch := <-b.freeBatches:
 		return batch
 	default:
-		batch := newInsertBatch(insertBatchCommandLimit(b.db))
+		batch := newInsertBatch(b.batchCommandsMax)
 		b.batches = append(b.batches, batch)
 		return batch
 	}

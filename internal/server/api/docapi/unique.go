@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/constraint"
@@ -95,10 +94,10 @@ func WriteUniqueViolation(r *web.Request, err error) {
 	}
 }
 
-// insertBatchCommandLimit returns the number of commands in a full batch of a bulk insert into db.
-func insertBatchCommandLimit(db *database.DB) int {
+// insertBatchCommandLimit returns the number of commands in a full batch of the bulk insert r.
+func insertBatchCommandLimit(r *web.Request) int {
 	var indexes []*unique.Index
-	_ = db.View(func(tx *storage.ReadTx) (err error) { // The insert itself reports an unreadable database.
+	_ = r.View(func(tx *storage.ReadTx) (err error) { // The insert itself reports an unreadable database.
 		indexes, err = unique.List(tx)
 		return err
 	})
