@@ -48,7 +48,7 @@ func isContentError(e *remote.RefusedError) bool {
 	return e.Status == http.StatusRequestEntityTooLarge ||
 		e.Status == http.StatusBadRequest && e.Type != "" && !hasErrorType(e, "RouteNotFoundException") ||
 		hasErrorType(e, collectionMismatch, "CounterOverflowException", "ArgumentException",
-			"ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
+			"ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException", "UniqueConstraintViolationException")
 }
 
 var entryNumberPattern = regexp.MustCompile(`^entry (\d+) of Commands: `)
