@@ -60,7 +60,7 @@ type testRun struct {
 	retried    atomic.Int64 // requests that were sent to another node because they got no response
 	repeated   atomic.Int64 // requests that were sent to another node to compare the responses
 	// resentPatches holds the numbers of the patches that the official client has sent more than once,
-	// and repeatedPatches those that the final reads have found to have run more than once.
+	// and repeatedPatches the numbers of the patches that have run more than once.
 	resentPatches   sync.Map
 	repeatedPatches map[int]bool
 	// active lists the workloads whose clients are still running.

@@ -1,7 +1,7 @@
 package simulation_test
 
 import (
-	"bytes"
+	"errors"
 	"flag"
 	"maps"
 	"os"
@@ -123,10 +123,9 @@ func runSeed(t *testing.T, test string, seed uint64) (result seedResult) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
 	cmd.Args = append(cmd.Args, "-skip-stages="+*skipStagesFlag, "-strict="+strconv.FormatBool(*strictFlag))
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=memprofilerate=0")
-	var text bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &text, &text
-	result.failed = cmd.Run() != nil
-	result.output, result.covered = text.String(), map[string]bool{}
+	output, err := runWithOutputFile(cmd)
+	result.failed = err != nil
+	result.output, result.covered = output, map[string]bool{}
 	if cmd.ProcessState != nil {
 		result.cpuTime = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	}
@@ -242,3 +241,18 @@ func excerptOutput(text string) string {
 // blockedGoroutine matches the stack of a goroutine in a synctest bubble that is not marked as
 // "(durable)", and so keeps virtual time from advancing.
 var blockedGoroutine = regexp.MustCompile(`(?m)^goroutine \d+ \[[^(\n]*synctest bubble \d+\]:\n(?:.+\n)+`)
+
+// runWithOutputFile is like cmd.CombinedOutput, but needs no goroutine that drains a pipe. In the
+// repeatable runtime, waiting for a process occupies a processor, so that goroutine might never run.
+func runWithOutputFile(cmd *exec.Cmd) (string, error) {
+	file, err := os.CreateTemp("", "seed-*.log")
+	if err != nil {
+		return err.Error(), err
+	}
+	defer os.Remove(file.Name())
+	cmd.Stdout = file
+	cmd.Stderr = file
+	runErr := cmd.Run()
+	output, err := os.ReadFile(file.Name())
+	return string(output), errors.Join(runErr, err, file.Close())
+}

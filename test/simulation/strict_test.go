@@ -202,7 +202,7 @@ func (c *client) loadStrict(p *strictPeriod) (s strictSnapshot, err error) {
 	return s, nil
 }
 
-// checkOrders checks the orders that a read has returned. want lists those that were certain when
+// checkOrders checks the orders that a read has returned. want lists the orders that were certain when
 // the read began.
 func (c *client) checkOrders(p *strictPeriod, s strictSnapshot, want []string) {
 	c.sim.model.mu.Lock()
