@@ -119,29 +119,22 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID)), err
 }
 
-// CheckComplete is checkReplicaIsComplete for the requests of a strict database.
+// CheckComplete returns an error if the replica may lack documents because of its role in d.
 func (rep *Replica) CheckComplete(d *state.Database) error {
-	if tag := rep.service.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
-		return fault.Errorf(fault.Unavailable,
-			"the replica of strict database %q on node %s is still being filled: use another node", d.Name, tag)
-	} else if !d.Topology.Has(tag) {
-		return &replica.NotHostedError{Name: d.Name, Nodes: d.Topology.Members}
-	}
-	return nil
+	return rep.service.checkReplicaIsComplete(d)
 }
 
 // checkReplicaIsComplete returns an error if this node's replica is a promotable, which is still
-// receiving the documents, or is leaving the group. Such a replica may lack documents whose guards
+// receiving the documents, or has left the group. Such a replica may lack documents whose guards
 // it knows, and a session would overwrite them without having read them.
 func (s *Service) checkReplicaIsComplete(d *state.Database) error {
-	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
+	tag := s.cluster.Tag()
+	if slices.Contains(d.Topology.Promotables, tag) {
 		return fault.Errorf(fault.Unavailable,
-			"the replica of database %q on node %s is still being filled, and cannot serve cluster-wide "+
-				"sessions: use another node",
-			d.Name, tag)
+			"the replica of database %q on node %s is still being filled: use another node", d.Name, tag)
 	}
 	// A leaving replica stays open briefly, and may never have been filled completely.
-	if _, leaving := d.Topology.LeavingReplica(s.cluster.Tag()); leaving {
+	if _, isLeaving := d.Topology.LeavingReplica(tag); isLeaving || d.IsStrict() && !d.Topology.Has(tag) {
 		return &replica.NotHostedError{Name: d.Name, Nodes: d.Topology.Members}
 	}
 	return nil
