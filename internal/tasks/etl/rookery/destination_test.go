@@ -21,7 +21,7 @@ func TestDestination_OnRealNode(t *testing.T) {
 	n := nodetest.Start(t, t.TempDir())
 	for name, test := range map[string]func(*testDatabase){
 		"repeat": testRepeatIsIdempotent, "fence": testFencesOldOwner, "refused": testRefusesInvalidChanges, "lost response": testLostAndErrorResponses, "moved": testDocumentInOtherCollection, "check": testCheckReportsProblems,
-		"copy": testCopiesExtensions, "script": testScriptSelectsExtensions,
+		"copy": testCopiesExtensions, "script": testScriptSelectsExtensions, "strict": testStrictDestination,
 	} {
 		t.Run(name, func(t *testing.T) { test(newTestDatabase(t, n, 1)) })
 	}
@@ -249,4 +249,17 @@ func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	if position := o.begin().Position; position != "two" {
 		t.Errorf("position after the failover = %q, want two", position)
 	}
+}
+
+// A duplicate must become a dead letter. Any other error would make the task retry it forever.
+func testStrictDestination(db *testDatabase) {
+	db.mustRequest(204, "PUT", "/admin/configuration/settings", `{"Consistency.Mode":"Strict"}`)
+	db.mustRequest(200, "PUT", "/admin/unique-constraints", `{"Collection":"Orders","Fields":["n"]}`)
+	o := db.newOwner(db.newOptions(""), 1)
+	o.begin()
+	must(db.t, o.send("one", orderChange("o", `{"n":1}`, "Orders")))
+	if err := o.send("two", orderChange("p", `{"n":1}`, "Orders")); !errors.As(err, new(*load.RefusedError)) {
+		db.t.Errorf("Load() of a duplicate = %v, want a RefusedError", err)
+	}
+	db.wantContents(`o Orders{"n":1}`)
 }
