@@ -146,8 +146,8 @@ type Batch struct {
 	Idempotency *Idempotency // if nil, the Batch is applied each time it is submitted
 	// PlannedBytesMax, if positive, lowers Options.PlannedBytesMax for this Batch.
 	PlannedBytesMax int64
-	// Failed is set to the position in Commands of a command that fails. It is left unchanged
-	// otherwise, so a caller that reads it must initialize it to -1.
+	// Failed is set by each run to the position in Commands of the command that fails, or to -1. A
+	// caller that reads it must initialize it to -1, because the Batch may not run at all.
 	Failed int
 	Etag   int64 // the database's last etag after the commands have run
 
@@ -161,7 +161,9 @@ type Batch struct {
 
 // Run checks the read set and runs the commands. It returns the first error.
 func (b *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	switch b.lastRunTx = nil; {
+	b.lastRunTx = nil
+	b.Failed = -1
+	switch {
 	case b.isOutOfOrder(tx):
 		err = errOutOfOrder
 	case b.Idempotency != nil:

@@ -183,7 +183,7 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 		isFirst := changes.IsEmpty()
 		if err := changes.Add(tx, etag); err != nil {
 			p.err = err
-			if _, tooLarge := errors.AsType[*writeset.TooLargeError](err); tooLarge && !isFirst {
+			if ExceedsStrictLimit(err) && !isFirst {
 				p.err = errResubmit // It may fit into a batch of its own.
 			}
 			return nil, a.rollBackAt(i)

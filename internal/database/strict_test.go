@@ -3,14 +3,17 @@ package database_test
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -116,4 +119,25 @@ func TestStrict_RefusesChangesFromOtherClusters(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "is strict") {
 		t.Errorf("Do = %v, want a refusal", err)
 	}
+}
+
+// If the files were marked as clean, the next process would continue the previous epoch, and reuse
+// the etags of a write set that the log has.
+func TestStrict_EpochThatWasRolledBackDoesNotCount(t *testing.T) {
+	t.Parallel()
+	f := func(answers []error, want bool) {
+		t.Helper()
+		db := openDB(t, memfs.New())
+		db.SetSequencer(&scriptedSequencer{answers: answers})
+		id := changevector.NewEpochID(db.ID(), rand.New(rand.NewPCG(1, 2)))
+		db.Store().Documents().StartEpoch(docstore.Epoch{ID: id, After: 10})
+		if err := db.Do(t.Context(), newPut("a", `{}`)); (err != nil) != want {
+			t.Fatalf("Do = %v, want an error: %v", err, want)
+		}
+		if err := db.Close(); err != nil || db.LacksProposedWrites() != want {
+			t.Errorf("Close = %v, and then LacksProposedWrites = %v, want %v", err, db.LacksProposedWrites(), want)
+		}
+	}
+	f([]error{errors.New("there is no leader")}, true)
+	f(nil, false)
 }

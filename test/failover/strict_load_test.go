@@ -15,8 +15,7 @@ import (
 // newStrictNeighbors returns a cluster with the strict databases "shop" and "neighbor".
 func newStrictNeighbors(t *testing.T) *testCluster {
 	t.Helper()
-	c := newCluster(t)
-	c.mustDo("a", "PUT", shopSettings, strictSettings)
+	c := newStrictCluster(t)
 	c.mustDo("a", "PUT", "/admin/databases?name=neighbor",
 		`{"Topology":{"Members":["A","B","C"]},"Settings":`+strictSettings+`}`)
 	c.healAndSettle()

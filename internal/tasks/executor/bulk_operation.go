@@ -3,7 +3,6 @@ package executor
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -270,22 +269,9 @@ func (r *bulkRun) throttle(ctx context.Context, dispatched int) error {
 	}
 }
 
-// write changes a batch of documents. The output of a patch is unknown until its script has run, so
-// write continues with smaller transactions if the output is too large for one.
+// write changes a batch of documents, in several transactions if necessary.
 func (r *bulkRun) write(ctx context.Context, ids []string) error {
-	for count := len(ids); len(ids) > 0; {
-		count = min(count, len(ids))
-		err := r.commit(ctx, ids[:count])
-		if tooLarge, ok := errors.AsType[*database.PatchOutputError](err); ok && count > 1 {
-			count = max(tooLarge.Position, 1)
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		ids = ids[count:]
-	}
-	return nil
+	return database.WriteInParts(ids, func(part []string) error { return r.commit(ctx, part) })
 }
 
 // commit changes documents in one transaction, and reports the progress. It reports under the lock,

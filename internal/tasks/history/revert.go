@@ -33,11 +33,10 @@ func RevertTo(ctx context.Context, db *database.DB, options RevertOptions, repor
 	stats, err := db.Stats()
 	s.newestEtag, s.nextEtag = stats.Documents.LastEtag, stats.Documents.LastEtag
 	for err == nil && !s.ended {
-		cmd := database.RevertTo{At: options.To}
-		if cmd.IDs, err = s.nextIDs(); err == nil && len(cmd.IDs) > 0 {
-			err = db.Do(ctx, &cmd)
+		var ids []string
+		if ids, err = s.nextIDs(); err == nil {
+			err = database.WriteInParts(ids, func(part []string) error { return s.revert(ctx, part) })
 		}
-		s.progress.Changed += int64(cmd.Changed)
 		report(s.progress)
 		if err == nil {
 			err = ctx.Err()
@@ -56,6 +55,16 @@ type revertScan struct {
 	newestEtag, nextEtag int64
 	ended                bool
 	progress             RevertProgress
+}
+
+// revert reverts documents in one transaction.
+func (s *revertScan) revert(ctx context.Context, ids []string) error {
+	cmd := database.RevertTo{IDs: ids, At: s.To}
+	if err := s.db.Do(ctx, &cmd); err != nil {
+		return err
+	}
+	s.progress.Changed += int64(cmd.Changed)
+	return nil
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is

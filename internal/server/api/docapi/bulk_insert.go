@@ -213,39 +213,65 @@ func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *infli
 	return inflight
 }
 
-// awaitBatch waits for inflight, which may be nil, and adds it to the progress. If one of its
-// commands is rejected, awaitBatch stores the preceding commands in a new transaction, so that the
-// client can rely on everything before the failed command being stored.
+// awaitBatch waits for inflight, which may be nil, and adds it to the progress.
 func (b *bulkInsert) awaitBatch(ctx context.Context, inflight *inflightBatch, report func(any)) error {
 	if inflight == nil {
 		return nil
 	}
 	batch, err := inflight.batch, inflight.pending.Wait()
-	if err == nil {
-		b.progress.add(batch, len(batch.commands))
-		b.recycle(batch)
-		report(b.progress)
-		return nil
-	}
-	failed := inflight.dbBatch.Failed
-	if failed < 0 || ctx.Err() != nil {
+	stored := len(batch.commands)
+	switch failed := inflight.dbBatch.Failed; {
+	case err == nil:
+	case ctx.Err() != nil:
+		return err
+	case database.ExceedsStrictLimit(err):
+		// The next batch fails with the same error, and so is also stored here, in order.
+		stored, err = b.storeRange(ctx, batch, 0, len(batch.commands))
+	case failed >= 0:
+		stored, err = b.storeBeforeFailure(ctx, batch, 0, failed, err)
+	default:
 		return err
 	}
-	for failed > 0 {
-		prefix := database.Batch{Commands: batch.commands[:failed], Failed: -1}
-		prefixErr := b.db.Do(ctx, &prefix)
-		if prefixErr == nil {
-			b.progress.add(batch, failed)
-			break
-		}
-		if prefix.Failed < 0 {
-			return prefixErr
-		}
-		// Unique constraints are checked after the last command, so an earlier one may fail only now.
-		failed = prefix.Failed
-		err = prefixErr
+	if stored > 0 {
+		b.progress.add(batch, stored)
 	}
-	return batch.positions[failed].wrap(err)
+	if err == nil {
+		b.recycle(batch)
+		report(b.progress)
+	}
+	return err
+}
+
+// storeRange stores batch.commands[from:to], in several transactions if necessary. It returns the
+// index of the first command that it has not stored.
+func (b *bulkInsert) storeRange(ctx context.Context, batch *insertBatch, from, to int) (next int, err error) {
+	var last *database.Batch
+	next = from
+	err = database.WriteInParts(batch.commands[from:to], func(part []database.Command) error {
+		last = &database.Batch{Commands: part, Failed: -1}
+		err := b.db.Do(ctx, last)
+		if err == nil {
+			next += len(part)
+		}
+		return err
+	})
+	switch {
+	case database.ExceedsStrictLimit(err):
+		return next, batch.positions[next].wrap(err)
+	case err != nil && last.Failed >= 0:
+		return b.storeBeforeFailure(ctx, batch, next, next+last.Failed, err)
+	}
+	return next, err
+}
+
+// storeBeforeFailure stores batch.commands[from:failed] after the command at failed was rejected with
+// cause, so that the client can rely on everything before the reported command being stored. Unique
+// constraints are checked at the end of a transaction, so an earlier command may fail only now.
+func (b *bulkInsert) storeBeforeFailure(
+	ctx context.Context, batch *insertBatch, from, failed int, cause error,
+) (next int, err error) {
+	next, err = b.storeRange(ctx, batch, from, failed)
+	return next, cmp.Or(err, batch.positions[failed].wrap(cause))
 }
 
 // recycle resets a batch and makes it available to the reader.

@@ -214,7 +214,7 @@ func (r *recoverer) enqueue(c database.Command) {
 	r.batch.Commands, r.batchBytes = append(r.batch.Commands, c), r.batchBytes+c.SizeBytes()
 }
 
-// commit writes the queued commands in one transaction, and updates the result.
+// commit writes the queued commands, in one transaction if they fit, and updates the result.
 func (r *recoverer) commit(ctx context.Context) error {
 	var contents []*bundle.Content
 	for _, c := range r.contents {
@@ -225,8 +225,10 @@ func (r *recoverer) commit(ctx context.Context) error {
 		err = r.CreateGuards(r.idsToGuard)
 		r.idsToGuard = nil
 	}
-	if err == nil && len(r.batch.Commands) > 0 {
-		err = r.dst.Do(ctx, &r.batch)
+	if err == nil {
+		err = database.WriteInParts(r.batch.Commands, func(part []database.Command) error {
+			return r.dst.Do(ctx, &database.Batch{Commands: part})
+		})
 	}
 	if err != nil {
 		return err

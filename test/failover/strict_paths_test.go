@@ -1,0 +1,97 @@
+package failover_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/tiertest"
+)
+
+// bulkAttachments returns a bulk insert of documents that each have an attachment of the given size.
+func bulkAttachments(prefix string, sizesInMiB ...int) string {
+	var commands []string
+	for i, size := range sizesInMiB {
+		id := fmt.Sprint(prefix, i)
+		commands = append(commands,
+			fmt.Sprintf(`{"Id":%q,"Type":"PUT","Document":%s}`, id, itemDoc),
+			fmt.Sprintf(`{"Id":%q,"Type":"AttachmentPUT","Name":"a","ContentLength":%d}`, id, size<<20)+
+				strings.Repeat(fmt.Sprint(i), size<<20))
+	}
+	return "[" + strings.Join(commands, ",") + "]"
+}
+
+// Each operation would write 36 MiB in one transaction.
+func TestStrict_OperationsSplitLargeTransactions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes 200 MiB to each node")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		f := func(request, body string, wantStatus int) {
+			t.Helper()
+			<-time.After(2 * time.Second)
+			c.wantAcknowledged("a", request, body)
+			for i := range 3 {
+				status, content := c.send("b", fmt.Sprint("GET /databases/shop/attachments?name=a&id=items/", i), "")
+				if status != wantStatus || status == http.StatusOK && len(content) != 12<<20 {
+					t.Fatalf("after %s, attachment %d: status %d, %d bytes, want %d", request, i, status, len(content), wantStatus)
+				}
+			}
+		}
+		deleteAll := func() {
+			t.Helper()
+			f("DELETE /databases/shop/queries", `{"Query":"from Items"}`, http.StatusNotFound)
+		}
+		f("POST /databases/shop/bulk_insert", bulkAttachments("items/", 12, 12, 12), http.StatusOK)
+		dump := c.mustDo("a", "POST", "/databases/shop/smuggler/export", `{"OperateOnTypes":"Documents,Attachments"}`)
+		c.wantAcknowledged("a", "POST /databases/shop/admin/backup", `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"/b"}}`)
+		deleteAll()
+		f("POST /databases/shop/smuggler/import", dump, http.StatusOK)
+		deleteAll()
+		f("POST /admin/restore/documents", `{"BackupLocation":"/b","Into":"shop","Collection":"Items"}`, http.StatusOK)
+
+		c.mustDo("a", "POST", "/databases/shop/admin/revisions/config", `{"Default":{}}`)
+		f("PATCH /databases/shop/queries", `{"Query":{"Query":"from Items update { this.N++ }"}}`, http.StatusOK)
+		beforeDeletion := time.Now().Add(time.Second).UTC().Format(time.RFC3339)
+		deleteAll()
+		f("POST /databases/shop/revisions/revert", `{"Time":"`+beforeDeletion+`"}`, http.StatusOK)
+
+		c.wantError("a", "POST /databases/shop/bulk_insert", bulkAttachments("more/", 1, 33, 1),
+			http.StatusRequestEntityTooLarge, "commands stored before the error: 3")
+		c.wantError("b", "GET /databases/shop/docs?id=more/2", "", http.StatusNotFound, "")
+	})
+}
+
+func TestStrict_ExpirationAndRefreshNeedAMajority(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		c.mustDo("a", "POST", "/databases/shop/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
+		c.mustDo("a", "POST", "/databases/shop/admin/refresh/config", `{"RefreshFrequencyInSec":1}`)
+		due := time.Now().Add(3 * time.Second).UTC().Format(time.RFC3339)
+		for _, name := range []string{"expires", "refresh"} {
+			c.wantAcknowledged("a", putShopDoc+name, fmt.Sprintf(`{"@metadata":{"@%s":%q}}`, name, due))
+		}
+		wantDates := func(want int, header ...string) {
+			t.Helper()
+			for _, host := range hosts {
+				status, body := c.send(host, "GET /databases/shop/docs?id=expires&id=refresh", "", header...)
+				if got := strings.Count(body, due); status != http.StatusOK || got != want {
+					t.Errorf("%s returns %d %s, want %d documents with the date", host, status, body, want)
+				}
+			}
+		}
+		<-time.After(2 * time.Second)
+		c.network.Cut("a")
+		c.network.Cut("b")
+		<-time.After(5 * time.Second)
+		wantDates(2, "Rookery-Consistency", "stale")
+		c.healAndSettle()
+		<-time.After(20 * time.Second)
+		wantDates(0)
+	})
+}
