@@ -62,6 +62,7 @@ type measurement struct {
 //   - "nethttp" and "durable" are the bare HTTP server of serve, without and with --durable.
 //   - "secured" and "followers" are Rookery in other setups; see mainWorkloads.
 //   - "go-client" is a Rookery cluster that is accessed through the Go client.
+//   - "no-write-id" is a Rookery cluster whose writes carry no ID, like the writes to etcd.
 //   - "auto" and "skip-statistics" are Rookery with the options of workload.HTTPApplication.
 func compare(args []string) error {
 	flags := flag.NewFlagSet("peers compare", flag.ExitOnError)
@@ -111,6 +112,7 @@ func compare(args []string) error {
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
 		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
+		{"cluster", "no-write-id", []string{*bench, "cluster", "-subject", "no-write-id", "-bin", *server}, workload.StrictPeerWorkloads()},
 		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, append(raftWorkloads, workload.PutLocal, workload.PutMajority)},
 		{"cluster", "etcd", []string{self, "etcd"}, raftWorkloads},
 		{"cluster", "mongodb", []string{self, "mongodb"}, putWorkloads},

@@ -17,13 +17,15 @@ import (
 const replicatedDatabaseName = "replicated"
 
 // RunHTTPCluster measures a cluster of three nodes of s.Bin. The subject "go-client" writes through
-// sessions of the Go client; any other subject uses this package's HTTP client.
+// sessions of the Go client; any other subject uses this package's HTTP client. With the subject
+// "no-write-id", writes to a strict database are plain puts, for which no receipt is stored.
 func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("-bin must name the program to start")
 	}
 	return RunCluster(c, subject, func(dir string, orders OrderGenerator) (Cluster, error) {
 		cluster := &httpCluster{server: s, dir: dir, orders: orders, name: replicatedDatabaseName}
+		cluster.omitsWriteIDs = subject == "no-write-id"
 		if err := cluster.start(); err != nil {
 			return nil, errors.Join(err, cluster.Close())
 		}
@@ -44,6 +46,8 @@ type httpCluster struct {
 	processes []*process
 	conns     []*httpConn
 	store     *goclient.Store
+
+	omitsWriteIDs bool
 }
 
 // start starts three nodes, of which the second and third join the first. It then creates the
@@ -131,6 +135,8 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 		return nil, err
 	case workload == StrictGet:
 		return c.Get, nil
+	case h.omitsWriteIDs && h.name == strictDatabaseName:
+		return c.Put, nil
 	case workload == PutLocal || h.name == strictDatabaseName:
 		return func(order uint64) error { return c.putRetryable(order, "") }, nil
 	case workload == PutMajority:

@@ -128,6 +128,7 @@ func (h *httpCluster) nodes() *httpCluster { return h }
 // uses it. The caller must call its closeClients.
 func (h *httpCluster) withStrictDatabase(name string) (*httpCluster, error) {
 	strict := &httpCluster{server: h.server, dir: h.dir, orders: h.orders, processes: h.processes, name: name}
+	strict.omitsWriteIDs = h.omitsWriteIDs
 	err := h.database(0, strict.name).doOnNewConn("PUT", "/admin/databases?replicationFactor=3&name="+strict.name,
 		[]byte(`{"Topology":{"Members":["A","B","C"]},"Settings":{"Consistency.Mode":"Strict"}}`))
 	if err == nil {
