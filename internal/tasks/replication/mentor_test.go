@@ -107,7 +107,11 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 			a.put(g.t, fmt.Sprint("new/", writes), `{}`)
 			return c.isCaughtUp()
 		})
-		g.wantCaughtUpFrom("B", 2*docsPerMember+writes)
+		// The writes after the mentor's last batch may arrive twice, if A leaves standby at the
+		// moment when B relays them.
+		g.wantSame()
+		repeated := min(c.set.Traffic().RepeatedChanges, writes)
+		g.wantCaughtUpFrom("B", 2*docsPerMember+writes+repeated)
 	})
 }
 
