@@ -261,7 +261,8 @@ func (p *process) close() {
 	}
 	_ = p.port.Close()
 	err := p.Close()
-	if err != nil && !p.dead.Load() && !p.node.sim.model.diskFailed(p.node) {
+	// On a full disk, the last flush may fail, which leaves the commits in the journals.
+	if err != nil && !storage.IsDiskFull(err) && !p.dead.Load() && !p.node.sim.model.diskFailed(p.node) {
 		p.node.sim.t.Errorf("%s failed to close: %v", p.node.address, err)
 	}
 	close(p.closed)
