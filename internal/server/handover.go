@@ -34,9 +34,9 @@ func (r *localReplica) isLeaving(s *Server) bool {
 	return leaving
 }
 
-// handOver replicates the writes of a leaving replica to the remaining members. It returns when one
-// of them has all changes of this replica, when the handover is no longer needed because the
-// replica is not leaving any more, or when ctx ends.
+// handOver replicates the writes of a leaving replica to the remaining members. It returns when
+// enough of them have all its changes (see handoverTargets), when the handover is no longer needed
+// because the replica is not leaving any more, or when ctx ends.
 //
 // It does nothing if the replica has no files or is not leaving. If the database cannot be opened
 // because of a permanent error, handOver sets r.unreadable and returns nil, so that the deletion
@@ -84,8 +84,10 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	defer poll.Stop()
 	for r.isLeaving(s) {
 		record := r.LatestRecord()
-		links.SetMembers(s.peerReplicas(record, record.Topology.Members))
-		if slices.ContainsFunc(links.States(), func(l replication.LinkState) bool { return l.CaughtUpTo >= lastEtag }) {
+		tags, needed := handoverTargets(record)
+		links.SetMembers(s.peerReplicas(record, tags))
+		isBehind := func(l replication.LinkState) bool { return l.CaughtUpTo < lastEtag }
+		if len(slices.DeleteFunc(links.States(), isBehind)) >= needed {
 			return nil
 		}
 		if fault.Of(db.Failed()) == fault.Corrupt && isBlockedByDamage(links.States()) {
@@ -100,6 +102,17 @@ func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 		}
 	}
 	return nil
+}
+
+// handoverTargets returns the nodes to which a leaving replica sends its changes, and how many of them
+// must have all changes. A strict database needs a majority, because the log may have dropped write
+// sets on the strength of the leaving replica's confirmation.
+func handoverTargets(record *state.Database) (tags []string, needed int) {
+	if !record.IsStrict() {
+		return record.Topology.Members, 1
+	}
+	tags = slices.Concat(record.Topology.Members, record.Topology.Rehabs)
+	return tags, len(tags)/2 + 1
 }
 
 // isBlockedByDamage reports whether a link has failed on damaged data, and no other link works.

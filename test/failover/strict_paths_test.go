@@ -95,3 +95,27 @@ func TestStrict_ExpirationAndRefreshNeedAMajority(t *testing.T) {
 		wantDates(0)
 	})
 }
+
+// The log drops a write set that A and B have. If A were then deleted at once, only B would have it.
+func TestStrict_RemovedReplicaStaysUntilTwoOthersHaveItsWrites(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		c.isolate("c")
+		c.wantAcknowledged("a", putShopDoc+"items/1", itemDoc)
+		<-time.After(40 * time.Second)
+		c.send("a", "DELETE /admin/databases", `{"DatabaseNames":["shop"],"FromNodes":["A"],"HardDelete":true}`)
+		<-time.After(5 * time.Second)
+		if !c.hasDatabaseFiles("a") {
+			t.Fatal("A has deleted its replica, although only B has the write")
+		}
+		c.network.Cut("b")
+		c.network.Heal("c")
+		<-time.After(20 * time.Second)
+		c.wantContains("c", "/databases/shop/docs?id=items/1", `"N":1,`)
+		c.healAndSettle()
+		if c.hasDatabaseFiles("a") {
+			t.Error("A still has its replica, although B and C have the write")
+		}
+	})
+}

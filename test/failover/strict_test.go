@@ -111,6 +111,7 @@ func TestStrict_NodeWithoutMajorityRefusesUnlessStale(t *testing.T) {
 		c.wantAcknowledged("a", "PATCH /databases/shop/docs?id=items/1", increment)
 
 		c.wantError("c", load, "", http.StatusServiceUnavailable, "needs a majority")
+		c.wantError("c", "GET /databases/shop/studio/collections/preview", "", http.StatusServiceUnavailable, "needs a majority")
 		c.wantError("c", "PUT /databases/shop/docs?id=items/2", itemDoc, http.StatusServiceUnavailable, "needs a majority")
 		c.wantError("c", load, "", http.StatusOK, `"N":1,`, "Rookery-Consistency", "stale")
 		c.wantError("c", load, "", http.StatusBadRequest, "Rookery-Consistency", "Rookery-Consistency", "strong")

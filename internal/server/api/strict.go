@@ -29,7 +29,8 @@ func readsBeforeWriter(rt *web.Route) bool {
 	switch rt.Method + " " + strings.TrimPrefix(rt.Path, "/databases/{db}") {
 	case "PUT /docs", "DELETE /docs", "POST /bulk_docs":
 		return false
-	case "GET /unique-constraints", "POST /snapshots", "GET /smuggler/export", "POST /smuggler/export", "POST /revisions/revert":
+	case "GET /unique-constraints", "POST /snapshots", "GET /smuggler/export", "POST /smuggler/export", "POST /revisions/revert",
+		"GET /studio/collections/preview", "GET /studio/collections/fields", "GET /collections/schema":
 		return true
 	}
 	return rt.Needs.Processor || rt.Method == http.MethodPost && strings.Contains(rt.Path, "/dead-letters/")
