@@ -79,8 +79,8 @@ func (sim *simulation) subscribe() *consumer {
 // state of each document, and that replicas retain tombstones only for subscriptions that deliver
 // deletes.
 func (sim *simulation) checkSubscription(c *consumer, size int) {
-	proc := sim.replicaNodes(size)[0].current()
 	sim.waitUntil("the workers have all documents", convergeTimeout, func() string {
+		proc := sim.replicaNodes(size)[0].current() // A draining node may lose its replica meanwhile.
 		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition, Disabled: new(false)}
 		if _, err := proc.Subscriptions().Update(sim.t.Context(), "", dbName, change, false); err != nil {
 			return err.Error()
