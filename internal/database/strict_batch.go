@@ -173,6 +173,8 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 	}
 	changes := writeset.Builder{Store: store, BytesMax: writeSetBytesMax}
 	changes.Grow(min(a.sizeBytes+len(a.commands)*commandOverheadBytes, mergeBytesMax))
+	store.RecordRemovedAttachmentsTo(&changes.Removed)
+	defer store.RecordRemovedAttachmentsTo(nil)
 	for i, p := range a.commands {
 		if p.err != nil || !isOrdered(p) {
 			continue

@@ -119,3 +119,24 @@ func TestStrict_RemovedReplicaStaysUntilTwoOthersHaveItsWrites(t *testing.T) {
 		}
 	})
 }
+
+// Each deletion saves the document's first revision, whose attachment the write set cannot hold.
+func TestStrict_DeletesAttachmentsAboveTheLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes 66 MiB to each node")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.wantAcknowledged("a", "POST /databases/shop/bulk_insert", bulkAttachments("items/", 33, 33))
+		c.mustDo("a", "PUT", shopSettings, strictSettings)
+		c.mustDo("a", "POST", "/databases/shop/admin/revisions/config", `{"Default":{}}`)
+		c.healAndSettle()
+		c.wantAcknowledged("a", "DELETE /databases/shop/docs?id=items/0", "")
+		c.wantAcknowledged("a", "DELETE /databases/shop/attachments?id=items/1&name=a", "")
+		for i := range 2 {
+			c.wantContains("b", fmt.Sprint("/databases/shop/revisions?id=items/", i), fmt.Sprint(`"Size":`, 33<<20))
+		}
+		c.healAndSettle()
+		c.wantContains("b", "/databases/shop/stats", `"CountOfUniqueAttachments":2`)
+	})
+}

@@ -34,9 +34,12 @@ func (e *TooLargeError) Error() string {
 type Builder struct {
 	Store    *bundle.Store
 	BytesMax int
+	// Removed lists the attachments that were deleted since the last Add. A new revision may refer to
+	// their contents, which other replicas still have.
+	Removed []bundle.Attachment
 
 	data     []byte
-	contents map[blob.Hash]bool // the contents in data
+	contents map[blob.Hash]bool // the contents that are in data, or that other replicas have
 }
 
 // Grow reserves memory for n more bytes.
@@ -48,6 +51,12 @@ func (b *Builder) IsEmpty() bool { return len(b.data) == 0 }
 // Add adds the changes that tx has after an etag. After an error, such as a *TooLargeError, the
 // Builder must not be used again.
 func (b *Builder) Add(tx *storage.WriteTx, after int64) error {
+	for _, a := range b.Removed {
+		if a.Etag <= after {
+			b.markAvailable(a.Hash)
+		}
+	}
+	b.Removed = b.Removed[:0]
 	for change, err := range b.Store.Feed(tx, after, bundle.ReplicatedKinds) {
 		if err != nil {
 			return err
@@ -94,12 +103,17 @@ func (b *Builder) addContents(tx *storage.WriteTx, item *bundle.Item, after int6
 		if _, err := content.WriteTo(buf); err != nil {
 			return err
 		}
-		if b.data = buf.Bytes(); b.contents == nil {
-			b.contents = map[blob.Hash]bool{}
-		}
-		b.contents[a.Hash] = true
+		b.data = buf.Bytes()
+		b.markAvailable(a.Hash)
 	}
 	return nil
+}
+
+func (b *Builder) markAvailable(h blob.Hash) {
+	if b.contents == nil {
+		b.contents = map[blob.Hash]bool{}
+	}
+	b.contents[h] = true
 }
 
 // isAttachedSince reports whether the document has had the attachment a since the given etag.

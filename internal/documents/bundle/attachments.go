@@ -54,8 +54,12 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 // attachment does not match expected, it returns an error of kind fault.Conflict and writes
 // nothing.
 func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, expected docstore.Expected) (documentVector string, err error) {
-	if _, exists, err := s.getExpected(tx, documentID, name, expected); err != nil || !exists {
+	a, exists, err := s.getExpected(tx, documentID, name, expected)
+	if err != nil || !exists {
 		return "", err
+	}
+	if s.removedAttachments != nil {
+		*s.removedAttachments = append(*s.removedAttachments, a)
 	}
 	if err := s.EnsureRevision(tx, documentID, false); err != nil {
 		return "", err
@@ -65,6 +69,24 @@ func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e
 		return "", err
 	}
 	return s.updateAttachmentList(tx, documentID)
+}
+
+// RecordRemovedAttachmentsTo makes deletions of attachments and documents append the attachments that
+// they remove to list. A nil list ends that. Only the writer may call it.
+func (s *Store) RecordRemovedAttachmentsTo(list *[]Attachment) { s.removedAttachments = list }
+
+// recordRemovedAttachments records all attachments of a document that is about to be deleted.
+func (s *Store) recordRemovedAttachments(tx storage.Tx, key []byte) error {
+	if s.removedAttachments == nil {
+		return nil
+	}
+	for a, err := range s.attachments.All(tx, key) {
+		if err != nil {
+			return err
+		}
+		*s.removedAttachments = append(*s.removedAttachments, a)
+	}
+	return nil
 }
 
 // AttachmentTransfer describes the source and the destination of a copy or move.

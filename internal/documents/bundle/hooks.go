@@ -18,6 +18,9 @@ import (
 // seen remain stored but hidden, and reappear if the document is created again.
 func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamper) error {
 	if e.Attachments != nil {
+		if err := s.recordRemovedAttachments(tx, key); err != nil {
+			return err
+		}
 		s.mayHaveGarbage = true
 		if err := s.attachments.DeleteAll(tx, key); err != nil {
 			return err

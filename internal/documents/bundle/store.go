@@ -28,6 +28,8 @@ type Store struct {
 	receipts         *receipt.Store
 	largeDocuments   LargeDocumentHook
 	now              func() time.Time
+
+	removedAttachments *[]Attachment // see RecordRemovedAttachmentsTo
 }
 
 // Documents returns the underlying document store.
