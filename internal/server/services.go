@@ -260,11 +260,14 @@ func (n serviceNode) DeadLetters(d *state.Database, task job.TaskStatus) *int64 
 	return n.ongoing.Describe(d, def, task).Details.DeadLetters
 }
 
-func (n serviceNode) LoadFailures() []gossip.Problem {
+func (n serviceNode) ReplicaProblems() []gossip.Problem {
 	var list []gossip.Problem
 	for r := range n.replicas.Load().settledReplicas() {
 		if _, failed := errors.AsType[*replica.LoadError](r.err); failed {
 			list = append(list, gossip.Problem{Kind: gossip.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
+		} else if r.err == nil && r.strict != nil && r.strict.IsIncomplete() {
+			const text = "The replica lacks acknowledged writes, and refuses requests until another replica has sent them."
+			list = append(list, gossip.Problem{Kind: gossip.Incomplete, Database: r.Record.Name, Text: text})
 		}
 	}
 	return list

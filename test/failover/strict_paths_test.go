@@ -140,3 +140,32 @@ func TestStrict_DeletesAttachmentsAboveTheLimit(t *testing.T) {
 		c.wantContains("b", "/databases/shop/stats", `"CountOfUniqueAttachments":2`)
 	})
 }
+
+func TestStrict_ReplicaThatLacksWritesIsReportedAsIncomplete(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		c.isolate("c")
+		c.wantAcknowledged("a", putShopDoc+"items/1", itemDoc)
+		<-time.After(40 * time.Second)
+		c.nodes["a"].stop()
+		c.nodes["b"].stop()
+		must(t, c.nodes["b"].disk.Rename("data/Databases", "data/Lost"))
+		c.network.Heal("c")
+		c.restartAndHeal("b")
+		countIncomplete := func() int {
+			<-time.After(10 * time.Second)
+			return strings.Count(c.mustDo("b", "GET", "/admin/cluster/status", ""), `"Kind":"Incomplete"`)
+		}
+		if got := countIncomplete(); got != 2 {
+			t.Errorf("%d replicas are incomplete, want B and C", got)
+		}
+		c.wantError("c", "GET /databases/shop/healthcheck", "", http.StatusServiceUnavailable, "earlier writes")
+
+		c.restartAndHeal("a")
+		if got := countIncomplete(); got != 0 {
+			t.Errorf("%d replicas are incomplete after A has returned, want none", got)
+		}
+		c.wantContains("c", "/databases/shop/docs?id=items/1", `"N":1,`)
+	})
+}

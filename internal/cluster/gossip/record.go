@@ -54,6 +54,7 @@ const (
 	LogFailed      ProblemKind = "LogFailed"      // the node's Raft loop has failed
 	Excluded       ProblemKind = "Excluded"       // the cluster refuses the node, which accepts no writes
 	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
+	Incomplete     ProblemKind = "Incomplete"     // a replica of a strict database lacks acknowledged writes
 )
 
 // BackupKindPrefix starts every ProblemKind that concerns a backup task.

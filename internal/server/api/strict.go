@@ -30,7 +30,7 @@ func readsBeforeWriter(rt *web.Route) bool {
 	case "PUT /docs", "DELETE /docs", "POST /bulk_docs":
 		return false
 	case "GET /unique-constraints", "POST /snapshots", "GET /smuggler/export", "POST /smuggler/export", "POST /revisions/revert",
-		"GET /studio/collections/preview", "GET /studio/collections/fields", "GET /collections/schema":
+		"GET /studio/collections/preview", "GET /studio/collections/fields", "GET /collections/schema", "GET /healthcheck":
 		return true
 	}
 	return rt.Needs.Processor || rt.Method == http.MethodPost && strings.Contains(rt.Path, "/dead-letters/")

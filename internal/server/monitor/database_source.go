@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
+	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/metrics"
@@ -36,7 +37,10 @@ type databaseFailure struct{ name, text string }
 
 func (s *stateSource) read(out *metrics.Snapshot) {
 	list := s.spare[:0]
-	for _, p := range s.service.node.LoadFailures() {
+	for _, p := range s.service.node.ReplicaProblems() {
+		if p.Kind != gossip.DatabaseFailed {
+			continue
+		}
 		list = append(list, databaseFailure{p.Database, p.Text})
 	}
 	for r := range s.service.replicas.All() {

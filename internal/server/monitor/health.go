@@ -87,7 +87,7 @@ func (s *Service) currentProblems(snapshot *metrics.Snapshot) (list []gossip.Pro
 	if err := s.cluster.ExclusionError(); err != nil {
 		list = append(list, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}
-	list = append(list, s.node.LoadFailures()...)
+	list = append(list, s.node.ReplicaProblems()...)
 	list = append(list, s.measuredProblems(snapshot)...)
 	if err := s.DiskProblem(); err != nil && !slices.ContainsFunc(list, func(p gossip.Problem) bool { return p.Hangs }) {
 		list = append(list, gossip.Problem{Kind: gossip.SlowDisk, Hangs: true, Text: err.Error()})

@@ -25,8 +25,9 @@ type Node interface {
 	CatchUps() []gossip.CatchUp
 	// DeadLetters returns the number of dead letters of an ongoing task, or nil if it is unknown.
 	DeadLetters(d *state.Database, task job.TaskStatus) *int64
-	// LoadFailures returns a problem for each database that should be open on this node and is not.
-	LoadFailures() []gossip.Problem
+	// ReplicaProblems returns a problem for each database that should be open on this node and is
+	// not, and for each replica of a strict database that lacks writes.
+	ReplicaProblems() []gossip.Problem
 	// Requests returns the number of requests that the node has completed.
 	Requests() uint64
 }

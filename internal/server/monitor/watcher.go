@@ -176,6 +176,8 @@ func (w *watcher) problemName(p gossip.Problem) string {
 		name = "its exclusion from the cluster"
 	case gossip.LogFailed:
 		name = "a failed Raft log"
+	case gossip.Incomplete:
+		name = "missing writes"
 	default:
 		name = cmp.Or(w.service.problems.ProblemName(p.Kind), name)
 	}

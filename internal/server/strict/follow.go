@@ -36,7 +36,9 @@ func (r *Replica) follow() {
 	for r.ctx.Err() == nil {
 		changed := r.cluster.StrictLogChanged(r.replica.Record.ID)
 		pause := followInterval
-		if err := r.step(); err != nil {
+		err := r.step()
+		r.isIncomplete.Store(isNotReady(err))
+		if err != nil {
 			r.log.Debug("failed to follow the log of a strict database", "db", r.replica.Record.Name, "err", err)
 			changed, pause = nil, followRetryDelay
 		}
@@ -76,7 +78,7 @@ func (r *Replica) step() error {
 	switch tag := r.cluster.Tag(); {
 	case d.IsStrict() && !log.Started && !slices.Contains(log.Entered, tag) && d.Topology.Has(tag):
 		return r.enter(ctx, d)
-	case log.LastTag == tag:
+	case log.LastTag == tag && r.readyGeneration.Load() != 0:
 		return nil // The committer stores its own write set, after all earlier ones.
 	}
 	err = r.replica.ApplyUpTo(ctx, log.LastIndex)

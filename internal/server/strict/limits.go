@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// readyWaitMax is how long a request waits for a replica that is entering strict mode, or that
-	// lacks earlier writes. Among healthy nodes, a switch takes up to three seconds.
+	// lacks earlier writes. Among healthy nodes, a switch takes a second or two.
 	readyWaitMax = 5 * time.Second
 	// retryDelay is the pause before a check or a proposal that has failed is repeated.
 	retryDelay = 20 * time.Millisecond

@@ -52,6 +52,8 @@ type Replica struct {
 	sequence       int64 // the last values.AppendWriteSet.Sequence; the committer owns it
 	sequenceOffset int64 // see advanceSequence
 
+	isIncomplete atomic.Bool // written by the goroutine; see IsIncomplete
+
 	wakeup chan struct{} // makes the goroutine read the log at once; capacity 1
 
 	mu          sync.Mutex // guards isFollowing, and starting the goroutine
@@ -89,6 +91,12 @@ func (r *Replica) record() *state.Database {
 
 // IsStrict reports whether the database is strict, as far as this node knows.
 func (r *Replica) IsStrict() bool { return r.record().IsStrict() }
+
+// IsIncomplete reports whether the replica cannot follow the log, because it lacks earlier writes.
+// That is expected of a promotable, which therefore does not count.
+func (r *Replica) IsIncomplete() bool {
+	return r.isIncomplete.Load() && !slices.Contains(r.record().Topology.Promotables, r.cluster.Tag())
+}
 
 func (r *Replica) readLog(d *state.Database) (log values.StrictLog, err error) {
 	err = r.cluster.ViewValuesOf(d, func(v *values.View) (err error) {

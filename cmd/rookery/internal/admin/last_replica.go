@@ -40,8 +40,20 @@ func (placement *replicaPlacement) isHealthy(tag, database string) bool {
 	return false
 }
 
+// isIncomplete reports whether the node's replica of a strict database lacks acknowledged writes.
+func (placement *replicaPlacement) isIncomplete(tag, database string) bool {
+	for _, n := range placement.Nodes {
+		for _, p := range n.Problems {
+			if n.Tag == tag && p.Database == database && p.Kind == "Incomplete" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // describeRemoval returns lines that describe the node with the given tag and the databases that it
-// hosts. It also returns the hosted databases that have no member on another node.
+// hosts. It also returns the hosted databases that have no complete member on another node.
 func (placement *replicaPlacement) describeRemoval(tag string, lastProvenBackup map[string]time.Time) (lines, lastReplicaOf []string) {
 	for _, n := range placement.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
@@ -53,7 +65,9 @@ func (placement *replicaPlacement) describeRemoval(tag string, lastProvenBackup 
 		if !slices.Contains(slices.Concat(d.Members, d.Promotables, d.Rehabs), tag) {
 			continue
 		}
-		others := slices.DeleteFunc(slices.Clone(d.Members), func(other string) bool { return other == tag })
+		others := slices.DeleteFunc(slices.Clone(d.Members), func(other string) bool {
+			return other == tag || placement.isIncomplete(other, d.Name)
+		})
 		if len(others) == 0 {
 			lastReplicaOf = append(lastReplicaOf, d.Name)
 		}

@@ -30,3 +30,12 @@ func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
 		t.Errorf("describeRemoval() = %q, %q, want lines for node A, shop (healthy on B), sick and solo (no other healthy replica), and solo as the only last replica", lines, lastReplicaOf)
 	}
 }
+
+func TestDescribeRemoval_DoesNotCountIncompleteMembers(t *testing.T) {
+	var placement replicaPlacement
+	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A"},{"Tag":"B","Problems":[{"Database":"bank","Kind":"Incomplete"}]}],
+		"Databases":[{"Name":"bank","Members":["A","B"]},{"Name":"shop","Members":["A","B"]}]}`), &placement)
+	if _, got := placement.describeRemoval("A", nil); err != nil || !slices.Equal(got, []string{"bank"}) {
+		t.Errorf("A has the last replica of %q, %v, want bank", got, err)
+	}
+}
