@@ -27,6 +27,10 @@ type Idempotency struct {
 	// Out is the result: the receipt, which holds the response.
 	Out      receipt.Receipt
 	Replayed bool // Out is the receipt of an earlier attempt; the commands have not run and have no results
+
+	// isOrdered is set during a run that the log of a strict database will validate. Such a run finds
+	// the receipt of any earlier attempt, so a retry is always safe.
+	isOrdered bool
 }
 
 // run runs batch, unless a receipt shows that it has already run. In addition to the errors of the
@@ -67,7 +71,7 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
 	selfTag, _ := store.LastWriter()
 	r := retryCheck{otherNodes: slices.DeleteFunc(slices.Clone(i.AttemptedNodes), func(tag string) bool { return tag == selfTag })}
-	if len(r.otherNodes) == 0 {
+	if len(r.otherNodes) == 0 || i.isOrdered {
 		return nil
 	}
 	if r.known, err = store.KnownVector(tx); err != nil {

@@ -162,13 +162,8 @@ func (db *DB) prepareStrict(ctx context.Context, cmd Command) error {
 	if isLocal(cmd) {
 		return nil
 	}
-	switch c := cmd.(type) {
-	case *ReplicationBatch:
+	if _, ok := cmd.(*ReplicationBatch); ok {
 		return fault.Errorf(fault.Invalid, "database %q is strict, and takes no changes from other clusters", db.name)
-	case *Batch:
-		if c.Idempotency != nil {
-			c.Idempotency.AttemptedNodes = nil // The log orders all attempts, so the later ones find the receipt.
-		}
 	}
 	return (*db.sequencer.Load()).AwaitReady(ctx)
 }

@@ -179,7 +179,7 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 		if p.err != nil || !isOrdered(p) {
 			continue
 		}
-		if a.runCommand(tx, p) || a.unique.check(tx, p, etag) {
+		if a.runOrderedCommand(tx, p) || a.unique.check(tx, p, etag) {
 			return nil, a.rollBackAt(i)
 		}
 		isFirst := changes.IsEmpty()
@@ -199,6 +199,16 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 		set.Written = changevector.Vector{{Tag: tag, Etag: etag, DatabaseID: id}}
 	}
 	return set, err
+}
+
+// runOrderedCommand is runCommand for an ordered command. It marks only this run as ordered, because
+// the command may run again after a switch to the default mode.
+func (a *strictAttempt) runOrderedCommand(tx *storage.WriteTx, p *pendingCommand) (mustRollBack bool) {
+	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil {
+		b.Idempotency.isOrdered = true
+		defer func() { b.Idempotency.isOrdered = false }()
+	}
+	return a.runCommand(tx, p)
 }
 
 // rollBackAt handles the failure of the command at position i after it has changed something. To

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -140,4 +141,31 @@ func TestStrict_EpochThatWasRolledBackDoesNotCount(t *testing.T) {
 	}
 	f([]error{errors.New("there is no leader")}, true)
 	f(nil, false)
+}
+
+// switchingSequencer stops being strict with the first call of Append.
+type switchingSequencer struct{ scriptedSequencer }
+
+func (s *switchingSequencer) IsStrict() bool { return len(s.appended) == 0 }
+
+func TestStrict_RetryIsSafeOnlyIfTheLogOrdersIt(t *testing.T) {
+	t.Parallel()
+	f := func(answers []error, wantUnsafe bool) {
+		t.Helper()
+		db := openDB(t, memfs.New())
+		db.SetSequencer(&switchingSequencer{scriptedSequencer{answers: answers}})
+		err := db.Do(t.Context(), &database.Batch{
+			Commands: []database.Command{newPut("generated/", `{}`)},
+			Idempotency: &database.Idempotency{
+				ID:             receipt.ID{Writer: "client", Number: 1},
+				AttemptedNodes: []string{"Z"},
+				BuildResponse:  func() ([]byte, error) { return []byte("{}"), nil },
+			},
+		})
+		if errors.As(err, new(*database.UnsafeRetryError)) != wantUnsafe || err != nil && !wantUnsafe {
+			t.Errorf("Do = %v, want an *UnsafeRetryError: %v", err, wantUnsafe)
+		}
+	}
+	f(nil, false)
+	f([]error{database.ErrRejected}, true)
 }
