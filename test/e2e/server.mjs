@@ -18,11 +18,19 @@ export const BINARY = process.env.ROOKERY_BIN ?? path.join(here, "..", "..", "bi
 const START_TIMEOUT_MS = 5000; // as long as the test drivers wait for a server to start
 const STOP_TIMEOUT_MS = 10000;
 
+const runningServers = new Set();
+
 // tempDir creates a directory that is removed when the test or suite t ends. Some systems keep
 // temporary directories in memory; set ROOKERY_E2E_DIR to use a real disk, such as the checkout's.
 export function tempDir(t) {
   const dir = mkdtempSync(path.join(process.env.ROOKERY_E2E_DIR ?? tmpdir(), "rookery-e2e-"));
-  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  t.after(async () => {
+    // Hooks run in the order of their registration, so a server may still be writing into dir.
+    for (const server of runningServers) {
+      if (server.child.spawnargs.some((arg) => arg.includes(dir))) await server.kill();
+    }
+    rmSync(dir, { recursive: true, force: true });
+  });
   return dir;
 }
 
@@ -52,6 +60,8 @@ export class Server {
       ...args,
     ], { stdio: ["pipe", "pipe", "pipe"] });
     const server = new Server(child);
+    runningServers.add(server);
+    child.once("exit", () => runningServers.delete(server));
     t.after(() => server.kill());
     server.url = await server.#waitForUrl(startMs);
     return server;
