@@ -172,12 +172,18 @@ const continuousBackup = `{
 // restores the database to a random time between two of those transactions. The copy must have only
 // complete transactions, and working atomic guards.
 func (sim *simulation) restoreLedger(size int) {
-	ctx, replicas := sim.t.Context(), sim.replicaNodes(size)
+	// A draining node runs no tasks, and its replica may start to move at any time.
+	ctx, first := sim.t.Context(), sim.nodes[0].current()
+	for _, n := range first.Cluster().State().Nodes {
+		sim.must("resume the node, which may have been drained", first.Membership().Resume(ctx, "", n.Tag))
+	}
+	sim.awaitGroups()
+
+	replicas := sim.replicaNodes(size)
 	randomSession := func() session { return session{sim, replicas[sim.rand.IntN(len(replicas))].current(), dbName} }
 	randomSession().appendToLedger()
 
 	proc := randomSession().proc
-	sim.must("resume the node, which may have been drained", proc.Membership().Resume(ctx, "", proc.NodeTag()))
 	task, err := backupdef.Parse(fmt.Appendf(nil, continuousBackup, proc.NodeTag()))
 	sim.must("parse the backup task", err)
 	created, err := proc.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})

@@ -72,10 +72,10 @@ func (sim *simulation) replicaNodes(size int) (list []*node) {
 	return list
 }
 
-// checkGroups resumes the observer if it is suspended. It then waits until no node is marked as
+// awaitGroups resumes the observer if it is suspended. It then waits until no node is marked as
 // unreachable, and every enabled database has exactly as many members as its replication factor,
-// and no other replicas. Finally, it adds the observer's decisions to the trace and the coverage.
-func (sim *simulation) checkGroups() {
+// and no other replicas.
+func (sim *simulation) awaitGroups() {
 	proc := sim.nodes[0].current()
 	sim.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
 		ctx, cancel := context.WithTimeout(sim.t.Context(), time.Second)
@@ -100,7 +100,13 @@ func (sim *simulation) checkGroups() {
 		}
 		return ""
 	})
-	for _, d := range proc.Cluster().State().Decisions() {
+}
+
+// checkGroups waits until all groups are repaired, and adds the observer's decisions to the trace
+// and the coverage.
+func (sim *simulation) checkGroups() {
+	sim.awaitGroups()
+	for _, d := range sim.nodes[0].current().Cluster().State().Decisions() {
 		sim.tracef("entry %d: %s", d.Index, d.Text())
 		sim.log.coverage[decisionCoverageName(d.Action)]++
 	}
