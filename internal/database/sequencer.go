@@ -81,7 +81,8 @@ func (e *IncompleteError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *IncompleteError) Error() string {
 	return fmt.Sprintf("this replica of a strict database is still receiving earlier writes (it has %q, and needs %q): "+
-		"use another node, or try again later", e.Known, e.Required)
+		"use another node, or try again later. If those writes are lost for good, restore a backup, "+
+		"or switch the database to Available and back to continue without them", e.Known, e.Required)
 }
 
 // SetSequencer connects the database to its log. The caller calls it before the first write.
@@ -195,7 +196,11 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return &IncompleteError{Required: c.Base, Known: known}
 	}
 	if !docstore.ContainsLocalWrites(known, c.Written) {
-		if err := writeset.Apply(tx, store, c.Changes); err != nil {
+		apply := writeset.Apply
+		if !hasBase {
+			apply = writeset.ApplyAfterGap
+		}
+		if err := apply(tx, store, c.Changes); err != nil {
 			return err
 		}
 	}

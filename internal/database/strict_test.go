@@ -169,3 +169,33 @@ func TestStrict_RetryIsSafeOnlyIfTheLogOrdersIt(t *testing.T) {
 	f(nil, false)
 	f([]error{database.ErrRejected}, true)
 }
+
+func TestStrict_WriteSetAfterAGapIsAtomic(t *testing.T) {
+	t.Parallel()
+	writer, sequencer := openDB(t, memfs.New()), &scriptedSequencer{}
+	writer.SetSequencer(sequencer)
+	uploads := writer.NewUploads()
+	defer uploads.Close()
+	content, err := uploads.Read(t.Context(), strings.NewReader("content"))
+	must(t, err)
+	for _, commands := range [][]database.Command{
+		{newPut("a", `{}`), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: "a", Name: "x", Content: content}}},
+		{newPut("a", `{"v":1}`), newPut("b", `{"v":1}`)},
+		{newPut("c", `{}`)},
+	} {
+		must(t, writer.Do(t.Context(), &database.Batch{Commands: commands}))
+	}
+
+	replica := openDB(t, memfs.New())
+	for i, set := range sequencer.appended[1:] {
+		must(t, replica.Do(t.Context(), &database.ApplyWriteSet{
+			Position: docstore.ClusterTx{ID: sequencer.LogID(), Index: int64(i + 2)},
+			Base:     set.Known, AllowGap: true, Written: set.Written, Changes: set.Changes,
+		}))
+	}
+	for id, want := range map[string]string{"a": "", "b": "", "c": "{}"} {
+		if got := documentJSON(t, replica, id); got != want {
+			t.Errorf("%s is %q, want %q", id, got, want)
+		}
+	}
+}

@@ -177,6 +177,26 @@ func decodeBytes(src []byte) (data, rest []byte, err error) {
 
 // Apply stores a write set. Changes that the store already has are skipped.
 func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
+	return apply(tx, store, data, skipItem)
+}
+
+// ApplyAfterGap is like Apply for a replica that lacks earlier writes. If the write set needs the
+// content of an attachment from those writes, none of it is stored, so that its transactions stay
+// atomic even if replication never delivers the rest.
+func ApplyAfterGap(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
+	return apply(tx, store, data, skipWriteSet)
+}
+
+// missingContentPolicy selects the changes that are skipped if the content of an attachment is
+// missing.
+type missingContentPolicy int
+
+const (
+	skipItem missingContentPolicy = iota
+	skipWriteSet
+)
+
+func apply(tx *storage.WriteTx, store *bundle.Store, data []byte, policy missingContentPolicy) error {
 	records, err := decompress(data)
 	if err != nil {
 		return err
@@ -196,6 +216,9 @@ func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
 	if err != nil {
 		return err
 	}
+	if len(missing) > 0 && policy == skipWriteSet {
+		return store.ReleaseContents(tx, retained)
+	}
 	// The writer may have purged a tombstone that this replica does not know to be settled yet.
 	settled, err := store.SettledVector(tx)
 	if err != nil {
@@ -203,9 +226,7 @@ func Apply(tx *storage.WriteTx, store *bundle.Store, data []byte) error {
 	}
 	settled = changevector.Merge(settled, set.settled)
 	for i := range set.items {
-		// A content is missing if replication has delivered a later version without it, or has yet
-		// to deliver earlier writes. An item stored without it would make the replica skip the
-		// complete item as a duplicate.
+		// A content is missing if replication has delivered a later version without it.
 		if needsAny(&set.items[i], missing) {
 			continue
 		}
