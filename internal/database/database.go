@@ -57,8 +57,9 @@ type Options struct {
 	Encryption *storage.Encryption
 	// WriteGuard is called before each write, and refuses it by returning an error. It must not
 	// block. Nil allows all writes.
-	WriteGuard func() error
-	Hints      HintOptions
+	WriteGuard    func() error
+	Hints         HintOptions
+	IndexDefaults index.Defaults
 }
 
 // StorageOptions configures a database's storage environment. Zero values select the defaults of

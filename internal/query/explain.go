@@ -28,7 +28,7 @@ func (r *Result) scoreClauses(matches *inverted.Result, q inverted.Query) (claus
 			terms = append(terms, term)
 		}
 	}
-	if len(terms) > 1 {
+	if len(terms) > 1 && !r.plan.lookup.hasVectorSearch {
 		for _, term := range terms {
 			parts, err := r.scoreClauses(matches, term)
 			if err != nil {

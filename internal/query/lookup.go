@@ -12,8 +12,9 @@ import (
 
 // lookup is the part of a plan that an index evaluates in place of the document store.
 type lookup struct {
-	query inverted.Query
-	order []inverted.Order
+	hasVectorSearch bool
+	query           inverted.Query
+	order           []inverted.Order
 	// sorters holds the custom sorters of the inverted.ByKey orderings, by index in lookup.order.
 	sorters       map[int]sorter
 	requirements  *index.Requirements // what an auto-index must provide; nil if the query names its index
@@ -51,6 +52,7 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 		l.order, l.sorters = t.translateOrder(q.OrderBy), t.sorters
 	}
 	l.queriedFields = t.queriedFields
+	l.hasVectorSearch = t.hasVectorSearch
 	l.officialClientErr = t.officialClientErr
 	return l
 }
@@ -60,10 +62,11 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 // are collected in queried. Otherwise they are collected in requirements, for an auto-index.
 type translator struct {
 	*planner
-	requirements  *index.Requirements
-	queriedFields []queriedField
-	aliases       groupAliases
-	exact         bool // inside exact(…)
+	requirements    *index.Requirements
+	queriedFields   []queriedField
+	aliases         groupAliases
+	exact           bool // inside exact(…)
+	hasVectorSearch bool
 	// namesAutoIndex is set if the query names an auto-index that does not group (its name lacks
 	// "ReducedBy"). Such an index has a separate field for each way in which a path is queried.
 	namesAutoIndex    bool

@@ -99,6 +99,8 @@ func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 	case moreLikeThisQuery:
 		r.scoresSimilarity = true
 		return r.rewriteMoreLikeThis(&q)
+	case vectorQuery:
+		return r.rewriteVectorSearch(q)
 	case lucene.Phrase:
 		return q.Rewrite(r.db.Index.Reader)
 	case lucene.Word:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -58,6 +59,8 @@ type PlanEnv struct {
 	FindSorter func(name string) (code string, ok bool)
 	Now        time.Time // for now() and today()
 	Text       string    // the source of the query, if known; saves printing it for the etag
+	// Embeddings returns the embeddings tasks of the database; nil means there are none.
+	Embeddings func() embedding.Generator
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.

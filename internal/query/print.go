@@ -102,6 +102,8 @@ func formatAdvancedCondition(q inverted.Query) string {
 		}
 		return q.Field + [...]string{" within ", " contains ", " intersects ", " disjoint from "}[q.Relation] + shape +
 			[...]string{"", " (km)", " (miles)"}[q.Unit]
+	case vectorQuery:
+		return q.Field + " is similar to the query"
 	case lucene.Word:
 		return formatCondition(q.Query)
 	case lucene.Phrase:

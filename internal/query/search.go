@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
@@ -25,6 +26,7 @@ type Index struct {
 
 	// DecimalFields lists the stored fields that official clients get as strings.
 	DecimalFields []string
+	VectorSearch  embedding.SearchOptions
 
 	// IndexesExtensions is set for an index on counters or time series, which has many entries per
 	// document. Queries return those entries; see stored_rows.go.

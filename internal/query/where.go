@@ -66,6 +66,8 @@ func (t *translator) translateAdvancedCondition(c rql.Condition) inverted.Query 
 		return inverted.Fuzzy{Field: t.operandField(c.Term.Left), Text: text, Similarity: similarity}
 	case *rql.Proximity:
 		return t.translateProximity(c)
+	case *rql.VectorSearch:
+		return t.translateVectorSearch(c)
 	case *rql.Spatial:
 		return t.translateSpatial(c)
 	case *rql.MoreLikeThis:

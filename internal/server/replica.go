@@ -369,9 +369,10 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Values:          executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
-		WriteGuard: s.cluster.WriteGuard(),
-		Hints:      s.alerts.HintOptions(record, c.Alerts),
-		Tracer:     s.tracer,
+		WriteGuard:    s.cluster.WriteGuard(),
+		Hints:         s.alerts.HintOptions(record, c.Alerts),
+		Tracer:        s.tracer,
+		IndexDefaults: c.Indexing,
 		Storage: database.StorageOptions{
 			CompressAboveBytes:    c.Storage.CompressAboveBytes,
 			SyncEvery:             c.Storage.SyncInterval,

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -144,3 +145,13 @@ func (d *Database) WithIndexHistory(convert func(history []byte) []byte) *Databa
 	next.opaqueProperties[i].value = convert(d.opaqueProperties[i].value)
 	return &next
 }
+
+// ClusterVersion returns VectorVersion for the definitions that earlier builds cannot run.
+func (cmd PutIndexes) ClusterVersion() int {
+	if bytes.Contains(cmd.Automatic, []byte(`"SourceEmbeddingType":"`)) || cSharpVectorCall.Match(cmd.Static) {
+		return VectorVersion
+	}
+	return FirstVersion
+}
+
+var cSharpVectorCall = regexp.MustCompile(`\b(Create|Load)Vector\(`)

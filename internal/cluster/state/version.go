@@ -19,7 +19,8 @@ const (
 	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
 	StrictVersion        = 7 // strict databases
 	UniqueVersion        = 8 // unique constraints, and compressed write sets
-	NewestVersion        = UniqueVersion
+	VectorVersion        = 9 // vector indexes, embeddings tasks, schema validation and data archival
+	NewestVersion        = VectorVersion
 )
 
 // ClusterVersion returns the current cluster version.

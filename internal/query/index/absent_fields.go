@@ -25,6 +25,9 @@ func (r *Requirements) EachPath(fn func(path string)) {
 		visit(k.Path)
 	}
 	for i := range r.Fields {
+		if r.Fields[i].Vector.Task != "" { // the script of a task may invent the name
+			continue
+		}
 		visit(r.Fields[i].Path)
 		visit(r.Fields[i].Longitude)
 	}
@@ -33,7 +36,7 @@ func (r *Requirements) EachPath(fn func(path string)) {
 // WithoutPaths returns the requirements without the fields that use any of the paths.
 func (r Requirements) WithoutPaths(paths []string) Requirements {
 	r.Fields = slices.DeleteFunc(slices.Clone(r.Fields), func(f RequiredField) bool {
-		return slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
+		return f.Vector.Task == "" && slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
 	})
 	return r
 }

@@ -66,6 +66,9 @@ func (s *Set) Check(d *Definition) error {
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.assemblyError()
 	}
+	if err := d.checkVectorSettings(); err != nil {
+		return err
+	}
 	p, err := s.compile(s.resolveSpec(d))
 	if p != nil {
 		p.close()
@@ -185,6 +188,9 @@ func (s *Set) reset(name string, sideBySide bool) error {
 func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) error {
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.assemblyError()
+	}
+	if err := d.checkVectorSettings(); err != nil {
+		return err
 	}
 	// Set.compile rejects some definitions if CompareExchange or OutputWriter is nil, but never
 	// calls their methods, so empty stubs are enough.

@@ -149,6 +149,9 @@ func (a *AutoDefinition) MismatchReason(req Requirements) (reason string) {
 			return "it does not index " + f.Name()
 		}
 	}
+	if !a.Requirements.sameVectors(req) {
+		return "it indexes vectors that the query does not search"
+	}
 	return ""
 }
 
@@ -170,7 +173,7 @@ func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefin
 	narrowFirst := slices.SortedStableFunc(slices.Values(others),
 		func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
 	for _, other := range narrowFirst {
-		if !req.sameGranularity(other.Requirements) {
+		if !req.sameGranularity(other.Requirements) || !req.sameVectors(other.Requirements) {
 			continue
 		}
 		req.Collection = other.Requirements.Collection // keep the casing that the existing index uses

@@ -26,6 +26,7 @@ type autoFieldJSON struct {
 	Indexing             string
 	Aggregation          string
 	Spatial              *autoSpatialJSON
+	Vector               *autoVectorJSON `json:",omitempty"`
 	GroupByArrayBehavior string
 	Suggestions          bool
 	IsNameQuoted         bool
@@ -55,7 +56,7 @@ func (a *AutoDefinition) JSON() []byte {
 	}
 	for _, f := range a.Requirements.Fields {
 		name := f.Path
-		if f.Kind == Point || f.Kind == WKT || f.Kind == Count || f.Kind.needsRows() {
+		if f.Kind == Point || f.Kind == WKT || f.Kind == Vector || f.Kind == Count || f.Kind.needsRows() {
 			name = f.Name()
 		}
 		field := out.MapFields[name]
@@ -104,6 +105,8 @@ func (f *autoFieldJSON) merge(required RequiredField) {
 		f.Spatial = &autoSpatialJSON{MethodType: "Point", MethodArguments: []string{required.Path, required.Longitude}}
 	case WKT:
 		f.Spatial = &autoSpatialJSON{MethodType: "Wkt", MethodArguments: []string{required.Path}}
+	case Vector:
+		f.Vector = newAutoVectorJSON(required)
 	case Count:
 		f.Aggregation = "Count"
 	case Sum:
@@ -185,6 +188,10 @@ func (f *autoFieldJSON) fields(name string) (fields []RequiredField, reason stri
 			return []RequiredField{{Kind: WKT, Path: s.MethodArguments[0]}}, ""
 		}
 		return nil, "its spatial method is neither a point nor WKT"
+	}
+	if v := f.Vector; v != nil {
+		vector := AutoVector{Function: v.Function, Task: v.EmbeddingsGenerationTaskIdentifier}
+		return []RequiredField{{Kind: Vector, Path: v.SourceFieldName, Vector: vector}}, ""
 	}
 	switch f.Aggregation {
 	case "Count":

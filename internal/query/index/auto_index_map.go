@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -27,12 +28,13 @@ type autoMap struct {
 // autoMapPath is a document path with the names of the fields under which its values are indexed:
 // the plain field, and the exact and full-text fields if they are required.
 //
-// A spatial field has an autoMapPath of its own, whose kind is Point or WKT; for all others, kind
-// is Plain. For a Point, path leads to the latitude, and longitude is the path of the longitude.
+// A spatial or vector field has an autoMapPath of its own; for all others, kind is Plain.
+// For a Point, path leads to the latitude, and longitude is the path of the longitude.
 type autoMapPath struct {
 	path         string
 	relativePath string // path relative to its root, which is the body or the metadata
 	longitude    string
+	task         string // the embeddings task of a Vector, or ""
 	kind         FieldKind
 	names        []string
 }
@@ -45,9 +47,10 @@ func newAutoMap(req Requirements) *autoMap {
 	m := &autoMap{collection: req.Collection, emptyArray: [1]jsondoc.Value{empty.Root()}}
 	pathPositions := map[string]int{}
 	for _, f := range req.Fields {
-		if f.Kind == Point || f.Kind == WKT {
+		if f.Kind == Point || f.Kind == WKT || f.Kind == Vector {
 			m.paths = append(m.paths, autoMapPath{
 				path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()},
+				task: f.Vector.Task,
 			})
 			continue
 		}
@@ -82,6 +85,8 @@ func autoFieldOptions(req Requirements) map[string]entry.Options {
 			options[f.Name()] = entry.Options{Suggestions: f.Suggestions}
 		case Point, WKT:
 			options[f.Name()] = entry.Options{Spatial: &entry.Spatial{}}
+		case Vector:
+			options[f.Name()] = entry.Options{Vector: autoVectorTypes[f.Vector.Function]}
 		case Count, Sum, Avg, Min, Max:
 		}
 	}
@@ -107,6 +112,16 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 				return nil, err
 			}
 			root = meta
+		}
+		if f.kind == Vector {
+			values, err := m.collectVectors(f, item, mapCtx)
+			if err != nil {
+				return nil, err
+			}
+			if len(values) > 0 {
+				fields = append(fields, entry.Field{Name: f.names[0], Value: values[0], ExtraValues: values[1:], Vector: true})
+			}
+			continue
 		}
 		if f.kind == Point {
 			fields = m.appendPoint(fields, f, root)
@@ -142,6 +157,34 @@ func (m *autoMap) collectValues(root jsondoc.Value, path string) []jsondoc.Value
 		return true
 	})
 	return m.values[start:len(m.values):len(m.values)]
+}
+
+// collectVectors returns the values of a vector field.
+func (m *autoMap) collectVectors(f *autoMapPath, item entry.Item, mapCtx entry.MapContext) ([]jsondoc.Value, error) {
+	if f.task == "" {
+		return appendUnflattened(nil, item.Value, f.path), nil
+	}
+	stored, err := entry.LoadVectors(mapCtx, embedding.Stored{Task: f.task, Path: f.path, SourceID: item.ID, SourceCollection: m.collection})
+	if err != nil {
+		return nil, err
+	}
+	return []jsondoc.Value{stored.Root()}, nil
+}
+
+// appendUnflattened appends the values at a path. Unlike jsondoc.Value.Walk, it keeps an array at the
+// end of the path whole.
+func appendUnflattened(dst []jsondoc.Value, v jsondoc.Value, path string) []jsondoc.Value {
+	if path == "" {
+		return append(dst, v)
+	}
+	name, rest := jsondoc.CutPath(path)
+	v.Walk("", func(parent jsondoc.Value) bool {
+		if child, ok := parent.Field(name); ok {
+			dst = appendUnflattened(dst, child, rest)
+		}
+		return true
+	})
+	return dst
 }
 
 // appendPoint appends a spatial field built from a latitude path and a longitude path. It appends

@@ -6,8 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -52,10 +50,7 @@ var exchangeKey = []byte("exchange")
 // readsCompareExchange reports whether the code of the maps or of the additional sources mentions a
 // function that reads compare-exchange values.
 func (d *Definition) readsCompareExchange() bool {
-	mentions := func(text string) bool {
-		return strings.Contains(text, "cmpxchg") || strings.Contains(text, "LoadCompareExchangeValue")
-	}
-	return slices.ContainsFunc(d.Maps, mentions) || slices.ContainsFunc(slices.Collect(maps.Values(d.AdditionalSources)), mentions)
+	return d.mentions("cmpxchg", "LoadCompareExchangeValue")
 }
 
 // NotifyCompareExchange wakes the indexes that read compare-exchange values, which may have

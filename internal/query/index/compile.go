@@ -172,7 +172,7 @@ func (p *program) resolveFieldOptions(sp spec) (err error) {
 		}
 		p.options[name] = options
 	}
-	return nil
+	return p.resolveVectorOptions(d)
 }
 
 // Settings for the minimum and maximum gram length of the NGram analyzer.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/embedding"
 )
 
 // Definition is the definition of a static index, in the form that clients send and receive.
@@ -142,6 +144,16 @@ func normalizeSource(text string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
 }
 
+// mentions reports whether any of the names occurs in a map or an additional source.
+func (d *Definition) mentions(names ...string) bool {
+	for _, text := range slices.AppendSeq(slices.Clone(d.Maps), maps.Values(d.AdditionalSources)) {
+		if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(text, name) }) {
+			return true
+		}
+	}
+	return false
+}
+
 // DefinitionsJSON returns definitions as they are stored in the database record: a JSON object
 // keyed by name.
 func DefinitionsJSON(list []*Definition) json.RawMessage {
@@ -159,7 +171,7 @@ func DefinitionsJSON(list []*Definition) json.RawMessage {
 // Equal reports whether two definitions are equivalent.
 func (d *Definition) Equal(other *Definition) bool {
 	return d.SameEntries(other) && d.LockMode == other.LockMode && d.Priority == other.Priority && d.State == other.State &&
-		d.DeploymentMode == other.DeploymentMode
+		d.DeploymentMode == other.DeploymentMode && maps.Equal(d.Configuration, other.Configuration)
 }
 
 // SameEntries reports whether both definitions produce the same entries from the same documents, so
@@ -172,13 +184,22 @@ func (d *Definition) SameEntries(other *Definition) bool {
 func (d *Definition) fingerprint() string {
 	canonical := Definition{
 		Name: strings.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
-		Fields: maps.Clone(d.Fields), Configuration: d.Configuration, AdditionalSources: d.AdditionalSources,
+		Fields: maps.Clone(d.Fields), Configuration: maps.Clone(d.Configuration), AdditionalSources: d.AdditionalSources,
 		AdditionalAssemblies:     d.AdditionalAssemblies,
 		OutputReduceToCollection: d.OutputReduceToCollection, ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: d.PatternForOutputReduceToCollectionReferences,
 		PatternReferencesCollectionName:              d.PatternReferencesCollectionName,
 	}
+	createsVectors := d.createsVectors()
+	if createsVectors {
+		for _, querySetting := range []string{embedding.SimilaritySetting, embedding.CandidatesSetting, embedding.EffortSetting} {
+			delete(canonical.Configuration, querySetting)
+		}
+	}
 	for name, o := range canonical.Fields {
+		if !createsVectors {
+			o.Vector = nil
+		}
 		canonical.Fields[name] = o.canonical()
 		// FieldOptions.canonical has cleared Storage "No" as the default. Restore it for counters
 		// and time series, whose fields are stored by default.

@@ -57,6 +57,7 @@ type clientFieldOptions struct {
 	TermVector  *string
 	Suggestions bool
 	Spatial     *SpatialOptions
+	Vector      *VectorOptions `json:",omitempty"`
 }
 
 func (d *Definition) toClientDefinition() *clientDefinition {
@@ -74,7 +75,7 @@ func (d *Definition) toClientDefinition() *clientDefinition {
 		out.Fields[name] = clientFieldOptions{
 			Indexing: stringOrNull(o.Indexing), Storage: stringOrNull(o.Storage), Analyzer: stringOrNull(o.Analyzer),
 			TermVector: stringOrNull(o.TermVector), Suggestions: o.Suggestions,
-			Spatial: o.Spatial.withDefaults(),
+			Spatial: o.Spatial.withDefaults(), Vector: o.Vector,
 		}
 	}
 	return out

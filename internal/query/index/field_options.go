@@ -16,6 +16,7 @@ type FieldOptions struct {
 	TermVector  string          `json:",omitempty"` // No, Yes, WithPositions, WithOffsets, WithPositionsAndOffsets
 	Suggestions bool            `json:",omitempty"`
 	Spatial     *SpatialOptions `json:",omitempty"`
+	Vector      *VectorOptions  `json:",omitempty"`
 }
 
 // SpatialOptions specifies how a spatial field is indexed, using the names that clients send.

@@ -2,6 +2,7 @@ package index
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -38,6 +39,13 @@ type groupWriter interface {
 const resultsBytesMax = 32 << 20
 
 func (s *reduceSink) put(ctx context.Context, item entry.Item, entries []entry.Entry) (int, error) {
+	for i := range entries {
+		for k := range entries[i].Fields {
+			if entries[i].Fields[k].Vector {
+				return 0, errors.New("a map-reduce index cannot have vector fields: index its output collection instead")
+			}
+		}
+	}
 	return s.groups.put(ctx, item, entries)
 }
 

@@ -1,6 +1,7 @@
 package index
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
@@ -8,15 +9,24 @@ import (
 
 // Requirements describes what a query needs from an index when the server chooses the index: either
 // an existing auto-index that covers it, or a new one.
-//
-// The fingerprint of an auto-index formats its Requirements with %+v, and so contains the names of
-// the Go struct fields of Requirements, RequiredField and GroupKey. Renaming or adding a struct
-// field rebuilds all auto-indexes.
 type Requirements struct {
 	Collection string          // as written in the query; case-insensitive; empty for all documents
 	Fields     []RequiredField // no duplicate names; in query order
 	// if not empty, the index has one entry per group, and the fields are keys and aggregates
 	GroupBy []GroupKey
+}
+
+// fingerprint identifies the contents of an auto-index. Changing its format rebuilds all of them.
+func (r Requirements) fingerprint() string {
+	fields := make([]string, len(r.Fields))
+	for i, f := range r.Fields {
+		if f.Kind == Vector {
+			f.Path = f.Name()
+		}
+		fields[i] = fmt.Sprintf("{Kind:%d Path:%s Longitude:%s Positions:%t Suggestions:%t}",
+			f.Kind, f.Path, f.Longitude, f.Positions, f.Suggestions)
+	}
+	return fmt.Sprintf("{Collection:%s Fields:%s GroupBy:%+v}", r.Collection, fields, r.GroupBy)
 }
 
 // FieldKind is the way in which a query uses a field.
@@ -29,12 +39,13 @@ const (
 	Search                  // full-text search
 	// a location; Path is the path of the latitude, and Longitude is the path of the longitude
 	Point
-	WKT   // a location or shape, as a WKT string
-	Count // the number of documents in a group; has no path
-	Sum   // the sum of the numbers at Path in a group
-	Avg   // their average
-	Min   // the lowest number or string at Path in a group
-	Max   // the highest
+	WKT    // a location or shape, as a WKT string
+	Count  // the number of documents in a group; has no path
+	Sum    // the sum of the numbers at Path in a group
+	Avg    // their average
+	Min    // the lowest number or string at Path in a group
+	Max    // the highest
+	Vector // the vectors at Path, or the vectors that a task generates for it
 )
 
 // AggregateKind returns the kind of field for an RQL function, or false if it is not an aggregate.
@@ -68,10 +79,11 @@ func (r Requirements) needsRows() bool {
 // RequiredField is an index field that a query uses.
 type RequiredField struct {
 	Kind        FieldKind
-	Path        string // path in the document, in the syntax of jsondoc.Value.Walk
-	Longitude   string // path of the longitude; only for Point
-	Positions   bool   // only for Search: term positions are needed, as for highlighting
-	Suggestions bool   // terms are looked up by similar spelling
+	Path        string     // path in the document, in the syntax of jsondoc.Value.Walk
+	Longitude   string     // path of the longitude; only for Point
+	Positions   bool       // only for Search: term positions are needed, as for highlighting
+	Suggestions bool       // terms are looked up by similar spelling
+	Vector      AutoVector // only for Vector
 }
 
 // GroupKey is a key by which documents are grouped.
@@ -91,6 +103,8 @@ func (f RequiredField) Name() string {
 		return "spatial.point(" + f.Path + "|" + f.Longitude + ")"
 	case WKT:
 		return "spatial.wkt(" + f.Path + ")"
+	case Vector:
+		return f.Vector.fieldName(f.Path)
 	case Count:
 		return "Count"
 	case Sum, Avg, Min, Max:

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/column"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -31,6 +32,11 @@ type DocumentSource interface {
 	View(fn func(tx *storage.ReadTx) error) error
 	// Store returns the store that reads documents from such a snapshot.
 	Store() *bundle.Store
+}
+
+// Defaults holds the settings that the definition of an index can override.
+type Defaults struct {
+	VectorSearch embedding.SearchOptions
 }
 
 // Options configures a Set. All fields are required, except Logger, Encryption, the limits, and the
@@ -52,6 +58,7 @@ type Options struct {
 	// stores output documents; if nil, definitions with an output collection are rejected
 	OutputWriter OutputWriter
 	Fanout       FanoutHook
+	Defaults     Defaults
 
 	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
 	// but use more memory. The default is 16 MiB.

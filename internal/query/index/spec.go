@@ -42,10 +42,13 @@ func (s spec) contentKey() string {
 	if s.static != nil && s.static.SourceType != SourceDocuments {
 		return "parts " + s.static.fingerprint() + s.analyzers
 	}
+	if s.static != nil && s.static.createsVectors() { // earlier releases built these without any vectors
+		return "vectors " + s.static.fingerprint() + s.analyzers
+	}
 	if s.static != nil {
 		return "static " + s.static.fingerprint() + s.analyzers
 	}
-	return fmt.Sprintf("automatic %s %+v", foldName(s.automatic.Name), s.automatic.Requirements)
+	return fmt.Sprintf("automatic %s %s", foldName(s.automatic.Name), s.automatic.Requirements.fingerprint())
 }
 
 func (s spec) disabled() bool {

@@ -15,6 +15,7 @@ type annotations struct {
 	name    string
 	boost   float64
 	spatial bool
+	vector  bool
 	options *entry.Options
 }
 
@@ -26,6 +27,10 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
 			annots.spatial = true
 			return location, annots, nil
 		}
+		if vectors, ok := v.Field("$vector"); ok {
+			annots.vector = true
+			return vectors, annots, nil
+		}
 		inner, ok := v.Field("$value")
 		if !ok {
 			break
@@ -35,7 +40,34 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
 		}
 		v = inner
 	}
+	if v.Kind() == jsondoc.Array {
+		return unwrapVectorList(v, annots)
+	}
 	return v, annots, nil
+}
+
+// unwrapVectorList unwraps the items of an array if they are results of createVector or loadVector.
+func unwrapVectorList(array jsondoc.Value, annots annotations) (jsondoc.Value, annotations, error) {
+	var text []byte
+	for item := range array.Items() {
+		if vectors, ok := item.Field("$vector"); ok {
+			text = vectors.AppendJSON(append(text, ','))
+		} else if !item.IsNull() {
+			return array, annots, nil
+		}
+	}
+	if text == nil {
+		return array, annots, nil
+	}
+	text[0] = '['
+	annots.vector = true
+	list, err := jsondoc.Parse(append(text, ']'))
+	return list.Root(), annots, err
+}
+
+// field returns an entry's field with these annotations.
+func (a *annotations) field(name string, v jsondoc.Value) entry.Field {
+	return entry.Field{Name: name, Value: v, Spatial: a.spatial, Vector: a.vector, Boost: a.boost, Options: a.options}
 }
 
 // parseWrapper adds the annotations of one wrapper object to a. A field that createField names
@@ -100,7 +132,7 @@ func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if annots.name == "" {
 		return errors.New("the field _ must be a result of createField")
 	}
-	b.addField(start, entry.Field{Name: annots.name, Value: value, Spatial: annots.spatial, Boost: annots.boost, Options: annots.options})
+	b.addField(start, annots.field(annots.name, value))
 	return nil
 }
 

@@ -1,10 +1,12 @@
 package jsmap
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -13,6 +15,7 @@ import (
 // is nil, and no host function is available.
 type host struct {
 	mapCtx entry.MapContext
+	itemID string
 	err    error // an error from mapCtx; Map returns it unchanged, whatever the script does
 }
 
@@ -55,6 +58,15 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 		if err = attachmentErr; err == nil {
 			v.Doc, err = jsondoc.Parse(jsondoc.AppendString(nil, string(content)))
 		}
+	case name == "attachmentStream":
+		content, _, attachmentErr := h.mapCtx.Attachment(id, stringArg(args, 1))
+		if err = attachmentErr; err == nil {
+			v.Doc, err = jsondoc.Parse(embedding.AppendJSON(nil, content))
+		}
+	case name == "loadVector":
+		v.Doc, err = entry.LoadVectors(h.mapCtx, embedding.Stored{
+			SourceID: cmp.Or(id, h.itemID), SourceCollection: stringArg(args, 1), Path: stringArg(args, 2), Task: stringArg(args, 3),
+		})
 	default:
 		return v, &script.UnavailableFunctionError{Name: name}
 	}

@@ -28,9 +28,13 @@ const counterNamesFor = (doc) => doc == null ? [] : getMetadata(doc)['@counters'
 const timeSeriesNamesFor = (doc) => doc == null ? [] : getMetadata(doc)['@timeseries'] ?? [];
 const attachmentsFor = (doc) => doc == null ? [] : getMetadata(doc)['@attachments'] ?? [];
 
-// $open returns a copy of `a`, the metadata of an attachment of doc, with a method that reads the
+// $open returns a copy of `a`, the metadata of an attachment of doc, with methods that read the
 // content of the attachment.
-const $open = (doc, a) => ({ ...a, getContentAsString() { return attachmentContent(doc, a.Name); } });
+const $open = (doc, a) => ({
+  ...a,
+  getContentAsString() { return attachmentContent(doc, a.Name); },
+  getContentAsStream() { return $host('attachmentStream', id(doc), a.Name); },
+});
 const loadAttachments = (doc) => attachmentsFor(doc).map((a) => $open(doc, a));
 const loadAttachment = (doc, name) => {
   const found = attachmentsFor(doc).find((a) => a.Name.toLowerCase() === `${name}`.toLowerCase());

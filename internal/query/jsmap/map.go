@@ -71,7 +71,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 	if m.native != nil && m.native.buildEntries(&m.builder, item.Value) {
 		return m.builder.entries, nil
 	}
-	h := host{mapCtx: mapCtx}
+	h := host{mapCtx: mapCtx, itemID: item.ID}
 	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: fixedNow}
 	result, err := m.engine.Run(ctx, m.program.Program, in)
 	switch {
@@ -157,7 +157,7 @@ func (b *entryBuilder) addEntry(v jsondoc.Value) error {
 		if err != nil {
 			return err
 		}
-		f := entry.Field{Name: b.internName(name), Value: value, Spatial: fieldAnnots.spatial, Boost: fieldAnnots.boost, Options: fieldAnnots.options}
+		f := fieldAnnots.field(b.internName(name), value)
 		if fieldAnnots.name != "" {
 			f.Name = fieldAnnots.name
 		}

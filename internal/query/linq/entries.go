@@ -13,6 +13,7 @@ type fieldOptions struct {
 	options *entry.Options
 	boost   float64
 	spatial bool
+	vector  bool
 }
 
 // entryBuilder collects the entries that a map produces for one document.
@@ -57,11 +58,12 @@ func (b *entryBuilder) allocFields(n int) []entry.Field {
 func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
-		f.Spatial, f.Boost = o.spatial, o.boost
+		f.Spatial, f.Vector, f.Boost = o.spatial, o.vector, o.boost
 		if o.options != nil {
 			f.Options = o.options
 		}
 	}
+	f.Vector = f.Vector || v.isVectorList()
 	switch {
 	case v.kind == missing:
 		return entryFields

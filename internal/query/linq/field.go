@@ -13,6 +13,7 @@ var indexingMethods = map[string]builtin{
 	"Boost":              {"v", boost},
 	"Value":              {"v", func(c call) value { return lookupField(c.this(), c.textArg(1)) }},
 	"GetContentAsString": {"V", attachmentContent},
+	"GetContentAsStream": {"", attachmentStream},
 }
 
 // boost sets the weight of a value for scoring.

@@ -24,6 +24,8 @@ var functions = map[string]builtin{
 	"CreateField":        {"vvVVV", createField},
 	"CreateSpatialField": {"vV", createSpatialField},
 	"SpatialGenerate":    {"vV", createSpatialField},
+	"CreateVector":       {"v", createVector},
+	"LoadVector":         {"vvVV", loadVector},
 	"Recurse":            {"vf", recurse},
 	"AsJson":             {"v", asJSON},
 	"AsDocument":         {"v", asJSON},

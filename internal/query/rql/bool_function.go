@@ -3,7 +3,7 @@ package rql
 // boolFunctions lists the functions that are conditions, in canonical spelling.
 var boolFunctions = [...]string{
 	"exact", "boost", "search", "startsWith", "endsWith", "lucene", "regex", "exists", "fuzzy", "proximity", "intersect",
-	"moreLikeThis", "spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint",
+	"moreLikeThis", "spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint", "vector.search",
 }
 
 // boolFunction parses a boolean function if one begins at the current token. A function's name that
@@ -12,8 +12,8 @@ func (p *parser) boolFunction() (Condition, bool) {
 	if p.tok.kind != tokenIdent {
 		return nil, false
 	}
-	if p.isWord("spatial") {
-		return p.spatial()
+	if p.isWord("spatial") || p.isWord("vector") {
+		return p.qualifiedBoolFunction()
 	}
 	var parse func(*parser, Pos) Condition
 	switch {
@@ -48,6 +48,38 @@ func (p *parser) boolFunction() (Condition, bool) {
 		return nil, false
 	}
 	pos := p.tok.pos
+	p.next()
+	return p.inParens(pos, parse), true
+}
+
+// qualifiedBoolFunction parses vector.search(…) or a spatial condition. The current word may also be
+// a field name. To decide, the method looks three tokens ahead: at the dot, the rest of the name and
+// the opening parenthesis. If no such function follows, it consumes nothing and returns false.
+func (p *parser) qualifiedBoolFunction() (Condition, bool) {
+	lookahead := parser{lex: p.lex}
+	lookahead.next()
+	lookahead.next()
+	word := lookahead.tok
+	lookahead.next()
+	if word.kind != tokenIdent || lookahead.tok.kind != tokenOpenParen {
+		return nil, false
+	}
+	var parse func(*parser, Pos) Condition
+	name := p.tok.text + "." + word.text
+	if foldEqual(name, "vector.search") {
+		parse = (*parser).vectorSearch
+	}
+	for f := Within; f <= Disjoint; f++ {
+		if foldEqual(name, f.String()) {
+			parse = func(p *parser, pos Pos) Condition { return p.spatialArgs(f, pos) }
+		}
+	}
+	if parse == nil {
+		return nil, false
+	}
+	pos := p.tok.pos
+	p.next()
+	p.next()
 	p.next()
 	return p.inParens(pos, parse), true
 }

@@ -3,6 +3,7 @@ package rql
 import (
 	"cmp"
 	"fmt"
+	"strings"
 )
 
 // signature describes the argument list of a function that returns a value.
@@ -23,6 +24,8 @@ const (
 	suggestArgs  // field, terms, optional options
 	circleArgs   // radius, latitude, longitude, optional unit
 	wktArgs      // text, optional unit
+	pathAndTask  // path, optional ai.task(…)
+	valueAndTask // value, optional ai.task(…)
 )
 
 // valueFunction is a function that returns a value. name is its canonical spelling.
@@ -140,6 +143,12 @@ func (s *functionSet) find(name string) *valueFunction {
 	return nil
 }
 
+// hasNamespace reports whether the set consists of functions whose names begin with word and a dot.
+func (s *functionSet) hasNamespace(word string) bool {
+	namespace, _, ok := strings.Cut(s.functions[0].name, ".")
+	return ok && foldEqual(word, namespace)
+}
+
 func (p *parser) failUnknownFunction(word token, set *functionSet) {
 	if p.err != nil {
 		return
@@ -226,6 +235,10 @@ func (p *parser) callArgs(sig signature) []Value {
 		return p.optionalArg(p.requiredArg([]Value{p.path()}, valueOperand))
 	case circleArgs:
 		return p.optionalArg(p.requiredArg(p.requiredArg([]Value{p.operand(valueOperand)}, valueOperand), valueOperand))
+	case pathAndTask:
+		return p.optionalTask(p.path())
+	case valueAndTask:
+		return p.optionalTask(p.operand(valueOperand))
 	case wktArgs:
 		return p.optionalArg([]Value{p.operand(valueOperand)})
 	}

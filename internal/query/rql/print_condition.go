@@ -119,6 +119,12 @@ func (p *printer) function(c Condition) {
 		p.terms(c.Terms, ", ", func(Condition) bool { return false })
 	case *MoreLikeThis:
 		p.moreLikeThis(c)
+	case *VectorSearch:
+		p.text("vector.search(")
+		p.value(c.Field)
+		p.nextArg(c.Value)
+		p.nextArg(c.Similarity)
+		p.nextArg(c.Candidates)
 	case *Spatial:
 		p.text(c.Func.String() + "(")
 		p.value(c.Field)

@@ -2,31 +2,6 @@ package rql
 
 import "strings"
 
-// spatial parses spatial.within(…) or one of the other spatial conditions. The current token is the
-// word "spatial", which may also be a field name. To decide, the method looks three tokens ahead:
-// at the dot, the name of the function and the opening parenthesis. If no spatial condition
-// follows, it consumes nothing and returns false.
-func (p *parser) spatial() (Condition, bool) {
-	lookahead := parser{lex: p.lex}
-	lookahead.next()
-	lookahead.next()
-	word := lookahead.tok
-	lookahead.next()
-	if word.kind != tokenIdent || lookahead.tok.kind != tokenOpenParen {
-		return nil, false
-	}
-	for f := Within; f <= Disjoint; f++ {
-		if strings.EqualFold("spatial."+word.text, f.String()) {
-			pos := p.tok.pos
-			p.next()
-			p.next()
-			p.next()
-			return p.inParens(pos, func(p *parser, pos Pos) Condition { return p.spatialArgs(f, pos) }), true
-		}
-	}
-	return nil, false
-}
-
 // spatialArgs parses the arguments of the spatial condition f: a field, a shape, and an optional
 // tolerated distance error.
 func (p *parser) spatialArgs(f SpatialFunc, pos Pos) Condition {

@@ -110,6 +110,8 @@ func (p *parser) checkSubscriptionCondition(c Condition) {
 		p.reject(c.Pos, "boost()", "documents have no score here; write the condition without it")
 	case *Intersect:
 		p.reject(c.Pos, "intersect()", "join the conditions with and")
+	case *VectorSearch:
+		p.reject(c.Pos, "vector.search()", "it needs an index; use a query")
 	case *Spatial:
 		p.reject(c.Pos, c.Func.String()+"()", "use JavaScript: spatial.distance(o.Lat, o.Lng, 52.5, 13.4) < 10")
 	}

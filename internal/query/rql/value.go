@@ -57,8 +57,8 @@ func (p *parser) wordValue(pos Pos, functions *functionSet) Value {
 	switch {
 	case p.tok.kind == tokenOpenParen:
 		return p.call(word, functions)
-	case p.tok.kind == tokenDot && word.isWord("spatial"):
-		return p.spatialPathOrCall(word, functions)
+	case p.tok.kind == tokenDot && (word.isWord("spatial") || functions.hasNamespace(word.text)):
+		return p.qualifiedPathOrCall(word, functions)
 	case p.tok.kind == tokenDot || p.tok.kind == tokenOpenBracket:
 		return p.pathRest(pos, Segment{Name: word.text})
 	case word.isWord("true"):
@@ -71,9 +71,8 @@ func (p *parser) wordValue(pos Pos, functions *functionSet) Value {
 	return p.pathRest(pos, Segment{Name: word.text})
 }
 
-// spatialPathOrCall parses a path that begins with "spatial.", or a call such as
-// spatial.distance(…).
-func (p *parser) spatialPathOrCall(word token, functions *functionSet) Value {
+// qualifiedPathOrCall parses a path with a dot, or a call such as spatial.distance(…).
+func (p *parser) qualifiedPathOrCall(word token, functions *functionSet) Value {
 	path := p.pathRest(word.pos, Segment{Name: word.text})
 	if p.tok.kind != tokenOpenParen {
 		return path

@@ -127,9 +127,6 @@ func (p *parser) bareOperand(pos Pos, left Value) Condition {
 	switch p.tok.kind {
 	case tokenOpenParen:
 		hint = "put the field inside the parentheses: startsWith(Name, 'a')"
-		if path, ok := left.(*Path); ok && foldEqual(path.Text(), "vector.search") {
-			hint = "vector search is not supported"
-		}
 	case tokenIdent:
 		hint = cmp.Or(afterFieldHints.lookup(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))
 	}

@@ -247,6 +247,18 @@
   onDocument(['attachmentContent', 'counter', 'counterRaw', 'incrementCounter', 'deleteCounter']);
   // The functions of ETL scripts (functions.js in package transform) are built on $host and $emit.
   house({ $host: nativeHost, $emit: nativeEmit });
+  // These functions of index definitions are globals, and not in library.js of package jsmap, so that
+  // stored definitions can keep their own functions with the same names.
+  house({
+    createVector: (value) => value == null ? undefined : { $vector: value },
+    loadVector(path, task, ...source) {
+      if (typeof path !== 'string' || typeof task !== 'string' || source.length === 1) {
+        throw new TypeError('loadVector() needs a path and a task, and optionally a document ID with its collection');
+      }
+      if (source.length > 0 && !source[0]) return undefined;
+      return { $vector: nativeHost('loadVector', source[0] ?? '', source[1] ?? '', path, task) };
+    },
+  });
   plain(['put', 'del', 'cmpxchg', 'include']);
 
   // toStringWithFormat takes the format strings that .NET clients write. Numbers have formats such

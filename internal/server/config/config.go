@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/query/index"
 )
 
 // Config is the result of Parse. It must not be modified, because copies share its slices.
@@ -50,6 +51,7 @@ type Config struct {
 	Cluster                  Cluster
 	Consistency              Consistency
 	Queries                  Queries
+	Indexing                 index.Defaults
 	Patching                 Patching
 	Logs                     Logs
 	OpenTelemetry            OpenTelemetry

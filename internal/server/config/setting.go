@@ -94,6 +94,8 @@ type Setting struct {
 	// otelVariable is the standard OTEL_* variable that supplies the value if no other source does.
 	otelVariable string
 
+	// check, if not nil, describes the valid values of a Text, unless text is one of them.
+	check func(text string) (want string)
 	// store writes the value to the Config. It is nil if no field receives the value directly.
 	store func(c *Config, v value)
 	// reject returns the reason to refuse a value, such as a conflict with another setting, or ""

@@ -13,7 +13,8 @@ func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
 		seedSettings(),
 		playgroundSettings(),
-		observerSettings(), alertSettings(), consistencySettings(), querySettings(), logSettings(), trafficWatchSettings(), exportSettings(),
+		observerSettings(), alertSettings(), consistencySettings(), querySettings(), vectorSearchSettings(),
+		logSettings(), trafficWatchSettings(), exportSettings(),
 		openTelemetrySettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())

@@ -29,8 +29,11 @@ func (s *Setting) parse(text string) (v value, want string) {
 	case Hosts:
 		return parseHosts(v)
 	case Text, Secret:
+		if s.check != nil {
+			want = s.check(text)
+		}
 	}
-	return v, ""
+	return v, want
 }
 
 func (s *Setting) parseBool(v value) (value, string) {

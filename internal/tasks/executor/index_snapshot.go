@@ -91,7 +91,7 @@ func (s *IndexSnapshot) view(
 			// not make the result stale.
 			Stale:  stale && !s.fresh,
 			Fields: s.snapshot.Fields(), IndexesExtensions: s.snapshot.IndexesExtensions(), Temporary: s.snapshot.IsTemporary(),
-			DecimalFields: s.snapshot.DecimalFields(),
+			DecimalFields: s.snapshot.DecimalFields(), VectorSearch: s.snapshot.VectorSearchOptions(),
 		}
 		if s.snapshot.IsMapReduce() {
 			db.Index.FindReduceResult = s.snapshot.ResultFinder()

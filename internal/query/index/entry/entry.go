@@ -21,7 +21,9 @@ type Field struct {
 	// Spatial reports that Value is a location: a WKT string, or an array of latitude and longitude
 	// in degrees.
 	Spatial bool
-	Boost   float64 // multiplies the scores from this field; 0 means 1
+	// Vector reports that the values hold vectors, in a form that embedding.Options.Parse accepts.
+	Vector bool
+	Boost  float64 // multiplies the scores from this field; 0 means 1
 	// Options is set for a dynamic field, whose name the map computes while it runs. If it is nil,
 	// the index's options for Name apply.
 	Options *Options

@@ -1,5 +1,9 @@
 package entry
 
+import (
+	"github.com/rookerydb/rookery/internal/query/embedding"
+)
+
 // Indexing specifies how the strings of a field become terms.
 type Indexing uint8
 
@@ -22,7 +26,8 @@ type Options struct {
 	Positions bool
 	// Suggestions enables the lookup of terms with a similar spelling.
 	Suggestions bool
-	Spatial     *Spatial // for spatial fields; nil means geographic coordinates with default settings
+	Spatial     *Spatial          // for spatial fields; nil means geographic coordinates with default settings
+	Vector      embedding.Options // for vector fields
 }
 
 // Spatial specifies how a spatial field is indexed. MinX, MaxX, MinY and MaxY are the bounds of the

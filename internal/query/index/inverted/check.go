@@ -31,6 +31,7 @@ func Check(tx storage.Tx) iter.Seq[error] {
 		c.checkRows()
 		c.checkTerms()
 		c.checkIDs()
+		c.checkVectors()
 		c.checkFree(tx)
 	}
 }
@@ -60,9 +61,10 @@ type checker struct {
 
 	fieldsByNumber map[uint16]*Field
 	// Expected totals, computed from the records.
-	postings int                    // pairs of a row and one of its terms
-	counts   int                    // stored term frequencies and field lengths
-	lengths  map[uint16]lengthStats // by full-text field
+	postings    int                    // pairs of a row and one of its terms
+	counts      int                    // stored term frequencies and field lengths
+	lengths     map[uint16]lengthStats // by full-text field
+	vectorTerms int
 }
 
 func (c *checker) report(err error) {
@@ -152,8 +154,11 @@ func (c *checker) checkFieldData(row uint32, f *Field, data *fieldData) {
 			c.report(err)
 			return
 		}
-		if frequencies[string(term)]++; frequencies[string(term)] == 1 && term[0] != markShape {
+		if frequencies[string(term)]++; frequencies[string(term)] == 1 && hasPostings(term) {
 			c.expectPosting(row, data.field, term)
+		}
+		if term[0] == markVector {
+			c.vectorTerms++
 		}
 		terms = after
 	}

@@ -84,7 +84,7 @@ func (p *planner) addCondition(q Query) bool {
 // search reports why a field cannot be read.
 func (p *planner) plainField(name string) *Field {
 	f, err := p.field(name)
-	if err != nil || f == nil || name == FieldID || f.isFullText() || f.Options.Spatial != nil {
+	if err != nil || f == nil || name == FieldID || f.isFullText() || f.Options.Spatial != nil || f.Vector != nil {
 		return nil
 	}
 	return f

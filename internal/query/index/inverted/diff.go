@@ -3,6 +3,8 @@ package inverted
 import (
 	"bytes"
 	"encoding/binary"
+
+	"github.com/rookerydb/rookery/internal/query/embedding"
 )
 
 // fieldChanges holds the posting changes of one field in a batch.
@@ -16,6 +18,8 @@ type fieldChanges struct {
 
 	lengths          []countEntry // new field lengths, for full-text fields
 	lengthStatsDelta lengthStats  // the change to the field's length statistics
+
+	vectors map[uint32][]embedding.Vector // the new vectors of each changed row
 }
 
 func (c *fieldChanges) reset() {
@@ -222,7 +226,10 @@ func (f *flushState) addTermChanges(change postingChange, data *fieldData, off u
 		}
 		termSpan := span{off, uint32(len(term))}
 		off += termSpan.bytes
-		if term[0] == markShape { // a shape has no postings; it is found through its grid cells
+		if term[0] == markVector {
+			changed.addVectorChange(change, term, &f.w.vectors)
+		}
+		if !hasPostings(term) {
 			rest = after
 			continue
 		}
@@ -244,6 +251,10 @@ func (f *flushState) addTermChanges(change postingChange, data *fieldData, off u
 		changed.addLengthChange(change, count)
 	}
 }
+
+// hasPostings reports whether a term of a record is also in the terms tree. A shape is found through
+// its grid cells, and vectors have their own trees.
+func hasPostings(term []byte) bool { return term[0] != markShape && term[0] != markVector }
 
 // termHead returns the first eight bytes of a term as an integer with the same sort order.
 func termHead(term []byte) uint64 {

@@ -31,6 +31,8 @@
 // conditions that many rows match. For all other searches, columns in memory (column_cache.go) make
 // ranges and sorting cheap. A negation (negation.go) is split into searches that compounds can serve.
 //
+// Package vector stores and searches the vectors of rows; see vector_field.go and nearest.go.
+//
 // During a bulk build (bulk_build.go), Flush writes the terms to sorted runs instead of their tree.
 //
 // The package knows nothing about stored documents, index definitions or RQL. Its only lock is

@@ -14,7 +14,8 @@ import (
 type Field struct {
 	Name      string
 	Options   entry.Options
-	HasArrays bool // some row has had an array in this field; never reset
+	HasArrays bool         // some row has had an array in this field; never reset
+	Vector    *VectorField // nil until a row has had a vector in this field
 
 	// number identifies the field in records and in the keys of the terms tree.
 	number   uint16
@@ -35,6 +36,7 @@ const (
 	optionArrays  // Field.HasArrays, which is not part of the definition
 	optionSpans
 	optionDaySpans
+	optionVector // a VectorField follows
 )
 
 // Flags in the stored form of the spatial options.
@@ -102,7 +104,7 @@ func appendField(dst []byte, f *Field) []byte {
 	var flags byte
 	for i, isSet := range []bool{
 		f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.HasArrays,
-		f.hasSpans, f.hasDaySpans,
+		f.hasSpans, f.hasDaySpans, f.Vector != nil,
 	} {
 		if isSet {
 			flags |= 1 << i
@@ -112,6 +114,9 @@ func appendField(dst []byte, f *Field) []byte {
 	dst = append(dst, byte(f.Options.Indexing), flags)
 	if o := f.Options.Spatial; o != nil {
 		dst = appendSpatial(dst, o)
+	}
+	if f.Vector != nil {
+		dst = appendVectorField(dst, f.Vector)
 	}
 	return append(dst, f.Options.Analyzer...)
 }
@@ -162,6 +167,12 @@ func decodeField(name, src []byte) (*Field, error) {
 			return nil, errFormat
 		}
 		f.Options.Spatial, rest = decodeSpatial(rest), rest[spatialBytes:]
+	}
+	if src[3]&optionVector != 0 {
+		var ok bool
+		if f.Vector, rest, ok = decodeVectorField(rest); !ok {
+			return nil, errFormat
+		}
 	}
 	f.Options.Analyzer = string(rest)
 	return f, f.prepare()

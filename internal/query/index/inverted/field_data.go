@@ -31,6 +31,8 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	start := len(body)
 	switch {
 	case f.Options.Indexing == entry.NotIndexed:
+	case v.Vector:
+		body, err = w.appendVectorTerm(body, f, v)
 	case f.Options.Spatial != nil:
 		body, err = f.appendSpatialTerms(body, v.Value)
 	case f.isFullText():

@@ -60,6 +60,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.assignRowNumbers()
 	f.diffRows()
 	f.writeRows()
+	f.writeVectors(tx)
 	f.writeTerms(tx)
 	f.writeCompounds(tx)
 	if f.err == nil {

@@ -30,6 +30,7 @@ const (
 	markPoint       byte = 0x50 // the leaf grid cell of a point, and its coordinates
 	markCell        byte = 0x51 // a grid cell that covers part of a shape
 	markShape       byte = 0x52 // a shape as WKT; stored only in records
+	markVector      byte = 0x60 // the hash of a field's vectors; stored only in records
 )
 
 // markUnsupported begins the key of a row that a compound cannot sort.

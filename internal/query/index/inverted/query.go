@@ -1,6 +1,9 @@
 package inverted
 
-import "github.com/rookerydb/rookery/internal/base/jsondoc"
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/embedding"
+)
 
 // FieldID is an implicit field of every row, which holds the ID of its document as a string.
 const FieldID = "id()"
@@ -124,6 +127,17 @@ type Spatial struct {
 	Unit                Unit // applies to Radius and to circles in WKT
 }
 
+// Nearest matches, for each of Vectors, the K documents whose vectors in Field are most similar to
+// it. It chooses among the rows that match the enclosing And queries.
+type Nearest struct {
+	Field             string
+	Vectors           []embedding.Vector // with the type and dimensions of the field; see Reader.VectorField
+	K                 int
+	MinimumSimilarity float64
+	Effort            float64 // see vector.Request
+	Exact             bool
+}
+
 // Intersect matches the rows of the documents that have a matching row for each of Terms.
 type Intersect struct{ Terms []Query }
 
@@ -142,20 +156,22 @@ type hasTerm struct {
 	term  []byte
 }
 
-func (hasTerm) query()   {}
-func (All) query()       {}
-func (None) query()      {}
-func (And) query()       {}
-func (Or) query()        {}
-func (Not) query()       {}
-func (Equal) query()     {}
-func (Range) query()     {}
-func (Exists) query()    {}
-func (Match) query()     {}
-func (Search) query()    {}
-func (Proximity) query() {}
-func (Fuzzy) query()     {}
-func (Intersect) query() {}
-func (Boost) query()     {}
-func (IDs) query()       {}
-func (Spatial) query()   {}
+func (scoredRows) query() {}
+func (Nearest) query()    {}
+func (hasTerm) query()    {}
+func (All) query()        {}
+func (None) query()       {}
+func (And) query()        {}
+func (Or) query()         {}
+func (Not) query()        {}
+func (Equal) query()      {}
+func (Range) query()      {}
+func (Exists) query()     {}
+func (Match) query()      {}
+func (Search) query()     {}
+func (Proximity) query()  {}
+func (Fuzzy) query()      {}
+func (Intersect) query()  {}
+func (Boost) query()      {}
+func (IDs) query()        {}
+func (Spatial) query()    {}

@@ -33,7 +33,11 @@ type Result struct {
 // The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
 // too expensive.
 func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
-	return newSearcher(ctx, r, req.TermsMax).run(&req)
+	s := newSearcher(ctx, r, req.TermsMax)
+	if containsQuery[Nearest](req.Query) {
+		return s.searchWithVectors(req)
+	}
+	return s.run(&req)
 }
 
 // run searches with the cheapest plan that supports req.
@@ -154,10 +158,14 @@ func (r *Result) matchSet() (rowSet, error) {
 func (r *Result) Duplicates() int { return r.duplicates }
 
 // ClauseScorer returns a function that computes the contribution of the clause q to the score of a
-// matching row. It returns nil if the result has no scores.
+// matching row. It returns nil if the result has no scores. A query that contains a Nearest counts
+// as a single clause.
 func (r *Result) ClauseScorer(q Query) (func(row uint64) (float64, error), error) {
 	if r.scores == nil {
 		return nil, nil
+	}
+	if r.search.resolvedQuery != nil {
+		q = r.search.resolvedQuery
 	}
 	clause, err := r.search.newScorer(q, r.matches)
 	if err != nil {

@@ -45,9 +45,10 @@ type clauseScorer struct {
 	freqs    *countReader // term frequencies
 	norms    *fieldNorms  // length normalization; if nil, each row scores exactly weight
 	field    *Field
-	boosts   windowedSet // rows with a boost in the field
-	maxScore float64     // upper bound on the score of any row
-	shared   bool        // the clause is a SharedTerm
+	boosts   windowedSet        // rows with a boost in the field
+	maxScore float64            // upper bound on the score of any row
+	shared   bool               // the clause is a SharedTerm
+	given    map[uint32]float64 // for scoredRows: the factor on weight for each row
 }
 
 // fieldNorms computes the length normalization of a field from the length of each row.
@@ -60,7 +61,7 @@ type fieldNorms struct {
 // hasScores reports whether q can give different scores to different rows.
 func hasScores(q Query) bool {
 	switch q := q.(type) {
-	case Search, Proximity, Fuzzy, Boost, SharedTerm:
+	case Search, Proximity, Fuzzy, Boost, SharedTerm, scoredRows:
 		return true
 	case And:
 		return slices.ContainsFunc(q.Terms, hasScores)
@@ -113,6 +114,11 @@ func (s *scorer) add(q Query, eligible rowSet, factor float64) error {
 		return s.addDisjunction(q.Terms, eligible, factor)
 	case Intersect:
 		return s.addDisjunction(q.Terms, eligible, factor)
+	case scoredRows:
+		if q.scores == nil {
+			return nil
+		}
+		return s.addClause(clauseScorer{rows: windowedSet{rowSet: q.rows.and(eligible)}, weight: factor, given: q.scores})
 	case SharedTerm:
 		return s.addSharedTerm(q, eligible, factor)
 	case Search:
@@ -229,7 +235,7 @@ func (s *scorer) addClause(clause clauseScorer) error {
 	if clause.norms != nil {
 		clause.maxScore *= bm25K1 + 1
 	}
-	if clause.boosts.count > 0 || s.boosted.count > 0 || math.IsNaN(clause.maxScore) {
+	if clause.boosts.count > 0 || s.boosted.count > 0 || clause.given != nil || math.IsNaN(clause.maxScore) {
 		clause.maxScore = math.Inf(1)
 	}
 	s.clauses = append(s.clauses, clause)
@@ -283,6 +289,12 @@ func (s *scorer) scoreClause(clause *clauseScorer, rows *window) error {
 	}
 	if clause.boosts.count > 0 || clause.shared {
 		return s.scoreClauseSlow(clause, &common, rows)
+	}
+	if clause.given != nil {
+		for offset := range common.all() {
+			s.scores[offset] += clause.weight * clause.given[s.windowNumber*windowRows+offset]
+		}
+		return nil
 	}
 	if clause.norms == nil {
 		for offset := range common.all() {

@@ -21,6 +21,7 @@ type searcher struct {
 	scanAllowance int
 	fieldCache    map[string]*Field // cache by name; nil for a field that does not exist
 	lastEquality  equality          // caches planner.newEquality, because several plans examine a long list
+	resolvedQuery Query             // for a vector search, the query after resolve
 }
 
 // newSearcher returns a searcher with a budget of termsMax terms, or TermsMax if that is 0.
@@ -119,6 +120,8 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.rowsWithMeta(markPresent, f.number) })
 	case Equal:
 		return s.evalOnField(q.Field, func(f *Field) (rowSet, error) { return s.evalEqual(f, q.Value) })
+	case scoredRows:
+		return q.rows, nil
 	case hasTerm:
 		return s.rowsWithTerm(q.field.number, q.term)
 	case Spatial:

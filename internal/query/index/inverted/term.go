@@ -73,6 +73,11 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 	case markNumber:
 		_, rest, err := decodeNumber(terms[1:])
 		return terms[:len(terms)-len(rest)], rest, err
+	case markVector:
+		if len(terms) < vectorTermBytes {
+			return nil, nil, errMalformedTerm
+		}
+		return terms[:vectorTermBytes], terms[vectorTermBytes:], nil
 	case markPoint, markCell:
 		n := pointBytes
 		if terms[0] == markCell {

@@ -26,6 +26,7 @@ type Writer struct {
 	docs  []pendingDoc // in call order
 	// records locates the buffered records in the arena, in call order.
 	records []span
+	vectors pendingVectors
 
 	totalCache *TotalCache // may be nil
 	tuner      *Tuner      // may be nil
@@ -67,7 +68,7 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 
 // Bytes returns the memory used by the buffered rows. It is about half of what Flush will write,
 // and a good measure for deciding when to flush.
-func (w *Writer) Bytes() int { return len(w.arena) }
+func (w *Writer) Bytes() int { return len(w.arena) + w.vectors.bytes }
 
 // DocumentCount returns the number of buffered documents.
 func (w *Writer) DocumentCount() int { return len(w.docs) }
@@ -83,6 +84,7 @@ func (w *Writer) Detach(chunk *Writer) *Writer {
 	chunk.arena, w.arena = w.arena, chunk.arena
 	chunk.docs, w.docs = w.docs, chunk.docs
 	chunk.records, w.records = w.records, chunk.records
+	chunk.vectors, w.vectors = w.vectors, pendingVectors{}
 	chunk.totalCache, chunk.tuner = w.totalCache, w.tuner
 	// The chunk treats all fields as saved. Only w saves them, since w may still change them.
 	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
@@ -142,7 +144,7 @@ func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
 			return &RowError{ID: id, Field: f.Name, Reason: err.Error()}
 		}
-		if len(w.arena) > BatchBytesMax {
+		if w.Bytes() > BatchBytesMax {
 			return &RowError{ID: id, Reason: "the batch is full", TooLarge: true}
 		}
 	}

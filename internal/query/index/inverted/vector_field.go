@@ -1,0 +1,183 @@
+package inverted
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/rookerydb/rookery/internal/query/embedding"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/vector"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Package vector stores the vectors of a row. The row's record has a single term in their place,
+// which holds their hash, so that an update skips vectors that have not changed.
+type vectorTerm [vectorTermBytes]byte
+
+const vectorTermBytes = 1 + 16
+
+// VectorField describes the vectors of a field. The field's first vector determines it.
+type VectorField struct {
+	embedding.Options        // for parsing query values
+	Task              string // the embeddings task that generates the vectors, or ""
+}
+
+func appendVectorField(dst []byte, v *VectorField) []byte {
+	dst = binary.BigEndian.AppendUint16(append(dst, byte(v.Source), byte(v.Destination)), uint16(v.Dimensions))
+	return append(binary.AppendUvarint(dst, uint64(len(v.Task))), v.Task...)
+}
+
+func decodeVectorField(src []byte) (_ *VectorField, rest []byte, ok bool) {
+	if len(src) < 4 || embedding.Type(max(src[0], src[1])) > embedding.Binary {
+		return nil, nil, false
+	}
+	options := embedding.Options{
+		Source:      embedding.Type(src[0]),
+		Destination: embedding.Type(src[1]),
+		Dimensions:  int(binary.BigEndian.Uint16(src[2:])),
+	}
+	task, rest, err := cutBytes(src[4:])
+	return &VectorField{options, string(task)}, rest, err == nil
+}
+
+// pendingVectors holds the vectors of the buffered records.
+type pendingVectors struct {
+	byTerm map[vectorTerm][]embedding.Vector
+	bytes  int
+}
+
+// appendVectorTerm validates and buffers the vectors of v, and appends their term if there are any.
+func (w *Writer) appendVectorTerm(dst []byte, f *Field, v *entry.Field) ([]byte, error) {
+	options := w.fieldOptions[f.Name].Vector
+	if f.Vector != nil {
+		options.Destination = f.Vector.Destination
+	}
+	vectors, err := options.Parse(nil, v.Value)
+	for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
+		vectors, err = options.Parse(vectors, v.ExtraValues[i])
+	}
+	if err != nil || len(vectors) == 0 {
+		return dst, err
+	}
+
+	description := f.Vector
+	if description == nil {
+		description = &VectorField{Task: embedding.TaskOf(v.Value)}
+		description.Source = max(options.Source, embedding.Single)
+		description.Destination = vectors[0].Type
+		description.Dimensions = vectors[0].Dimensions
+	}
+	var hasher xxh3.Hasher
+	_, _ = hasher.WriteString(f.Name) // equal bytes may have another type in another field
+	for i := range vectors {
+		if vectors[i].Dimensions != description.Dimensions {
+			return dst, fmt.Errorf("the vector has %d dimensions, but the first vector of the field had %d; "+
+				"after a change of the model, reset the index", vectors[i].Dimensions, description.Dimensions)
+		}
+		vectors[i] = vectors[i].Convert(description.Destination)
+		_, _ = hasher.Write(vectors[i].Data)
+	}
+	if f.Vector == nil {
+		f.Vector = description
+		w.changedFields = append(w.changedFields, f)
+	}
+
+	hash := hasher.Sum128().Bytes()
+	dst = append(append(dst, markVector), hash[:]...)
+	if w.vectors.byTerm == nil {
+		w.vectors.byTerm = map[vectorTerm][]embedding.Vector{}
+	}
+	w.vectors.byTerm[vectorTerm(dst[len(dst)-vectorTermBytes:])] = vectors
+	w.vectors.bytes += len(vectors) * len(vectors[0].Data)
+	return dst, nil
+}
+
+// addVectorChange notes that a row gains or loses the vectors of a term. If it does both, the loss
+// must come first.
+func (c *fieldChanges) addVectorChange(change postingChange, term []byte, pending *pendingVectors) {
+	if c.vectors == nil {
+		c.vectors = map[uint32][]embedding.Vector{}
+	}
+	if c.vectors[change.row()] = nil; change.isAdd() {
+		c.vectors[change.row()] = pending.byTerm[vectorTerm(term)]
+	}
+}
+
+func (f *flushState) writeVectors(tx *storage.WriteTx) {
+	for field := range f.changesByField {
+		if c := &f.changesByField[field]; c.vectors != nil && f.err == nil {
+			f.err = writeFieldVectors(tx, uint16(field), c.vectors)
+			c.vectors = nil
+		}
+	}
+	f.w.vectors = pendingVectors{}
+}
+
+func writeFieldVectors(tx *storage.WriteTx, field uint16, byRow map[uint32][]embedding.Vector) error {
+	w, err := vector.NewWriter(tx, field)
+	if err != nil {
+		return err
+	}
+	for _, row := range slices.Sorted(maps.Keys(byRow)) {
+		if err := w.Set(row, byRow[row]); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+// VectorField returns the description of a vector field, or nil if the field has had no values
+// other than null. It returns a *QueryError if the field has ordinary values instead.
+func (r *Reader) VectorField(name string) (*VectorField, error) {
+	f, err := r.Field(name)
+	if f == nil || err != nil {
+		return nil, err
+	}
+	if f.Vector != nil {
+		return f.Vector, nil
+	}
+	cursor := r.terms.Cursor()
+	if cursor.Seek(fieldKey(f.number, []byte{markNumber})) && binary.BigEndian.Uint16(cursor.Key()) == f.number {
+		return nil, &QueryError{Field: name, Reason: "it is not a vector field: the map must use CreateVector or LoadVector"}
+	}
+	return nil, cursor.Err()
+}
+
+// DocumentVectors returns the indexed vectors of a document.
+func (r *Reader) DocumentVectors(field, id string) (vectors []embedding.Vector, err error) {
+	f, err := r.Field(field)
+	if f == nil || err != nil || id == "" || len(id) > IDBytesMax {
+		return nil, err
+	}
+	rows, err := r.appendDocumentRows(nil, appendFolded(nil, []byte(id)))
+	if err != nil {
+		return nil, err
+	}
+	reader, err := vector.NewReader(r.tx, f.number)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		vectors, err = reader.AppendVectors(vectors, rows[i])
+	}
+	return vectors, err
+}
+
+// checkVectors verifies that exactly the fields with a vector term have vectors.
+func (c *checker) checkVectors() {
+	found := 0
+	err := vector.Check(c.tx, func(field uint16, row uint32) error {
+		found++
+		r, recordErr := c.record(row)
+		data, _, err := r.field(field)
+		if len(data.terms) == 0 || data.terms[0] != markVector {
+			c.reportf("row", "%d has surplus vectors in field %d", row, field)
+		}
+		return cmp.Or(recordErr, err)
+	})
+	if c.report(err); err == nil && found != c.vectorTerms {
+		c.reportf("vectors", "found them for %d fields of rows, expected %d", found, c.vectorTerms)
+	}
+}

@@ -1,0 +1,79 @@
+package vector
+
+import (
+	"math"
+
+	"github.com/rookerydb/rookery/internal/query/index/vector/kernel"
+)
+
+// noScore is less than every score.
+const noScore = -math.MaxFloat32
+
+// A prober yields partitions in the approximate order of their distance from a query. It estimates
+// the closeness of all centroids from the root, and reads a centroid only when no other can be
+// expected to be nearer.
+type prober struct {
+	estimator
+	reader *Reader
+	root   partition
+	bounds []float32 // by position in the root; noScore once the centroid has been read
+	// unread has the position of the best bound in each block. Most blocks are never looked at
+	// again, so this is cheaper than a heap of all positions.
+	unread maxHeap[int]
+	read   maxHeap[probe]
+}
+
+// start begins a search for the rotated query. The root must not change until the search ends.
+func (p *prober) start(r *Reader, root partition, query []float32) error {
+	center, err := r.centroid(rootNo)
+	if err != nil {
+		return err
+	}
+	const deviations = 1
+	p.reset(query)
+	p.reader = r
+	p.root = root
+	p.bounds = p.upperBounds(p.bounds, &root, p.newProbe(rootNo, center), deviations)
+	p.unread, p.read = p.unread[:0], p.read[:0]
+	for first := 0; first < len(p.bounds); first += kernel.BlockCodes {
+		p.pushBestOfBlock(first)
+	}
+	return nil
+}
+
+func (p *prober) pushBestOfBlock(first int) {
+	best := scored[int]{score: noScore}
+	for i, bound := range p.bounds[first:min(first+kernel.BlockCodes, len(p.bounds))] {
+		if bound > best.score {
+			best = scored[int]{bound, first + i}
+		}
+	}
+	if best.score > noScore {
+		p.unread.push(best.score, best.value)
+	}
+}
+
+func (p *prober) hasNext() bool { return len(p.unread)+len(p.read) > 0 }
+
+func (p *prober) next() (probe, error) {
+	for range centroidChecksMax {
+		if len(p.unread) == 0 || len(p.read) > 0 && p.read[0].score >= p.unread[0].score {
+			break
+		}
+		i := p.unread.pop()
+		number := p.root.entry(i).member()
+		c, err := p.reader.centroid(number)
+		if err != nil {
+			return probe{}, err
+		}
+		kernel.Prefetch(c)
+		p.bounds[i] = noScore
+		p.pushBestOfBlock(i - i%kernel.BlockCodes)
+		found := p.newProbe(number, c)
+		p.read.push(found.closeness, found)
+	}
+	if len(p.read) == 0 {
+		return probe{}, corrupt("the root has no valid centroid")
+	}
+	return p.read.pop(), nil
+}

@@ -1,0 +1,27 @@
+package config
+
+import (
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/query/embedding"
+)
+
+func vectorSearchSettings() []Setting {
+	setting := func(key, defaultValue, doc string) Setting {
+		return Setting{
+			Key: key, IfMisconfigured: Local, Type: Text, Default: defaultValue, PerDatabase: true, lenient: true,
+			Doc:   doc + " An index can set its own value.",
+			check: func(text string) (want string) { return new(embedding.SearchOptions).Set(key, text) },
+			store: func(c *Config, v value) { c.Indexing.VectorSearch.Set(key, v.text) },
+		}
+	}
+	return []Setting{
+		setting(embedding.SimilaritySetting, "0", "Default minimum similarity of a [vector search](../develop/vector-search.md), from 0 to 1."),
+		setting(embedding.CandidatesSetting, strconv.Itoa(embedding.DefaultCandidates), "Default number of results of a vector search."),
+		setting(embedding.EffortSetting, "1", "Work of an approximate vector search, from 0.01 to 1000. More effort misses fewer results."),
+		{
+			Key: "Indexing.Corax.VectorSearch.OrderByScoreAutomatically", Type: Text, Effect: NotNeeded,
+			Doc: "Without `order by`, a vector search always returns the best result first.",
+		},
+	}
+}
