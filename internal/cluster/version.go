@@ -20,6 +20,9 @@ import (
 // but conflicts are resolved more safely with it (see state.StartsReplication). The same applies to
 // a rolling index, whose deployment is recorded only from that version on.
 func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
+	if property := state.ActivatedProperty(cmd); property != "" {
+		return c.RequireVersion(ctx, property, state.VectorVersion)
+	}
 	if state.SelectsStrictMode(cmd) {
 		return c.RequireVersion(ctx, "strict consistency", state.StrictVersion)
 	}

@@ -25,6 +25,7 @@ type Patch struct {
 	runner       *patch.Runner
 	plan         *patch.Plan      // made in advance, or by the writer if there was no valid plan
 	planErr      error            // why planning in advance failed
+	schemaErr    error            // a violation in that plan, which only a dry run reports
 	writerBudget *patch.PlanState // the time budget in the writer, shared by all patches of one command
 }
 
@@ -99,6 +100,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 	if c.planErr != nil {
 		return c.planErr
 	}
+	c.schemaErr = c.plan.Validate(db.store)
 	planningBudget.RecordPlan(c.plan)
 	return nil
 }
@@ -109,7 +111,7 @@ func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
 		return err
 	}
 	c.Out = c.plan.Outcome()
-	return nil
+	return c.schemaErr
 }
 
 // Run applies the patch. It must be called through Do, which prepares the patch.

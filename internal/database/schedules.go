@@ -10,8 +10,8 @@ import (
 )
 
 // ApplySchedule processes the documents that are due at Now. Depending on Schedule, it either
-// deletes the documents whose @expires has passed, or rewrites the documents whose @refresh has
-// passed, removing @refresh from their metadata.
+// deletes the documents whose @expires has passed, or rewrites the documents whose @refresh or
+// @archive-at has passed, removing that property from their metadata.
 type ApplySchedule struct {
 	Schedule  docstore.Schedule
 	Now       time.Time
@@ -58,18 +58,19 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *ApplySchedule) SizeBytes() int { return 0 }
 
-// TrackDates backfills the trees that index documents by @expires and @refresh. These trees may
+// TrackDates backfills the trees that index documents by their schedule times. These trees may
 // lack documents that an older release has stored.
 type TrackDates struct {
-	After int64 // the etag to start after
-	Limit int   // the maximum number of documents to examine
-	Last  int64 // the result: the etag of the last document examined
-	Done  bool  // the result: no documents remain
+	Schedule docstore.Schedule
+	After    int64 // the etag to start after
+	Limit    int   // the maximum number of documents to examine
+	Last     int64 // the result: the etag of the last document examined
+	Done     bool  // the result: no documents remain
 }
 
 // Run implements Command.
 func (c *TrackDates) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.Last, c.Done, err = store.TrackDates(tx, c.After, c.Limit)
+	c.Last, c.Done, err = store.TrackDates(tx, c.Schedule, c.After, c.Limit)
 	return err
 }
 

@@ -39,6 +39,9 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	} else if err := db.throttle(ctx); err != nil {
 		return err
 	}
+	if len(db.store.Schemas()) > 0 {
+		prevalidate(db.store, cmd)
+	}
 	if p, ok := asPlanner(cmd); ok {
 		return db.doPlanned(ctx, cmd, p)
 	}
@@ -47,6 +50,22 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 		defer put.releaseCompressed()
 	}
 	return db.commit(ctx, cmd)
+}
+
+// prevalidate checks the documents of cmd against their schemas in the caller's goroutine, so that
+// other writes do not wait for that. It leaves errors to the writer, where a retry may find its
+// receipt or an earlier command may fail first.
+func prevalidate(store *bundle.Store, cmd Command) {
+	switch cmd := cmd.(type) {
+	case *Put:
+		cmd.In.ValidatedBy, _ = store.Validate(cmd.In.ID, cmd.In.Data)
+	case *Restore:
+		cmd.In.Put.ValidatedBy, _ = store.Validate(cmd.In.Put.ID, cmd.In.Put.Data)
+	case *Batch:
+		for _, inner := range cmd.Commands {
+			prevalidate(store, inner)
+		}
+	}
 }
 
 // commitOnce makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits

@@ -59,8 +59,9 @@ type PlanEnv struct {
 	FindSorter func(name string) (code string, ok bool)
 	Now        time.Time // for now() and today()
 	Text       string    // the source of the query, if known; saves printing it for the etag
-	// Embeddings returns the embeddings tasks of the database; nil means there are none.
-	Embeddings func() embedding.Generator
+	Database   string    // the name of the database
+	// Embeddings returns the embeddings tasks of a database; nil means there are none.
+	Embeddings func(database string) embedding.Generator
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.

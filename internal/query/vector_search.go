@@ -22,15 +22,18 @@ type vectorQuery struct {
 	valuePos   rql.Pos
 	value      jsondoc.Value // vectors, texts or document IDs
 	isForDoc   bool
-	task       string // the task that embedding.text names for the value
-	embeddings func() embedding.Generator
+	task       string              // the task that embedding.text names for the value
+	embeddings embedding.Generator // may be nil
 }
 
 const textFunction = "embedding.text"
 
 func (t *translator) translateVectorSearch(c *rql.VectorSearch) inverted.Query {
 	t.hasVectorSearch = true
-	q := vectorQuery{valuePos: c.Value.Position(), embeddings: t.env.Embeddings}
+	q := vectorQuery{valuePos: c.Value.Position()}
+	if t.env.Embeddings != nil {
+		q.embeddings = t.env.Embeddings(t.env.Database)
+	}
 	q.Field = t.vectorField(c.Field)
 	q.Exact = t.exact
 
@@ -87,7 +90,7 @@ func (t *translator) embeddingsTasks() []embedding.Task {
 	if t.env.Embeddings == nil {
 		return nil
 	}
-	return t.env.Embeddings().Tasks()
+	return t.env.Embeddings(t.env.Database).Tasks()
 }
 
 // namedTask returns the task for a call of ai.task.
@@ -169,7 +172,7 @@ func (r *Result) queryVectors(q *vectorQuery, field *inverted.VectorField) (vect
 		case texts != nil && q.isForDoc:
 			return r.documentVectors(q.Field, texts)
 		case texts != nil && q.embeddings != nil:
-			return q.embeddings().Embed(r.ctx, task, texts)
+			return q.embeddings.Embed(r.ctx, task, texts)
 		case q.isForDoc || q.task != "":
 			return nil, q.invalid("expected a string, or an array of strings")
 		}

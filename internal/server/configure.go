@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
@@ -113,6 +114,12 @@ func (r *localReplica) applyRecord(s *Server) {
 	} else {
 		store.SetCompressionPolicy(policy)
 	}
+	if schemas, err := validation.ParseConfiguration(record.ActiveField(state.SchemaValidationProperty), store.Schemas()); err != nil {
+		s.log.Error("failed to apply the schemas", "db", record.Name, "err", err)
+	} else {
+		store.SetSchemas(schemas)
+	}
+	store.SetHasArchival(record.ActiveField(state.DataArchivalProperty) != nil)
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}

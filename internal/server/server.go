@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/advisor"
 	"github.com/rookerydb/rookery/internal/server/alert"
@@ -211,7 +212,10 @@ func Open(o Options) (*Server, error) {
 	s.keys = keyring.New(keyringOptions(o.Config, s.fs, o.FS, s.cryptoRand, o.Now))
 	s.pageMemory = secret.NewArena(secret.Options{})
 	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Now: o.Now})
-	s.executor = executor.New(executor.Options{Node: s, Now: o.Now})
+	s.executor = executor.New(executor.Options{
+		Node: s, Now: o.Now,
+		Embeddings: func(database string) embedding.Generator { return s.ongoing.Embeddings(database) },
+	})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.ctx, s.closing, s.cancel = ctx, ctx.Done(), cancel
 	streamsCtx, beginStop := context.WithCancel(ctx)

@@ -14,7 +14,9 @@ import (
 
 // ConnectionTypes lists the types of connection strings, by the names that clients use. "Raven" is
 // for a database in another cluster.
-var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue"}
+var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue", aiConnectionType}
+
+const aiConnectionType = "Ai"
 
 // ConnectionStringsProperty returns the name of the record property from which clients read the
 // connection strings of a type.
@@ -89,7 +91,12 @@ func (PutConnectionString) Type() string { return "PutConnectionString" }
 func (DeleteConnectionString) Type() string { return "DeleteConnectionString" }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
-func (PutConnectionString) ClusterVersion() int { return OngoingVersion }
+func (cmd PutConnectionString) ClusterVersion() int {
+	if cmd.String.Type == aiConnectionType {
+		return VectorVersion
+	}
+	return OngoingVersion
+}
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteConnectionString) ClusterVersion() int { return OngoingVersion }

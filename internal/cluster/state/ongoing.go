@@ -20,6 +20,7 @@ const (
 	OlapEtlKind          = "OlapEtl"
 	ElasticSearchEtlKind = "ElasticSearchEtl"
 	QueueEtlKind         = "QueueEtl"
+	EmbeddingsKind       = "EmbeddingsGeneration"
 	QueueSinkKind        = "QueueSink"
 	ReplicationKind      = "Replication"
 	HubKind              = "PullReplicationAsHub"
@@ -34,6 +35,9 @@ type OngoingKind struct {
 	IsEtl          bool
 }
 
+// EtlType returns the property of that name in the definition of an ETL task.
+func (k OngoingKind) EtlType() string { return strings.TrimSuffix(k.Name, "Etl") }
+
 // OngoingKinds lists all kinds of ongoing tasks. The columns are Name, RecordProperty,
 // ConnectionType and IsEtl.
 var OngoingKinds = []OngoingKind{
@@ -42,6 +46,7 @@ var OngoingKinds = []OngoingKind{
 	{OlapEtlKind, "OlapEtls", "Olap", true},
 	{ElasticSearchEtlKind, "ElasticSearchEtls", "ElasticSearch", true},
 	{QueueEtlKind, "QueueEtls", "Queue", true},
+	{EmbeddingsKind, "EmbeddingsGenerations", aiConnectionType, true},
 	{QueueSinkKind, "QueueSinks", "Queue", false},
 	{ReplicationKind, "ExternalReplications", "Raven", false},
 	{HubKind, "HubPullReplications", "", false},

@@ -40,7 +40,12 @@ func (PutOngoingTask) Type() string { return "PutOngoingTask" }
 func (DeleteOngoingTask) Type() string { return "DeleteOngoingTask" }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
-func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
+func (cmd PutOngoingTask) ClusterVersion() int {
+	if cmd.Task.Kind == EmbeddingsKind {
+		return VectorVersion
+	}
+	return OngoingVersion
+}
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }

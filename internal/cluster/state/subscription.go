@@ -44,6 +44,7 @@ type SubscriptionOptions struct {
 	RetryAfter    time.Duration `json:",omitempty"` // the delay before the first retry; see Backoff
 	RetryAfterMax time.Duration `json:",omitempty"`
 	Delayed       bool          `json:",omitempty"` // hold a document back until the time in its @refresh metadata
+	Archived      string        `json:",omitempty"` // IncludeArchived or ArchivedOnly; "" skips archived documents
 	Webhook       *Webhook      `json:",omitempty"`
 }
 

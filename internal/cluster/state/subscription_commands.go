@@ -53,6 +53,9 @@ func (DeleteSubscription) Type() string { return "DeleteSubscription" }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (cmd CreateSubscription) ClusterVersion() int {
+	if cmd.Subscription.Archived != "" {
+		return VectorVersion
+	}
 	if cmd.Subscription.Alias != 0 {
 		return DurabilityVersion
 	}
@@ -60,7 +63,12 @@ func (cmd CreateSubscription) ClusterVersion() int {
 }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
-func (UpdateSubscription) ClusterVersion() int { return SubscriptionsVersion }
+func (cmd UpdateSubscription) ClusterVersion() int {
+	if cmd.Subscription.Archived != "" {
+		return VectorVersion
+	}
+	return SubscriptionsVersion
+}
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteSubscription) ClusterVersion() int { return SubscriptionsVersion }

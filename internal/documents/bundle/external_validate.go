@@ -34,7 +34,7 @@ type ValidatedItem struct {
 
 // externalFlags are the flags that another group may set.
 const externalFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
-	docrow.Reverted | docrow.FirstRevision | docrow.Forced
+	docrow.Reverted | docrow.Archived | docrow.FirstRevision | docrow.Forced
 
 // ticksMax is the latest time that an item may have, in the unit of Item.Ticks. A write gets a
 // later time than the version that it replaces, so an item must not use up the range of valid

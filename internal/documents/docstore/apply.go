@@ -472,7 +472,7 @@ func (w *write) stampApplied() {
 		return
 	}
 	if w.state.isNew() {
-		if w.err = markDatesTracked(w.tx); w.err != nil {
+		if w.err = markDatesTracked(w.tx, Expiration); w.err != nil {
 			return
 		}
 	}

@@ -79,7 +79,7 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 	}
 	flags, lists := v.Flags&^inheritedFlags|rel.flags, Extensions{}
 	if rel.inheritsLists {
-		flags, lists = flags|w.newFlags, w.extensions
+		flags, lists = flags|w.newFlags&^Archived, w.extensions
 	}
 	w.addVersion(versionRow{
 		vector: []byte(v.ChangeVector), ticks: timeToTicks(v.LastModified),
@@ -238,7 +238,7 @@ func (w *write) loadVersions() error {
 		w.collection = append(w.collection[:0], row.Field(fieldCollection)...)
 		w.oldCollectionKey = append(w.oldCollectionKey[:0], row.Field(fieldCollectionKey)...)
 		flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-		w.newFlags |= flags & inheritedFlags
+		w.newFlags |= flags & (inheritedFlags | Archived)
 		if extensions.Flags() != 0 { // this version was the local document
 			w.oldFlagsField = append(w.oldFlagsField[:0], row.Field(fieldFlags)...)
 			_, w.extensions, _ = docrow.DecodeFlags(w.oldFlagsField)

@@ -17,5 +17,6 @@ func CopyParts() []storage.Part {
 		newRemovalRecordsTable().Part(),
 		newConflictsTable().Part(), storage.TreePart(conflictCountsTree),
 		storage.TreePart(schedules[Expiration].tree), storage.TreePart(schedules[Refresh].tree),
+		storage.TreePart(schedules[Archival].tree),
 	}...)
 }

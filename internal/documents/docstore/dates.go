@@ -21,13 +21,15 @@ type Schedule uint8
 const (
 	Expiration Schedule = iota // @expires: the document is deleted
 	Refresh                    // @refresh: the document is written again, without the property
+	Archival                   // @archive-at: the document is archived
 )
 
 // schedules holds each schedule's metadata property, and the tree that lists documents by that
-// time.
-var schedules = [...]struct{ key, tree string }{
-	Expiration: {"@expires", "expirations"},
-	Refresh:    {"@refresh", "refreshes"},
+// time. trackedKey exists in the store tree if that tree covers all documents.
+var schedules = [...]struct{ key, tree, trackedKey string }{
+	Expiration: {"@expires", "expirations", "dates"},
+	Refresh:    {"@refresh", "refreshes", "dates"},
+	Archival:   {archiveAtProperty, "archivals", "archival dates"},
 }
 
 // dates holds a document's time for each schedule. A time is in ticks with the sign bit flipped, so
@@ -140,7 +142,7 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 
 // RemoveScheduleDate removes the property of a schedule from a document's metadata, as a write by
 // the server (Put.Automatic), and returns the stored document. The bool is false if the document or
-// the property does not exist.
+// the property does not exist. For Archival, it also archives the document, without a revision.
 func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
@@ -150,30 +152,33 @@ func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Sche
 	if err != nil || len(body) == len(d.Data) {
 		return Document{}, false, err
 	}
-	d, err = s.Put(tx, Put{ID: d.ID, Data: body, Automatic: true})
+	put := Put{ID: d.ID, Data: body, Automatic: true, Separator: NoSeparator}
+	if schedule == Archival {
+		put.Archive = SetArchived
+		put.Restore.SkipRevision = true
+		put.IndexOutput = d.Flags&FromIndex != 0
+	}
+	d, err = s.Put(tx, put)
 	return d, err == nil, err
 }
 
-// datesTrackedKey exists in the store tree if the schedule trees cover all documents. Stores
-// created by older releases lack it.
-var datesTrackedKey = []byte("dates")
-
-func markDatesTracked(tx *storage.WriteTx) error {
+func markDatesTracked(tx *storage.WriteTx, schedule Schedule) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
 		return err
 	}
-	return tree.Put(datesTrackedKey, []byte{1})
+	return tree.Put([]byte(schedules[schedule].trackedKey), []byte{1})
 }
 
-// TracksAllDates reports whether Due covers all documents. It is false only for a store created
-// before schedule trees existed; TrackDates upgrades such a store.
-func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
+// TracksAllDates reports whether Due covers all documents. It is false for a store created before
+// schedule trees existed; TrackDates upgrades such a store. For Archival, it is false until
+// TrackDates has run, because an older release may write the store until archival is configured.
+func (s *Store) TracksAllDates(tx storage.Tx, schedule Schedule) (bool, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
 		return true, nil // there are no documents
 	}
-	_, ok, err := tree.Get(datesTrackedKey)
+	_, ok, err := tree.Get([]byte(schedules[schedule].trackedKey))
 	return ok, err
 }
 
@@ -181,7 +186,13 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 // to the schedule trees. It returns the etag of the last one examined, and whether it has reached
 // the end. Their rows gain only docrow.HasSchedule (in the first byte of the big-endian flags) and
 // keep their etags, so readers see no change.
-func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last int64, done bool, err error) {
+func (s *Store) TrackDates(tx *storage.WriteTx, schedule Schedule, after int64, limit int) (last int64, done bool, err error) {
+	// An older release does not remove entries from this tree.
+	if _, exists := tx.Tree(schedules[Archival].tree); exists && schedule == Archival && after == 0 {
+		if err := tx.Drop(schedules[Archival].tree); err != nil {
+			return 0, false, err
+		}
+	}
 	last, done = after, true
 	var untrackedRows [][documentFields][]byte
 	var untrackedDates []dates
@@ -197,7 +208,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 			return last, false, err
 		}
 		last = docrow.Etag(&row)
-		if docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
+		if schedule != Archival && docrow.HasAnyFlag(row.Field(fieldFlags), docrow.HasSchedule) {
 			continue
 		}
 		body, err := s.plainBody(nil, tx, row.Field(fieldData))
@@ -223,7 +234,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 		}
 	}
 	if done {
-		err = markDatesTracked(tx)
+		err = markDatesTracked(tx, schedule)
 	}
 	return last, done, err
 }
@@ -252,6 +263,8 @@ func (c *checker) checkSchedules() {
 		}
 	}
 	for i := range schedules {
-		c.compareTree(schedules[i].tree, want[i])
+		if isTracked, _ := c.store.TracksAllDates(c.tx, Schedule(i)); isTracked || Schedule(i) != Archival {
+			c.compareTree(schedules[i].tree, want[i])
+		}
 	}
 }

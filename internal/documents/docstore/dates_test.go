@@ -41,20 +41,20 @@ func TestTrackDates_SchedulesLegacyDocuments(t *testing.T) {
 		return ids
 	}
 	f.MustView(t, func(tx storage.Tx) {
-		if tracksAll, err := f.store.TracksAllDates(tx); tracksAll || err != nil || dueIDs(tx) != nil {
+		if tracksAll, err := f.store.TracksAllDates(tx, docstore.Expiration); tracksAll || err != nil || dueIDs(tx) != nil {
 			t.Fatalf("before TrackDates: Due = %v, TracksAllDates = %v, %v, want none and false", dueIDs(tx), tracksAll, err)
 		}
 	})
 	var last, batches int64
 	for done := false; !done; batches++ {
 		f.MustUpdate(t, func(tx *storage.WriteTx) (err error) {
-			last, done, err = f.store.TrackDates(tx, last, 3)
+			last, done, err = f.store.TrackDates(tx, docstore.Expiration, last, 3)
 			return err
 		})
 	}
 	f.MustView(t, func(tx storage.Tx) {
 		stats, err := f.store.Stats(tx)
-		if tracksAll, _ := f.store.TracksAllDates(tx); !tracksAll || !slices.Equal(dueIDs(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
+		if tracksAll, _ := f.store.TracksAllDates(tx, docstore.Expiration); !tracksAll || !slices.Equal(dueIDs(tx), want) || batches != 4 || stats.LastEtag != 10 || err != nil {
 			t.Errorf("Due = %v, TracksAllDates = %v after %d batches, last etag %d, %v; want %v, true, 4 batches, etag 10", dueIDs(tx), tracksAll, batches, stats.LastEtag, err, want)
 		}
 	})

@@ -37,6 +37,7 @@ const (
 	Reverted               = docrow.Reverted
 	Artificial             = docrow.Artificial
 	FromIndex              = docrow.FromIndex
+	Archived               = docrow.Archived
 )
 
 // inheritedFlags are the flags that a put of a new body preserves. They describe the document's

@@ -147,7 +147,7 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, nextEpoch 
 		w.err = err
 	}
 	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(tx)
+		w.err = markDatesTracked(tx, Expiration)
 	}
 	w.state.vector = truncateVector(written, end).AppendText(nil)
 	w.putState()

@@ -63,7 +63,7 @@ func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 	}
 	tree, err := tx.WriteTree(storeTree)
 	if err == nil {
-		_, err = tree.Delete(datesTrackedKey)
+		_, err = tree.Delete([]byte(schedules[Expiration].trackedKey))
 	}
 	return err
 }

@@ -33,7 +33,7 @@ func (s *Store) skipPredecessorEtags(tx *storage.WriteTx, v changevector.Vector)
 	}
 	w := s.startWrite(tx, verbApply, Any())
 	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(tx)
+		w.err = markDatesTracked(tx, Expiration)
 	}
 	if highest > w.state.etag {
 		w.state.etag = highest

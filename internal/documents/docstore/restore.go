@@ -81,6 +81,7 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 		return false, w.finish()
 	}
 	w.checkCollection()
+	w.updateArchived(&in)
 	w.stripInput()
 	same := w.isUnchanged()
 	return same, w.finish()

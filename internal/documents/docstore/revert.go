@@ -19,6 +19,8 @@ func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, ch
 	w.setID(id)
 	w.load()
 	w.checkCollection()
+	w.validate(w.requiredSchema(&Put{}))
+	w.updateArchived(&Put{})
 	w.stripInput()
 	w.loadExistingExtensions()
 	w.changeLists(change)

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -52,6 +53,8 @@ type Store struct {
 	extensionStore      ExtensionStore
 	compression         *compression.Service // nil if no dictionaries are used
 	compressionPolicy   atomic.Pointer[docpolicy.Compression]
+	schemas             atomic.Pointer[validation.Set]
+	hasArchival         atomic.Bool // see SetHasArchival
 	hasOtherReplicas    atomic.Bool // see SetHasOtherReplicas
 	hasExternalPeers    atomic.Bool // see SetHasExternalPeers
 	storesOrigins       atomic.Bool // see SetStoresOrigins
@@ -73,6 +76,7 @@ func New(o Options) *Store {
 	}
 	s.epochs.resume(o.DatabaseID)
 	s.SetCompressionPolicy(nil)
+	s.SetSchemas(nil)
 	s.SetConflictRevisionPolicy(nil)
 	return s
 }

@@ -32,6 +32,9 @@ type inputDocument struct {
 	collection []byte        // points into data; nil if the document names no collection
 	needsStrip bool          // meta is empty, or has properties that are not stored
 	dates      dates         // the schedule times in meta
+
+	hasArchivedProperty bool
+	archiveAtErr        error // set if @archive-at is not a date; see Store.SetHasArchival
 }
 
 // emptyCollectionName is EmptyCollection as bytes, allocated once.
@@ -74,6 +77,10 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 			if err := input.readCollection(id, value); err != nil {
 				return input, err
 			}
+		case string(key) == archivedProperty:
+			input.hasArchivedProperty = true
+		case string(key) == archiveAtProperty:
+			input.archiveAtErr = input.readDate(id, key, value)
 		default:
 			if err := input.readDate(id, key, value); err != nil {
 				return input, err

@@ -97,7 +97,7 @@ func (s *Store) putRevisionVerbatim(tx *storage.WriteTx, in *RestoredRevision) e
 	w.resolveCollection()
 	w.stripInput()
 	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(tx)
+		w.err = markDatesTracked(tx, Expiration)
 	}
 	if w.err == nil {
 		w.addRestored(in, []byte(in.ChangeVector))

@@ -3,6 +3,7 @@ package docstore
 import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -39,6 +40,12 @@ type Put struct {
 	// ordinary write.
 	ClusterTx ClusterTx
 	Restore   RestoreOptions
+	Archive   ArchiveChange
+	// ValidatedBy is the result of Store.Validate for Data. If the collection still has that schema,
+	// the writer does not validate the document again.
+	ValidatedBy *validation.Schema
+
+	changesOnlyMetadata bool
 }
 
 // DataBytes returns the length of the encoded document, without compression.
@@ -57,8 +64,9 @@ func (in *Put) DataBytes() int {
 // the store's next write. With in.Body, its Data may be nil.
 //
 // These errors reject the document before anything is written: *InvalidIDError, *IdentityIDError,
-// *InvalidDocumentError, *ConflictError, *MissingRevisionSourceError, *CollectionMismatchError and
-// the size error of a table. After any other error, the caller must roll back tx.
+// *InvalidDocumentError, *ConflictError, *MissingRevisionSourceError, *CollectionMismatchError,
+// *validation.Error and the size error of a table. After any other error, the caller must roll back
+// tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
 	w.clusterTx, w.automatic = in.ClusterTx, in.Automatic
@@ -71,7 +79,10 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 		w.requireRevisionSource()
 	}
 	w.checkCollection()
-	w.decompressInput(in)
+	schema := w.requiredSchema(&in)
+	w.decompressInput(in, schema)
+	w.validate(schema)
+	w.updateArchived(&in)
 	w.stripInput()
 	if in.SkipUnchanged && w.isUnchanged() {
 		return w.finishUnchanged()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -28,12 +29,13 @@ func (w *write) parseInput(in Put) {
 
 // decompressInput decompresses in.Body, unless the write only replaces the row of a document. In
 // that case w.input.data stays nil.
-func (w *write) decompressInput(in Put) {
+func (w *write) decompressInput(in Put, schema *validation.Schema) {
 	if w.err != nil || in.Body == nil {
 		return
 	}
 	onlyReplacesRow := w.exists && !w.conflicted && !in.SkipUnchanged && w.clusterTx.Base == nil &&
-		!w.needsStrip() && w.store.revisionPolicy(w.collectionKey) == nil
+		!w.needsStrip() && w.store.revisionPolicy(w.collectionKey) == nil &&
+		schema == nil && !w.input.hasArchivedProperty
 	if onlyReplacesRow {
 		return
 	}
@@ -119,7 +121,7 @@ func (w *write) loadDocument(row *table.Row) error {
 	// the row points into a page, which the first write invalidates
 	w.oldFlagsField = append(w.oldFlagsField, row.Field(fieldFlags)...)
 	flags, extensions, _ := docrow.DecodeFlags(w.oldFlagsField)
-	w.newFlags, w.extensions = flags&inheritedFlags, extensions
+	w.newFlags, w.extensions = flags&(inheritedFlags|Archived), extensions
 	w.oldEtag = docrow.Etag(row)
 	body := row.Field(fieldData)
 	dictionary, savedBytes, err := inspectBody(body)
@@ -216,7 +218,8 @@ func (w *write) strip(collection string) {
 
 // isUnchanged reports whether the stored body equals the input.
 func (w *write) isUnchanged() bool {
-	return w.err == nil && w.exists && bytes.Equal(w.oldBody, w.input.data)
+	return w.err == nil && w.exists && bytes.Equal(w.oldBody, w.input.data) &&
+		(docrow.AllFlags(w.oldFlagsField)^w.newFlags)&Archived == 0
 }
 
 // The remaining steps modify the transaction.
@@ -224,7 +227,7 @@ func (w *write) isUnchanged() bool {
 // stamp assigns the write its etag, change vector and time.
 func (w *write) stamp() {
 	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(w.tx)
+		w.err = markDatesTracked(w.tx, Expiration)
 	}
 	if w.err != nil {
 		return
@@ -272,7 +275,7 @@ func (w *write) putRow() {
 	if w.err != nil {
 		return
 	}
-	w.stored = w.compressInput(w.store.compressionPolicy.Load().Compresses(w.collectionKey))
+	w.stored = w.compressInput(w.newFlags&Archived != 0 || w.store.compressionPolicy.Load().Compresses(w.collectionKey))
 	if w.err != nil {
 		return
 	}

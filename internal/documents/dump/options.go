@@ -55,7 +55,7 @@ const defaultRecordPartCount = 27
 func DefaultOptions() Options {
 	return Options{
 		OperateOnTypes:              KindsDefault,
-		OperateOnDatabaseRecordType: slices.Clone(recordParts[:defaultRecordPartCount]),
+		OperateOnDatabaseRecordType: append(slices.Clone(recordParts[:defaultRecordPartCount]), "DataArchival", "SchemaValidation", "EmbeddingsGenerations"),
 		MaxStepsForTransformScript:  10_000,
 		IncludeExpired:              true,
 		IncludeArchived:             true,

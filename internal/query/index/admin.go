@@ -63,10 +63,7 @@ func (x *Index) Definition() *Definition {
 // Check returns an error if d cannot be run: a *DefinitionError, or a compile error of its
 // language.
 func (s *Set) Check(d *Definition) error {
-	if len(d.AdditionalAssemblies) > 0 {
-		return d.assemblyError()
-	}
-	if err := d.checkVectorSettings(); err != nil {
+	if err := d.checkNew(); err != nil {
 		return err
 	}
 	p, err := s.compile(s.resolveSpec(d))
@@ -77,6 +74,17 @@ func (s *Set) Check(d *Definition) error {
 		return err
 	}
 	return s.checkOutputCollectionEmpty(d)
+}
+
+// checkNew rejects the parts of a new definition that a stored definition may still have.
+func (d *Definition) checkNew() error {
+	if len(d.AdditionalAssemblies) > 0 {
+		return d.assemblyError()
+	}
+	if err := d.Archived.Check(); err != nil {
+		return &DefinitionError{Name: d.Name, Reason: err.Error()}
+	}
+	return d.checkVectorSettings()
 }
 
 // resolveSpec returns the spec for d with the database's current analyzers.
@@ -100,9 +108,10 @@ func (d *Definition) assemblyError() error {
 // FilterChanged returns the definitions in list that must be written to the database record. It
 // omits a definition that equals the current one, and any definition of an index whose current lock
 // mode is LockIgnore. If the current lock mode is LockError, it omits a definition that produces
-// the same entries, and returns a *LockedError for any other.
+// the same entries, and returns a *LockedError for any other. It calls FillArchivedBehavior first.
 func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
 	for _, d := range list {
+		s.FillArchivedBehavior(d)
 		desired, _ := s.desiredSpec(d.Name)
 		current := desired.static
 		switch {
@@ -186,10 +195,7 @@ func (s *Set) reset(name string, sideBySide bool) error {
 // CheckDefinition returns the error that Set.Check would return for d in an empty database with the
 // given analyzers, a JSON object as for SetAnalyzers. It is for databases that may not exist yet.
 func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) error {
-	if len(d.AdditionalAssemblies) > 0 {
-		return d.assemblyError()
-	}
-	if err := d.checkVectorSettings(); err != nil {
+	if err := d.checkNew(); err != nil {
 		return err
 	}
 	// Set.compile rejects some definitions if CompareExchange or OutputWriter is nil, but never

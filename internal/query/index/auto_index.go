@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
@@ -22,6 +23,7 @@ type AutoDefinition struct {
 	Priority     Priority
 	State        State
 	LockMode     LockMode
+	Archived     docstore.ArchivedBehavior
 }
 
 // newAutoDefinition returns the definition of an index that provides exactly req.

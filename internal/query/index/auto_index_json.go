@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
 // autoDefinitionJSON is an auto-index definition in the database record, in the format that clients
@@ -17,6 +19,7 @@ type autoDefinitionJSON struct {
 	LockMode      LockMode
 	MapFields     map[string]*autoFieldJSON
 	GroupByFields map[string]*autoFieldJSON
+	Archived      docstore.ArchivedBehavior `json:"ArchivedDataProcessingBehavior,omitempty"`
 }
 
 // autoFieldJSON is a field or a group by key of an auto-index. Indexing lists all the ways in which
@@ -51,7 +54,7 @@ const (
 func (a *AutoDefinition) JSON() []byte {
 	out := autoDefinitionJSON{
 		Type: AutoIndexType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority,
-		State: a.State, LockMode: a.LockMode,
+		State: a.State, LockMode: a.LockMode, Archived: a.Archived,
 		MapFields: map[string]*autoFieldJSON{}, GroupByFields: map[string]*autoFieldJSON{},
 	}
 	for _, f := range a.Requirements.Fields {
@@ -153,6 +156,7 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 		req.GroupBy = append(req.GroupBy, GroupKey{Path: path, Array: f != nil && f.GroupByArrayBehavior == groupByWholeArray})
 	}
 	a := &AutoDefinition{Name: in.Name, Requirements: req.canonical(), Priority: in.Priority, State: in.State, LockMode: in.LockMode}
+	a.Archived = in.Archived.OmitDefault()
 	setDefault(&a.Priority, PriorityNormal)
 	setDefault(&a.State, StateNormal)
 	setDefault(&a.LockMode, LockNone)

@@ -107,7 +107,7 @@ func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 		b.indexTx = indexTx
 		return b.withCompareExchange(func() error {
 			return x.set.opts.Documents.View(func(tx *storage.ReadTx) (err error) {
-				x.mapCtx.tx = tx
+				x.mapCtx.tx, x.mapCtx.archived = tx, x.program.archived
 				clear(x.mapCtx.producesCache)
 				defer func() { x.mapCtx.tx = nil }()
 				if b.snapshotEtag, err = x.set.store.LastEtag(tx); err != nil {
@@ -277,6 +277,9 @@ func (b *batch) isLarge() bool {
 // mapDocument rebuilds the entries of a document or, for an index on counters or time series, of
 // its extension items that are out of date.
 func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
+	if !b.x.program.archived.Includes(d.Flags) {
+		return b.remove(d.ID)
+	}
 	if b.x.program.kind != entry.Documents {
 		return b.mapDocumentExtensions(ctx, d)
 	}

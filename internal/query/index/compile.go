@@ -14,7 +14,7 @@ import (
 
 // compile compiles a spec into a program.
 func (s *Set) compile(sp spec) (*program, error) {
-	p := &program{}
+	p := &program{archived: sp.archivedBehavior()}
 	if sp.static != nil {
 		return p, s.compileDefinition(p, sp)
 	}

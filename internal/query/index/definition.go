@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 )
 
@@ -31,6 +32,8 @@ type Definition struct {
 	ReduceOutputIndex                            *int64 `json:",omitempty"`
 	PatternForOutputReduceToCollectionReferences string `json:",omitempty"`
 	PatternReferencesCollectionName              string `json:",omitempty"`
+
+	Archived docstore.ArchivedBehavior `json:"ArchivedDataProcessingBehavior,omitempty"`
 
 	// The following fields do not affect the entries of the index.
 	LockMode       LockMode       `json:",omitempty"`
@@ -189,6 +192,9 @@ func (d *Definition) fingerprint() string {
 		OutputReduceToCollection: d.OutputReduceToCollection, ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: d.PatternForOutputReduceToCollectionReferences,
 		PatternReferencesCollectionName:              d.PatternReferencesCollectionName,
+	}
+	if d.Archived != d.defaultArchivedBehavior() {
+		canonical.Archived = d.Archived
 	}
 	createsVectors := d.createsVectors()
 	if createsVectors {

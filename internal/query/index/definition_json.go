@@ -23,8 +23,7 @@ func mustMarshal(v any) []byte {
 }
 
 // clientDefinition is a Definition in the form that clients expect. Unset strings are null, and
-// unset maps and lists are empty. CompoundFields and ArchivedDataProcessingBehavior have no
-// counterpart in Definition, and are always unset.
+// unset maps and lists are empty. CompoundFields has no counterpart in Definition.
 type clientDefinition struct {
 	Name                 string
 	Maps                 []string
@@ -70,6 +69,7 @@ func (d *Definition) toClientDefinition() *clientDefinition {
 		PatternReferencesCollectionName:              stringOrNull(d.PatternReferencesCollectionName),
 		LockMode:                                     d.LockMode, Priority: d.Priority, State: d.State,
 		DeploymentMode: d.DeploymentMode, Type: d.Type, SourceType: d.SourceType,
+		ArchivedDataProcessingBehavior: stringOrNull(string(d.Archived)),
 	}
 	for name, o := range d.Fields {
 		out.Fields[name] = clientFieldOptions{

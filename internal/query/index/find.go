@@ -22,7 +22,9 @@ func (s *Set) Find(req Requirements) (x *Index, missing *AutoDefinition) {
 			others = append(others, a)
 		}
 	}
-	return nil, mergeAutoDefinitions(req, others)
+	missing = mergeAutoDefinitions(req, others)
+	missing.Archived = s.opts.Defaults.AutoArchived
+	return nil, missing
 }
 
 // FindCovering is like Find for callers that do not create indexes. It returns nil if no index

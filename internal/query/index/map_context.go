@@ -18,6 +18,7 @@ import (
 type mapContext struct {
 	store    *bundle.Store
 	tx       storage.Tx
+	archived docstore.ArchivedBehavior
 	document docstore.Document // the document that is being mapped, or that owns the extension item being mapped
 
 	compareExchange CompareExchangeSnapshot // nil if no map reads compare-exchange values
@@ -91,10 +92,12 @@ func (c *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	return entry.Item{ID: d.ID, Value: d.Data.Root()}, true, nil
 }
 
-// getUntracked resets c and reads a document on behalf of the batch rather than a map.
+// getUntracked resets c and reads a document on behalf of the batch rather than a map. A document
+// that the index excludes counts as missing.
 func (c *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
 	c.reset(docstore.Document{})
-	return c.get(id)
+	d, ok, err := c.get(id)
+	return d, ok && c.archived.Includes(d.Flags), err
 }
 
 // get reads a document. A document in conflict is treated as missing.

@@ -16,11 +16,12 @@ import (
 // EnsureProvisional returns nil if there are too many such indexes.
 func (s *Set) EnsureProvisional(req Requirements) (*Index, error) {
 	a := newAutoDefinition(req)
+	a.Archived = s.opts.Defaults.AutoArchived
 	a.Requirements.Collection = foldName(a.Requirements.Collection)
 	// The name includes a hash of the requirements. Index names are case-insensitive and field
 	// names are not, so without the hash, fields that differ only in case (the most likely typo)
 	// would share an index.
-	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Requirements))
+	sum := sha256.Sum256([]byte(a.Requirements.fingerprint()))
 	a.Requirements.Collection, a.Name = req.Collection, shortenName(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
 	name := foldName(a.Name)
 	if x := s.list.Load().byName[name]; x != nil {

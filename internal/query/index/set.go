@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/column"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
@@ -37,6 +38,8 @@ type DocumentSource interface {
 // Defaults holds the settings that the definition of an index can override.
 type Defaults struct {
 	VectorSearch embedding.SearchOptions
+	// The behavior of new static indexes and auto-indexes; "" excludes archived documents.
+	StaticArchived, AutoArchived docstore.ArchivedBehavior
 }
 
 // Options configures a Set. All fields are required, except Logger, Encryption, the limits, and the

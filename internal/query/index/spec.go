@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
@@ -48,7 +49,7 @@ func (s spec) contentKey() string {
 	if s.static != nil {
 		return "static " + s.static.fingerprint() + s.analyzers
 	}
-	return fmt.Sprintf("automatic %s %s", foldName(s.automatic.Name), s.automatic.Requirements.fingerprint())
+	return fmt.Sprintf("automatic %s %s%s", foldName(s.automatic.Name), s.automatic.Requirements.fingerprint(), s.automatic.Archived)
 }
 
 func (s spec) disabled() bool {
@@ -133,6 +134,7 @@ type program struct {
 
 	decimalFields []string // the fields that a C# map casts to decimal
 
+	archived         docstore.ArchivedBehavior
 	dropEmptyEntries bool   // entries without any field are not indexed
 	outputCollection string // the collection that reduce results are written to; empty for none
 

@@ -64,6 +64,8 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	switch object, _, _ := strings.Cut(name, "."); object {
 	case "timeseries":
 		return h.series(c)
+	case "archived":
+		return h.archival(c)
 	case "attachments":
 		return h.attachments(c)
 	}

@@ -51,6 +51,8 @@ type Plan struct {
 	// Data and Extensions, which point into the pages of the transaction or a pooled buffer.
 	original docstore.Document
 	outcome  Outcome
+
+	changesArchival bool // the script schedules or undoes the archival of the target
 }
 
 // Plan computes the effect of request on the state that tx reads.
@@ -140,7 +142,7 @@ func (r *Runner) planUpdate(ctx context.Context, tx storage.Tx, p *Plan, doc *do
 // segments of body. For any other change, it returns false and leaves p as it is.
 func (r *Runner) planOverwrite(ctx context.Context, p *Plan, body *docstore.SegmentedBody, state *PlanState) (planned bool, err error) {
 	change := &p.request.Change
-	if change.Operations != nil {
+	if change.Operations != nil || r.Store.Schema(p.original.Collection) != nil {
 		return false, nil
 	}
 	started := time.Now()
@@ -205,6 +207,8 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 		if explicitWrite == nil {
 			p.putDocument(data)
 		}
+		p.finish(Patched, existed)
+	case p.changesArchival:
 		p.finish(Patched, existed)
 	default:
 		p.finish(NotModified, existed)
@@ -407,6 +411,16 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+// Validate checks the pending documents against their schemas, which Apply then need not repeat.
+func (p *Plan) Validate(store *bundle.Store) (err error) {
+	for w := range p.Writes() {
+		if w.Data != nil && err == nil {
+			w.validatedBy, err = store.Validate(w.ID, w.Data)
+		}
+	}
+	return err
 }
 
 // Writes yields the pending writes in the order in which Apply performs them.

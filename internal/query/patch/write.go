@@ -1,15 +1,18 @@
 package patch
 
 import (
+	"time"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Write is one pending write of a plan. To change a document extension, exactly one of Counter,
-// Series, DeleteAttachment and CopyAttachment is set. If none is set, the write puts or deletes the
+// Write is one pending write of a plan. To change a document extension or its archival, exactly one
+// of the fields from Counter to Unarchive is set. If none is set, the write puts or deletes the
 // document itself.
 type Write struct {
 	ID   string      // document ID
@@ -22,14 +25,18 @@ type Write struct {
 	Series           *bundle.SeriesChange
 	DeleteAttachment string                     // name of the attachment to delete
 	CopyAttachment   *bundle.AttachmentTransfer // attachment to copy to the document
+	ArchiveAt        *time.Time
+	Unarchive        bool
 
-	compressed []byte // see docstore.Put.Compressed
+	compressed  []byte // see docstore.Put.Compressed
+	validatedBy *validation.Schema
 }
 
 // IsDocument reports whether w puts or deletes the document itself, as opposed to one of its
 // extensions.
 func (w *Write) IsDocument() bool {
-	return w.Counter == nil && w.Series == nil && w.DeleteAttachment == "" && w.CopyAttachment == nil
+	return w.Counter == nil && w.Series == nil && w.DeleteAttachment == "" && w.CopyAttachment == nil &&
+		w.ArchiveAt == nil && !w.Unarchive
 }
 
 func (w *Write) sizeBytes() int {
@@ -54,10 +61,14 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 		_, err = store.DeleteAttachment(tx, w.ID, w.DeleteAttachment, docstore.Any())
 	case w.CopyAttachment != nil:
 		_, err = store.CopyAttachment(tx, *w.CopyAttachment)
+	case w.ArchiveAt != nil:
+		err = store.ScheduleArchival(tx, w.ID, *w.ArchiveAt)
+	case w.Unarchive:
+		err = store.Unarchive(tx, w.ID)
 	case w.Data == nil && w.Body == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:
-		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body})
+		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body, ValidatedBy: w.validatedBy})
 	}
 	return doc, err
 }

@@ -120,7 +120,7 @@ func checkTaskBehind(e *evaluation) {
 // kinds can wait on purpose: for a schedule, a replication delay, or a sink that is often offline.
 func isContinuous(kind string) bool {
 	switch kind {
-	case "Subscription", "RavenEtl", "SqlEtl", "ElasticSearchEtl", "QueueEtl", "QueueSink":
+	case "Subscription", "RavenEtl", "SqlEtl", "ElasticSearchEtl", "QueueEtl", "EmbeddingsGeneration", "QueueSink":
 		return true
 	}
 	return false

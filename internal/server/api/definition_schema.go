@@ -14,6 +14,8 @@ import (
 const (
 	indexFileProperties = `Fields?: {[field]: {Indexing?: string | null, Storage?: string | null,
 		Analyzer?: string | null, TermVector?: string | null, Suggestions?: bool | null,
+		Vector?: {SourceEmbeddingType?: string | null, DestinationEmbeddingType?: string | null, Dimensions?: int | null,
+			NumberOfEdges?: int | null, NumberOfCandidatesForIndexing?: int | null} | null,
 		Spatial?: {Type?: string, Strategy?: string, MaxTreeLevel?: int, Units?: string,
 			MinX?: number, MaxX?: number, MinY?: number, MaxY?: number} | null} | null} | null`
 
@@ -74,8 +76,10 @@ func definitionFiles() map[string]openapi.File {
 		"revisions":           {Type: "RevisionsConfiguration"},
 		"conflict-revisions":  {Type: "Kept"},
 		"conflict-resolution": {Type: "ConflictResolution", Properties: conflictFileProperties},
-		"expiration":          {Type: "ScheduleConfiguration", Omitted: []string{"RefreshFrequencyInSec"}},
-		"refresh":             {Type: "ScheduleConfiguration", Omitted: []string{"DeleteFrequencyInSec"}},
+		"expiration":          {Type: "ScheduleConfiguration", Omitted: []string{"RefreshFrequencyInSec", "ArchiveFrequencyInSec"}},
+		"refresh":             {Type: "ScheduleConfiguration", Omitted: []string{"DeleteFrequencyInSec", "ArchiveFrequencyInSec"}},
+		"data-archival":       {Type: "ScheduleConfiguration", Omitted: []string{"DeleteFrequencyInSec", "RefreshFrequencyInSec"}},
+		"schema-validation":   {Type: "SchemaValidation"},
 		"time-series":         {Type: "TimeSeriesConfiguration", Properties: timeSeriesFileProperties},
 		"compression":         {Type: "CompressionConfiguration"},
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -113,6 +114,8 @@ func statusFor(err error) web.ErrorStatus {
 		status.Type = exceptionPrefix + "Documents.Counters.CounterOverflowException"
 	case web.IsError[*docpolicy.Error](err), web.IsError[*timeseries.InvalidError](err), web.IsError[*expiry.InvalidError](err):
 		status.Type = "System.InvalidOperationException"
+	case web.IsError[*validation.Error](err):
+		status.Type = exceptionPrefix + "SchemaValidation.SchemaValidationException"
 	case web.IsError[*docstore.CollectionMismatchError](err):
 		status.Type = exceptionPrefix + "Documents.DocumentCollectionMismatchException"
 	case web.IsError[*jsondoc.SyntaxError](err):

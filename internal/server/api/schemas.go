@@ -132,8 +132,14 @@ func sharedTypes() []openapi.Type {
 			Collections?: string[] | null, IncludeExpired?: bool, IncludeArtificial?: bool, TransformScript?: string | null, MaxStepsForTransformScript?: int | null,
 			CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
 		{
-			Name:       "ScheduleConfiguration",
-			Definition: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null, MaxItemsToProcess?: int | null}`,
+			Name: "ScheduleConfiguration",
+			Definition: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null,
+			ArchiveFrequencyInSec?: int | null, MaxItemsToProcess?: int | null}`,
+		},
+		{
+			Name: "SchemaValidation", Description: "Each `Schema` is a JSON Schema in a string.",
+			Definition: `{Disabled?: bool | null,
+			ValidatorsPerCollection?: {[collection]: {Schema: string, Disabled?: bool | null, LastModifiedTime?: any}} | null}`,
 		},
 		{
 			Name:       "CompressionConfiguration",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/egress"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
@@ -52,6 +53,7 @@ type Config struct {
 	Consistency              Consistency
 	Queries                  Queries
 	Indexing                 index.Defaults
+	SubscriptionsArchived    docstore.ArchivedBehavior // for new subscriptions
 	Patching                 Patching
 	Logs                     Logs
 	OpenTelemetry            OpenTelemetry

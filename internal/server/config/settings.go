@@ -14,7 +14,7 @@ func settings() []Setting {
 		seedSettings(),
 		playgroundSettings(),
 		observerSettings(), alertSettings(), consistencySettings(), querySettings(), vectorSearchSettings(),
-		logSettings(), trafficWatchSettings(), exportSettings(),
+		archivedBehaviorSettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		openTelemetrySettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())

@@ -3,6 +3,7 @@ package config
 import (
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 )
 
@@ -23,5 +24,22 @@ func vectorSearchSettings() []Setting {
 			Key: "Indexing.Corax.VectorSearch.OrderByScoreAutomatically", Type: Text, Effect: NotNeeded,
 			Doc: "Without `order by`, a vector search always returns the best result first.",
 		},
+	}
+}
+
+func archivedBehaviorSettings() []Setting {
+	setting := func(prefix, subject string, field func(*Config) *docstore.ArchivedBehavior) Setting {
+		return Setting{
+			Key: prefix + "ArchivedDataProcessingBehavior", IfMisconfigured: Local, Type: Choice, PerDatabase: true, lenient: true,
+			Default: string(docstore.ExcludeArchived),
+			Choices: []string{string(docstore.ExcludeArchived), string(docstore.IncludeArchived), string(docstore.ArchivedOnly)},
+			Doc:     "Whether new " + subject + " process [archived documents](../develop/data-archival.md).",
+			store:   func(c *Config, v value) { *field(c) = docstore.ArchivedBehavior(v.text).OmitDefault() },
+		}
+	}
+	return []Setting{
+		setting("Indexing.Static.", "static indexes", func(c *Config) *docstore.ArchivedBehavior { return &c.Indexing.StaticArchived }),
+		setting("Indexing.Auto.", "auto-indexes", func(c *Config) *docstore.ArchivedBehavior { return &c.Indexing.AutoArchived }),
+		setting("Subscriptions.", "subscriptions", func(c *Config) *docstore.ArchivedBehavior { return &c.SubscriptionsArchived }),
 	}
 }

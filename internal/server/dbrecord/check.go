@@ -41,6 +41,8 @@ type Result struct {
 	// ReplicationFactor comes from the request if it has one, and otherwise from the record's
 	// topology.
 	ReplicationFactor int
+	// Record, if not nil, must be stored in place of the record in the request.
+	Record json.RawMessage
 }
 
 // UnsupportedError reports a part of a record that enables something, but would have no effect in
@@ -75,6 +77,12 @@ func Check(r Request) (Result, error) {
 			return Result{}, err
 		}
 	}
+	if len(c.activated) > 0 {
+		for _, name := range c.activated {
+			properties[name] = state.Activate(name, properties[name])
+		}
+		c.result.Record = state.MustMarshal(properties)
+	}
 	return c.result, nil
 }
 
@@ -83,6 +91,7 @@ type checker struct {
 	Request
 	clientView map[string]any // properties of the stored record, as clients read it
 	result     Result
+	activated  []string // see state.Activate
 }
 
 func (c *checker) warnf(format string, args ...any) {
@@ -138,7 +147,17 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		c.checkSeparator(text)
 	}
 	c.checkNested(name, value, policySchemas()[name])
-	if stored != nil && isSubset(value, stored) {
+	isUnchanged := stored != nil && isSubset(value, stored)
+	if state.NeedsActivation(name) {
+		switch wasActivated := c.Stored != nil && c.Stored.ActiveField(name) != nil; {
+		case !wasActivated && !isActive(name, value):
+			return nil
+		case !wasActivated && isUnchanged && isActive(name, stored):
+			c.warnf("property %s of the database record has no effect, because an earlier release stored it: set it again", name)
+			return nil
+		}
+		c.activated = append(c.activated, name)
+	} else if isUnchanged {
 		return nil
 	}
 	if err := c.CheckPolicy(name, text); err != nil {

@@ -10,32 +10,29 @@ import (
 // the name of its feature.
 var unsupportedFeatures = map[string]string{
 	"Sharding":                   "sharding",
-	"SchemaValidation":           "schema validation",
-	"DataArchival":               "data archival",
 	"RemoteAttachments":          "remote attachments",
 	"Integrations":               "the PostgreSQL protocol",
 	"Studio":                     "the configuration of RavenDB's Studio",
 	"UnusedDatabaseIds":          "removing database IDs from change vectors",
-	"AiConnectionStrings":        "AI connection strings",
 	"AiAgents":                   "AI agents",
 	"GenAis":                     "generative AI tasks",
-	"EmbeddingsGenerations":      "embeddings generation",
 	"SnowflakeConnectionStrings": "Snowflake ETL",
 	"SnowflakeEtls":              "Snowflake ETL",
 }
 
 // taskRoutes maps each property that lists tasks to the route that creates such a task.
 var taskRoutes = map[string]string{
-	"PeriodicBackups":      "POST /databases/{db}/admin/periodic-backup",
-	"RavenEtls":            "PUT /databases/{db}/admin/etl",
-	"SqlEtls":              "PUT /databases/{db}/admin/etl",
-	"OlapEtls":             "PUT /databases/{db}/admin/etl",
-	"ElasticSearchEtls":    "PUT /databases/{db}/admin/etl",
-	"QueueEtls":            "PUT /databases/{db}/admin/etl",
-	"QueueSinks":           "PUT /databases/{db}/admin/queue-sink",
-	"ExternalReplications": "POST /databases/{db}/admin/tasks/external-replication",
-	"HubPullReplications":  "PUT /databases/{db}/admin/tasks/pull-replication/hub",
-	"SinkPullReplications": "POST /databases/{db}/admin/tasks/sink-pull-replication",
+	"PeriodicBackups":       "POST /databases/{db}/admin/periodic-backup",
+	"RavenEtls":             "PUT /databases/{db}/admin/etl",
+	"SqlEtls":               "PUT /databases/{db}/admin/etl",
+	"OlapEtls":              "PUT /databases/{db}/admin/etl",
+	"ElasticSearchEtls":     "PUT /databases/{db}/admin/etl",
+	"QueueEtls":             "PUT /databases/{db}/admin/etl",
+	"EmbeddingsGenerations": "PUT /databases/{db}/admin/etl",
+	"QueueSinks":            "PUT /databases/{db}/admin/queue-sink",
+	"ExternalReplications":  "POST /databases/{db}/admin/tasks/external-replication",
+	"HubPullReplications":   "PUT /databases/{db}/admin/tasks/pull-replication/hub",
+	"SinkPullReplications":  "POST /databases/{db}/admin/tasks/sink-pull-replication",
 }
 
 // definitionProperties are the objects that hold definitions by name.
@@ -50,9 +47,10 @@ var statusProperties = []string{
 // otherProperties are the remaining properties that this version implements.
 var otherProperties = []string{
 	"DatabaseName", "Disabled", "Encrypted", "LockMode", "Topology", "Settings", "Client",
-	"Etag", "IndexesHistory", "UniqueConstraints",
+	"Etag", "IndexesHistory", "UniqueConstraints", "SchemaValidation", "DataArchival",
 	"Revisions", "RevisionsForConflicts", "ConflictSolverConfig", "DocumentsCompression", "TimeSeries", "Expiration", "Refresh",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
+	"AiConnectionStrings",
 }
 
 // knownProperties returns the names of all properties that this version knows.
@@ -72,7 +70,7 @@ func canonicalName(name string) (string, bool) {
 	return name, false
 }
 
-// isActive reports whether the value of an unsupported property enables its feature. That is
+// isActive reports whether the value of a property enables its feature. That is
 // normally true for any value that is not empty. In the property Studio, however, the Environment
 // "None" enables nothing, so only DisableAutoIndexCreation counts then.
 func isActive(name string, value any) bool {

@@ -30,6 +30,7 @@ func policySchemas() map[string]schema {
 		"RevisionsForConflicts": revisions,
 		"Expiration":            {"Disabled": nil, "DeleteFrequencyInSec": nil, "MaxItemsToProcess": nil},
 		"Refresh":               {"Disabled": nil, "RefreshFrequencyInSec": nil, "MaxItemsToProcess": nil},
+		"DataArchival":          {"Disabled": nil, "ArchiveFrequencyInSec": nil, "MaxItemsToProcess": nil, "Activated": nil},
 		"DocumentsCompression":  {"Collections": nil, "CompressRevisions": nil, "CompressAllCollections": nil},
 		"ConflictSolverConfig": {
 			"ResolveToLatest":     nil,

@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/embeddings"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
@@ -116,6 +117,9 @@ func (s *Service) loopbackAddresses() (list []netip.AddrPort) {
 
 // findDriver returns the driver that a connection string needs. The error is of kind fault.Invalid.
 func (s *Service) findDriver(c connection.String) (load.Driver, error) {
+	if c.Type == connection.AI { // every build has this driver
+		return embeddings.NewDriver(nil), nil
+	}
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {
 		err = connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build",

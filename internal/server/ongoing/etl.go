@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/embeddings"
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// etlHooks returns the hooks that all five kinds of ETL share.
+// etlHooks returns the hooks that all kinds of ETL share.
 func etlHooks() kindHooks {
 	return kindHooks{
 		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: addETLDetails,
@@ -69,6 +70,10 @@ func (bound boundTask) etlTask() (task etl.Task, err error) {
 	}
 	if task.Connection, task.Node, err = bound.resolveConnection(); err != nil {
 		return task, err
+	}
+	if task.Connection.Type == connection.AI && bound.replica != nil {
+		task.Driver = embeddings.NewDriver(bound.replica.DB)
+		return task, nil
 	}
 	task.Driver, err = bound.service.findDriver(task.Connection)
 	return task, err

@@ -48,7 +48,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 	}
 	for _, kind := range state.OngoingKinds {
 		_, connectionExists := d.ConnectionString(state.ConnectionName{Type: kind.ConnectionType, Name: name})
-		if kind.IsEtl && (strings.EqualFold(etlType, kind.ConnectionType) || etlType == "" && connectionExists) {
+		if kind.IsEtl && (strings.EqualFold(etlType, kind.EtlType()) || etlType == "" && connectionExists) {
 			return kind.Name, nil
 		}
 	}
@@ -59,7 +59,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 		return state.RavenEtlKind, nil // older clients omit EtlType only for this kind
 	}
 	return "", &state.InvalidCommandError{
-		Field: "EtlType", Reason: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType),
+		Field: "EtlType", Reason: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch, Queue or EmbeddingsGeneration", etlType),
 	}
 }
 

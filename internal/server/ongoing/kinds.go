@@ -15,6 +15,8 @@ func hooksForKind(kind string) kindHooks {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
 		return etlHooks()
 
+	case state.EmbeddingsKind:
+		return embeddingsHooks()
 	case state.QueueSinkKind:
 		return queueSinkHooks()
 

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/etl/embeddings"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
@@ -70,7 +71,8 @@ type Service struct {
 	now        func() time.Time
 	log        *slog.Logger
 
-	etlBudget *memory.Budget // shared by the ETL tasks of all databases
+	etlBudget    *memory.Budget // shared by the ETL tasks of all databases
+	queryVectors embeddings.QueryCache
 }
 
 // New returns a Service. It starts no goroutines.

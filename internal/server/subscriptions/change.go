@@ -132,7 +132,10 @@ func (s *Service) retryEdit(
 }
 
 func (e *editAttempt) create(ctx context.Context, change Change) (Result, error) {
-	def, err := change.Define(state.Subscription{Name: change.Name})
+	settings, _ := e.service.config.ForDatabase(e.record.Settings) // invalid values are left out
+	defaults := state.Subscription{Name: change.Name}
+	defaults.Archived = string(settings.SubscriptionsArchived)
+	def, err := change.Define(defaults)
 	if err != nil {
 		return Result{}, err
 	}

@@ -18,6 +18,7 @@ const (
 	ElasticsearchDriver = "Elasticsearch"
 	KafkaDriver         = "Kafka"
 	RabbitMQDriver      = "RabbitMQ"
+	EmbeddingsDriver    = "Embeddings"
 )
 
 // suggestedFactoryNames lists one FactoryName for each SQL driver, for error messages.
@@ -32,6 +33,8 @@ func (c String) Driver() (name string, err error) {
 	switch {
 	case c.Type == Raven:
 		return RookeryDriver, nil
+	case c.Type == AI:
+		return EmbeddingsDriver, nil
 	case c.Type == Olap:
 		return ParquetDriver, nil
 	case c.Type == ElasticSearch:
@@ -72,6 +75,8 @@ func (c String) Location() string {
 		for _, u := range c.URLs {
 			locations = append(locations, strings.TrimRight(u, "/")+"/databases/"+c.Database)
 		}
+	case AI:
+		return c.EmbeddingsURL()
 	case SQL:
 		return c.sqlLocation()
 	case Olap:

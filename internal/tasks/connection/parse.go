@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 )
 
 // Types lists all types of connection strings.
-var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue}
+var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue, AI}
 
 // Invalidf returns an error of kind fault.Invalid, whose text starts with "invalid connection
 // string: ".
@@ -76,8 +77,11 @@ func (c String) normalize() (String, error) {
 				result.BrokerType = b
 			}
 		}
+	case AI:
+		result.AISettings = c.AISettings
+		result.ModelType = cmp.Or(c.ModelType, textEmbeddings)
 	default:
-		return result, Invalidf("Type is %q: use Raven, Sql, Olap, ElasticSearch or Queue", c.Type)
+		return result, Invalidf("Type is %q: use Raven, Sql, Olap, ElasticSearch, Queue or Ai", c.Type)
 	}
 	return result, nil
 }
@@ -93,6 +97,7 @@ func (c String) JSON() json.RawMessage {
 		*objstore.Settings
 		*ElasticSettings
 		*QueueSettings
+		*AISettings
 	}{Name: c.Name, Type: c.Type}
 	switch c.Type {
 	case Raven:
@@ -105,6 +110,8 @@ func (c String) JSON() json.RawMessage {
 		all.ElasticSettings = &c.ElasticSettings
 	case Queue:
 		all.QueueSettings = &c.QueueSettings
+	case AI:
+		all.AISettings = &c.AISettings
 	}
 	text, _ := json.Marshal(all) // cannot fail: only strings, numbers and JSON that Parse has read
 	return text
@@ -116,6 +123,8 @@ func (c String) ValidateStorable() error {
 	switch {
 	case strings.TrimSpace(c.Name) == "":
 		return Invalidf("it has no Name")
+	case c.Type == AI:
+		return c.AISettings.validate()
 	case c.Type == Queue && c.BrokerType != Kafka && c.BrokerType != RabbitMQ:
 		return Invalidf("BrokerType is %q: this server supports Kafka and RabbitMq", c.BrokerType)
 	case c.Kafka != nil && strings.Contains(c.Kafka.BootstrapServers, "@"):
@@ -139,6 +148,7 @@ func (c String) Validate() error {
 		return err
 	}
 	switch c.Type {
+	case AI: // ValidateStorable has checked everything
 	case Raven:
 		return c.RavenSettings.validate()
 	case SQL:

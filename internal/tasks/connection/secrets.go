@@ -89,7 +89,7 @@ var nonRoutingKeys = strings.Fields(`database db initialcatalog searchpath appli
 // secrets of c.
 func (c String) recipient() string {
 	c, _ = c.Split()
-	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.sqlDriver(), c.BrokerType, c.RabbitMQ}
+	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.sqlDriver(), c.BrokerType, c.RabbitMQ, c.EmbeddingsURL()}
 	if pairs, err := Pairs(c.ConnectionString); err == nil && !isURL(c.ConnectionString) {
 		for _, p := range pairs {
 			if !isSecretName(p.Key) && !slices.Contains(nonRoutingKeys, p.Name()) {
@@ -157,6 +157,7 @@ func (c String) mapSecrets(replace secretMapper) String {
 	c.ConnectionString = mapSQLSecrets(c.ConnectionString, visit)
 	c.Settings = mapTargetSecrets(c.Settings, visit)
 	c.ElasticSettings = c.ElasticSettings.mapSecrets(visit)
+	c.AISettings = c.AISettings.mapSecrets(visit)
 	c.QueueSettings = c.QueueSettings.mapSecrets(visit)
 	return c
 }

@@ -12,6 +12,7 @@ const (
 	Olap          Type = "Olap" // Parquet files
 	ElasticSearch Type = "ElasticSearch"
 	Queue         Type = "Queue"
+	AI            Type = "Ai" // a model that generates embeddings
 )
 
 // Broker is a kind of message broker.
@@ -33,6 +34,7 @@ type String struct {
 	objstore.Settings // for Olap
 	ElasticSettings
 	QueueSettings
+	AISettings
 }
 
 // RavenSettings specifies a database in another cluster, or in this one.

@@ -14,18 +14,22 @@ import (
 // transform.
 const ConsumerPrefix = "etl/"
 
-// kindSuffix follows the type of the connection string in the kind of an ETL task, as in SqlEtl.
-const kindSuffix = "Etl"
-
 // IsKind reports whether kind is a kind of ETL task.
-func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
+func IsKind(kind string) bool {
+	info, _ := state.FindOngoingKind(kind)
+	return info.IsEtl
+}
 
 // ParseDefinition returns the definition of a task in the cluster state. The task's name, kind and
 // connection string take precedence over those in its JSON. It returns the same errors as
 // etldef.Parse.
 func ParseDefinition(t state.OngoingTask) (etldef.Definition, error) {
 	d, err := etldef.Parse(t.Definition)
-	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name
+	kind, _ := state.FindOngoingKind(t.Kind)
+	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(kind.ConnectionType), t.ConnectionString.Name
+	if t.Kind == state.EmbeddingsKind && d.Embeddings.Identifier == "" { // an imported task may have none
+		d.Embeddings.Identifier = etldef.NewIdentifier(t.Name)
+	}
 	return d, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/running"
 )
 
@@ -34,20 +35,23 @@ type Node interface {
 type Options struct {
 	Node Node
 	Now  func() time.Time
+	// Embeddings returns the embeddings tasks of a database. It may be nil.
+	Embeddings func(database string) embedding.Generator
 }
 
 // Executor runs queries and commands on the databases of one node. It is safe for concurrent use.
 type Executor struct {
-	node    Node
-	now     func() time.Time
-	queries running.Registry
-	shapes  sync.Map // *shape.Table by *database.DB; see Track
+	node       Node
+	now        func() time.Time
+	embeddings func(database string) embedding.Generator
+	queries    running.Registry
+	shapes     sync.Map // *shape.Table by *database.DB; see Track
 
 	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
 
 // New returns an executor. It starts no goroutines.
-func New(o Options) *Executor { return &Executor{node: o.Node, now: o.Now} }
+func New(o Options) *Executor { return &Executor{node: o.Node, now: o.Now, embeddings: o.Embeddings} }
 
 // Running returns the registry of running queries, for listing and killing them.
 func (e *Executor) Running() *running.Registry { return &e.queries }

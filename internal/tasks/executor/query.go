@@ -117,6 +117,7 @@ func (q *Query) planEnv() query.PlanEnv {
 	return query.PlanEnv{
 		Text: q.Text, Now: q.receivedAt, CompareExchange: e.Values(source.DB),
 		FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: loadDocument,
+		Database: source.DB.Name(), Embeddings: e.embeddings,
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Configuration holds a database's settings for either expiration or refresh.
+// Configuration holds a database's settings for expiration, refresh or archival.
 type Configuration struct {
 	// Interval is the time between two passes. A pass is one call of Apply.
 	Interval time.Duration
@@ -22,9 +22,11 @@ type InvalidError struct{ Reason string }
 
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *InvalidError) Error() string { return "configuration of expiration or refresh: " + e.Reason }
+func (e *InvalidError) Error() string {
+	return "configuration of expiration, refresh or archival: " + e.Reason
+}
 
-// ParseConfiguration parses the configuration of expiration or of refresh, as schedule selects, in
+// ParseConfiguration parses the configuration of the given schedule, in
 // the JSON form that clients send. It returns nil if the configuration is absent or disabled, and
 // an *InvalidError if it is invalid, even if it is also disabled.
 func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration, error) {
@@ -35,6 +37,7 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 		Disabled              bool
 		DeleteFrequencyInSec  *int64
 		RefreshFrequencyInSec *int64
+		ArchiveFrequencyInSec *int64
 		MaxItemsToProcess     *int64
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
@@ -44,7 +47,11 @@ func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration
 		return nil, nil
 	}
 	name, seconds := "DeleteFrequencyInSec", in.DeleteFrequencyInSec
-	if schedule == docstore.Refresh {
+	switch schedule {
+	case docstore.Expiration:
+	case docstore.Archival:
+		name, seconds = "ArchiveFrequencyInSec", in.ArchiveFrequencyInSec
+	case docstore.Refresh:
 		name, seconds = "RefreshFrequencyInSec", in.RefreshFrequencyInSec
 	}
 	c := &Configuration{Interval: intervalDefault}

@@ -19,11 +19,11 @@ type Database interface {
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply deletes (for docstore.Expiration) or refreshes (for docstore.Refresh) the documents that
+// Apply deletes, refreshes or archives, as schedule selects, the documents that
 // are due at the given time, and returns their count. It processes at most itemsMax documents; 0
 // means no limit. It stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
-	if err := backfillDates(ctx, db); err != nil {
+	if err := backfillDates(ctx, db, schedule); err != nil {
 		return 0, err
 	}
 	var done int64
@@ -71,17 +71,17 @@ func isDue(db Database, schedule docstore.Schedule, now time.Time) (due bool, er
 	return due, err
 }
 
-// backfillDates indexes the expiration and refresh times of documents that were stored before the
+// backfillDates indexes the schedule times of documents that were stored before the
 // database tracked these times. It has work to do only once per database.
-func backfillDates(ctx context.Context, db Database) error {
+func backfillDates(ctx context.Context, db Database, schedule docstore.Schedule) error {
 	var complete bool
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
-		complete, err = db.Store().TracksAllDates(tx)
+		complete, err = db.Store().TracksAllDates(tx, schedule)
 		return err
 	}); err != nil || complete {
 		return err
 	}
-	cmd := database.TrackDates{Limit: backfillBatchMax}
+	cmd := database.TrackDates{Schedule: schedule, Limit: backfillBatchMax}
 	for !cmd.Done {
 		cmd.After = cmd.Last
 		if err := db.Do(ctx, &cmd); err != nil {

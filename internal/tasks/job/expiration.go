@@ -2,8 +2,10 @@ package job
 
 import (
 	"context"
+	"iter"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
@@ -15,8 +17,24 @@ var expiration = Job{
 	FailureMessage:       "failed to delete expired documents",
 }
 
+// archival archives the documents whose @archive-at time has passed.
+var archival = Job{
+	Name: "DataArchival", Placement: OneNode, Definitions: archivalDefinitions,
+	InvalidConfigMessage: "failed to apply the data archival configuration",
+	FailureMessage:       "failed to archive documents",
+}
+
+// archivalDefinitions yields nothing until archival is configured, so that the job is listed only in
+// clusters whose nodes all know it.
+func archivalDefinitions(d *state.Database) iter.Seq[Definition] {
+	if d.ActiveField(state.DataArchivalProperty) == nil {
+		return func(func(Definition) bool) {}
+	}
+	return FromRecord(state.DataArchivalProperty, planDueDocuments(docstore.Archival))(d)
+}
+
 // planDueDocuments returns FromRecord's plan function for a job that processes due documents. kind
-// selects which time: @expires or @refresh.
+// selects which time: @expires, @refresh or @archive-at.
 //
 // A pass that has processed nothing does not advance the position, so that an idle task adds no
 // Raft entries. Neither does a pass that stopped at the configured limit, because due documents may

@@ -24,6 +24,7 @@ var builtinJobs = []Job{
 	timeSeriesPolicies,
 	expiration,
 	refresh,
+	archival,
 	tombstoneCleanup,
 	receiptCleanup,
 	deadLetterCleanup,

@@ -37,6 +37,7 @@ func (s source) deliversDeletes() bool { return s.options.Deletes || s.matcher.M
 func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
 	case r.Deleted && (!s.deliversDeletes() || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
+		!r.Deleted && !docstore.ArchivedBehavior(s.options.Archived).Includes(r.Flags),
 		!r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
 		return dst, query.Match{}, nil
 	case s.matcher.MatchesRevisions():

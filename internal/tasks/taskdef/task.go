@@ -55,12 +55,12 @@ func Parse(kind string, text []byte) (Task, error) {
 	}
 	if kindInfo.IsEtl {
 		var etlType string
-		if err = errors.Join(err, props.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, kindInfo.ConnectionType) {
+		if err = errors.Join(err, props.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, kindInfo.EtlType()) {
 			err = errors.Join(err, &state.InvalidCommandError{
 				Field: "EtlType", Reason: fmt.Sprintf("is %q in a task of the type %s", etlType, kindInfo.Name),
 			})
 		}
-		props.Set("EtlType", kindInfo.ConnectionType)
+		props.Set("EtlType", kindInfo.EtlType())
 	}
 	task.Definition = state.MustMarshal(props)
 	return task, err

@@ -162,6 +162,9 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		SkipAttachments: imp.file.Format() != dump.Dump || !imp.filter.Kinds.Has(dump.Attachments),
 		Contents:        imp.contents.find,
 	}}
+	if imp.file.Format() == dump.Dump {
+		cmd.In.Put.Archive = docstore.ArchiveChangeTo(flags)
+	}
 	if err = imp.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
 		return err
 	}

@@ -31,8 +31,9 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, ori
 
 // deferredParts lists the parts of the record that are applied after the data. Otherwise each
 // document would get an extra revision, a document could expire before its counters arrive, and a
-// time series could be rolled up and trimmed while it is incomplete.
-var deferredParts = []string{"Revisions", "Expiration", "TimeSeries"}
+// time series could be rolled up and trimmed while it is incomplete. A schema would reject the
+// documents that are older than it.
+var deferredParts = []string{"Revisions", "Expiration", "TimeSeries", state.SchemaValidationProperty, state.DataArchivalProperty}
 
 // importRecordPart applies one part of a database record, or saves it for finishRecord.
 func (imp *importer) importRecordPart(ctx context.Context, name string, value jsondoc.Value, log *messageLog) error {

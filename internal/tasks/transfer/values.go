@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
@@ -91,7 +92,7 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 // deferredParts.
 var recordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
-	string(state.Sorters), state.BackupsProperty,
+	string(state.Sorters), state.BackupsProperty, state.SchemaValidationProperty, state.DataArchivalProperty,
 }
 
 // exportRecord writes the selected parts of the database record.
@@ -108,7 +109,7 @@ func (e *exporter) exportRecord() error {
 		if !slices.Contains(e.options.OperateOnDatabaseRecordType, part) {
 			continue
 		}
-		value := record.Field(part)
+		value := record.ActiveField(part)
 		if part == "Client" && record.Client != nil {
 			value = record.Client.JSON
 		}
@@ -155,7 +156,7 @@ func (imp *importer) putRecordPart(ctx context.Context, name string, value []byt
 	if err := checkRecordPart(name, value); err != nil {
 		return err
 	}
-	value = slices.Clone(value)
+	value = state.Activate(name, slices.Clone(value))
 	if name == "Client" {
 		return imp.cluster.Propose(ctx, state.PutClientConfiguration{Name: imp.db.Name(), Configuration: value})
 	}
@@ -172,6 +173,10 @@ func checkRecordPart(name string, value []byte) (err error) {
 		_, err = docpolicy.ParseCompression(value)
 	case "Expiration":
 		_, err = expiry.ParseConfiguration(docstore.Expiration, value)
+	case state.DataArchivalProperty:
+		_, err = expiry.ParseConfiguration(docstore.Archival, value)
+	case state.SchemaValidationProperty:
+		_, err = validation.ParseConfiguration(value, nil)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, value)
 	case "TimeSeries":

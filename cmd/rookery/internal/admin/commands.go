@@ -12,6 +12,7 @@ func Commands() []*cobra.Command {
 		newDatabaseCommand(),
 		newIndexCommand(),
 		newUniqueCommand(),
+		newValidationCommand(),
 		newDefinitionsCommand(),
 		newSettingsCommand(),
 		newClusterCommand(),

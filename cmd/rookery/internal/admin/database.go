@@ -68,6 +68,8 @@ func newDatabaseCommand() *cobra.Command {
 			newExpirationCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec")),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/refresh/config",
 			newExpirationCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec")),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/data-archival/config",
+			newExpirationCommand("data-archival", "Show or set the archival of documents at their @archive-at time", "ArchiveFrequencyInSec")),
 		newCompressionCommand(),
 		newConflictSolverCommand(),
 		newTimeSeriesPolicyCommand(),

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// newExpirationCommand returns the command that configures expiration or refresh, whose
-// configurations are almost the same. The argument feature is "expiration" or "refresh", and names
+// newExpirationCommand returns the command that configures expiration, refresh or archival, whose
+// configurations are almost the same. The argument feature names
 // both the command and its route. frequencyProperty is the JSON property that holds the interval in
 // seconds.
 func newExpirationCommand(feature, short, frequencyProperty string) *cobra.Command {

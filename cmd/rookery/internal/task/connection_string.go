@@ -59,7 +59,7 @@ func newConnectionStringActionCommand(
 	var kind string
 	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error { return action(cmd, db, args[0], kind) })
-	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
+	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch, Queue or Ai, if two have the name")
 	return cmd
 }
 

@@ -29,6 +29,8 @@ const (
 type connectionFlags struct {
 	user, passwordFile, apiKeyFile, certFile, caFile string
 	options                                          []string
+	model                                            string
+	dimensions                                       int
 	// parquetTarget holds --ssh-key and --host-key for --parquet, whose location has the same form
 	// as a backup target.
 	parquetTarget targetFlags
@@ -74,6 +76,11 @@ func connectionSystems() []connectionSystem {
 			"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several, separated by commas",
 			append(loginFlags, "target-key-file"), (*connectionFlags).buildElasticsearch,
 		},
+		{
+			"openai", "an OpenAI-compatible API for embeddings: `URL` such as https://api.openai.com/v1",
+			[]string{"model", "dimensions", "target-key-file"}, (*connectionFlags).buildOpenAI,
+		},
+		{"ollama", "an Ollama server for embeddings: `URL` such as http://localhost:11434", []string{"model"}, (*connectionFlags).buildOllama},
 		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).buildParquet},
 		{"file", "a JSON `file` with a whole connection string, as 'show' prints it; - reads standard input", nil, (*connectionFlags).buildFromFile},
 	}
@@ -106,6 +113,8 @@ func newConnectionStringPutCommand() *cobra.Command {
 	flags.StringVar(&f.passwordFile, "password-file", "", "`file` with the password; - reads standard input")
 	flags.StringArrayVar(&f.options, "option", nil, "`KEY=VALUE` for a SQL database or Kafka; may be repeated")
 	flags.StringVar(&f.apiKeyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
+	flags.StringVar(&f.model, "model", "", "`name` of the embedding model")
+	flags.IntVar(&f.dimensions, "dimensions", 0, "`number` of dimensions, if the model can shorten its vectors")
 	flags.StringVar(&f.certFile, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
 	flags.StringVar(&f.caFile, "target-ca", "", "PEM `file` with the certificate authority of the target")
 	flags.StringVar(&f.parquetTarget.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
@@ -119,7 +128,7 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	systems := connectionSystems()
 	chosen := slices.DeleteFunc(slices.Clone(systems), func(s connectionSystem) bool { return !cmd.Flags().Changed(s.flag) })
 	if len(chosen) != 1 {
-		return c, cli.Usagef("give one of --postgres, --mysql, --sqlserver, --rookery, --kafka, --rabbitmq, --elasticsearch, --parquet and --file")
+		return c, cli.Usagef("give one of --postgres, --mysql, --sqlserver, --rookery, --kafka, --rabbitmq, --elasticsearch, --openai, --ollama, --parquet and --file")
 	}
 	system := chosen[0]
 	for _, other := range systems {
@@ -294,6 +303,18 @@ func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nod
 	case f.password != "":
 		return c, cli.Usagef("a password needs --user")
 	}
+	return c, nil
+}
+
+func (f *connectionFlags) buildOpenAI(_ *cobra.Command, _ cli.Remote, endpoint string) (connection.String, error) {
+	c := connection.String{Type: connection.AI}
+	c.OpenAI = &connection.OpenAISettings{APIKey: f.apiKey, Endpoint: endpoint, Model: f.model, Dimensions: f.dimensions}
+	return c, nil
+}
+
+func (f *connectionFlags) buildOllama(_ *cobra.Command, _ cli.Remote, uri string) (connection.String, error) {
+	c := connection.String{Type: connection.AI}
+	c.Ollama = &connection.OllamaSettings{URI: uri, Model: f.model}
 	return c, nil
 }
 

@@ -34,6 +34,7 @@ var subscriptionFlags = []struct {
 	{"retry-after", "RetryAfter", time.Duration(0), "first pause before a retry; it doubles (default 1s)"},
 	{"retry-after-max", "RetryAfterMax", time.Duration(0), "longest pause before a retry (default 15m)"},
 	{"delayed", "Delayed", false, "hold back documents until their @refresh time"},
+	{"archived", "ArchivedDataProcessingBehavior", "", "`behavior` for archived documents: ExcludeArchived, IncludeArchived or ArchivedOnly"},
 	{"node", "MentorNode", "", "`tag` of the preferred node"},
 	{"pin", "PinToMentorNode", false, "never run on another node than the preferred one"},
 	{"webhook", "Url", "", "`URL` that the server posts the documents to; empty removes it"},

@@ -32,6 +32,7 @@ const (
 	Reverted
 	Artificial // derived from other documents, not written by a user
 	FromIndex  // created by an index
+	Archived   // compressed, and by default hidden from indexes and subscriptions
 )
 
 // These flags are internal to the store. DecodeFlags omits them, and clients never see them.
@@ -81,7 +82,7 @@ func AllFlags(field []byte) Flags {
 var flagNames = [...]string{
 	"HasRevisions", "Revision", "DeleteRevision", "HasAttachments", "HasCounters", "HasTimeSeries", "Conflicted",
 	"Resolved", "FromReplication", "FromClusterTransaction", "Reverted",
-	"Artificial", "FromIndex",
+	"Artificial", "FromIndex", "Archived",
 }
 
 // Append appends the names of the flags that are set, separated by ", ". It appends nothing if f is

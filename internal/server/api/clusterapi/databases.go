@@ -159,6 +159,9 @@ func (h *handler) putDatabase(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if checked.Record != nil {
+		record = checked.Record
+	}
 	var result cluster.Result
 	if etag, ok := recordEtag(r.Header); ok {
 		if stored, exists := h.server.Cluster().State().Database(name); exists && r.FromOfficialClient() {

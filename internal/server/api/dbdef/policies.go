@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -22,6 +24,7 @@ var PolicyFields = map[string]string{
 	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts",
 	"conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
 	"time-series": "TimeSeries", "compression": "DocumentsCompression",
+	"schema-validation": state.SchemaValidationProperty, "data-archival": state.DataArchivalProperty,
 }
 
 // CheckPolicy validates the JSON text of a policy, and returns the text to store. That is text
@@ -35,6 +38,10 @@ func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 		err = docpolicy.CheckConflictRevisions(text)
 	case "Expiration":
 		_, err = expiry.ParseConfiguration(docstore.Expiration, text)
+	case state.DataArchivalProperty:
+		_, err = expiry.ParseConfiguration(docstore.Archival, text)
+	case state.SchemaValidationProperty:
+		_, err = validation.ParseConfiguration(text, nil)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, text)
 	case "DocumentsCompression":

@@ -1,6 +1,7 @@
 package docapi
 
 import (
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
@@ -28,8 +29,16 @@ func (h *handler) postRefreshConfiguration(r *web.Request) error {
 	return h.putSchedule(r, docstore.Refresh, "Refresh")
 }
 
-// putSchedule validates the body as a configuration of expiration or of refresh, and stores it in
-// the given field of the database record. schedule selects which of the two it is.
+func (h *handler) getArchivalConfiguration(r *web.Request) error {
+	return h.writeRecordField(r, state.DataArchivalProperty)
+}
+
+func (h *handler) postArchivalConfiguration(r *web.Request) error {
+	return h.putSchedule(r, docstore.Archival, state.DataArchivalProperty)
+}
+
+// putSchedule validates the body as a configuration of the given schedule, and stores it in
+// the given field of the database record.
 func (h *handler) putSchedule(r *web.Request, schedule docstore.Schedule, field string) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

@@ -132,6 +132,20 @@ func (h *handler) revisionRoutes() []web.Route {
 			Responses: []string{"200 Decided"},
 		},
 		{
+			Method: "GET", Path: "/databases/{db}/data-archival/config", Permission: access.ReadDatabase,
+			Handler:   h.getArchivalConfiguration,
+			Summary:   "Returns the data archival configuration.",
+			Responses: []string{"200 ScheduleConfiguration | null"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/admin/data-archival/config", Permission: access.AdminDatabase,
+			Handler:   h.postArchivalConfiguration,
+			Summary:   "Sets the data archival configuration.",
+			Query:     []openapi.Param{web.RequestIDParam},
+			Bodies:    []string{"ScheduleConfiguration"},
+			Responses: []string{"200 Decided"},
+		},
+		{
 			Method: "GET", Path: "/databases/{db}/documents-compression/config", Permission: access.ReadDatabase,
 			Handler:   h.getCompressionConfiguration,
 			Summary:   "Returns the documents compression configuration.",

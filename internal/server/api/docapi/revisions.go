@@ -198,13 +198,17 @@ func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 
 // writeRecordField responds with a property of the database record, or with null if it is not set.
 func (h *handler) writeRecordField(r *web.Request, name string) error {
+	return h.writeRecordFieldOr(r, name, "null")
+}
+
+func (h *handler) writeRecordFieldOr(r *web.Request, name, fallback string) error {
 	record, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	value := record.Field(name)
+	value := record.ActiveField(name)
 	if value == nil {
-		value = []byte(`null`)
+		value = []byte(fallback)
 	}
 	r.Raw(value)
 	return nil
@@ -217,7 +221,7 @@ func (h *handler) putRecordField(r *web.Request, name string, value []byte) erro
 		value = []byte("null")
 	}
 	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{
-		Name: r.DBName, Fields: fmt.Appendf(nil, `{%q:%s}`, name, value),
+		Name: r.DBName, Fields: fmt.Appendf(nil, `{%q:%s}`, name, state.Activate(name, value)),
 	})
 	if err != nil {
 		return err

@@ -43,6 +43,7 @@ func Routes(env *web.Env) []web.Route {
 		h.collectionRoutes(),
 		h.documentRoutes(),
 		h.uniqueRoutes(),
+		h.validationRoutes(),
 		h.snapshotRoutes(),
 		h.attachmentRoutes(),
 		h.revisionRoutes(),

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-const validConnectionTypes = "Raven, Sql, Olap, ElasticSearch or Queue"
+const validConnectionTypes = "Raven, Sql, Olap, ElasticSearch, Queue or Ai"
 
 // readConnectionString reads the connection string in the body. It returns nil if the body is
 // empty. Its errors never quote the body, which contains credentials.

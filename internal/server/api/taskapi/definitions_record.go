@@ -22,7 +22,7 @@ func (d deployment) policyKind() *deploy.Kind {
 		Name: "Setting", Folder: "settings", NamedByFile: true,
 		List: func() (list []deploy.Stored, _ error) {
 			for name, field := range dbdef.PolicyFields {
-				if text := d.record.Field(field); len(text) > 0 && text[0] == '{' {
+				if text := d.record.ActiveField(field); len(text) > 0 && text[0] == '{' {
 					list = append(list, deploy.Stored{Name: name, Text: text})
 				}
 			}
@@ -42,7 +42,8 @@ func (d deployment) policyKind() *deploy.Kind {
 					return err
 				}
 			}
-			fields := state.MustMarshal(map[string]json.RawMessage{dbdef.PolicyFields[c.Name]: text})
+			property := dbdef.PolicyFields[c.Name]
+			fields := state.MustMarshal(map[string]json.RawMessage{property: state.Activate(property, text)})
 			_, err = d.server.PutRecordFields(d.r.HTTP.Context(), "", state.PutRecordFields{Name: d.record.Name, Fields: fields})
 			return err
 		},
@@ -132,6 +133,7 @@ func (d deployment) indexKind() *deploy.Kind {
 			if err != nil {
 				return nil, err
 			}
+			d.r.DB.Indexes().FillArchivedBehavior(def)
 			return def.ClientJSON(), nil
 		},
 		Prepare: d.prepareIndex,

@@ -44,6 +44,7 @@ type subscriptionFile struct {
 	Retries                                      int
 	VisibilityTimeout, RetryAfter, RetryAfterMax *string
 	Webhook                                      *webhookState
+	Archived                                     string `json:"ArchivedDataProcessingBehavior,omitempty"`
 }
 
 func (d deployment) encodeSubscription(def state.Subscription) []byte {
@@ -51,6 +52,7 @@ func (d deployment) encodeSubscription(def state.Subscription) []byte {
 	return state.MustMarshal(subscriptionFile{
 		Name: def.Name, Query: s.Query, Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: s.OrderBy, Retries: s.Retries,
 		VisibilityTimeout: s.VisibilityTimeout, RetryAfter: s.RetryAfter, RetryAfterMax: s.RetryAfterMax, Webhook: s.Webhook,
+		Archived: s.Archived,
 	})
 }
 
@@ -184,7 +186,7 @@ func (d deployment) backupKind() *deploy.Kind {
 func (d deployment) ongoingKinds() []*deploy.Kind {
 	return []*deploy.Kind{
 		d.ongoingKind("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind,
-			state.QueueEtlKind),
+			state.EmbeddingsKind, state.QueueEtlKind),
 		d.ongoingKind("QueueSink", "queue-sinks", state.QueueSinkKind), d.ongoingKind("Replication", "replications", state.ReplicationKind),
 		d.ongoingKind("Hub", "hubs", state.HubKind), d.ongoingKind("Sink", "sinks", state.SinkKind),
 	}

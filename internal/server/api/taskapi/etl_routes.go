@@ -32,6 +32,7 @@ func (h *handler) connectionStringRoutes() []web.Route {
 			},
 			Responses: []string{`200 {RavenConnectionStrings: {[name]: ConnectionString}, SqlConnectionStrings: {[name]: ConnectionString}, OlapConnectionStrings: {[name]: ConnectionString},
 				ElasticSearchConnectionStrings: {[name]: ConnectionString}, QueueConnectionStrings: {[name]: ConnectionString},
+				AiConnectionStrings: {[name]: ConnectionString},
 				Results: {Name: string, Type: string, Target: {Driver: string | null, Location: string}, UsedBy: string[], ServerWide: bool}[]}`},
 		},
 		{
@@ -72,7 +73,7 @@ func (h *handler) etlRoutes() []web.Route {
 			Summary:   "Creates an ETL task, or replaces one. Each change gives it a new TaskId.",
 			Query:     []openapi.Param{{"id", "int", "the TaskId of the task to replace"}, web.RequestIDParam},
 			Bodies:    []string{"EtlDefinition"},
-			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null, Warnings?: string[]}", missing, "409 Failure"},
+			Responses: []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null, Identifier?: string, Warnings?: string[]}", missing, "409 Failure"},
 		},
 		{
 			Method: "RESET", Path: "/databases/{db}/admin/etl", Permission: access.AdminDatabase,

@@ -159,7 +159,7 @@ func addDestination(info map[string]any, d *state.Database, def state.OngoingTas
 			host, database = host[:i], host[i+1:]
 		}
 		info["DestinationServer"], info["DestinationDatabase"] = web.NilIfEmpty(host), web.NilIfEmpty(database)
-	case connection.Olap:
+	case connection.Olap, connection.AI:
 		info["Destination"] = web.NilIfEmpty(conn.Location())
 	case connection.ElasticSearch:
 		info["NodesUrls"] = append([]string{}, conn.Nodes...)

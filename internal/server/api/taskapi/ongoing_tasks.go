@@ -20,9 +20,9 @@ import (
 // subscription.
 
 // unsupportedTaskTypes are the task types known to clients but not implemented in this version.
-var unsupportedTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
+var unsupportedTaskTypes = []string{"SnowflakeEtl", "GenAi"}
 
-const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, " +
+const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, EmbeddingsGeneration, " +
 	"Replication, PullReplicationAsHub or PullReplicationAsSink"
 
 // subscriptionTask is the JSON form of a subscription in the ongoing task routes.
@@ -265,6 +265,7 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 // and the node that owns the task, if any.
 func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64, warnings ...string) error {
 	clusterState, owner := h.server.Cluster().State(), ""
+	var identifier string
 	if d, ok := clusterState.Database(r.DBName); ok {
 		// A subscription's alias may equal the ID of a task of another type.
 		isSubscription := strings.EqualFold(r.Params.Get("type"), state.SubscriptionKind)
@@ -273,6 +274,7 @@ func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64, warning
 		} else if def, ok := d.BackupByID(id); ok {
 			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, err := (taskconfig.Ref{ID: id}).FindOngoing(d); err == nil {
+			identifier = ongoing.EmbeddingsIdentifier(def)
 			owner = clusterState.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}
@@ -280,6 +282,7 @@ func (h *handler) writeChangedTask(r *web.Request, id, raftIndex uint64, warning
 		TaskID           uint64 `json:"TaskId"`
 		RaftCommandIndex uint64
 		ResponsibleNode  *string
+		Identifier       string   `json:",omitempty"`
 		Warnings         []string `json:",omitempty"`
-	}{id, raftIndex, web.NilIfEmpty(owner), warnings})
+	}{id, raftIndex, web.NilIfEmpty(owner), identifier, warnings})
 }

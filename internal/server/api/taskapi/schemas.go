@@ -52,7 +52,7 @@ func ETLTypes() []openapi.Type {
 			Name: "EtlDefinition", Description: "Each type of destination has more properties. Unknown ones are kept.",
 			Definition: `{Name?: string | null, EtlType?: string | null, ConnectionStringName: string, Disabled?: bool | null, MentorNode?: string | null, PinToMentorNode?: bool | null,
 			AllowEtlOnNonEncryptedChannel?: bool | null,
-			Transforms: {Name?: string | null, Disabled?: bool | null, Collections?: string[] | null, ApplyToAllDocuments?: bool | null, Script?: string | null, Revisions?: bool | null, ...}[], ...}`,
+			Transforms?: {Name?: string | null, Disabled?: bool | null, Collections?: string[] | null, ApplyToAllDocuments?: bool | null, Script?: string | null, Revisions?: bool | null, ...}[], ...}`,
 		},
 		{
 			Name: "QueueSinkDefinition",
@@ -165,13 +165,15 @@ func RestoreTypes() []openapi.Type {
 func SubscriptionTypes() []openapi.Type {
 	const state = `SubscriptionId: int, SubscriptionName: string, Query: string, ChangeVectorForNextBatchStartingPoint: string | null, MentorNode: string | null, NodeTag: string | null,
 		PinToMentorNode: bool, Disabled: bool, LastBatchAckTime: time | null, LastClientConnectionTime: time | null, RaftCommandIndex: int,
+		ArchivedDataProcessingBehavior?: string,
 		Deletes: bool, Delayed: bool, OrderBy: string | null, Retries: int, VisibilityTimeout: span | null, RetryAfter: span | null, RetryAfterMax: span | null, Webhook: Webhook | null`
 	return []openapi.Type{
 		{
 			Name:        "SubscriptionDefinition",
 			Description: "In an update, `Id` or `Name` selects the subscription, and missing or null properties keep their values. `ChangeVector` is where it starts.",
 			Definition: `{Name?: string | null, Id?: int | null, CreateNew?: bool | null, Query?: string | null, ChangeVector?: string | null,
-			MentorNode?: string | null, PinToMentorNode?: bool | null, Disabled?: bool | null, Deletes?: bool | null, Delayed?: bool | null, OrderBy?: string | null, Retries?: int | null,
+			MentorNode?: string | null, PinToMentorNode?: bool | null, Disabled?: bool | null, Deletes?: bool | null, Delayed?: bool | null,
+			ArchivedDataProcessingBehavior?: string | null, OrderBy?: string | null, Retries?: int | null,
 			VisibilityTimeout?: span | null, RetryAfter?: span | null, RetryAfterMax?: span | null, Webhook?: Webhook | null, ...}`,
 		},
 		{

@@ -1,6 +1,7 @@
 package taskapi
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
@@ -32,6 +34,7 @@ type subscriptionState struct {
 	Retries                                      int
 	VisibilityTimeout, RetryAfter, RetryAfterMax *string
 	Webhook                                      *webhookState
+	Archived                                     string `json:"ArchivedDataProcessingBehavior,omitempty"`
 }
 
 // webhookState is the JSON form of a state.Webhook, the URL to which a subscription posts its
@@ -56,7 +59,7 @@ func newSubscriptionState(r *web.Request, s subscriptions.Subscription) subscrip
 		LastBatchAckTime: formatClientTime(progress.At), LastClientConnectionTime: formatClientTime(progress.ConnectedAt), RaftCommandIndex: s.Etag,
 		Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: web.NilIfEmpty(s.OrderBy), Retries: s.Retries,
 		VisibilityTimeout: formatClientSpan(s.VisibilityTimeout), RetryAfter: formatClientSpan(s.RetryAfter),
-		RetryAfterMax: formatClientSpan(s.RetryAfterMax),
+		RetryAfterMax: formatClientSpan(s.RetryAfterMax), Archived: s.Archived,
 	}
 	if w := s.Webhook; w != nil {
 		result.Webhook = &webhookState{
@@ -162,6 +165,11 @@ func mergeSubscription(body jsondoc.Value, def state.Subscription) (state.Subscr
 	props.readDuration("VisibilityTimeout", &def.VisibilityTimeout)
 	props.readDuration("RetryAfter", &def.RetryAfter)
 	props.readDuration("RetryAfterMax", &def.RetryAfterMax)
+	if props.readString("ArchivedDataProcessingBehavior", &def.Archived) {
+		behavior := docstore.ArchivedBehavior(def.Archived)
+		def.Archived = string(behavior.OmitDefault())
+		props.err = cmp.Or(props.err, behavior.Check())
+	}
 	if v, present := props.lookup("Webhook"); present {
 		def.Webhook, props.err = readWebhook(v)
 	}

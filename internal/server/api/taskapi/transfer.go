@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -43,6 +44,7 @@ func (h *handler) getExport(r *web.Request) error {
 // Only administrators can export the remaining parts, such as connection strings.
 var readableRecordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters",
+	state.SchemaValidationProperty, state.DataArchivalProperty,
 }
 
 // export streams the database as a file in the response.

@@ -14,6 +14,7 @@ import (
 var includedFields = slices.Concat(indexFields, []string{
 	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
 	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh", state.UniqueProperty,
+	state.SchemaValidationProperty, state.DataArchivalProperty,
 	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls", "QueueSinks",
 })
 
@@ -28,6 +29,7 @@ var indexFields = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
 var secretFields = []string{
 	"Integrations", "SinkPullReplications",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
+	"AiConnectionStrings",
 }
 
 // excludedFields maps the properties that no backup includes to the reason, which only serves as

@@ -32,6 +32,9 @@ func (s subscriptionExporter) All(context.Context) iter.Seq2[[]byte, error] {
 				"VisibilityTimeout": formatTimeSpan(def.VisibilityTimeout), "RetryAfter": formatTimeSpan(def.RetryAfter),
 				"RetryAfterMax": formatTimeSpan(def.RetryAfterMax),
 			}
+			if def.Archived != "" {
+				item["ArchivedDataProcessingBehavior"] = def.Archived
+			}
 			if w := def.Webhook; w != nil {
 				item["Webhook"] = map[string]any{
 					"Url": w.URL, "SecretName": w.SecretName, "PreviousSecretName": w.PreviousSecretName,

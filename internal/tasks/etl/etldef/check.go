@@ -17,6 +17,9 @@ func (d *Definition) Check() error {
 	if d.ConnectionStringName == "" {
 		return invalidf("ConnectionStringName", "name the connection string of the destination")
 	}
+	if d.EtlType == connection.AI {
+		return cmp.Or(d.Embeddings.check(), d.checkOptions())
+	}
 	return cmp.Or(d.checkTransforms(), d.checkTargets(), d.checkOptions())
 }
 

@@ -42,6 +42,9 @@ type Definition struct {
 	// SkipAutomaticQueueDeclaration keeps the task from creating topics, exchanges and queues.
 	SkipAutomaticQueueDeclaration bool
 	Queues                        []Queue
+
+	// For an embeddings task, whose EtlType is connection.AI.
+	Embeddings Embeddings `json:"-"`
 }
 
 // Transform is a script, and the documents that it runs on. Each transform has its own position in

@@ -47,10 +47,14 @@ func Parse(text []byte) (Definition, error) {
 		}
 		return d, invalidf("", "%v", err)
 	}
+	if strings.EqualFold(string(d.EtlType), embeddingsEtlType) {
+		err := d.parseEmbeddings(text)
+		return d, err
+	}
 	if d.EtlType != "" {
 		i := slices.IndexFunc(Types(), func(t connection.Type) bool { return strings.EqualFold(string(t), string(d.EtlType)) })
 		if i < 0 {
-			return d, invalidf("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
+			return d, invalidf("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch, Queue or EmbeddingsGeneration", d.EtlType)
 		}
 		d.EtlType = Types()[i]
 	}

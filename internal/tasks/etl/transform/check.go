@@ -113,6 +113,13 @@ func (t *Transformer) globals() (names []string, err error) {
 
 // resolveTargets validates and records the targets that the script loads to.
 func (t *Transformer) resolveTargets(info *scriptInfo) error {
+	if t.def.EtlType == connection.AI {
+		if !info.mentions("embeddings") || len(info.targets) > 0 || info.computedTarget != nil {
+			return t.errorAt(javascript.Token{}, "the script must call embeddings.generate({Name: this.Name}), and not loadTo")
+		}
+		t.targets = t.transform.Collections
+		return nil
+	}
 	if t.hasDynamicTargets = info.computedTarget != nil; t.hasDynamicTargets && t.isRaven() {
 		return t.errorAt(*info.computedTarget,
 			"the collection must be a string literal, as in loadTo('Orders', ...): the task has to know where to delete the output of a document")

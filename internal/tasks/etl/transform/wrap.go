@@ -11,10 +11,14 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
 //go:embed functions.js
 var functionsSource string
+
+//go:embed embeddings.js
+var embeddingsSource string
 
 // marker is the property name that identifies a marker object: an object in a row that represents
 // something else, such as an attachment or a string with a column type. The name is random, so no
@@ -39,7 +43,11 @@ func (t *Transformer) prologue(info *scriptInfo) string {
 		fmt.Fprintf(&b, "[%s,%d],", stringLiteral(name), i)
 	}
 	b.WriteString("]);")
-	for line := range strings.Lines(functionsSource) {
+	source := functionsSource
+	if t.def.EtlType == connection.AI {
+		source += embeddingsSource
+	}
+	for line := range strings.Lines(source) {
 		if !strings.HasPrefix(line, "//") {
 			b.WriteString(strings.TrimSpace(line) + " ")
 		}

@@ -1,0 +1,61 @@
+package validation
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsonerror"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+)
+
+// A Set holds the enabled schemas by the folded names of their collections.
+type Set map[string]*Schema
+
+// configuration is the property SchemaValidation of a database record.
+type configuration struct {
+	Disabled                bool
+	ValidatorsPerCollection map[string]struct {
+		Schema           string
+		Disabled         bool
+		LastModifiedTime any // only stored
+	}
+	Activated bool // set by the server; a client may send it back
+}
+
+// ParseConfiguration compiles a configuration, which may be empty. It reuses the unchanged schemas of
+// previous. A schema must be valid even if it is disabled.
+func ParseConfiguration(text []byte, previous Set) (Set, error) {
+	var c configuration
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields() // a misspelled name would silently turn validation off
+	if err := decoder.Decode(&c); err != nil && len(text) > 0 {
+		return nil, fault.Errorf(fault.Invalid, "configuration of schema validation: %s", jsonerror.Describe(err))
+	}
+	set, seen := Set{}, map[string]bool{}
+	for _, collection := range slices.Sorted(maps.Keys(c.ValidatorsPerCollection)) {
+		validator, key := c.ValidatorsPerCollection[collection], string(docrow.AppendFolded(nil, collection))
+		switch {
+		case key == "" || strings.HasPrefix(key, "@") && key != docrow.EmptyCollection:
+			return nil, fault.Errorf(fault.Invalid, "collection %q cannot have a schema: name a collection of your own, or @empty", collection)
+		case seen[key]:
+			return nil, fault.Errorf(fault.Invalid, "collection %q has two schemas, whose names differ only in case", collection)
+		}
+		seen[key] = true
+		schema := previous[key]
+		if schema == nil || schema.text != validator.Schema {
+			var err error
+			if schema, err = Compile(validator.Schema); err != nil {
+				return nil, fmt.Errorf("collection %q: %w", collection, err)
+			}
+		}
+		if !c.Disabled && !validator.Disabled {
+			set[key] = schema
+		}
+	}
+	return set, nil
+}

@@ -1,0 +1,32 @@
+package index
+
+import (
+	"cmp"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// defaultArchivedBehavior returns the behavior of a definition that specifies none.
+func (d *Definition) defaultArchivedBehavior() docstore.ArchivedBehavior {
+	if d.SourceType != SourceDocuments {
+		return docstore.IncludeArchived
+	}
+	return docstore.ExcludeArchived
+}
+
+func (s spec) archivedBehavior() docstore.ArchivedBehavior {
+	if s.static != nil {
+		return cmp.Or(s.static.Archived, s.static.defaultArchivedBehavior())
+	}
+	return s.automatic.Archived
+}
+
+// FillArchivedBehavior completes a definition that specifies no behavior for archived documents. An
+// existing index keeps its behavior, and a new index on documents takes it from the settings.
+func (s *Set) FillArchivedBehavior(d *Definition) {
+	if current, _ := s.desiredSpec(d.Name); current.static != nil {
+		d.Archived = cmp.Or(d.Archived, current.static.Archived)
+	} else if d.SourceType == SourceDocuments {
+		d.Archived = cmp.Or(d.Archived, s.opts.Defaults.StaticArchived)
+	}
+}

@@ -1,0 +1,261 @@
+package embeddings
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/embedding"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+type destination struct {
+	*provider
+	db           *database.DB
+	task         etldef.Embeddings
+	quantization embedding.Type
+	// fetched holds the vectors that are not stored yet, by name. Close passes it to the next
+	// destination through leftover, so that a long document makes progress under a rate limit.
+	fetched  map[string][]byte
+	leftover *atomic.Pointer[map[string][]byte]
+}
+
+// NewDriver returns the driver for the embeddings tasks of db. db may be nil if nothing is loaded.
+func NewDriver(db *database.DB) load.Driver {
+	var leftover atomic.Pointer[map[string][]byte]
+	return func(o load.Options) (load.Destination, error) {
+		p, err := newProvider(o.Connection, o.Node)
+		if err != nil {
+			return nil, err
+		}
+		quantization, _ := embedding.ParseType(o.Definition.Embeddings.Quantization)
+		return &destination{
+			provider:     p,
+			db:           db,
+			task:         o.Definition.Embeddings,
+			quantization: max(quantization, embedding.Single),
+			fetched:      *cmp.Or(leftover.Swap(nil), &map[string][]byte{}),
+			leftover:     &leftover,
+		}, nil
+	}
+}
+
+func (d *destination) Close() {
+	d.leftover.Store(&d.fetched)
+	d.provider.Close()
+}
+
+// probeText is a text that every working model accepts.
+const probeText = "test"
+
+func (d *destination) Check(ctx context.Context) load.Report {
+	vectors, err := d.embed(ctx, []string{probeText})
+	if err != nil {
+		return load.Report{Error: err.Error()}
+	}
+	return load.Report{Reachable: true, Server: fmt.Sprintf("%s, %d dimensions", d.Model(), vectors[0].Dimensions), Guarantee: load.Idempotent}
+}
+
+func (d *destination) Begin(context.Context, uint64) (load.Resume, error) {
+	return load.Resume{Guarantee: load.Idempotent}, nil
+}
+
+// An update is a document together with its stored state.
+type update struct {
+	*document
+	exists   bool
+	expected docstore.Expected
+	stored   map[string]bundle.Attachment // by name
+}
+
+// Load stores documents in groups of about one request, so that a failure wastes few vectors.
+func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoint) error {
+	documents := r.(rendered)
+	refused := load.RefusedError{OthersLoaded: true}
+	var group []update
+	missing := 0
+	for i := range documents {
+		u, err := d.readStored(&documents[i])
+		if err != nil {
+			return err
+		}
+		n := len(u.missingChunks())
+		if missing > 0 && missing+n > requestChunksMax {
+			if err := d.loadGroup(ctx, group, &refused); err != nil {
+				return err
+			}
+			group, missing = nil, 0
+		}
+		group = append(group, u)
+		missing += n
+	}
+	if err := d.loadGroup(ctx, group, &refused); err != nil || refused.Err == nil {
+		return err
+	}
+	return &refused
+}
+
+func (d *destination) readStored(doc *document) (update, error) {
+	u := update{document: doc, expected: docstore.Missing(), stored: map[string]bundle.Attachment{}}
+	err := d.db.View(func(tx *storage.ReadTx) error {
+		stored, exists, err := d.db.Store().Get(tx, doc.id)
+		if errors.As(err, new(*docstore.InConflictError)) {
+			u.exists, u.expected = true, docstore.Any()
+			return nil
+		}
+		if !exists {
+			return err
+		}
+		u.exists, u.expected = true, docstore.At(stored.ChangeVector)
+		attachments, err := attachment.ParseList(stored.Extensions.Attachments)
+		for _, a := range attachments {
+			u.stored[a.Name] = a
+		}
+		return err
+	})
+	return u, err
+}
+
+func (u *update) missingChunks() []chunk {
+	return slices.DeleteFunc(slices.Clone(u.chunks), func(c chunk) bool { return u.stored[c.name].Name != "" })
+}
+
+// loadGroup fetches and stores the vectors of the documents. If that fails because of their content,
+// it bisects the group to find the documents that it must refuse.
+func (d *destination) loadGroup(ctx context.Context, group []update, refused *load.RefusedError) error {
+	err := d.fetch(ctx, group)
+	if err == nil {
+		err = d.store(ctx, group)
+	}
+	if err != nil && !errors.As(err, new(*load.RefusedError)) && fault.Of(err) != fault.TooLarge {
+		return err
+	}
+	if err != nil && len(group) > 1 {
+		if err := d.loadGroup(ctx, group[:len(group)/2], refused); err != nil {
+			return err
+		}
+		return d.loadGroup(ctx, group[len(group)/2:], refused)
+	}
+	if err != nil {
+		addRefusal(refused, group[0].position, err)
+	}
+	for _, u := range group {
+		for _, c := range u.chunks {
+			delete(d.fetched, c.name)
+		}
+	}
+	return nil
+}
+
+// fetch requests the vectors that are neither stored nor fetched.
+func (d *destination) fetch(ctx context.Context, group []update) error {
+	if len(d.fetched) > 2*documentChunksMax { // their documents have changed since a failure
+		clear(d.fetched)
+	}
+	var texts []string
+	for _, u := range group {
+		for _, c := range u.missingChunks() {
+			if d.fetched[c.name] == nil {
+				texts = append(texts, c.text)
+			}
+		}
+	}
+	slices.Sort(texts)
+	for texts = slices.Compact(texts); len(texts) > 0; {
+		n := 0
+		for size := 0; n < min(len(texts), requestChunksMax) && size < requestBytesMax; n++ {
+			size += len(texts[n])
+		}
+		if err := d.fetchTexts(ctx, texts[:n]); err != nil {
+			return err
+		}
+		texts = texts[n:]
+	}
+	return nil
+}
+
+// fetchTexts returns a *load.RefusedError only if the provider rejects a single text, and accepts
+// another. Providers use the same statuses for too many texts, and for an invalid model.
+func (d *destination) fetchTexts(ctx context.Context, texts []string) error {
+	vectors, err := d.embed(ctx, texts)
+	for i, v := range vectors {
+		d.fetched[d.vectorName(d.quantization, texts[i])] = v.Convert(d.quantization).Data
+	}
+	if !errors.As(err, new(*load.RefusedError)) {
+		return err
+	}
+	if len(texts) > 1 {
+		if err := d.fetchTexts(ctx, texts[:len(texts)/2]); err != nil {
+			return err
+		}
+		return d.fetchTexts(ctx, texts[len(texts)/2:])
+	}
+	if _, probeErr := d.embed(ctx, []string{probeText}); probeErr != nil {
+		return fault.Errorf(fault.Unavailable, "%v", probeErr)
+	}
+	return err
+}
+
+// store writes the documents, unless another owner of the task has changed them meanwhile.
+func (d *destination) store(ctx context.Context, group []update) error {
+	var batch database.Batch
+	for _, u := range group {
+		switch {
+		case len(u.chunks) > 0:
+			cmd, err := d.newWrite(u)
+			if err != nil {
+				return err
+			}
+			batch.Commands = append(batch.Commands, cmd)
+		case u.exists:
+			batch.Commands = append(batch.Commands, &database.Delete{ID: u.id, Expected: u.expected})
+		}
+	}
+	if len(batch.Commands) == 0 {
+		return nil
+	}
+	return d.db.Do(ctx, &batch)
+}
+
+// newWrite returns a command that replaces a document and its attachments, if they differ.
+func (d *destination) newWrite(u update) (database.Command, error) {
+	body, err := d.body(u.document)
+	in := bundle.RestoredDocument{Put: docstore.Put{
+		ID:            u.id,
+		Expected:      u.expected,
+		Data:          body,
+		Separator:     docstore.NoSeparator,
+		SkipUnchanged: true,
+		Restore:       docstore.RestoreOptions{SkipRevision: true},
+	}}
+	contents, isAttached := map[blob.Hash]bundle.Content{}, map[string]bool{}
+	for _, c := range u.chunks {
+		a, ok := u.stored[c.name]
+		if !ok {
+			data := d.fetched[c.name]
+			a = bundle.Attachment{Name: c.name, ContentType: "application/octet-stream", Hash: sha256.Sum256(data), Length: int64(len(data))}
+			contents[a.Hash] = bundle.Content{Rest: data, Hash: a.Hash, Length: a.Length}
+		}
+		if !isAttached[c.name] {
+			isAttached[c.name] = true
+			in.Attachments = append(in.Attachments, a)
+		}
+	}
+	in.Contents = func(h blob.Hash) (bundle.Content, bool) {
+		content, ok := contents[h]
+		return content, ok
+	}
+	return &database.Restore{In: in}, err
+}
