@@ -63,6 +63,12 @@ type UniqueError struct {
 
 func (e *UniqueError) Unwrap() error { return e.ServerError }
 
+// A SchemaError reports that a document does not match the JSON Schema of its collection. Nothing of
+// the transaction was saved. The message has a line for each violation.
+type SchemaError struct{ *ServerError }
+
+func (e *SchemaError) Unwrap() error { return e.ServerError }
+
 // A ConflictError reports that a document was written concurrently on different nodes, and that the
 // conflict has not been resolved yet.
 type ConflictError struct {

@@ -24,6 +24,9 @@ type Index struct {
 	// OutputReduceToCollection optionally names a collection in which each reduce result is also
 	// stored as a document.
 	OutputReduceToCollection string `json:",omitempty"`
+	// Archived is "ExcludeArchived", "IncludeArchived" or "ArchivedOnly". If it is empty, an existing
+	// index keeps its behavior, and a new one gets the database's default.
+	Archived string `json:"ArchivedDataProcessingBehavior,omitempty"`
 }
 
 // IndexField specifies how a field is indexed. With the zero value, strings are compared
@@ -34,7 +37,8 @@ type IndexField struct {
 	Analyzer string `json:",omitempty"`
 	// Storage is "Yes" to store the value in the index, so that it can be read without loading the
 	// document.
-	Storage string `json:",omitempty"`
+	Storage string        `json:",omitempty"`
+	Vector  VectorOptions `json:",omitzero"`
 }
 
 // PutIndexes creates the given indexes, replacing existing indexes with the same names.

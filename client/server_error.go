@@ -92,6 +92,8 @@ func errorForClass(e *ServerError, body errorBody) error {
 		return &UniqueError{
 			ServerError: e, Constraint: body.constraint.Name, Fields: body.constraint.Fields, ID: body.id, OtherID: body.otherID,
 		}
+	case "SchemaValidationException":
+		return &SchemaError{e}
 	case "DocumentConflictException":
 		return &ConflictError{ServerError: e, ID: body.id}
 	case "DatabaseDoesNotExistException":

@@ -37,9 +37,15 @@ func combine(operator, ifEmpty string, operands []Condition) Condition {
 // Not returns the negation of c.
 func Not(c Condition) Condition { return Condition{predicate: functionCall("not ", c.writeStandalone)} }
 
-// Exact returns a condition like c in which string comparisons are case-sensitive.
+// Exact returns a condition like c in which string comparisons are case-sensitive, and vector
+// searches compare every vector.
 func Exact(c Condition) Condition {
 	return Condition{predicate: functionCall("exact", c.writeStandalone)}
+}
+
+// Boost returns a condition like c whose score is multiplied by factor.
+func Boost(c Condition, factor float64) Condition {
+	return Condition{predicate: functionCall("boost", c.writeStandalone, parameter(factor))}
 }
 
 func (c Condition) writeStandalone(w *writer) { c.write(w, "") }
