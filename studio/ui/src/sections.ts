@@ -35,7 +35,7 @@ export const DATABASE_SECTIONS: Section[] = [
     icon: Activity,
     paths: ["io", "running-queries", "query-statistics", "storage", "metrics", "memory", "traffic", "logs", "debug-package"],
   },
-  { title: "Settings", icon: Settings, paths: ["settings", "keeping", "time-series", "compression", "unique-fields"] },
+  { title: "Settings", icon: Settings, paths: ["settings", "keeping", "time-series", "compression", "unique-fields", "schema-validation"] },
 ];
 
 export const SERVER_SECTIONS: Section[] = [

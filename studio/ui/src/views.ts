@@ -380,6 +380,15 @@ export const views: View[] = [
     load: () => import("./views/unique/UniqueFields.svelte"),
   },
   {
+    path: "schema-validation",
+    title: "Schema validation",
+    of: "database",
+    needs: "read",
+    keywords: "json schema rules required audit",
+    help: "develop/schema-validation.md",
+    load: () => import("./views/validation/SchemaValidation.svelte"),
+  },
+  {
     path: "settings",
     title: "Settings",
     tabTitle: "Database",

@@ -21,6 +21,7 @@ const READER = [
     "Time series",
     "Compression",
     "Unique fields",
+    "Schema validation",
     "Disk I/O",
     "Running queries",
     "Query statistics",
@@ -79,10 +80,11 @@ const CONTROLS = [
   ["db/Northwind/indexes", "Last query", { "New index": 1, "Select all": 2 }],
   ["db/Northwind/index", "Add map", { Save: 1, Test: 0 }],
   ["db/Northwind/index-errors", "No indexing errors.", { "Clear errors": 1 }],
-  ["db/Northwind/keeping", "Expiration and refresh", { Save: 2 }],
+  ["db/Northwind/keeping", "Expiration, refresh and archival", { Save: 2 }],
   ["db/Northwind/time-series", "Named values", { Save: 2, "Add collection": 2, "Add names": 2 }],
   ["db/Northwind/compression", "Uncompressed", { Save: 2, "Add collection": 2 }],
   ["db/Northwind/unique-fields", "No unique constraints yet", { "New constraint": 2 }],
+  ["db/Northwind/schema-validation", "No schemas yet", { Save: 2, "Add collection": 2 }],
   ["db/Northwind/analyzers", "All databases", { "New analyzer": 2, "Delete Own": 2, "Delete Shared": 3 }],
   ["db/Northwind/analyzer?name=Shared", /\d terms/, { Save: 3, Delete: 3 }],
   ["db/Northwind/overview", "Pending writes", {}],
@@ -200,7 +202,7 @@ test("a URL does not open a forbidden view, and new permissions apply without a 
   await page.keyboard.press("Escape");
 
   await page.goto(`${studio.url}/studio/#/db/Northwind/keeping`);
-  await page.getByText("Expiration and refresh").waitFor();
+  await page.getByText("Expiration, refresh and archival").waitFor();
   await assertAccessible(page);
   await page.goto(`${studio.url}/studio/#/db/Northwind/index`);
   await page.getByText("Read-only").waitFor();

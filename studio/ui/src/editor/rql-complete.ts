@@ -86,6 +86,15 @@ const functions: Record<string, Completion[]> = {
   ],
 };
 functions.filter = functions.where!;
+// A vector search needs an index, so the filter clause does not offer it.
+functions.where = [
+  ...functions.filter,
+  functionCompletion("vector.search", "field, $vector, similarity, candidates"),
+  functionCompletion("embedding.forDoc", "'id'"),
+  ...["text", "text_i8", "text_i1"].map((name) => functionCompletion(`embedding.${name}`, "field, ai.task('identifier')")),
+  ...["f32_i8", "f32_i1", "i8", "i1"].map((name) => functionCompletion(`embedding.${name}`, "field")),
+  functionCompletion("ai.task", "'identifier'"),
+];
 
 // collectPaths adds the paths of all fields nested in value, such as "Lines[].Product".
 function collectPaths(value: unknown, parentPath: string, paths: Set<string>) {

@@ -103,6 +103,7 @@ const PROBLEM_LABELS: Record<string, string> = {
   Excluded: "Refused by the cluster",
   LogFailed: "Raft log failed",
   DatabaseFailed: "Database failed",
+  Incomplete: "Replica lacks writes",
 };
 
 // getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"

@@ -58,8 +58,8 @@ const parquetSystem = (kind: TargetKind): TargetSystem => ({
   help: kind === "Local" ? "Only operators may name a folder. In a cluster, every node needs to see the same one." : undefined,
 });
 
-// The order of SYSTEMS matters, because findSystem takes the first match. SQL Server and RabbitMQ
-// come last within their types, and match any connection string that the earlier systems do not.
+// The order of SYSTEMS matters, because findSystem takes the first match. A system without a test
+// comes last within its type, and matches any connection string that the earlier systems do not.
 export const SYSTEMS: TargetSystem[] = [
   {
     title: "Rookery or RavenDB",
@@ -117,6 +117,27 @@ export const SYSTEMS: TargetSystem[] = [
       { name: "RabbitMqConnectionSettings.ConnectionString", label: "URL", hint: "amqps://user:password@host/vhost", required: true },
     ],
     help: SECRETS_HELP,
+  },
+  {
+    title: "Ollama",
+    defaults: { Type: "Ai", ModelType: "TextEmbeddings" },
+    matches: (c) => Boolean(c.OllamaSettings),
+    fields: [
+      { name: "OllamaSettings.Uri", label: "URL", hint: "http://models.example.com:11434", required: true },
+      { name: "OllamaSettings.Model", label: "Model", hint: "nomic-embed-text", required: true },
+    ],
+  },
+  {
+    title: "OpenAI or compatible",
+    defaults: { Type: "Ai", ModelType: "TextEmbeddings" },
+    fields: [
+      { name: "OpenAiSettings.Endpoint", label: "URL", hint: "https://api.openai.com/v1", required: true },
+      { name: "OpenAiSettings.Model", label: "Model", hint: "text-embedding-3-small", required: true },
+      { name: "OpenAiSettings.ApiKey", label: "API key", type: "secret" },
+      { name: "OpenAiSettings.Dimensions", label: "Dimensions", type: "number", hint: "Default", advanced: true },
+      { name: "OpenAiSettings.OrganizationId", label: "Organization ID", advanced: true },
+      { name: "OpenAiSettings.ProjectId", label: "Project ID", advanced: true },
+    ],
   },
 ];
 

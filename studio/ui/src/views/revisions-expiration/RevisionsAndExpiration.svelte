@@ -16,7 +16,13 @@
   const TIMED_JOBS = [
     { path: "expiration", frequencyProperty: "DeleteFrequencyInSec", description: "Delete documents when their @expires time has passed" },
     { path: "refresh", frequencyProperty: "RefreshFrequencyInSec", description: "Refresh documents when their @refresh time has passed" },
+    {
+      path: "data-archival",
+      frequencyProperty: "ArchiveFrequencyInSec",
+      description: "Archive documents when their @archive-at time has passed",
+    },
   ] as const;
+  const DEFAULT_SECONDS = 60;
 
   let policies = $state<Policy[]>([]);
   // jobs holds the form values for each entry of TIMED_JOBS. seconds is the interval between runs,
@@ -44,7 +50,7 @@
       policies = toPolicies(revisionsConfig);
       jobs = jobConfigs.map((c, i) => ({
         enabled: c !== null && !c.Disabled,
-        seconds: c?.[TIMED_JOBS[i]!.frequencyProperty] ?? 60,
+        seconds: c?.[TIMED_JOBS[i]!.frequencyProperty] ?? DEFAULT_SECONDS,
         original: c ?? {},
       }));
       savedJson = formJson;
@@ -62,7 +68,11 @@
       await post(databasePath(db, "admin/revisions/config"), { body: toConfiguration(policies) });
       for (const [i, { path, frequencyProperty }] of TIMED_JOBS.entries()) {
         const { enabled, seconds, original } = jobs[i]!;
-        await post(databasePath(db, `admin/${path}/config`), { body: { ...original, Disabled: !enabled, [frequencyProperty]: seconds } });
+        // Even a disabled configuration of archival changes which metadata a write may have.
+        if (path === "data-archival" && !enabled && seconds === DEFAULT_SECONDS && !Object.keys(original).length) continue;
+        const body = { ...original, Disabled: !enabled, [frequencyProperty]: seconds };
+        await post(databasePath(db, `admin/${path}/config`), { body });
+        jobs[i]!.original = body;
       }
       savedJson = formJson;
       notifySuccess("Saved. Revision limits apply the next time a document changes.");
@@ -160,7 +170,7 @@
         {/if}
       </section>
       <section>
-        <h2>Expiration and refresh</h2>
+        <h2>Expiration, refresh and archival</h2>
         {#each TIMED_JOBS as { path, description }, i (path)}
           <div class="date">
             <label class="checkbox-label"><input type="checkbox" bind:checked={jobs[i]!.enabled} /> {description}</label>

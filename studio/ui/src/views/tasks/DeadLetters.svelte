@@ -36,7 +36,7 @@
   import CardStack from "./CardStack.svelte";
 
   // test starts a dry run of the script on a dead letter.
-  let { draft, test }: { draft: Draft; test: (deadLetter: DeadLetter) => void } = $props();
+  let { draft, test }: { draft: Draft; test?: (deadLetter: DeadLetter) => void } = $props();
 
   const PAGE_SIZE = 20;
   const [path, noun] = untrack(() => draft.kind) === "QueueSink" ? ["queue-sink", "message"] : ["etl", "document"];
@@ -112,7 +112,9 @@
           </div>
           {#if may("admin")}
             <div>
-              <button class="button" aria-label="Dry run of {deadLetter.Id}" onclick={() => test(deadLetter)}>Dry run</button>
+              {#if test}<button class="button" aria-label="Dry run of {deadLetter.Id}" onclick={() => test(deadLetter)}>
+                  Dry run
+                </button>{/if}
               <button class="button ghost" aria-label="Retry {deadLetter.Id}" onclick={() => retry(deadLetter.Id)}>Retry</button>
               <button
                 class="button ghost danger"

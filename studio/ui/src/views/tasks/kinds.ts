@@ -51,6 +51,7 @@ export const TASK_KINDS: Record<string, TaskKind> = {
   OlapEtl: etl("Parquet ETL", "Olap", "Files in a folder, S3, Azure or SFTP, on a schedule"),
   ElasticSearchEtl: etl("Elasticsearch ETL", "ElasticSearch", "Documents in Elasticsearch or OpenSearch"),
   QueueEtl: etl("Queue ETL", "Queue", "Messages to Kafka or RabbitMQ"),
+  EmbeddingsGeneration: etl("Embeddings", "Ai", "Vectors for semantic search, from Ollama or OpenAI"),
   QueueSink: {
     title: "Queue sink",
     group: "Queue sinks",
@@ -79,6 +80,7 @@ export const TASK_KINDS: Record<string, TaskKind> = {
   },
   Expiration: maintenance("Deletes expired documents", "keeping"),
   Refresh: maintenance("Updates documents that are due", "keeping"),
+  DataArchival: maintenance("Archives documents that are due", "keeping"),
   TimeSeriesPolicies: maintenance("Rolls up time series", "time-series"),
   ConflictResolution: maintenance("Resolves conflicts by script", "conflicts"),
 };
