@@ -54,6 +54,10 @@ bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare se
 bench-application: build peers ## compare sorted pages, updates and large documents with PostgreSQL and MongoDB, ROUNDS times; see CONTRIBUTING.md
 	$(COMPARE) -kind application $(SHORT) $(BENCHFLAGS)
 
+.PHONY: bench-vectors
+bench-vectors: build peers ## compare vector search with pgvector, whose programs are in the folder PGVECTOR
+	bin/peers vectors -dir bin -pgvector '$(PGVECTOR)' -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
+
 .PHONY: overload
 overload: build ## offer a node five times its peak load for three minutes; fails unless it refuses quickly, keeps its throughput and recovers
 	@# The client gets a processor of its own, so that sending the excess does not slow the node.

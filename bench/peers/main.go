@@ -6,6 +6,7 @@
 //	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [same flags]
 //	peers application -subject postgres|mongodb [same flags] [-orders N] [-time 3s] [-cgroup DIR]
 //	peers etl     -bin bin/rookery [same flags]
+//	peers vectors -pgvector DIR [same flags] [-subjects names] [-data NAME] [-vectors N] [-cgroup DIR]
 //	peers serve   [--durable]
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-kind KIND] [-subjects names] [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
@@ -25,6 +26,7 @@
 //   - mongodb-load: bulk loads into a single MongoDB server.
 //   - change-stream: reading a MongoDB change stream, for comparison with subscriptions.
 //   - etl: ETL from Rookery to PostgreSQL, against a plain COPY.
+//   - vectors: vector search in Rookery and pgvector.
 //
 // The subcommand serve is a bare net/http server, which "rookery-bench http -subject nethttp -bin
 // peers" starts.
@@ -78,7 +80,7 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
+		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, vectors, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -111,12 +113,14 @@ func run(args []string) error {
 		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
 			return workload.RunFeed(c, "mongodb", openChangeStream)
 		})
+	case "vectors":
+		return runVectors(args[1:])
 	case "serve":
 		return serve(args[1:])
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, vectors, serve and compare",
 		args[0])
 }
 

@@ -69,11 +69,16 @@ func (cl *postgresCluster) settings() []string {
 // newPostgresCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root,
 // so under root the server runs as the user "postgres", which the distribution's package creates.
 func newPostgresCluster(dir string, cgroup workload.Cgroup) (*postgresCluster, error) {
-	cl := &postgresCluster{dir: dir, cgroup: cgroup, procAttr: &syscall.SysProcAttr{}}
-	var err error
-	if cl.bin, err = postgresBinDir(); err != nil {
+	bin, err := postgresBinDir()
+	if err != nil {
 		return nil, err
 	}
+	return newPostgresClusterFrom(bin, dir, cgroup)
+}
+
+// newPostgresClusterFrom is like newPostgresCluster, with the programs in the directory bin.
+func newPostgresClusterFrom(bin, dir string, cgroup workload.Cgroup) (cl *postgresCluster, err error) {
+	cl = &postgresCluster{bin: bin, dir: dir, cgroup: cgroup, procAttr: &syscall.SysProcAttr{}}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}

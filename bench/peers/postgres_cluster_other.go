@@ -18,6 +18,10 @@ var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory 
 
 func newPostgresCluster(string, workload.Cgroup) (*postgresCluster, error) { return nil, errLinuxOnly }
 
+func newPostgresClusterFrom(_, _ string, _ workload.Cgroup) (*postgresCluster, error) {
+	return nil, errLinuxOnly
+}
+
 func (cl *postgresCluster) runClient(string, ...string) error { return errLinuxOnly }
 func (cl *postgresCluster) start() error                      { return errLinuxOnly }
 func (cl *postgresCluster) dial() (*pgconn.PgConn, error)     { return nil, errLinuxOnly }
