@@ -56,6 +56,9 @@ func (r *Result) explain(row *Row) ([]string, error) {
 	if r.scoresSimilarity {
 		method = "TF-IDF"
 	}
+	if r.plan.lookup.hasVectorSearch {
+		method = "vector similarity, or rank fusion in a hybrid search"
+	}
 	lines := []string{
 		fmt.Sprintf("%v = relevance score for %s (%s, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query), method),
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -33,6 +34,7 @@ func (t *translator) translateVectorSearch(c *rql.VectorSearch) inverted.Query {
 	q := vectorQuery{valuePos: c.Value.Position()}
 	if t.env.Embeddings != nil {
 		q.embeddings = t.env.Embeddings(t.env.Database)
+		t.externalValues = binary.BigEndian.AppendUint64(t.externalValues, q.embeddings.Version())
 	}
 	q.Field = t.vectorField(c.Field)
 	q.Exact = t.exact

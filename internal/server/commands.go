@@ -252,6 +252,11 @@ func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	return s.awaitAllApplied(ctx, index)
 }
 
+// AwaitRecord waits until this node's replica has applied a record, or a later one.
+func (s *Server) AwaitRecord(ctx context.Context, record *state.Database) error {
+	return s.awaitApplied(ctx, record.Etag, []string{record.Name})
+}
+
 // awaitAllApplied is like awaitApplied for all databases.
 func (s *Server) awaitAllApplied(ctx context.Context, index uint64) error {
 	m, err := s.awaitReplicaMap(ctx, index)

@@ -27,7 +27,7 @@ SMALL_RUN ?=
 WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database ./test/model ./test/salvage/...
 # The architectures and the packages that "make arm" tests.
 ARM ?= arm64 arm
-ARM_PACKAGES ?= ./internal/storage/...
+ARM_PACKAGES ?= ./internal/storage/... ./internal/query/index/vector/kernel
 # The systems for which "make cross" builds, as GOOS/GOARCH.
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
 # The commits from which "make upgrade" upgrades: the first commit that replicates databases, and

@@ -131,6 +131,7 @@ func routesWithoutSample() map[string]string {
 		"they write to the Raft log": `
 			PUT /cmpxchg, DELETE /cmpxchg, POST /identity/next, POST /identity/seed,
 			PUT /admin/unique-constraints, DELETE /admin/unique-constraints,
+			POST /admin/schema-validation/config, POST /admin/data-archival/config,
 			POST /admin/restore/resume-tasks, POST /admin/tasks/pause, POST /admin/tasks/resume,
 			POST /admin/tasks/restart, POST /admin/tasks/assign, POST /admin/tasks/state, DELETE /admin/tasks,
 			PUT /admin/connection-strings, DELETE /admin/connection-strings, POST /admin/periodic-backup,
@@ -148,7 +149,7 @@ func routesWithoutSample() map[string]string {
 			POST /admin/refresh/config, POST /admin/documents-compression/config, POST /timeseries/names/config,
 			POST /admin/timeseries/config, PUT /admin/timeseries/policy, DELETE /admin/timeseries/policy`,
 		"they change no replicated data": `
-			POST /operations/kill, POST /debug/queries/kill, PATCH /queries/test,
+			POST /operations/kill, POST /debug/queries/kill, PATCH /queries/test, POST /schema-validation/validate,
 			POST /admin/connection-strings/test, POST /admin/backups/test, POST /admin/backups/drill,
 			POST /admin/backups/verify, POST /admin/backup/database, POST /admin/backup,
 			POST /admin/pull-replication/generate-certificate, POST /subscriptions/drop, POST /subscriptions/try,

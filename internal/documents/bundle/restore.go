@@ -12,7 +12,8 @@ import (
 
 // ContentLookup finds the content of an imported or replicated attachment. It returns it as an
 // upload: chunks that have been written to the blob store, but are not yet a blob that can be
-// looked up by its hash. It returns false if that content was not received.
+// looked up by its hash. A small content may instead be entirely in Content.Rest. It returns false
+// if that content was not received.
 type ContentLookup func(h blob.Hash) (Content, bool)
 
 // RestoredDocument is a document from another database or a dump, with its attachments.
@@ -74,6 +75,7 @@ func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocumen
 			return err
 		}
 	}
+	in.Put.Expected = docstore.Any() // the first attempt has checked it
 	_, _, err := s.Delete(tx, in.Put.ID, docstore.Any())
 	if err == nil && !in.SkipAttachments {
 		in.Put.Restore.Attachments, err = s.replaceAttachments(tx, foldID(in.Put.ID), in.Attachments)
@@ -123,6 +125,12 @@ func (s *Store) addContentRef(tx *storage.WriteTx, h blob.Hash, contents Content
 	c, ok := contents(h)
 	if !ok {
 		return blob.Blob{}, false, nil
+	}
+	if c.Number == 0 && len(c.Rest) > 0 {
+		var err error
+		if c, err = s.WriteChunks(tx, c, c.Rest); err != nil {
+			return blob.Blob{}, false, err
+		}
 	}
 	b, err := s.blobs.Finish(tx, c.Number, h, c.Length)
 	// The upload has already been finished, but its blob is gone: it was attached earlier, and its

@@ -85,12 +85,12 @@ func (w *write) updateArchived(in *Put) {
 	}
 	data, hasArchival := w.input.data, w.store.hasArchival.Load()
 	switch {
+	case w.input.archiveAtErr != nil && hasArchival && !in.isExemptFromValidation():
+		w.err = w.input.archiveAtErr
 	case isArchived:
 		if data, w.err = jsondoc.Remove(data, []string{metadataProperty, archiveAtProperty}); w.err == nil {
 			data, w.err = jsondoc.Set(data, []string{metadataProperty, archivedProperty}, []byte("true"))
 		}
-	case w.input.archiveAtErr != nil && hasArchival && !in.isExemptFromValidation():
-		w.err = w.input.archiveAtErr
 	case w.input.hasArchivedProperty && (wasArchived || hasArchival) && w.clusterTx.Index == 0:
 		data, w.err = jsondoc.Remove(data, []string{metadataProperty, archivedProperty})
 	default:
@@ -127,6 +127,9 @@ func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (j
 	if err != nil {
 		return nil, err
 	}
+	if input.archiveAtErr != nil && s.hasArchival.Load() {
+		return nil, input.archiveAtErr
+	}
 	row, exists, err := s.documents.Get(tx, FoldCase(id))
 	if err != nil {
 		return nil, err
@@ -135,9 +138,6 @@ func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (j
 		return jsondoc.Set(data, []string{metadataProperty, flagsProperty}, []byte(`"Archived"`))
 	}
 	if s.hasArchival.Load() {
-		if input.archiveAtErr != nil {
-			return nil, input.archiveAtErr
-		}
 		data, err = jsondoc.Remove(data, []string{metadataProperty, archivedProperty})
 	}
 	if err == nil && hasArchivedFlag(input.meta) {
@@ -155,7 +155,7 @@ func (s *Store) ScheduleArchival(tx *storage.WriteTx, id string, at time.Time) e
 	date := jsondoc.AppendString(nil, string(timestamp.Append(nil, at.UTC())))
 	data, err := jsondoc.Set(bytes.Clone(d.Data), []string{metadataProperty, archiveAtProperty}, date)
 	if err == nil {
-		_, err = s.Put(tx, Put{ID: d.ID, Data: data, Separator: NoSeparator, SkipUnchanged: true, changesOnlyMetadata: true})
+		_, err = s.Put(tx, Put{ID: d.ID, Data: data, Separator: NoSeparator, SkipUnchanged: true, SkipValidation: true})
 	}
 	return err
 }
@@ -164,7 +164,7 @@ func (s *Store) ScheduleArchival(tx *storage.WriteTx, id string, at time.Time) e
 func (s *Store) Unarchive(tx *storage.WriteTx, id string) error {
 	d, ok, err := s.Get(tx, id)
 	if ok && d.Flags&Archived != 0 {
-		_, err = s.Put(tx, Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: NoSeparator, Archive: ClearArchived, changesOnlyMetadata: true})
+		_, err = s.Put(tx, Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: NoSeparator, Archive: ClearArchived, SkipValidation: true})
 	}
 	return err
 }

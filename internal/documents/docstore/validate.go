@@ -60,7 +60,7 @@ func (w *write) requiredSchema(in *Put) *validation.Schema {
 // isExemptFromValidation reports whether the put must succeed whatever the document contains. A
 // cluster-wide transaction was validated before it was committed.
 func (in *Put) isExemptFromValidation() bool {
-	return in.Automatic || in.IndexOutput || in.ClusterTx.Index != 0 || in.changesOnlyMetadata
+	return in.Automatic || in.IndexOutput || in.ClusterTx.Index != 0 || in.SkipValidation
 }
 
 // validate rejects a document that violates schema, which may be nil.

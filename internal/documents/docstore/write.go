@@ -44,8 +44,8 @@ type Put struct {
 	// ValidatedBy is the result of Store.Validate for Data. If the collection still has that schema,
 	// the writer does not validate the document again.
 	ValidatedBy *validation.Schema
-
-	changesOnlyMetadata bool
+	// SkipValidation is for a document from a backup, and for a write that changes only metadata.
+	SkipValidation bool
 }
 
 // DataBytes returns the length of the encoded document, without compression.

@@ -11,9 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// clientDefaults is the JSON that an official RavenDB client sends with default options.
+// clientDefaults is the JSON that an official RavenDB client sends with default options, plus the
+// last three parts of the record, which older clients lack.
 const clientDefaults = `{"OperateOnTypes":"Indexes,Documents,RevisionDocuments,Conflicts,DatabaseRecord,ReplicationHubCertificates,Identities,CompareExchange,Attachments,CounterGroups,Subscriptions,TimeSeries",` +
-	`"OperateOnDatabaseRecordType":["Client","ConflictSolverConfig","Expiration","ExternalReplications","PeriodicBackups","RavenConnectionStrings","RavenEtls","Revisions","Settings","SqlConnectionStrings","Sorters","SqlEtls","HubPullReplications","SinkPullReplications","TimeSeries","DocumentsCompression","Analyzers","LockMode","OlapConnectionStrings","OlapEtls","ElasticSearchConnectionStrings","ElasticSearchEtls","PostgreSqlIntegration","QueueConnectionStrings","QueueEtl","IndexesHistory","Refresh"],` +
+	`"OperateOnDatabaseRecordType":["Client","ConflictSolverConfig","Expiration","ExternalReplications","PeriodicBackups","RavenConnectionStrings","RavenEtls","Revisions","Settings","SqlConnectionStrings","Sorters","SqlEtls","HubPullReplications","SinkPullReplications","TimeSeries","DocumentsCompression","Analyzers","LockMode","OlapConnectionStrings","OlapEtls","ElasticSearchConnectionStrings","ElasticSearchEtls","PostgreSqlIntegration","QueueConnectionStrings","QueueEtl","IndexesHistory","Refresh","DataArchival","SchemaValidation","EmbeddingsGenerations"],` +
 	`"MaxStepsForTransformScript":10000,"IncludeExpired":true,"Collections":[]}`
 
 func TestOptions_DefaultsMatchClients(t *testing.T) {

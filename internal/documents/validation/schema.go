@@ -3,10 +3,12 @@ package validation
 import (
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -43,7 +45,15 @@ func Compile(text string) (*Schema, error) {
 	if err != nil {
 		return nil, fault.Errorf(fault.Invalid, "the schema is invalid: %s", describeCompileError(err, source))
 	}
+	if e, ok := errors.AsType[*jsonschema.ValidationError](s.compiled.Validate(map[string]any{})); ok && hasReferenceCycle(e) {
+		return nil, fault.Errorf(fault.Invalid, "the schema is invalid: its references form a cycle that no document can satisfy")
+	}
 	return s, nil
+}
+
+func hasReferenceCycle(e *jsonschema.ValidationError) bool {
+	_, isCycle := e.ErrorKind.(*kind.RefCycle)
+	return isCycle || slices.ContainsFunc(e.Causes, hasReferenceCycle)
 }
 
 func describeCompileError(err error, source jsondoc.Doc) string {

@@ -2,6 +2,7 @@ package validation
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -19,12 +20,36 @@ type Set map[string]*Schema
 // configuration is the property SchemaValidation of a database record.
 type configuration struct {
 	Disabled                bool
-	ValidatorsPerCollection map[string]struct {
-		Schema           string
-		Disabled         bool
-		LastModifiedTime any // only stored
+	ValidatorsPerCollection map[string]validator
+	Activated               bool // set by the server; a client may send it back
+}
+
+type validator struct {
+	Schema           string
+	Disabled         bool
+	LastModifiedTime any `json:",omitempty"` // only stored
+}
+
+// MergeConfigurations adds the schemas of imported to those of stored, and replaces the schemas of
+// the same collections. Each schema stays enabled or disabled. stored may be empty.
+func MergeConfigurations(stored, imported []byte) ([]byte, error) {
+	if len(stored) == 0 {
+		return imported, nil
 	}
-	Activated bool // set by the server; a client may send it back
+	merged, names := map[string]validator{}, map[string]string{}
+	for _, text := range [][]byte{stored, imported} {
+		var c configuration
+		if err := json.Unmarshal(text, &c); err != nil {
+			return nil, err
+		}
+		for collection, v := range c.ValidatorsPerCollection {
+			key := string(docrow.AppendFolded(nil, collection))
+			names[key] = cmp.Or(names[key], collection)
+			v.Disabled = v.Disabled || c.Disabled
+			merged[names[key]] = v
+		}
+	}
+	return json.Marshal(configuration{ValidatorsPerCollection: merged})
 }
 
 // ParseConfiguration compiles a configuration, which may be empty. It reuses the unchanged schemas of

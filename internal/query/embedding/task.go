@@ -89,6 +89,8 @@ type Task struct {
 // A Generator turns the text of queries into vectors, using the embeddings tasks of one database.
 type Generator interface {
 	Tasks() []Task
+	// Version changes whenever a task or its connection string may have changed.
+	Version() uint64
 	// Embed returns a vector of type Single for each chunk of the texts. The caller must not modify
 	// the vectors.
 	Embed(ctx context.Context, task string, texts []string) ([]Vector, error)

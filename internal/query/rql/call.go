@@ -136,7 +136,7 @@ func (p *parser) call(word token, set *functionSet) Value {
 
 func (s *functionSet) find(name string) *valueFunction {
 	for i := range s.functions {
-		if foldEqual(name, s.functions[i].name) {
+		if foldEqual(name, strings.ToLower(s.functions[i].name)) {
 			return &s.functions[i]
 		}
 	}

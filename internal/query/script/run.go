@@ -358,8 +358,9 @@ func (rn *run) takeException() error {
 	}
 	// If there is not even enough memory for an Error object, the engine throws null. A script can
 	// throw null too, so it counts as out of memory only if more than half of the limit was in use.
-	// That memory may have been freed since, so use the peak.
-	memoryWasFull := max(rn.peakBytes, r.usedBytes()) > rn.limits.MemoryBytes/2
+	// That memory may have been freed since, so use the peak. The peak is only sampled, so a script
+	// without a throw statement is not required to show it.
+	memoryWasFull := max(rn.peakBytes, r.usedBytes()) > rn.limits.MemoryBytes/2 || !strings.Contains(rn.source, "throw")
 	if e.Name == "InternalError" && e.Msg == "out of memory" || tagOf(thrown) == lib.EJS_TAG_NULL && memoryWasFull {
 		rn.stopErr = rn.limitError(Memory)
 	} else if e.Name == "InternalError" && e.Msg == "stack overflow" {

@@ -18,6 +18,8 @@ import (
 type Node interface {
 	// Database returns an open database, and waits while it is being opened.
 	Database(ctx context.Context, name string) (*database.DB, error)
+	// AwaitRecord waits until the replica has applied a record, or a later one.
+	AwaitRecord(ctx context.Context, record *state.Database) error
 	// SyncStrict waits until the replica of a strict database has all acknowledged writes.
 	SyncStrict(ctx context.Context, name string) error
 	// ProposeValues commits a command, and returns when this node has applied it to the cluster

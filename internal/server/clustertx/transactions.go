@@ -80,6 +80,9 @@ const impossibleGuardIndex = math.MaxInt64
 func (s *Service) propose(ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string) (cluster.Result, error) {
 	err := s.checkLogIsCurrent(ctx, &cmd)
 	if err == nil {
+		err = s.prepareDocuments(ctx, &cmd)
+	}
+	if err == nil {
 		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
 	}
 	stale, isStale := errors.AsType[*StaleDocumentError](err)
@@ -142,6 +145,39 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 		return err
 	}
 	return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
+}
+
+// prepareDocuments validates the documents of cmd, and records which of them are archived.
+func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction) error {
+	record, ok := s.cluster.State().Database(cmd.Name)
+	if !ok || len(cmd.Documents) == 0 {
+		return nil
+	}
+	db, err := s.node.Database(ctx, cmd.Name)
+	if err == nil && record.Field(state.SchemaValidationProperty) != nil {
+		err = s.node.AwaitRecord(ctx, record)
+	}
+	if err != nil {
+		return err
+	}
+	cmd.Documents = slices.Clone(cmd.Documents)
+	return db.View(func(tx *storage.ReadTx) error {
+		for i, write := range cmd.Documents {
+			if write.Document == nil {
+				continue
+			}
+			data, err := jsondoc.Parse(write.Document)
+			if err == nil {
+				data, err = db.Store().PrepareClusterPut(tx, write.ID, data)
+			}
+			if err != nil {
+				return err
+			}
+			cmd.Documents[i].Document = data.Text()
+			tx.ReleasePages()
+		}
+		return nil
+	})
 }
 
 // setBaseVectors sets the Base of each write (see docstore.Store.ClusterTxBase). It does nothing if

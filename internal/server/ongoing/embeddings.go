@@ -61,7 +61,10 @@ func embeddingsTasks(d *state.Database) iter.Seq2[state.OngoingTask, etldef.Embe
 
 // Embeddings returns the generator for the queries of a database.
 func (s *Service) Embeddings(database string) embedding.Generator {
-	record, _ := s.cluster.State().Database(database)
+	record, ok := s.cluster.State().Database(database)
+	if !ok {
+		record = &state.Database{}
+	}
 	return queryEmbeddings{s, record}
 }
 
@@ -69,6 +72,8 @@ type queryEmbeddings struct {
 	service *Service
 	record  *state.Database
 }
+
+func (q queryEmbeddings) Version() uint64 { return q.record.Etag }
 
 func (q queryEmbeddings) Tasks() (tasks []embedding.Task) {
 	for _, e := range embeddingsTasks(q.record) {
@@ -91,7 +96,7 @@ func (q queryEmbeddings) Embed(ctx context.Context, identifier string, texts []s
 			return nil, fault.Errorf(fault.Invalid, "the text of the query could not be embedded: %v", err)
 		}
 		return q.service.queryVectors.Embed(ctx, embeddings.Query{
-			DatabaseID: q.record.ID, Connection: target, Node: node, Chunking: e.QueryChunking, Texts: texts,
+			Scope: fmt.Sprint(q.record.ID, " ", q.Version()), Connection: target, Node: node, Chunking: e.QueryChunking, Texts: texts,
 		})
 	}
 	return nil, fault.Errorf(fault.Invalid, "there is no embeddings generation task with the identifier %q", identifier)

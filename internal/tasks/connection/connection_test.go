@@ -153,7 +153,7 @@ func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 
 func TestString_RejectsInvalidWithHint(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"Type":"Ai"}`:                                                                   "use Raven, Sql",
+		`{"Type":"Snowflake"}`:                                                            "use Raven, Sql",
 		`{"Type":"Sql","ConnectionString":7}`:                                             "ConnectionString cannot be this number",
 		`{"Type":"Sql","ConnectionString":hunter2}`:                                       "not valid JSON at byte",
 		`{"Type":"Queue","BrokerType":"AmazonSqs"}`:                                       "supports Kafka and RabbitMq",

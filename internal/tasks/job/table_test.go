@@ -110,8 +110,8 @@ func TestJobs_LogInvalidConfigurations(t *testing.T) {
 		f := newFixture(t, nil)
 		f.Reconcile(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
 		f.wantLog(`level=ERROR msg="failed to apply the time series configuration" db=db1 err="the time series configuration of collection \"Users\" is empty"
-level=ERROR msg="failed to apply the expiration configuration" db=db1 err="configuration of expiration or refresh: DeleteFrequencyInSec is 0, but must be between 1 and 31622400"
-level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configuration of expiration or refresh: it is array, expected an object"
+level=ERROR msg="failed to apply the expiration configuration" db=db1 err="configuration of expiration, refresh or archival: DeleteFrequencyInSec is 0, but must be between 1 and 31622400"
+level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configuration of expiration, refresh or archival: it is array, expected an object"
 `)
 	})
 }

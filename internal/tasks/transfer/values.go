@@ -156,6 +156,15 @@ func (imp *importer) putRecordPart(ctx context.Context, name string, value []byt
 	if err := checkRecordPart(name, value); err != nil {
 		return err
 	}
+	if name == state.SchemaValidationProperty && imp.restore == nil {
+		record, err := imp.cluster.Record()
+		if err != nil {
+			return err
+		}
+		if value, err = validation.MergeConfigurations(record.ActiveField(name), value); err != nil {
+			return err
+		}
+	}
 	value = state.Activate(name, slices.Clone(value))
 	if name == "Client" {
 		return imp.cluster.Propose(ctx, state.PutClientConfiguration{Name: imp.db.Name(), Configuration: value})

@@ -78,7 +78,8 @@ func connectionSystems() []connectionSystem {
 		},
 		{
 			"openai", "an OpenAI-compatible API for embeddings: `URL` such as https://api.openai.com/v1",
-			[]string{"model", "dimensions", "target-key-file"}, (*connectionFlags).buildOpenAI,
+			[]string{"model", "dimensions", "target-key-file"},
+			(*connectionFlags).buildOpenAI,
 		},
 		{"ollama", "an Ollama server for embeddings: `URL` such as http://localhost:11434", []string{"model"}, (*connectionFlags).buildOllama},
 		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).buildParquet},

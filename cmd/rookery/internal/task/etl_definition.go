@@ -91,6 +91,9 @@ func (f *etlFlags) applyToDefinition(cmd *cobra.Command, def etlObject) error {
 	if len(f.collections) == 0 && !cmd.Flags().Changed("script") {
 		return nil
 	}
+	if def["EtlType"] == "EmbeddingsGeneration" {
+		return cli.Usagef("--collection and --script do not apply to an embeddings task: give its definition with --file")
+	}
 	transform, err := f.findOrAddTransform(def)
 	if err != nil {
 		return err

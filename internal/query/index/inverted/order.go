@@ -37,6 +37,9 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 			if err != nil {
 				return nil, err
 			}
+			if f != nil && f.Vector != nil {
+				return nil, &QueryError{Field: o.Field, Reason: "vectors have no order: vector.search() returns the nearest first"}
+			}
 			prepared[i].field = f
 			if o.By != ByKey {
 				prepared[i].collator = f.newCollator(o.By)

@@ -21,8 +21,8 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	}
 	wantRejected(`{"Sharding":{"Shards":{"0":{},"1":{}}}}`, http.StatusNotImplemented, "sharding")
 	wantRejected(`{"sharding":{"shards":{"0":{}}}}`, http.StatusNotImplemented, "sharding")
-	wantRejected(`{"SchemaValidation":{"ValidatorsPerCollection":{"Users":{"Schema":"{}"}}}}`, http.StatusNotImplemented, "schema validation")
-	wantRejected(`{"DataArchival":{"Disabled":false}}`, http.StatusNotImplemented, "data archival")
+	wantRejected(`{"SchemaValidation":{"ValidatorsPerCollection":{"Users":{"Schema":"{"}}}}`, http.StatusBadRequest, "not JSON")
+	wantRejected(`{"DataArchival":{"ArchiveFrequencyInSec":"x"}}`, http.StatusBadRequest, "DataArchival")
 	wantRejected(`{"AiAgents":[{"Name":"a"}]}`, http.StatusNotImplemented, "AI agents")
 	wantRejected(`{"Studio":{"Environment":"None","DisableAutoIndexCreation":true}}`, http.StatusNotImplemented, "Studio")
 	wantRejected(`{"PeriodicBackups":[{"FullBackupFrequency":"0 2 * * *"}]}`, http.StatusNotImplemented, "admin/periodic-backup")
@@ -143,8 +143,8 @@ func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 	}
 	replaceAndPut(`"LockMode":"Unlock"`, `"LockMode":"PreventDeletesError"`, http.StatusCreated)
 	replaceAndPut(`"ArchiveFrequencyInSec":60`, `"ArchiveFrequencyInSec":60,"MaxItemsToProcess":null`, http.StatusCreated)
-	replaceAndPut(`"ArchiveFrequencyInSec":60`, `"ArchiveFrequencyInSec":5`, http.StatusNotImplemented)
-	replaceAndPut(`"SchemaValidation":{"Disabled":true`, `"SchemaValidation":{"Disabled":false`, http.StatusNotImplemented)
+	replaceAndPut(`"ArchiveFrequencyInSec":60`, `"ArchiveFrequencyInSec":5`, http.StatusCreated)
+	replaceAndPut(`"SchemaValidation":{"Disabled":true`, `"SchemaValidation":{"Disabled":false`, http.StatusCreated)
 	replaceAndPut(`"Code":"1"`, `"Code":"1","Novel":null`, http.StatusCreated)
 	replaceAndPut(`"Code":"1"`, `"Code":"2"`, http.StatusBadRequest)
 	replaceAndPut(`"garbage"`, `"other garbage"`, http.StatusBadRequest)

@@ -24,7 +24,6 @@ import (
 // whose index is the Raft index of the last cluster-wide transaction that wrote the document. A
 // cluster-wide session is a client session that saves its changes with such batches.
 type clusterBatch struct {
-	db              *database.DB
 	separator       byte // separator for IDs that the server completes
 	cmd             values.Transaction
 	originalVectors []string // for each document in cmd, the change vector that the client loaded; empty if none
@@ -58,7 +57,7 @@ var clusterCommandKinds = [...]clusterCommandKind{
 
 // postClusterWide runs the batch in body as one cluster-wide transaction.
 func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error) {
-	batch := clusterBatch{db: r.DB, separator: h.executor.Separator(r.DB), cmd: values.Transaction{Name: r.DBName}}
+	batch := clusterBatch{separator: h.executor.Separator(r.DB), cmd: values.Transaction{Name: r.DBName}}
 	if batch.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
 		return err
 	}
@@ -180,12 +179,6 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	}
 	in := put.cmd.(*database.Put).In //nolint:forcetypeassert // it is what decodePut makes
 	if err := docstore.CheckPut(id, in.Data); err != nil {
-		return err
-	}
-	if err := b.db.View(func(tx *storage.ReadTx) (err error) {
-		in.Data, err = b.db.Store().PrepareClusterPut(tx, id, in.Data)
-		return err
-	}); err != nil {
 		return err
 	}
 	b.addDocument(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, originalVector, func(o *clusterOutcome) error {

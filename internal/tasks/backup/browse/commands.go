@@ -56,7 +56,10 @@ func (c *recoverCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
-	put := docstore.Put{ID: c.ID, Expected: docstore.Any(), Data: c.Data, Separator: docstore.NoSeparator}
+	put := docstore.Put{
+		ID: c.ID, Expected: docstore.Any(), Data: c.Data, Separator: docstore.NoSeparator,
+		Archive: docstore.ArchiveChangeTo(c.Flags), SkipValidation: true,
+	}
 	missing, err := store.Restore(tx, bundle.RestoredDocument{Put: put, Attachments: c.attachments, Contents: c.contents})
 	if err != nil {
 		return fmt.Errorf("restore document %q: %w", c.ID, err)

@@ -21,7 +21,7 @@ type QueryCache struct {
 
 // A Query holds the texts to embed, and the settings of their task.
 type Query struct {
-	DatabaseID string // databases do not share vectors
+	Scope      string // queries share cached vectors only within a scope
 	Connection connection.String
 	Node       connection.Node
 	Chunking   chunking.Options
@@ -36,7 +36,7 @@ func (c *QueryCache) Embed(ctx context.Context, q Query) (vectors []embedding.Ve
 	}
 	defer p.Close()
 	key := func(chunk string) string {
-		return p.vectorName(embedding.Single, q.DatabaseID+p.EmbeddingsURL()+" "+chunk)
+		return p.vectorName(embedding.Single, q.Scope+p.EmbeddingsURL()+" "+chunk)
 	}
 
 	var missing []string
