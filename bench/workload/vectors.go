@@ -226,15 +226,21 @@ func (r *vectorRun) queryRate(effort float64, filter VectorFilter) (vectorRate, 
 		clients.Wait()
 		return int(next.Load() - first), errors.Join(errs...)
 	}
+	// The warm-up sends each query once, unless that takes too long.
+	for i := 0; i == 0 || i < 5 && next.Load() < vectorQueries && filter.Field == ""; i++ {
+		if _, err := round(); err != nil {
+			return vectorRate{}, err
+		}
+	}
 	var reals, cpus []float64
-	for range 1 + r.config.Rounds { // the first round warms up the connections
+	for range r.config.Rounds {
 		rate, err := r.measure(round)
 		if err != nil {
 			return rate, err
 		}
 		reals, cpus = append(reals, rate.real), append(cpus, rate.cpu)
 	}
-	return vectorRate{Median(reals[1:]), Median(cpus[1:])}, nil
+	return vectorRate{Median(reals), Median(cpus)}, nil
 }
 
 // measureQueries records the recall and the rate with default settings.

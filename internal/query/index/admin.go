@@ -34,7 +34,7 @@ func (s *spec) definition() *Definition {
 			o.Indexing = "Exact"
 		case Search:
 			o.Indexing = "Search"
-		case Plain, Point, WKT, Count, Sum, Avg, Min, Max:
+		case Plain, Point, WKT, Vector, Count, Sum, Avg, Min, Max:
 		}
 		d.Fields[f.Name()] = o
 	}

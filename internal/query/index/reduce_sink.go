@@ -149,7 +149,7 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 			fallthrough
 		case Avg, Min, Max:
 			aggregates = append(aggregates, reduce.Aggregate{Op: f.Kind.Operator(), Name: f.Name(), Path: f.Path})
-		case Plain, Exact, Search, Point, WKT: // a group by key that is also indexed in another way
+		case Plain, Exact, Search, Point, WKT, Vector: // a group by key that is also indexed in another way
 			if f.Name() != f.Path {
 				p.aliases[f.Path] = append(p.aliases[f.Path], f.Name())
 			}

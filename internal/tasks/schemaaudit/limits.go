@@ -1,5 +1,6 @@
 package schemaaudit
 
+// The limits of an audit.
 const (
 	// ErrorsDefault and ErrorsMax limit the documents that a result describes, because it is kept in
 	// memory. errorBytesMax limits the total size of the descriptions.

@@ -16,6 +16,8 @@ const (
 	// centroidChecksMax limits the exact comparisons that select one partition. Only centroids that
 	// are nearly equal need more.
 	centroidChecksMax = 64
+	// centroidBatchMax is the number of centroids that are looked up together.
+	centroidBatchMax = 8
 
 	// dirtyBytesMax limits the changed partitions that a Writer holds in memory.
 	dirtyBytesMax = 8 << 20

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/rookerydb/rookery/internal/query/index/vector/kernel"
+	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
 // noScore is less than every score.
@@ -21,6 +22,9 @@ type prober struct {
 	// again, so this is cheaper than a heap of all positions.
 	unread maxHeap[int]
 	read   maxHeap[probe]
+
+	batchSize int
+	lookups   btree.Lookups
 }
 
 // start begins a search for the rotated query. The root must not change until the search ends.
@@ -33,6 +37,7 @@ func (p *prober) start(r *Reader, root partition, query []float32) error {
 	p.reset(query)
 	p.reader = r
 	p.root = root
+	p.batchSize = 1
 	p.bounds = p.upperBounds(p.bounds, &root, p.newProbe(rootNo, center), deviations)
 	p.unread, p.read = p.unread[:0], p.read[:0]
 	for first := 0; first < len(p.bounds); first += kernel.BlockCodes {
@@ -56,24 +61,46 @@ func (p *prober) pushBestOfBlock(first int) {
 func (p *prober) hasNext() bool { return len(p.unread)+len(p.read) > 0 }
 
 func (p *prober) next() (probe, error) {
-	for range centroidChecksMax {
+	for range centroidChecksMax / centroidBatchMax {
 		if len(p.unread) == 0 || len(p.read) > 0 && p.read[0].score >= p.unread[0].score {
 			break
 		}
-		i := p.unread.pop()
-		number := p.root.entry(i).member()
-		c, err := p.reader.centroid(number)
-		if err != nil {
+		if err := p.readCentroids(); err != nil {
 			return probe{}, err
 		}
-		kernel.Prefetch(c)
-		p.bounds[i] = noScore
-		p.pushBestOfBlock(i - i%kernel.BlockCodes)
-		found := p.newProbe(number, c)
-		p.read.push(found.closeness, found)
 	}
 	if len(p.read) == 0 {
 		return probe{}, corrupt("the root has no valid centroid")
 	}
 	return p.read.pop(), nil
+}
+
+// readCentroids reads the most promising centroids together, so that their cache misses overlap. The
+// batches start small, because an insert often needs only one centroid.
+func (p *prober) readCentroids() (err error) {
+	numbers := make([]partitionNo, 0, centroidBatchMax)
+	for len(p.unread) > 0 && len(numbers) < p.batchSize {
+		i, key := p.unread.pop(), &p.lookups.Keys[len(numbers)]
+		number := p.root.entry(i).member()
+		*key = appendKey((*key)[:0], p.reader.field, number)
+		numbers = append(numbers, number)
+		p.bounds[i] = noScore
+		p.pushBestOfBlock(i - i%kernel.BlockCodes)
+	}
+	p.batchSize = min(2*p.batchSize, centroidBatchMax)
+	p.reader.views[centroidsTree].GetMany(&p.lookups, len(numbers))
+	for _, c := range p.lookups.Values[:len(numbers)] {
+		kernel.Prefetch(c)
+	}
+	for i, number := range numbers {
+		c := p.lookups.Values[i]
+		if len(c) != p.reader.width()+centroidTrailerBytes {
+			if c, err = p.reader.centroid(number); err != nil {
+				return err
+			}
+		}
+		found := p.newProbe(number, c)
+		p.read.push(found.closeness, found)
+	}
+	return nil
 }

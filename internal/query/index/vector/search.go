@@ -109,8 +109,8 @@ func (s *search) scanRows(ctx context.Context) (err error) {
 }
 
 // scanPartitions scans the nearest partitions until the results have been stable for long enough.
-// The required number of codes grows with the number that it took to find the results, so difficult
-// queries and filters scan further by themselves.
+// Fewer codes are required once the partitions are much farther away than the results, so easy
+// queries stop early, and difficult queries and filters scan further by themselves.
 func (s *search) scanPartitions(ctx context.Context) error {
 	root, err := s.storedPartition(rootNo)
 	if err != nil {
@@ -124,7 +124,12 @@ func (s *search) scanPartitions(ctx context.Context) error {
 	}
 	stableMin, deviations := s.stableCodesMin(), s.deviations()
 	for scanned, lastChange := 0, 0; s.prober.hasNext(); {
-		n, err := s.scanNextPartition(deviations)
+		s.pins.ReleaseIfFull()
+		at, err := s.prober.next()
+		if err != nil {
+			return err
+		}
+		n, err := s.scanPartition(at, deviations)
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -139,16 +144,26 @@ func (s *search) scanPartitions(ctx context.Context) error {
 		}
 		if s.accepted > before || s.results.threshold == noScore {
 			lastChange = scanned
-		} else if float64(scanned-lastChange) >= s.Effort*max(stableMin, 4*float64(lastChange)) {
+		} else if float64(scanned-lastChange)*s.distanceWeight(at) >= stableMin {
 			break
 		}
 	}
 	return s.scoreCandidates()
 }
 
-// stableCodesMin returns the number of codes that must pass the filter without changing the results.
+// distanceWeight compares the distance of a centroid with that of the worst result. It is 1 if they
+// are equal. The exponent is empirical: at a recall of 0.99, it saves up to a quarter of the
+// partitions. The bounds keep unusual data from ending a search at once, or never.
+func (s *search) distanceWeight(at probe) float64 {
+	ratio := float64((1 - 2*at.closeness) / max(2-2*s.results.threshold, 1e-9)) // of squared distances
+	ratio = min(max(ratio, 0.8), 2)
+	return ratio * ratio * ratio * ratio
+}
+
+// stableCodesMin returns the weighted number of codes that must pass the filter without changing the
+// results.
 func (s *search) stableCodesMin() float64 {
-	codes := max(2048, 8*math.Sqrt(float64(s.vectors)), 32*float64(s.K))
+	codes := s.Effort * max(8192, 40*math.Sqrt(float64(s.vectors)), 64*float64(s.K))
 	if s.Filter != nil {
 		codes *= math.Sqrt(min(1, float64(s.Filter.Count)/float64(s.vectors)))
 	}
@@ -164,25 +179,26 @@ func (s *search) deviations() float32 {
 	return float32(max(1, 2+0.2*math.Log2(s.Effort)))
 }
 
-// scanNextPartition adds the candidates of a partition, and returns how many of its members pass the
+// scanPartition adds the candidates of a partition, and returns how many of its members pass the
 // filter.
-func (s *search) scanNextPartition(deviations float32) (passed int, err error) {
-	s.pins.ReleaseIfFull()
-	at, err := s.prober.next()
-	if err != nil {
-		return 0, err
-	}
+func (s *search) scanPartition(at probe, deviations float32) (passed int, err error) {
 	p, err := s.storedPartition(at.number)
 	if err != nil {
 		return 0, err
 	}
 	s.bounds = s.prober.upperBounds(s.bounds, &p, at, deviations)
-	for i, bound := range s.bounds {
-		if s.Filter != nil && !s.Filter.Has(p.entry(i).member().row()) {
-			continue
+	passed = len(s.bounds)
+	if s.Filter != nil {
+		for i := range s.bounds {
+			if !s.Filter.Has(p.entry(i).member().row()) {
+				s.bounds[i] = float32(math.Inf(-1))
+				passed--
+			}
 		}
-		passed++
-		if bound >= s.results.threshold {
+	}
+	threshold := s.results.threshold
+	for i, bound := range s.bounds {
+		if bound >= threshold {
 			s.candidates = append(s.candidates, scored[member]{bound, p.entry(i).member()})
 		}
 	}
