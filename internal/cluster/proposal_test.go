@@ -172,7 +172,7 @@ func TestDecodeProposal_RejectsCorruptAndNewerEntries(t *testing.T) {
 	wantErrorKind(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	wantErrorKind(`{"Type":"SetDisabled","Version":9,"Command":{}}`, fault.Unavailable)
+	wantErrorKind(`{"Type":"SetDisabled","Version":99,"Command":{}}`, fault.Unavailable)
 }
 
 // toEntry returns p as the entry that state.Apply receives.
