@@ -25,8 +25,6 @@ const (
 	// whole vector of 3 KiB would occupy an overflow page of 8 KiB.
 	pieceBytesMax = 1600
 
-	// Up to exactRowsMax rows, or 1/exactRowsDivisor of all vectors, reading the vectors is cheaper
-	// than scanning partitions.
-	exactRowsMax     = 256
-	exactRowsDivisor = 128
+	// exactRowsMax is the number of rows up to which a search is always exact.
+	exactRowsMax = 256
 )

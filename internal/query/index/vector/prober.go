@@ -33,7 +33,7 @@ func (p *prober) start(r *Reader, root partition, query []float32) error {
 	if err != nil {
 		return err
 	}
-	const deviations = 1
+	const deviations = 0.5
 	p.reset(query)
 	p.reader = r
 	p.root = root

@@ -73,13 +73,19 @@ func (r *Reader) Search(ctx context.Context, req Request) (hits []Hit, err error
 	s.unit = slices.Grow(s.unit[:0], r.width())[:r.width()]
 	decodeUnit(s.unit, req.Query)
 
-	if req.Exact || req.Filter != nil && req.Filter.Count <= max(exactRowsMax, r.vectors/exactRowsDivisor) {
+	if req.Exact || s.hasSelectiveFilter() {
 		err = s.scanRows(ctx)
 	} else {
 		err = s.scanPartitions(ctx)
 	}
 	s.results.trim()
 	return slices.Clone(s.results.hits), err
+}
+
+// hasSelectiveFilter reports whether reading the vectors that pass the filter is cheaper than scanning
+// partitions. For n of N rows, the first costs about n, and the second N/√n; see stableCodesMin.
+func (s *search) hasSelectiveFilter() bool {
+	return s.Filter != nil && s.Filter.Count <= max(exactRowsMax, int(math.Pow(float64(s.vectors), 2.0/3)))
 }
 
 func (s *search) release() {
