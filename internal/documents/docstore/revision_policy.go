@@ -21,6 +21,10 @@ func (s *Store) SetConflictRevisionPolicy(p *docpolicy.Revisions) {
 	s.conflictPolicy.Store(p)
 }
 
+// EmbeddingsCollectionPrefix starts the names of the collections that embeddings tasks write. The
+// default policy does not apply to them, because a revert would bring back outdated vectors.
+const EmbeddingsCollectionPrefix = "@embeddings/"
+
 // hiLoKey is the collection key of the HiLo documents.
 var hiLoKey = []byte("@hilo\x00")
 
@@ -40,7 +44,7 @@ func (s *Store) configuredPolicy(key []byte) *docpolicy.Revisions {
 	if policy, ok := p.Collections[string(bytes.TrimSuffix(key, []byte{0}))]; ok {
 		return &policy
 	}
-	if bytes.Equal(key, hiLoKey) || isBookkeepingKey(key) {
+	if bytes.Equal(key, hiLoKey) || isBookkeepingKey(key) || bytes.HasPrefix(key, []byte(EmbeddingsCollectionPrefix)) {
 		return nil
 	}
 	return p.Default

@@ -16,7 +16,7 @@ import (
 //	{"<task>": {"@quantization": "Single", "<path>": ["<attachment name>", ...]}}
 
 // CollectionPrefix precedes the name of the source collection in the collection of such documents.
-const CollectionPrefix = "@embeddings/"
+const CollectionPrefix = docstore.EmbeddingsCollectionPrefix
 
 // DocumentID returns the ID of the document that holds a task's vectors for a source document. If
 // that ID would be too long, a hash replaces the source's ID.

@@ -118,7 +118,7 @@ func (s *Service) loopbackAddresses() (list []netip.AddrPort) {
 // findDriver returns the driver that a connection string needs. The error is of kind fault.Invalid.
 func (s *Service) findDriver(c connection.String) (load.Driver, error) {
 	if c.Type == connection.AI { // every build has this driver
-		return embeddings.NewDriver(nil), nil
+		return embeddings.NewDriver(nil, nil), nil
 	}
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {

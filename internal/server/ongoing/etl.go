@@ -71,10 +71,6 @@ func (bound boundTask) etlTask() (task etl.Task, err error) {
 	if task.Connection, task.Node, err = bound.resolveConnection(); err != nil {
 		return task, err
 	}
-	if task.Connection.Type == connection.AI && bound.replica != nil {
-		task.Driver = embeddings.NewDriver(bound.replica.DB)
-		return task, nil
-	}
 	task.Driver, err = bound.service.findDriver(task.Connection)
 	return task, err
 }
@@ -129,6 +125,9 @@ func runETL(ctx context.Context, bound boundTask, handle *job.Task) error {
 	task, err := bound.etlTask()
 	if err != nil {
 		return err
+	}
+	if task.Connection.Type == connection.AI {
+		task.Driver = embeddings.NewDriver(bound.replica.DB, handle.Confirm)
 	}
 	return bound.replica.etl.Run(ctx, task, handle)
 }

@@ -115,6 +115,7 @@ func TestEmbeddings_SendsEachTextOnce(t *testing.T) {
 	for mode, settings := range map[string]string{"Available": ollamaSettings, "Strict": openAISettings} {
 		n := startEmbeddingsNode(t, settings)
 		n.Want(204, "PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":"`+mode+`"}`)
+		n.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
 		n.putNote("a", `"lemon"`)
 		n.putNote("b", `"peach"`)
 		n.Want(200, "PUT", etlPath, notesTask(notePaths))
@@ -128,6 +129,7 @@ func TestEmbeddings_SendsEachTextOnce(t *testing.T) {
 		n.Want(204, "DELETE", apitest.DocsPath+"?id=b", "")
 		n.awaitVectors(1)
 		n.wantFound(textQuery, "Melon", "a")
+		n.Want(200, "GET", "/databases/db1/revisions/count?id=embeddings/notes/b", "").WantField(t, 0.0, "RevisionsCount")
 		n.wantEmbedded("Melon", "lemon", "lime", "melon", "mile", "peach")
 		n.CheckStorage()
 	}

@@ -24,6 +24,7 @@ import (
 type destination struct {
 	*provider
 	db           *database.DB
+	confirmOwner func(context.Context) error
 	task         etldef.Embeddings
 	quantization embedding.Type
 	// fetched holds the vectors that are not stored yet, by name. Close passes it to the next
@@ -32,8 +33,9 @@ type destination struct {
 	leftover *atomic.Pointer[map[string][]byte]
 }
 
-// NewDriver returns the driver for the embeddings tasks of db. db may be nil if nothing is loaded.
-func NewDriver(db *database.DB) load.Driver {
+// NewDriver returns the driver for an embeddings task of db. confirmOwner must return an error if this
+// node no longer owns the task. Both may be nil if nothing is loaded.
+func NewDriver(db *database.DB, confirmOwner func(context.Context) error) load.Driver {
 	var leftover atomic.Pointer[map[string][]byte]
 	return func(o load.Options) (load.Destination, error) {
 		p, err := newProvider(o.Connection, o.Node)
@@ -44,6 +46,7 @@ func NewDriver(db *database.DB) load.Driver {
 		return &destination{
 			provider:     p,
 			db:           db,
+			confirmOwner: confirmOwner,
 			task:         o.Definition.Embeddings,
 			quantization: max(quantization, embedding.Single),
 			fetched:      *cmp.Or(leftover.Swap(nil), &map[string][]byte{}),
@@ -225,6 +228,11 @@ func (d *destination) store(ctx context.Context, group []update) error {
 	}
 	if len(batch.Commands) == 0 {
 		return nil
+	}
+	// The task may have moved while the model was working. This replica may then lack the new owner's
+	// vectors, and the outdated ones would win the conflict.
+	if err := d.confirmOwner(ctx); err != nil {
+		return err
 	}
 	return d.db.Do(ctx, &batch)
 }
