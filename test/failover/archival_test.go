@@ -121,3 +121,26 @@ func TestStrict_ClusterTransactionSeesLatestFlagAndSchema(t *testing.T) {
 		}
 	})
 }
+
+func TestArchival_CompressesDocumentsOnEachReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		note := `{"Text":"` + strings.Repeat("old news ", 80) + `",` + dueNote[1:]
+		c.wantAcknowledged("a", "POST /databases/shop/smuggler/import?format=lines", strings.Repeat(note+"\n", 300))
+		wantCompressed := func(want bool) {
+			t.Helper()
+			for _, host := range hosts {
+				var stats struct {
+					Collections map[string]struct{ DocumentsSize, DocumentsSizeBeforeCompression struct{ SizeInBytes int } }
+				}
+				must(t, json.Unmarshal([]byte(c.mustDo(host, "GET", "/databases/shop/collections/stats/detailed", "")), &stats))
+				if s := stats.Collections["Notes"]; (2*s.DocumentsSize.SizeInBytes < s.DocumentsSizeBeforeCompression.SizeInBytes) != want {
+					t.Errorf("%s has %+v, want compressed = %t", host, s, want)
+				}
+			}
+		}
+		wantCompressed(false)
+		c.archiveNote()
+		wantCompressed(true)
+	})
+}
