@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -167,5 +168,39 @@ func TestStrict_ReplicaThatLacksWritesIsReportedAsIncomplete(t *testing.T) {
 			t.Errorf("%d replicas are incomplete after A has returned, want none", got)
 		}
 		c.wantContains("c", "/databases/shop/docs?id=items/1", `"N":1,`)
+	})
+}
+
+// The log accepts a write of A, but drops it before A learns of that. Only relaying can return the
+// write, and the leader always has newer writes of the other follower to relay.
+func TestStrict_ReplicaRecoversItsOwnWriteUnderLoad(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		c.wantAcknowledged("a", putShopDoc+"items/0", itemDoc)
+		c.network.CutLink("b", "a")
+		c.network.CutLink("c", "a")
+		c.send("a", putShopDoc+"items/1", itemDoc)
+		c.network.Cut("a")
+		<-time.After(35 * time.Second) // too short for a mentor, which would hold nothing back
+		c.wantContains("b", "/databases/shop/docs?id=items/1", `"N":1,`)
+
+		follower := "b"
+		if strings.Contains(c.mustDo("b", "GET", "/admin/cluster/log", ""), `"Role":"Leader"`) {
+			follower = "c"
+		}
+		var writer sync.WaitGroup
+		defer writer.Wait()
+		writer.Go(func() {
+			for i := range 800 {
+				c.send(follower, fmt.Sprint(putShopDoc, "load/", i), itemDoc)
+				<-time.After(23 * time.Millisecond)
+			}
+		})
+		<-time.After(time.Second)
+		c.network.HealAll()
+		c.network.CutLink(follower, "a")
+		<-time.After(10 * time.Second)
+		c.wantContains("a", "/databases/shop/docs?id=items/1", `"N":1,`)
 	})
 }

@@ -36,6 +36,11 @@ type reader struct {
 	checkedAt                time.Time // when receiverHasHeldBackChanges last scanned the feed
 	reachedEndAt             time.Time // when the reader last read all local writes
 
+	// earlierKnown was this replica's known vector at earlierKnownAt; see detectStalledReceiver.
+	earlierKnown      changevector.Vector
+	earlierKnownAt    time.Time
+	isReceiverStalled bool
+
 	// caughtUpTo is the etag up to which the receiver has all changes, including relayed ones, once
 	// it has stored the last batch that was read.
 	caughtUpTo             int64
@@ -99,6 +104,12 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 			return err
 		}
 		r.advanceRelayLimit(last)
+		if err := r.detectStalledReceiver(tx, peerKnown); err != nil {
+			return err
+		}
+		if r.isReceiverStalled {
+			r.relayUpTo, r.nextRelayUpTo = last, last
+		}
 		r.initialEtag = cmp.Or(r.initialEtag, last)
 		if r.feeding {
 			r.previousLastEtag = cmp.Or(r.previousLastEtag, last)
@@ -139,6 +150,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		}
 		if allDone {
 			r.caughtUpTo = last
+			r.isReceiverStalled = false
 		}
 		// After a refill or a promotion, the receiver first needs the changes that led to it.
 		if r.sentRefill != Intact && b.Refill != AwaitsRefill && !allDone {

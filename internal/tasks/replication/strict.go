@@ -2,6 +2,7 @@ package replication
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -16,7 +17,7 @@ import (
 // shouldPoll reports whether the link is holding back local writes that the receiver has not
 // confirmed.
 func (s *session) shouldPoll() (bool, error) {
-	if s.set.opts.Now().Sub(s.reader.reachedEndAt).Abs() >= relayDelay || !s.reader.sentInitialChanges {
+	if s.set.opts.Now().Sub(s.reader.reachedEndAt).Abs() >= relayDelay || !s.reader.sentInitialChanges || s.reader.isReceiverStalled {
 		return false, nil
 	}
 	store := s.set.opts.DB.Store()
@@ -43,4 +44,23 @@ func (s *session) poll(ctx context.Context) (polled bool, err error) {
 	b.Refill = s.reader.sentRefill
 	b.hasLocalWrites = true // The log has sent them.
 	return true, s.sendBatch(&b)
+}
+
+// detectStalledReceiver sets r.isReceiverStalled if the receiver of a strict database lacks writes
+// that this replica already had relayLagMax ago. The reader then holds nothing back until it has
+// sent its whole known vector.
+//
+// If the author of a write has lost it or is down, only such a vector can show the receiver that it
+// has the write, and until then it serves no requests. While several replicas keep writing, the
+// relay delay would otherwise postpone that vector forever.
+func (r *reader) detectStalledReceiver(tx storage.Tx, peerKnown changevector.Vector) (err error) {
+	if !r.db.IsStrict() || r.feeding || r.now().Sub(r.earlierKnownAt).Abs() < relayLagMax {
+		return nil
+	}
+	r.isReceiverStalled = slices.ContainsFunc(r.earlierKnown.Local(), func(e changevector.Entry) bool {
+		return !r.isLocalEntry(e) && !peerKnown.Includes(e)
+	})
+	r.earlierKnownAt = r.now()
+	r.earlierKnown, err = r.db.Store().KnownVector(tx)
+	return err
 }
