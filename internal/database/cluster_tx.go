@@ -27,6 +27,7 @@ type ClusterTxWrite struct {
 	Data       jsondoc.Doc // nil deletes the document
 	SaveBefore bool        // as in docstore.Put
 	Base       *string     // as in docstore.ClusterTx
+	Serial     bool        // as in docstore.ClusterTx
 }
 
 // Run implements Command. It does nothing if this replica has already applied the transaction. It
@@ -73,6 +74,7 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // therefore deletes that document first.
 func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx) error {
 	clusterTx.Base = w.Base
+	clusterTx.Serial = w.Serial
 	if w.Data == nil {
 		_, _, err := store.DeleteInClusterTx(tx, w.ID, clusterTx)
 		return err

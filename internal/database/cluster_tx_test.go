@@ -106,3 +106,29 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 	mustDo(other)
 	wantDocuments("a [FromClusterTransaction] [A:4-db, RAFT:2-db, RAFT:8-c] {\"n\":7}\n")
 }
+
+func TestApplyClusterTx_SerialWriteKeepsNewerArchivedFlag(t *testing.T) {
+	t.Parallel()
+	db, err := database.Open(smallOptions(memfs.New()))
+	must(t, err)
+	defer func() { must(t, db.Close()) }()
+	empty, err := jsondoc.Parse([]byte("{}"))
+	must(t, err)
+	var index int64
+	f := func(stored docstore.ArchiveChange, proposedFlags, base string, isSerial, want bool) {
+		t.Helper()
+		must(t, db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "a", Data: empty, Archive: stored}}))
+		index++
+		cmd := newClusterTx(t, index, `a={"@metadata":{"@flags":"`+proposedFlags+`"}}`)
+		cmd.Writes[0].Base = &base
+		cmd.Writes[0].Serial = isSerial
+		must(t, db.Do(t.Context(), cmd))
+		if got := describeDocuments(t, db); strings.Contains(got, "Archived") != want || strings.Contains(got, "@archived") != want {
+			t.Errorf("got %s, want archived = %t", got, want)
+		}
+	}
+	f(docstore.ClearArchived, "Archived", "A:99-"+databaseID, true, true) // the replica is behind the proposer
+	f(docstore.ClearArchived, "Archived", "", true, false)
+	f(docstore.SetArchived, "", "", true, true)
+	f(docstore.ClearArchived, "Archived", "", false, true)
+}

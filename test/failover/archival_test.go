@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 )
@@ -118,6 +119,26 @@ func TestStrict_ClusterTransactionSeesLatestFlagAndSchema(t *testing.T) {
 		c.rejectAllNotes()
 		if status, body := c.send("c", clusterPut, clusterNote); status != http.StatusBadRequest {
 			t.Errorf("got %d %s, want a violation", status, body)
+		}
+	})
+}
+
+func TestStrict_ClusterTransactionKeepsConcurrentUnarchive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newStrictCluster(t)
+		for _, host := range hosts {
+			c.archiveNote()
+			var clients sync.WaitGroup
+			for _, writer := range hosts {
+				clients.Go(func() {
+					for range 3 {
+						c.wantAcknowledged(writer, clusterPut, clusterNote)
+					}
+				})
+			}
+			c.wantAcknowledged(host, "PATCH /databases/shop/docs?id=old", unarchiveNote)
+			clients.Wait()
+			c.wantArchived(false)
 		}
 	})
 }

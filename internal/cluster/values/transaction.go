@@ -61,6 +61,8 @@ type DocumentWrite struct {
 	// docstore.ClusterTx.Base. It is nil in a cluster of several nodes whose version is below
 	// state.DurabilityVersion.
 	Base *string `json:",omitempty"`
+	// Serial is docstore.ClusterTx.Serial. It is false below state.VectorVersion.
+	Serial bool `json:",omitempty"`
 }
 
 // ConfirmTransactions records that the replica on the node with the given Tag has applied all

@@ -103,12 +103,18 @@ func (w *write) willBeArchived(in *Put) bool {
 	switch {
 	case in.Archive != KeepArchived:
 		return in.Archive == SetArchived
-	case w.clusterTx.Index != 0: // see PrepareClusterPut
+	case w.clusterTx.Index != 0 && !w.followsUnseenWrite(): // see PrepareClusterPut
 		return hasArchivedFlag(w.input.meta)
 	case w.conflicted: // the body of the chosen version decides
 		return w.newFlags&Archived != 0 && w.input.hasArchivedProperty
 	}
 	return w.newFlags&Archived != 0
+}
+
+// followsUnseenWrite reports whether a serial cluster-wide write replaces a version that is newer than
+// the one that its proposer read.
+func (w *write) followsUnseenWrite() bool {
+	return w.clusterTx.Serial && w.clusterTx.Base != nil && !containsVectorText(*w.clusterTx.Base, string(w.oldVector))
 }
 
 func hasArchivedFlag(metadata jsondoc.Value) bool {
@@ -118,7 +124,7 @@ func hasArchivedFlag(metadata jsondoc.Value) bool {
 
 // PrepareClusterPut validates a document for a cluster-wide transaction, and returns the document to
 // propose. Its @flags records whether it is archived, because all replicas must get the same result,
-// whichever version they have when they apply the transaction.
+// whichever version they have when they apply the transaction. ClusterTx.Serial is the exception.
 func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (jsondoc.Doc, error) {
 	if _, err := s.Validate(id, data); err != nil {
 		return nil, err
@@ -134,14 +140,16 @@ func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (j
 	if err != nil {
 		return nil, err
 	}
-	if exists && rowFlags(&row)&Archived != 0 {
-		return jsondoc.Set(data, []string{metadataProperty, flagsProperty}, []byte(`"Archived"`))
-	}
-	if s.hasArchival.Load() {
+	isArchived := exists && rowFlags(&row)&Archived != 0
+	if isArchived || s.hasArchival.Load() {
 		data, err = jsondoc.Remove(data, []string{metadataProperty, archivedProperty})
 	}
-	if err == nil && hasArchivedFlag(input.meta) {
-		return jsondoc.Remove(data, []string{metadataProperty, flagsProperty})
+	switch {
+	case err != nil:
+	case isArchived:
+		data, err = jsondoc.Set(data, []string{metadataProperty, flagsProperty}, []byte(`"Archived"`))
+	case hasArchivedFlag(input.meta):
+		data, err = jsondoc.Remove(data, []string{metadataProperty, flagsProperty})
 	}
 	return data, err
 }

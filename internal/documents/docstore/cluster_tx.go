@@ -29,6 +29,9 @@ type ClusterTx struct {
 	// transaction. It is empty if that node had neither, and nil if it was not recorded. It may
 	// also contain the timestamp of the transaction; see Store.ClusterTxBase.
 	Base *string
+	// Serial is set if all replicas apply the same writes before this one, as in a strict database.
+	// The result may then depend on the stored version.
+	Serial bool
 }
 
 // The tags of a cluster-wide transaction's entries in change vectors. The etag of ClusterTxTag is

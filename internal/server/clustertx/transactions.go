@@ -78,10 +78,8 @@ const impossibleGuardIndex = math.MaxInt64
 // propose commits the transaction with impossibleGuardIndex, and the attempt that reaches the log
 // first decides the result of all attempts.
 func (s *Service) propose(ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string) (cluster.Result, error) {
+	cmd.Documents = slices.Clone(cmd.Documents)
 	err := s.checkLogIsCurrent(ctx, &cmd)
-	if err == nil {
-		err = s.prepareDocuments(ctx, &cmd)
-	}
 	if err == nil {
 		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
 	}
@@ -93,6 +91,10 @@ func (s *Service) propose(ctx context.Context, requestID string, cmd values.Tran
 		return cluster.Result{}, err
 	}
 	if err := s.setBaseVectors(ctx, &cmd, loadedVectors); err != nil {
+		return cluster.Result{}, err
+	}
+	// The flags that this step reads must be at least as recent as the base vectors.
+	if err := s.prepareDocuments(ctx, &cmd); err != nil && !s.cluster.HasRequestResult(requestID) {
 		return cluster.Result{}, err
 	}
 
@@ -160,7 +162,7 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 	if err != nil {
 		return err
 	}
-	cmd.Documents = slices.Clone(cmd.Documents)
+	isSerial := s.cluster.State().ClusterVersion() >= state.VectorVersion && (record.IsStrict() || len(record.Topology.Nodes()) == 1)
 	return db.View(func(tx *storage.ReadTx) error {
 		for i, write := range cmd.Documents {
 			if write.Document == nil {
@@ -174,6 +176,7 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 				return err
 			}
 			cmd.Documents[i].Document = data.Text()
+			cmd.Documents[i].Serial = isSerial
 			tx.ReleasePages()
 		}
 		return nil
@@ -345,7 +348,7 @@ func newApplyCommand(t values.PendingTransaction, clusterTxID string) (*database
 		Writes: make([]database.ClusterTxWrite, len(t.Documents)),
 	}
 	for i, d := range t.Documents {
-		cmd.Writes[i] = database.ClusterTxWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base}
+		cmd.Writes[i] = database.ClusterTxWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base, Serial: d.Serial}
 		if d.Document == nil {
 			continue
 		}
