@@ -112,11 +112,19 @@ func (v Vector) Decode(dst []float32) []float32 {
 			dst[i] = float32(v.Data[i/8]>>(7-i%8)&1)*2 - 1
 		}
 	default:
-		for i := range dst {
-			dst[i] = Float(v.Data[i*FloatBytes : (i+1)*FloatBytes])
-		}
+		decodeFloats(dst, v.Data)
 	}
 	return dst
+}
+
+func decodeFloats(dst []float32, src []byte) {
+	// Unrolling the loop saves most bounds checks.
+	for ; len(dst) > 4 && len(src) > 4*FloatBytes; dst, src = dst[4:], src[4*FloatBytes:] {
+		dst[0], dst[1], dst[2], dst[3] = Float(src), Float(src[4:]), Float(src[8:]), Float(src[12:])
+	}
+	for i := range dst {
+		dst[i] = Float(src[i*FloatBytes:])
+	}
 }
 
 // Convert returns v as a vector of type t, or v itself if t is Unspecified.

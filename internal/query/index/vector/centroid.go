@@ -42,9 +42,3 @@ func (c centroid) decode(x []float32) []float32 {
 	}
 	return x
 }
-
-func addTo(sum, x []float32) {
-	for i, n := range x[:len(sum)] {
-		sum[i] += n
-	}
-}

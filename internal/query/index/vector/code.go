@@ -24,32 +24,17 @@ func (p *partition) add(m member, x []float32, c centroid, bias float32) {
 	i := p.len()
 	p.resize(i + 1)
 	column, shift := p.column(i)
-	scale := c.scale()
-	var squares, absolutes float32
-	var signedSum int32 // ⟨s,c⟩/scale
-	for group := range len(x) / kernel.GroupDimensions {
-		point := (*[kernel.GroupDimensions]float32)(x[group*kernel.GroupDimensions:])
-		center := (*[kernel.GroupDimensions]byte)(c[group*kernel.GroupDimensions:])
-		var signs uint32
-		var groupSquares, groupAbsolutes float32
-		for j := kernel.GroupDimensions - 1; j >= 0; j-- { // without branches, because signs are random
-			n := int32(int8(center[j]))
-			r := point[j] - float32(n)*scale
-			isNegative := math.Float32bits(r) >> 31
-			signs = signs<<1 | (isNegative ^ 1)
-			signedSum += n * (1 - 2*int32(isNegative))
-			groupSquares += r * r
-			groupAbsolutes += math.Float32frombits(math.Float32bits(r) &^ (1 << 31))
-		}
-		squares += groupSquares
-		absolutes += groupAbsolutes
-		column[group*kernel.GroupBytes] |= byte(signs << (shift & 4))
+	var negatives [embedding.DimensionsMax / 8]byte
+	sums := kernel.Residual(negatives[:], x, c, c.scale())
+	for j, bits := range negatives[:len(x)/8] {
+		column[2*j*kernel.GroupBytes] |= ^bits & 15 << (shift & 4)
+		column[(2*j+1)*kernel.GroupBytes] |= ^bits >> 4 << (shift & 4)
 	}
-	factor := squares / max(absolutes, math.SmallestNonzeroFloat32)
+	factor := sums.Squares / max(sums.Absolutes, math.SmallestNonzeroFloat32)
 	closeness := c.closeness(x)
 
 	e := p.entry(i)
-	embedding.PutFloat(e[offOffset:], closeness-c.halfSquare()-factor*float32(signedSum)*scale+bias)
+	embedding.PutFloat(e[offOffset:], closeness-c.halfSquare()-factor*sums.SignedCenter*c.scale()+bias)
 	embedding.PutFloat(e[offFactor:], factor)
 	embedding.PutFloat(e[offCloseness:], closeness)
 	binary.LittleEndian.PutUint64(e[offMember:], uint64(m))
@@ -111,26 +96,50 @@ func (e *estimator) newProbe(number partitionNo, c centroid) probe {
 	return probe{number: number, dot: dot, closeness: dot - c.halfSquare()}
 }
 
-// upperBounds returns the estimate for each member of p, plus the given number of standard
-// deviations. It reuses the memory of bounds.
-func (e *estimator) upperBounds(bounds []float32, p *partition, at probe, deviations float32) []float32 {
+// bounds holds an upper bound of the dot product for each member of a partition.
+type bounds struct {
+	members []float32
+	blocks  []float32 // the largest bound in each block
+}
+
+// block returns the bounds in block n, and the position of the first one.
+func (b *bounds) block(n int) (members []float32, first int) {
+	first = n * kernel.BlockCodes
+	return b.members[first:min(first+kernel.BlockCodes, len(b.members))], first
+}
+
+// computeBounds sets b to the estimates for the members of p, plus the given number of standard
+// deviations.
+func (e *estimator) computeBounds(b *bounds, p *partition, at probe, deviations float32) {
 	const floatError = 1e-5
 	variance := codeVariance*max(0, e.square-2*at.closeness) + e.roundingVariance
-	slope, intercept := e.slope, e.intercept+deviations*float32(math.Sqrt(float64(variance)))
-	base := at.dot + floatError
-
+	c := kernel.Coefficients{
+		Base:      at.dot + floatError,
+		Slope:     e.slope,
+		Intercept: e.intercept + deviations*float32(math.Sqrt(float64(variance))),
+	}
 	padded := p.blockCount() * kernel.BlockCodes
-	bounds = slices.Grow(bounds[:0], padded)[:padded]
+	b.members = slices.Grow(b.members[:0], padded)[:p.len()]
+	b.blocks = b.blocks[:0]
 	var sums [kernel.BlockCodes]int32
 	for first := 0; first < padded; first += kernel.BlockCodes {
-		bits, rest := p.block(first)
+		bits, entries := p.block(first)
 		kernel.Scan(&sums, e.table, bits)
-		entries := (*[kernel.BlockCodes * entryBytes]byte)(rest)
-		out := (*[kernel.BlockCodes]float32)(bounds[first:])
-		for i := range out {
-			code := (*entry)(entries[i*entryBytes : (i+1)*entryBytes])
-			out[i] = base + code.offset() + code.factor()*(slope*float32(sums[i])+intercept)
+		largest := kernel.Estimate((*[kernel.BlockCodes]float32)(b.members[first:padded]), &sums, entries, &c)
+		if used := b.members[first:]; len(used) < kernel.BlockCodes {
+			_, largest = findLargest(used)
+		}
+		b.blocks = append(b.blocks, largest)
+	}
+}
+
+// findLargest returns the position and value of the largest score, or 0 and noScore if none is larger.
+func findLargest(scores []float32) (position int, largest float32) {
+	largest = noScore
+	for i, score := range scores {
+		if score > largest {
+			position, largest = i, score
 		}
 	}
-	return bounds[:p.len()]
+	return position, largest
 }

@@ -25,11 +25,9 @@ const (
 	offFactor    = 4
 	offCloseness = 8
 	offMember    = 12
-	entryBytes   = 20
+	entryBytes   = kernel.EntryBytes
 )
 
-func (e *entry) offset() float32    { return embedding.Float(e[offOffset:]) }
-func (e *entry) factor() float32    { return embedding.Float(e[offFactor:]) }
 func (e *entry) closeness() float32 { return embedding.Float(e[offCloseness:]) }
 func (e *entry) member() member     { return member(binary.LittleEndian.Uint64(e[offMember:])) }
 

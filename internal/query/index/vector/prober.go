@@ -17,8 +17,8 @@ type prober struct {
 	estimator
 	reader *Reader
 	root   partition
-	bounds []float32 // by position in the root; noScore once the centroid has been read
-	// unread has the position of the best bound in each block. Most blocks are never looked at
+	bounds bounds // by position in the root; noScore once the centroid has been read
+	// unread orders the blocks of the root by their best bounds. Most blocks are never looked at
 	// again, so this is cheaper than a heap of all positions.
 	unread maxHeap[int]
 	read   maxHeap[probe]
@@ -38,24 +38,25 @@ func (p *prober) start(r *Reader, root partition, query []float32) error {
 	p.reader = r
 	p.root = root
 	p.batchSize = 1
-	p.bounds = p.upperBounds(p.bounds, &root, p.newProbe(rootNo, center), deviations)
+	p.computeBounds(&p.bounds, &root, p.newProbe(rootNo, center), deviations)
 	p.unread, p.read = p.unread[:0], p.read[:0]
-	for first := 0; first < len(p.bounds); first += kernel.BlockCodes {
-		p.pushBestOfBlock(first)
+	for block, best := range p.bounds.blocks {
+		p.unread = append(p.unread, scored[int]{best, block})
 	}
+	p.unread.init()
 	return nil
 }
 
-func (p *prober) pushBestOfBlock(first int) {
-	best := scored[int]{score: noScore}
-	for i, bound := range p.bounds[first:min(first+kernel.BlockCodes, len(p.bounds))] {
-		if bound > best.score {
-			best = scored[int]{bound, first + i}
-		}
+// popUnread removes and returns the unread partition with the best bound.
+func (p *prober) popUnread() partitionNo {
+	block := p.unread.pop()
+	members, first := p.bounds.block(block)
+	i, _ := findLargest(members)
+	members[i] = noScore
+	if _, next := findLargest(members); next > noScore {
+		p.unread.push(next, block)
 	}
-	if best.score > noScore {
-		p.unread.push(best.score, best.value)
-	}
+	return p.root.entry(first + i).member()
 }
 
 func (p *prober) hasNext() bool { return len(p.unread)+len(p.read) > 0 }
@@ -80,12 +81,10 @@ func (p *prober) next() (probe, error) {
 func (p *prober) readCentroids() (err error) {
 	numbers := make([]partitionNo, 0, centroidBatchMax)
 	for len(p.unread) > 0 && len(numbers) < p.batchSize {
-		i, key := p.unread.pop(), &p.lookups.Keys[len(numbers)]
-		number := p.root.entry(i).member()
+		number := p.popUnread()
+		key := &p.lookups.Keys[len(numbers)]
 		*key = appendKey((*key)[:0], p.reader.field, number)
 		numbers = append(numbers, number)
-		p.bounds[i] = noScore
-		p.pushBestOfBlock(i - i%kernel.BlockCodes)
 	}
 	p.batchSize = min(2*p.batchSize, centroidBatchMax)
 	p.reader.views[centroidsTree].GetMany(&p.lookups, len(numbers))

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+
+	"github.com/rookerydb/rookery/internal/query/embedding"
+	"github.com/rookerydb/rookery/internal/query/index/vector/kernel"
 )
 
 // createPartition adds an empty partition.
@@ -48,7 +51,7 @@ func (w *Writer) rebuildRoot(numbers []partitionNo) error {
 		if err != nil {
 			return err
 		}
-		addTo(mean, c.decode(x))
+		kernel.AddTo(mean, c.decode(x))
 	}
 	scaleBy(mean, 1/float32(len(numbers)))
 	if err := w.put(centroidsTree, w.key(rootNo), newCentroid(mean)); err != nil {
@@ -76,7 +79,11 @@ func (w *Writer) loadRotated(x []float32, m member) (err error) {
 	if w.value, err = w.readValue(w.value, m); err != nil {
 		return err
 	}
-	decodeUnit(x, w.asVector(w.value))
+	if v := w.asVector(w.value); v.Type == embedding.Single { // already normalized
+		clear(x[len(v.Decode(x)):])
+	} else {
+		decodeUnit(x, v)
+	}
 	rotate(x)
 	return nil
 }
@@ -162,7 +169,7 @@ type half struct {
 func newHalf(members []splitMember) half {
 	mean := make([]float32, len(members[0].point))
 	for _, m := range members {
-		addTo(mean, m.point)
+		kernel.AddTo(mean, m.point)
 	}
 	scaleBy(mean, 1/float32(len(members)))
 	return half{members: members, centroid: newCentroid(mean)}
@@ -249,7 +256,7 @@ func (w *Writer) findMoves(h *half) (moves maxHeap[move], err error) {
 	if err := w.prober.start(w.Reader, *w.root, h.centroid.decode(w.point)); err != nil {
 		return nil, err
 	}
-	var estimates []float32
+	var estimates bounds
 	for n := 0; n <= neighborsMax && w.prober.hasNext(); n++ {
 		neighbor, err := w.prober.next()
 		if err != nil {
@@ -262,8 +269,8 @@ func (w *Writer) findMoves(h *half) (moves maxHeap[move], err error) {
 		if err != nil {
 			return nil, err
 		}
-		estimates = w.prober.upperBounds(estimates, &p, neighbor, 0)
-		for i, dot := range estimates {
+		w.prober.computeBounds(&estimates, &p, neighbor, 0)
+		for i, dot := range estimates.members {
 			e := p.entry(i)
 			if gain := dot - h.centroid.halfSquare() - e.closeness(); gain > 10*moveGainMin {
 				moves.push(gain, move{e.member(), neighbor.number, e.closeness()})

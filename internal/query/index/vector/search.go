@@ -45,7 +45,7 @@ type search struct {
 	unit, rotated []float32 // the query
 	prober        prober
 	results       results
-	bounds        []float32
+	bounds        bounds
 	candidates    maxHeap[member] // by upper bound
 	batch         []member        // the vectors to read next
 	accepted      int             // the number of vectors that have reached the threshold
@@ -157,9 +157,9 @@ func (s *search) scanPartitions(ctx context.Context) error {
 	return s.scoreCandidates()
 }
 
-// distanceWeight compares the distance of a centroid with that of the worst result. It is 1 if they
-// are equal. The exponent is empirical: at a recall of 0.99, it saves up to a quarter of the
-// partitions. The bounds keep unusual data from ending a search at once, or never.
+// distanceWeight grows with the ratio of a centroid's distance to the worst result's distance, and
+// is 1 if they are equal. The exponent is empirical: at a recall of 0.99, it saves up to a quarter of
+// the partitions. The bounds keep unusual data from ending a search at once, or never.
 func (s *search) distanceWeight(at probe) float64 {
 	ratio := float64((1 - 2*at.closeness) / max(2-2*s.results.threshold, 1e-9)) // of squared distances
 	ratio = min(max(ratio, 0.8), 2)
@@ -192,20 +192,22 @@ func (s *search) scanPartition(at probe, deviations float32) (passed int, err er
 	if err != nil {
 		return 0, err
 	}
-	s.bounds = s.prober.upperBounds(s.bounds, &p, at, deviations)
-	passed = len(s.bounds)
-	if s.Filter != nil {
-		for i := range s.bounds {
-			if !s.Filter.Has(p.entry(i).member().row()) {
-				s.bounds[i] = float32(math.Inf(-1))
-				passed--
-			}
-		}
-	}
+	s.prober.computeBounds(&s.bounds, &p, at, deviations)
+	passed = p.len()
 	threshold := s.results.threshold
-	for i, bound := range s.bounds {
-		if bound >= threshold {
-			s.candidates = append(s.candidates, scored[member]{bound, p.entry(i).member()})
+	for block, best := range s.bounds.blocks {
+		if best < threshold && s.Filter == nil {
+			continue
+		}
+		members, first := s.bounds.block(block)
+		_, entries := p.block(first)
+		for i, bound := range members {
+			m := (*entry)(entries[i*entryBytes:]).member()
+			if s.Filter != nil && !s.Filter.Has(m.row()) {
+				passed--
+			} else if bound >= threshold {
+				s.candidates = append(s.candidates, scored[member]{bound, m})
+			}
 		}
 	}
 	return passed, nil

@@ -3,6 +3,7 @@ package kernel
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 )
 
 const (
@@ -12,6 +13,8 @@ const (
 	GroupDimensions = 4
 	// GroupBytes is the size of the table for one group, and of a block's codes for that group.
 	GroupBytes = 16
+	// EntryBytes is the size of each code's entry for Estimate.
+	EntryBytes = 20
 
 	// stride is the number of elements that one iteration of an assembly loop consumes.
 	stride = 32
@@ -82,6 +85,27 @@ func scanGeneric(sums *[BlockCodes]int32, table, codes []byte) {
 			sums[i+GroupBytes] += int32(entries[pair>>4])
 		}
 	}
+}
+
+// Coefficients holds the terms of Estimate that all codes share.
+type Coefficients struct{ Base, Slope, Intercept float32 }
+
+// Estimate sets out[i] to Base + offset + factor·(Slope·sums[i] + Intercept), and returns the largest
+// result. offset and factor are the two little-endian floats at the start of entry i.
+func Estimate(out *[BlockCodes]float32, sums *[BlockCodes]int32, entries []byte, c *Coefficients) float32 {
+	if entries = entries[:BlockCodes*EntryBytes]; isAccelerated() {
+		return estimate(out, sums, &entries[0], c)
+	}
+	return estimateGeneric(out, sums, entries, c)
+}
+
+func estimateGeneric(out *[BlockCodes]float32, sums *[BlockCodes]int32, entries []byte, c *Coefficients) float32 {
+	for i := range out {
+		offset := math.Float32frombits(binary.LittleEndian.Uint32(entries[i*EntryBytes:]))
+		factor := math.Float32frombits(binary.LittleEndian.Uint32(entries[i*EntryBytes+4:]))
+		out[i] = c.Base + offset + factor*(c.Slope*float32(sums[i])+c.Intercept)
+	}
+	return slices.Max(out[:])
 }
 
 // Prefetch asks the processor to start loading data into its cache.

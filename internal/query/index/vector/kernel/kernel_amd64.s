@@ -129,6 +129,45 @@ loop:
 	VZEROUPPER
 	RET
 
+// func estimate(out *[32]float32, sums *[32]int32, entries *byte, c *Coefficients) float32
+TEXT ·estimate(SB), NOSPLIT, $0-36
+	MOVQ         out+0(FP), DX
+	MOVQ         sums+8(FP), SI
+	MOVQ         entries+16(FP), DI
+	MOVQ         c+24(FP), AX
+	VBROADCASTSS (AX), X8
+	VBROADCASTSS 4(AX), X9
+	VBROADCASTSS 8(AX), X10
+	VPCMPEQD     X0, X0, X0
+	VPSLLD       $23, X0, X0        // the maximum starts at negative infinity
+	MOVQ         $32, CX
+
+loop:
+	VMOVQ       (DI), X1
+	VMOVHPS     20(DI), X1, X1
+	VMOVQ       40(DI), X2
+	VMOVHPS     60(DI), X2, X2
+	VSHUFPS     $0x88, X2, X1, X3 // four offsets
+	VSHUFPS     $0xDD, X2, X1, X4 // four factors
+	VCVTDQ2PS   (SI), X5
+	VFMADD213PS X10, X9, X5
+	VADDPS      X8, X3, X3
+	VFMADD231PS X4, X5, X3
+	VMOVUPS     X3, (DX)
+	VMAXPS      X0, X3, X0
+	ADDQ        $80, DI
+	ADDQ        $16, SI
+	ADDQ        $16, DX
+	SUBQ        $4, CX
+	JG          loop
+
+	VPERMILPS $0x4E, X0, X1
+	VMAXPS    X1, X0, X0
+	VPERMILPS $0xB1, X0, X1
+	VMAXPS    X1, X0, X0
+	MOVSS     X0, ret+32(FP)
+	RET
+
 // func prefetch(data *byte, n int)
 TEXT ·prefetch(SB), NOSPLIT, $0-16
 	MOVQ data+0(FP), SI

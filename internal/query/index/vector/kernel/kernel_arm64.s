@@ -1,14 +1,7 @@
 //go:build !purego
 
 #include "textflag.h"
-
-// Go's assembler lacks these instructions. The arguments are register numbers, the destination last.
-#define FADDP_4S(m, n, d) WORD $(0x6E20D400 | (m<<16) | (n<<5) | d)
-#define SCVTF_4S(n, d) WORD $(0x4E21D800 | (n<<5) | d)
-#define SXTL_8H(n, d) WORD $(0x0F08A400 | (n<<5) | d)
-#define SXTL2_8H(n, d) WORD $(0x4F08A400 | (n<<5) | d)
-#define SXTL_4S(n, d) WORD $(0x0F10A400 | (n<<5) | d)
-#define SXTL2_4S(n, d) WORD $(0x4F10A400 | (n<<5) | d)
+#include "instructions_arm64.h"
 
 // V0 to V3 are four independent accumulators, which hide the latency of an addition.
 #define CLEAR_ACCUMULATORS \
@@ -111,6 +104,40 @@ loop:
 	ADD_SUMS(V1.H4, V1.H8)
 	ADD_SUMS(V2.H4, V2.H8)
 	ADD_SUMS(V3.H4, V3.H8)
+	RET
+
+// func estimate(out *[32]float32, sums *[32]int32, entries *byte, c *Coefficients) float32
+TEXT ·estimate(SB), NOSPLIT, $0-36
+	MOVD  out+0(FP), R3
+	MOVD  sums+8(FP), R0
+	MOVD  entries+16(FP), R1
+	MOVD  c+24(FP), R4
+	VLD3R (R4), [V16.S4, V17.S4, V18.S4]
+	MOVD  $0xFF800000, R4
+	VDUP  R4, V0.S4                      // the maximum starts at negative infinity
+	MOVD  $20, R4
+	MOVD  $32, R2
+
+loop:
+	VLD1.P (R1)(R4), V1.D[0]
+	VLD1.P (R1)(R4), V1.D[1]
+	VLD1.P (R1)(R4), V2.D[0]
+	VLD1.P (R1)(R4), V2.D[1]
+	VUZP1  V2.S4, V1.S4, V3.S4 // four offsets
+	VUZP2  V2.S4, V1.S4, V4.S4 // four factors
+	VLD1.P 16(R0), [V5.S4]
+	SCVTF_4S(5, 5)
+	VMOV   V18.B16, V6.B16
+	VFMLA  V17.S4, V5.S4, V6.S4
+	FADD_4S(16, 3, 3)
+	VFMLA  V4.S4, V6.S4, V3.S4
+	VST1.P [V3.S4], 16(R3)
+	FMAX_4S(3, 0, 0)
+	SUBS   $4, R2
+	BGT    loop
+
+	FMAXV_4S(0, 0)
+	FMOVS F0, ret+32(FP)
 	RET
 
 // func prefetch(data *byte, n int)

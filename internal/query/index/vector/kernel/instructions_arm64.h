@@ -1,0 +1,12 @@
+// Go's assembler lacks these instructions. The arguments are register numbers, the destination last.
+#define FADDP_4S(m, n, d) WORD $(0x6E20D400 | (m<<16) | (n<<5) | d)
+#define FADD_4S(m, n, d) WORD $(0x4E20D400 | (m<<16) | (n<<5) | d)
+#define FSUB_4S(m, n, d) WORD $(0x4EA0D400 | (m<<16) | (n<<5) | d)
+#define FMUL_4S(m, n, d) WORD $(0x6E20DC00 | (m<<16) | (n<<5) | d)
+#define FMAX_4S(m, n, d) WORD $(0x4E20F400 | (m<<16) | (n<<5) | d)
+#define FMAXV_4S(n, d) WORD $(0x6E30F800 | (n<<5) | d)
+#define SCVTF_4S(n, d) WORD $(0x4E21D800 | (n<<5) | d)
+#define SXTL_8H(n, d) WORD $(0x0F08A400 | (n<<5) | d)
+#define SXTL2_8H(n, d) WORD $(0x4F08A400 | (n<<5) | d)
+#define SXTL_4S(n, d) WORD $(0x0F10A400 | (n<<5) | d)
+#define SXTL2_4S(n, d) WORD $(0x4F10A400 | (n<<5) | d)
