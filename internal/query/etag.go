@@ -5,6 +5,8 @@ import (
 	"hash/fnv"
 	"strconv"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -69,7 +71,8 @@ func queryHash(q *rql.Query, text string, params jsondoc.Doc, external []byte) u
 	h.Write([]byte(text))
 	h.Write([]byte{0})
 	if len(params) > 0 {
-		h.Write(params.Text())
+		// FNV is too slow for long parameters, such as vectors.
+		h.Write(binary.BigEndian.AppendUint64(nil, xxh3.Hash(params.Text())))
 	}
 	h.Write(external)
 	return h.Sum64()

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -38,6 +39,16 @@ func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 	batch.flush(yield)
 }
 
+// SkipUnusedBodies declares that the caller passes rows only to AppendRow. If the query selects only
+// IDs, Rows may then leave Document.Data nil.
+func (r *Result) SkipUnusedBodies() {
+	p, sel := r.plan, r.plan.selection
+	if sel == nil || sel.program != nil || sel.wantsCustomMetadata || len(p.loads) > 0 || p.includes != nil || p.extras != nil {
+		return
+	}
+	r.skipsBodies = !slices.ContainsFunc(sel.columns, func(c column) bool { return c.value != documentID(0) })
+}
+
 // hitBatch collects hits so that their documents can be looked up together.
 type hitBatch struct {
 	r                  *Result
@@ -72,6 +83,9 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	if b.pins == nil && r.db.Index.FindReduceResult == nil && !r.page.ReturnIndexEntries {
 		b.lookups.Find(b.ids[:count])
 		loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.Get(i) }
+		if r.skipsBodies {
+			loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.GetWithoutBody(i) }
+		}
 	}
 	for ; i < count; i++ {
 		b.pins.ReleaseIfFull()

@@ -57,6 +57,7 @@ type Result struct {
 	// because they may occupy heap memory, as a decompressed document does.
 	relatedCacheBytes int
 	scoresSimilarity  bool // the condition contains moreLikeThis
+	skipsBodies       bool // see SkipUnusedBodies
 }
 
 // Run counts the matches and prepares the result. page comes from the request; a limit clause in

@@ -50,6 +50,16 @@ func (l *Lookups) Get(i int) (Document, bool, error) {
 	return d, err == nil, err
 }
 
+// GetWithoutBody is like Get, but may leave Document.Data nil, which saves decompressing it.
+func (l *Lookups) GetWithoutBody(i int) (Document, bool, error) {
+	var row table.Row
+	if !l.store.documents.LookupResult(&l.rows, i, &row) {
+		return l.store.Get(l.tx, l.ids[i])
+	}
+	d, err := l.store.decodeWithoutBody(&row, l.ids[i])
+	return d, err == nil, err
+}
+
 // Release returns l to the pool. The caller must not use it afterwards.
 func (l *Lookups) Release() {
 	clear(l.keys[:cap(l.keys)]) // IDs may be confidential, and all databases share the pool

@@ -326,6 +326,9 @@ func writeIndexTime(r *web.Response, t time.Time) {
 // writeRows appends the results of a query, separated by commas, and flushes the response as it
 // fills.
 func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
+	if !metadataOnly {
+		result.SkipUnusedBodies()
+	}
 	isFirst := true
 	// One variable serves all rows. AppendRow takes its address, so a variable declared in the loop
 	// could cost a large heap allocation for each row.

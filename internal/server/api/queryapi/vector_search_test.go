@@ -154,3 +154,21 @@ func TestVectorSearch_MatchesBruteForceAfterRandomWrites(t *testing.T) {
 	}
 	n.CheckStorage()
 }
+
+func TestSelectID_ReadsBodyOnlyIfNeeded(t *testing.T) {
+	t.Parallel()
+	n := startWithPoints(t)
+	n.Want(201, "PUT", apitest.DocsPath+"?id=e", `{"N":5,"Next":"a","@metadata":{"@collection":"Points","Custom":"mine"}}`)
+	f := func(clauses, want string, path ...any) {
+		t.Helper()
+		sendVectorQuery(n, 200, "from Points p where p.N = 5 "+clauses, "0").WantField(t, want, path...)
+	}
+	f("select id() as ID", "e", "Results", 0, "ID")
+	f("select id()", "Points", "Results", 0, "@metadata", "@collection")
+	f("select id(), p.Next", "a", "Results", 0, "Next")
+	f("select id(), p.'@metadata'", "mine", "Results", 0, "@metadata", "Custom")
+	f("select id() include p.Next", "red", "Includes", "a", "Text")
+	f("load p.Next as next select id(next) as ID", "a", "Results", 0, "ID")
+	n.Want(200, "POST", "/databases/db1/queries?metadataOnly=true", `{"Query":"from Points where N = 5 select id()"}`).
+		WantField(t, "mine", "Results", 0, "@metadata", "Custom")
+}
