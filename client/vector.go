@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -23,11 +24,11 @@ func (v Vector) MarshalJSON() ([]byte, error) {
 	if len(v) == 0 {
 		return []byte("null"), nil
 	}
+	if err := v.checkFinite(); err != nil {
+		return nil, err
+	}
 	data := make([]byte, 0, len(v)*float32Bytes)
-	for i, n := range v {
-		if math.IsNaN(float64(n)) || math.IsInf(float64(n), 0) {
-			return nil, fmt.Errorf("item %d of the vector is %v", i, n)
-		}
+	for _, n := range v {
 		data = binary.LittleEndian.AppendUint32(data, math.Float32bits(n))
 	}
 	return json.Marshal(map[string][]byte{"@vector": data})
@@ -45,6 +46,9 @@ func (v *Vector) UnmarshalJSON(text []byte) error {
 		}
 	}
 	if !bytes.HasPrefix(text, []byte(`"`)) {
+		if bytes.Index(text, []byte("null")) > 0 { // json.Unmarshal would read such an item as 0
+			return errors.New("the vector contains null")
+		}
 		return json.Unmarshal(text, (*[]float32)(v))
 	}
 	var data []byte
@@ -57,6 +61,15 @@ func (v *Vector) UnmarshalJSON(text []byte) error {
 	*v = make(Vector, 0, len(data)/float32Bytes)
 	for item := range slices.Chunk(data, float32Bytes) {
 		*v = append(*v, math.Float32frombits(binary.LittleEndian.Uint32(item)))
+	}
+	return v.checkFinite()
+}
+
+func (v Vector) checkFinite() error {
+	for i, n := range v {
+		if math.IsNaN(float64(n)) || math.IsInf(float64(n), 0) {
+			return fmt.Errorf("item %d of the vector is %v", i, n)
+		}
 	}
 	return nil
 }

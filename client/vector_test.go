@@ -56,7 +56,7 @@ func TestVector_DecodesEachForm(t *testing.T) {
 			t.Errorf("%s decodes as %v, %v", text, got, err)
 		}
 	}
-	for _, text := range []string{`{}`, `"AACA"`, `"text!"`, `[[1]]`, `1`} {
+	for _, text := range []string{`{}`, `"AACA"`, `"text!"`, `[[1]]`, `1`, `[1,null]`, `"AADAfw=="`} {
 		if err := json.Unmarshal([]byte(text), new(client.Vector)); err == nil {
 			t.Errorf("%s decodes without an error", text)
 		}
@@ -70,6 +70,17 @@ func TestBuilder_NamesEmbeddingsTask(t *testing.T) {
 	q := rql.From("Teas").Where(rql.Embedding("Name", "names").NearText("green", rql.Nearest{}))
 	_, err := client.All(rql.Query[object](t.Context(), newTeaStore(t).Session(), q))
 	if want := `no embeddings generation task with the identifier "names"`; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want an error that contains %s", err, want)
+	}
+}
+
+func TestBuilder_NeverReadsTextAsBase64(t *testing.T) {
+	store := newTeaStore(t)
+	_, err := store.Put(t.Context(), &object{"Taste": client.Vector{1, 2, 3}}, "teas/9", client.InCollection("Teas"))
+	must(t, err)
+	q := rql.From("Teas").Where(rql.Field("Taste").NearText("chocolatecookies", rql.Nearest{}))
+	_, err = client.All(rql.Query[object](t.Context(), store.Session(), q, client.WaitForNonStale(time.Minute)))
+	if want := "does not come from an embeddings generation task"; !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want an error that contains %s", err, want)
 	}
 }

@@ -24,7 +24,7 @@ func (e Expression) NearVector(v client.Vector, limits Nearest) Condition {
 // NearText is like [Expression.NearVector] for the embedding of a text. The vectors in e must come
 // from an embeddings task.
 func (e Expression) NearText(text string, limits Nearest) Condition {
-	return e.vectorSearch(parameter(text), limits)
+	return e.vectorSearch(functionCall("embedding.text", parameter(text)), limits)
 }
 
 // NearDocument is like [Expression.NearVector] for the indexed vectors of a document, which is

@@ -23,6 +23,7 @@ type vectorQuery struct {
 	valuePos   rql.Pos
 	value      jsondoc.Value // vectors, texts or document IDs
 	isForDoc   bool
+	isText     bool                // the value is in embedding.text
 	task       string              // the task that embedding.text names for the value
 	embeddings embedding.Generator // may be nil
 }
@@ -42,7 +43,8 @@ func (t *translator) translateVectorSearch(c *rql.VectorSearch) inverted.Query {
 	value := c.Value
 	if call, ok := value.(*rql.Call); ok && strings.HasPrefix(call.Name, "embedding.") {
 		value = call.Args[0]
-		q.isForDoc = call.Name != textFunction
+		q.isText = call.Name == textFunction
+		q.isForDoc = !q.isText
 		if len(call.Args) > 1 {
 			q.task = t.namedTask(call.Args[1]).Identifier
 		}
@@ -175,9 +177,12 @@ func (r *Result) queryVectors(q *vectorQuery, field *inverted.VectorField) (vect
 			return r.documentVectors(q.Field, texts)
 		case texts != nil && q.embeddings != nil:
 			return q.embeddings.Embed(r.ctx, task, texts)
-		case q.isForDoc || q.task != "":
+		case q.isForDoc || q.isText:
 			return nil, q.invalid("expected a string, or an array of strings")
 		}
+	}
+	if q.isText {
+		return nil, q.invalid("the field does not come from an embeddings generation task: name one with embedding.text(…, ai.task('…'))")
 	}
 	if vectors, err = field.Parse(nil, q.value); err != nil {
 		return nil, q.invalid("%v", err)

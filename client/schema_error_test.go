@@ -1,0 +1,24 @@
+package client_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+func TestPut_ReturnsSchemaError(t *testing.T) {
+	t.Parallel()
+	n := nodetest.Start(t, t.TempDir())
+	n.WantStatus(n.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"SchemaValidation":{"ValidatorsPerCollection":{"Teas":{"Schema":"{\"required\":[\"Name\"]}"}}}}`)
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{n.URL}, Database: "Shop", TLS: n.TLS(n.Admin)})
+	must(t, err)
+	defer func() { must(t, store.Close(t.Context())) }()
+
+	_, err = store.Put(t.Context(), &object{"Price": 1}, "teas/1", client.InCollection("Teas"))
+	if !errors.As(err, new(*client.SchemaError)) || !strings.Contains(err.Error(), "Name") {
+		t.Errorf("got %v, want a *SchemaError that names the property", err)
+	}
+}
