@@ -21,13 +21,24 @@ type Set map[string]*Schema
 type configuration struct {
 	Disabled                bool
 	ValidatorsPerCollection map[string]validator
-	Activated               bool // set by the server; a client may send it back
+	Activated               bool `json:",omitempty"` // set by the server; a client may send it back
 }
 
 type validator struct {
 	Schema           string
 	Disabled         bool
 	LastModifiedTime any `json:",omitempty"` // only stored
+}
+
+// NormalizeConfiguration returns a valid configuration, which may be empty, with all properties in
+// their documented spelling. ParseConfiguration ignores their case, but a client that edits the
+// configuration would overlook, and thus delete, a property in another spelling.
+func NormalizeConfiguration(text []byte) ([]byte, error) {
+	c := configuration{ValidatorsPerCollection: map[string]validator{}}
+	if err := json.Unmarshal(text, &c); err != nil && len(text) > 0 {
+		return nil, err
+	}
+	return json.Marshal(c)
 }
 
 // MergeConfigurations adds the schemas of imported to those of stored, and replaces the schemas of

@@ -198,17 +198,13 @@ func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 
 // writeRecordField responds with a property of the database record, or with null if it is not set.
 func (h *handler) writeRecordField(r *web.Request, name string) error {
-	return h.writeRecordFieldOr(r, name, "null")
-}
-
-func (h *handler) writeRecordFieldOr(r *web.Request, name, fallback string) error {
 	record, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
 	value := record.ActiveField(name)
 	if value == nil {
-		value = []byte(fallback)
+		value = []byte("null")
 	}
 	r.Raw(value)
 	return nil

@@ -15,7 +15,13 @@ import (
 )
 
 func (h *handler) getSchemaValidation(r *web.Request) error {
-	return h.writeRecordFieldOr(r, state.SchemaValidationProperty, `{"Disabled":false,"ValidatorsPerCollection":{}}`)
+	record, ok := h.server.Cluster().State().Database(r.DBName)
+	if !ok {
+		return &state.DatabaseMissingError{Name: r.DBName}
+	}
+	text, err := validation.NormalizeConfiguration(record.ActiveField(state.SchemaValidationProperty))
+	r.Raw(text)
+	return err
 }
 
 func (h *handler) postSchemaValidation(r *web.Request) error {

@@ -63,6 +63,13 @@ func TestSchema_DoesNotRejectRetryOfCommittedTransaction(t *testing.T) {
 	}
 }
 
+func TestSchema_IsReturnedInDocumentedSpelling(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(200, "POST", schemasPath, `{"validatorspercollection":{"users":{"schema":"false"}}}`)
+	n.Want(200, "GET", "/databases/db1/schema-validation/config", "").WantField(t, "false", "ValidatorsPerCollection", "users", "Schema")
+}
+
 func TestSchema_AuditFindsStoredViolations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
