@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -45,8 +46,8 @@ type VectorSubject struct {
 
 // VectorOptions selects the data and the environment of the vector workloads.
 type VectorOptions struct {
-	data, cgroup, perf string
-	count              int
+	data, cgroup, perf  string
+	count, replacements int
 }
 
 // VectorFlags defines the flags of the vector workloads.
@@ -54,8 +55,9 @@ func VectorFlags(set *flag.FlagSet) *VectorOptions {
 	o := &VectorOptions{}
 	set.StringVar(&o.data, "data", "clustered", "clustered, unclustered, fashion, or a .fvecs file")
 	set.IntVar(&o.count, "vectors", 100_000, "maximum number of vectors")
+	set.IntVar(&o.replacements, "replacements", 3, "how often the workload replace replaces all vectors")
 	set.StringVar(&o.cgroup, "cgroup", "", "folder of a cgroup that limits the memory of the servers")
-	set.StringVar(&o.perf, "perf", "", "folder for CPU profiles of the build and of default queries")
+	set.StringVar(&o.perf, "perf", "", "folder for CPU profiles of the workloads")
 	return o
 }
 
@@ -142,7 +144,7 @@ func (r *vectorRun) profile(name string, work func() error) error {
 	if r.options.perf == "" {
 		return work()
 	}
-	return recordProfile(r.server.PID(), filepath.Join(r.options.perf, r.subject+"-"+name+".data"), work)
+	return recordProfile(r.server.PID(), filepath.Join(r.options.perf, r.subject+"-"+strings.ReplaceAll(name, "/", "-")+".data"), work)
 }
 
 // vectorRate is a number of operations per second of real time, and of the server's CPU time.
@@ -198,7 +200,7 @@ func (r *vectorRun) recall(effort float64, filter VectorFilter) (float64, error)
 }
 
 // queryRate returns the median rate of queries over all rounds.
-func (r *vectorRun) queryRate(effort float64, filter VectorFilter) (vectorRate, error) {
+func (r *vectorRun) queryRate(name string, effort float64, filter VectorFilter) (vectorRate, error) {
 	var queries [][]byte
 	for _, q := range r.data.queries {
 		queries = append(queries, r.server.Encode(q))
@@ -233,12 +235,18 @@ func (r *vectorRun) queryRate(effort float64, filter VectorFilter) (vectorRate, 
 		}
 	}
 	var reals, cpus []float64
-	for range r.config.Rounds {
-		rate, err := r.measure(round)
-		if err != nil {
-			return rate, err
+	err := r.profile(name, func() error {
+		for range r.config.Rounds {
+			rate, err := r.measure(round)
+			if err != nil {
+				return err
+			}
+			reals, cpus = append(reals, rate.real), append(cpus, rate.cpu)
 		}
-		reals, cpus = append(reals, rate.real), append(cpus, rate.cpu)
+		return nil
+	})
+	if err != nil {
+		return vectorRate{}, err
 	}
 	return vectorRate{Median(reals), Median(cpus)}, nil
 }
@@ -246,14 +254,14 @@ func (r *vectorRun) queryRate(effort float64, filter VectorFilter) (vectorRate, 
 // measureQueries records the recall and the rate with default settings.
 func (r *vectorRun) measureQueries(name string, filter VectorFilter) error {
 	recall, recallErr := r.recall(1, filter)
-	rate, err := r.queryRate(1, filter)
+	rate, err := r.queryRate(name, 1, filter)
 	r.add(name+"/recall", "%", recall)
 	r.addRate(name, rate)
 	return errors.Join(recallErr, err)
 }
 
 func (r *vectorRun) measureDefault() error {
-	err := r.profile("default", func() error { return r.measureQueries("default", VectorFilter{}) })
+	err := r.measureQueries("default", VectorFilter{})
 	if bytes, ok := MemoryOf(r.server.PID()); ok {
 		r.add("memory", "MiB", float64(bytes>>20))
 	}
@@ -286,11 +294,11 @@ func (r *vectorRun) sweep() error {
 				low = effort
 			}
 		}
-		rate, err := r.queryRate(high, VectorFilter{})
+		name := fmt.Sprint("sweep/", target)
+		rate, err := r.queryRate(name, high, VectorFilter{})
 		if err != nil {
 			return err
 		}
-		name := fmt.Sprint("sweep/", target)
 		r.add(name+"/effort", "× default", high)
 		r.add(name+"/recall", "%", reached)
 		r.addRate(name, rate)
@@ -304,9 +312,11 @@ func (r *vectorRun) update() error {
 	for i, x := range r.data.queries {
 		rows = append(rows, VectorRow{i * 7919 % len(r.data.rows), x})
 	}
-	rate, err := r.measure(func() (int, error) { return len(rows), r.updateInBatches(rows, 100) })
-	r.addRate("update", rate)
-	return err
+	return r.profile("update", func() error {
+		rate, err := r.measure(func() (int, error) { return len(rows), r.updateInBatches(rows, 100) })
+		r.addRate("update", rate)
+		return err
+	})
 }
 
 func (r *vectorRun) updateInBatches(rows []VectorRow, size int) error {
@@ -318,20 +328,23 @@ func (r *vectorRun) updateInBatches(rows []VectorRow, size int) error {
 	return nil
 }
 
-// replace replaces all vectors three times, and ends with the original ones, so that the results can
-// be compared with a new index. The vectors of a file move to other rows instead.
-func (r *vectorRun) replace() error {
-	for seed := 3; seed > 0; seed-- {
-		data, err := loadVectorData(r.options.data, r.options.count, uint64(seed))
-		if err != nil {
+// replace replaces all vectors, each time with vectors of other topics. The third replacement restores
+// the original vectors, so that the results can be compared with a new index. The vectors of a file
+// move to other rows instead.
+func (r *vectorRun) replace() (err error) {
+	for n := range r.options.replacements {
+		seed := 3 - n%3
+		if r.data, err = loadVectorData(r.options.data, r.options.count, uint64(seed)); err != nil {
 			return err
 		}
-		for i := range data.rows {
-			data.rows[i].Number = (i + (seed-1)*len(data.rows)/3) % len(data.rows)
+		rows := r.data.rows
+		for i := range rows {
+			rows[i].Number = (i + (seed-1)*len(rows)/3) % len(rows)
 		}
-		if err := r.updateInBatches(data.rows, 4000); err != nil {
+		if err := r.updateInBatches(rows, 4000); err != nil {
 			return err
 		}
 	}
+	r.truth = r.data.neighbors(VectorFilter{})
 	return errors.Join(r.measureQueries("replaced", VectorFilter{}), r.addSize("replaced/size"))
 }
