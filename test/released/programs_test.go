@@ -72,12 +72,17 @@ func sampleFlagValue(kind string) []string {
 // Each command is run with each of its flags, followed by --help, so that the flags are parsed but
 // nothing is done.
 func TestReleased_CommandsAcceptTheirFlags(t *testing.T) {
+	checked := map[string]bool{} // most lines are the same in all releases
 	binary := binaryUnderTest(t)
 	for _, folder := range releaseDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			lines, err := readLines(filepath.Join(folder, "commands.txt"))
 			must(t, err)
 			for _, line := range lines {
+				if checked[line] {
+					continue
+				}
+				checked[line] = true
 				path, flags, kind := splitCommand(line)
 				for _, flag := range flags {
 					args := append(strings.Fields(path+" "+flag), sampleFlagValue(kind)...)
