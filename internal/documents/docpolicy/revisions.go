@@ -26,8 +26,8 @@ type Revisions struct {
 
 // RevisionConfig holds the revision policies of a database. Default applies to collections
 // without their own policy; if it is nil, they keep no revisions. Default never applies to the
-// collections in which tasks store their state (docstore.IsBookkeeping), or to HiLo documents, which change
-// constantly and have no useful history.
+// collections in which tasks store their state (docstore.IsBookkeeping) or their embeddings, or to
+// HiLo documents. These documents have no useful history.
 type RevisionConfig struct {
 	Default     *Revisions
 	Collections map[string]Revisions // by lower-case name

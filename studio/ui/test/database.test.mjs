@@ -67,6 +67,22 @@ test("the views for the operations, statistics, revisions and settings of a data
     assert.equal(await page.getByLabel("Days to keep: Regions").inputValue(), "1.5");
   });
 
+  await t.test("saving revisions and expiration keeps what was configured elsewhere", async () => {
+    const configure = (path, body) => studio.call("POST", `/databases/Northwind/admin/${path}/config`, body);
+    await configure("revisions", { collections: { regions: { minimumRevisionsToKeep: 7 } } });
+    const page = await studio.page("#/db/Northwind/keeping");
+    assert.equal(await page.getByLabel("Revisions to keep: regions").inputValue(), "7");
+    await configure("revisions", { Default: { MinimumRevisionsToKeep: 9 } });
+    await page.getByLabel("Refresh documents when").check();
+    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByText(/^Saved/).waitFor();
+    await page.getByLabel("Revisions to keep: regions").fill("8");
+    await page.getByRole("button", { name: "Save" }).click();
+    await page.getByText("was changed elsewhere").waitFor();
+    assert.deepEqual(await studio.call("GET", "/databases/Northwind/revisions/config"), { Default: { MinimumRevisionsToKeep: 9 } });
+    assert.equal(await studio.call("GET", "/databases/Northwind/data-archival/config"), null);
+  });
+
   await t.test("settings show their source, and a database can override them", async () => {
     const page = await studio.page("#/settings?filter=timeout+operation", {
       // caused by the invalid value, and by statistics requests while the database reloads

@@ -21,6 +21,11 @@ test("an embeddings task is created, and the query editor completes its search",
   await page.getByLabel("Name", { exact: true }).fill("Product names");
   await page.getByRole("combobox", { name: "Connection" }).selectOption("model");
   await page.getByLabel("Collection").fill("Products");
+  await page.getByLabel("Choose the texts with JavaScript").check();
+  await page.getByLabel("Script", { exact: true }).fill("embeddings.generate({ Name: 'Buy ' + 'now' })");
+  await page.keyboard.press("Control+Enter");
+  await page.getByText("Buy now").first().waitFor();
+  await page.getByLabel("Choose the texts with JavaScript").uncheck();
   await page.getByLabel("Fields to embed").fill("Name");
   await page.keyboard.press("Control+s");
   await page.getByText("Product names saved.").waitFor();

@@ -14,6 +14,7 @@
     lines?: boolean;
     placeholder?: string;
     required?: boolean;
+    form?: string;
     list?: string; // the HTML attribute: the ID of a datalist with suggestions
     onchange?: () => void;
   } = $props();

@@ -33,7 +33,7 @@ export class Configuration<Stored, Draft> {
     return this.draft !== undefined && JSON.stringify(this.draft) !== this.#savedJson;
   }
 
-  #read = () => get<Stored | null>(databasePath(this.#database, `${this.#options.path}/config`));
+  #read = () => loadConfiguration<Stored>(this.#database, this.#options.path);
 
   load = async () => {
     try {
@@ -62,4 +62,21 @@ export class Configuration<Stored, Draft> {
       this.busy = false;
     }
   }
+}
+
+// loadConfiguration returns a configuration of a database, or null if it has none. The server also
+// accepts camelCase names, and returns them as they were sent, so this function capitalizes them.
+export const loadConfiguration = async <Stored = any>(database: string, path: string) =>
+  capitalizeNames(await get(databasePath(database, `${path}/config`))) as Stored | null;
+
+// capitalizeNames leaves the keys that users choose unchanged. parent is the name of value.
+function capitalizeNames(value: unknown, parent = ""): unknown {
+  if (!value || typeof value !== "object" || Array.isArray(value) || parent === "NamedValues") return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, child]) => {
+      if (parent === "Collections" || parent === "ValidatorsPerCollection") return [key, capitalizeNames(child)];
+      const name = key.charAt(0).toUpperCase() + key.slice(1);
+      return [name, capitalizeNames(child, name)];
+    }),
+  );
 }

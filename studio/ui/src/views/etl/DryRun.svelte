@@ -17,13 +17,14 @@
   import { parseDryRunResult, type DryRunResult } from "./steps";
 
   // configuration returns the task's current definition. unit is the noun for what the script
-  // produces, such as "row". markers receives the positions of errors in the script.
+  // produces, such as "row". markers receives the positions of errors in the script. An embeddings
+  // task has neither a transform nor markers.
   let {
     configuration,
     transform,
     unit,
     markers,
-  }: { configuration: () => Definition; transform: Definition | undefined; unit: string; markers: ScriptMarkers } = $props();
+  }: { configuration: () => Definition; transform?: Definition; unit: string; markers?: ScriptMarkers } = $props();
 
   const testRun = new TestRun<DryRunResult & { deleted: boolean }>();
 
@@ -38,7 +39,7 @@
     ...configuration(),
     Name: "",
     TaskId: 0,
-    Transforms: [{ ...transform, Disabled: false }],
+    Transforms: transform ? [{ ...transform, Disabled: false }] : [],
   });
 
   export async function run() {
@@ -50,8 +51,8 @@
       const response = await send("POST", apiPath("admin/etl/test"), { body, signal });
       return { ...parseDryRunResult(await response.text()), deleted: body.Deleted };
     });
-    markers.set(Transforms[0].Script, testRun.result?.Documents.map((d) => d.Error) ?? []);
-    markers.markError(testRun.failure, Transforms);
+    markers?.set(Transforms[0]?.Script, testRun.result?.Documents.map((d) => d.Error) ?? []);
+    markers?.markError(testRun.failure, Transforms);
   }
 
   // runOn starts a dry run for one document.

@@ -2,7 +2,8 @@
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
-  import { get, databasePath, post } from "../../lib/api";
+  import { databasePath, post } from "../../lib/api";
+  import { loadConfiguration } from "../../lib/configuration.svelte";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { guardUnsaved, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
@@ -23,17 +24,20 @@
     },
   ] as const;
   const DEFAULT_SECONDS = 60;
+  const PATHS = ["revisions", ...TIMED_JOBS.map((job) => job.path)];
 
   let policies = $state<Policy[]>([]);
-  // jobs holds the form values for each entry of TIMED_JOBS. seconds is the interval between runs,
-  // and original is the loaded configuration, whose other properties are saved unchanged.
-  let jobs = $state<{ enabled: boolean; seconds: number; original: object }[]>([]);
-  let savedJson = $state(""); // formJson as last loaded or saved; "" until the form is loaded
+  // jobs holds the form values for each entry of TIMED_JOBS. seconds is the interval between runs.
+  let jobs = $state<{ enabled: boolean; seconds: number }[]>([]);
+  // stored holds the configuration for each of PATHS as last read from the server, and savedJson the
+  // corresponding value of formJson. Both are empty until the form is loaded.
+  let stored: any[] = [];
+  let savedJson = $state<string[]>([]);
   let busy = $state(false);
   let failure = $state<unknown>(null);
 
-  const formJson = $derived(JSON.stringify([policies, jobs]));
-  const changed = $derived(savedJson !== "" && formJson !== savedJson);
+  const formJson = $derived([policies, ...jobs].map((part) => JSON.stringify(part)));
+  const changed = $derived(savedJson.some((json, i) => json !== formJson[i]));
   const unconfiguredCollections = $derived(
     Object.keys(currentDatabase.collections).filter(
       (name) => name[0] !== "@" && !policies.some((policy) => policy.collection.toLowerCase() === name.toLowerCase()),
@@ -43,17 +47,14 @@
   async function load() {
     failure = null;
     try {
-      const [revisionsConfig, ...jobConfigs] = await Promise.all([
-        get(databasePath(db, "revisions/config")),
-        ...TIMED_JOBS.map(({ path }) => get(databasePath(db, `${path}/config`))),
-      ]);
+      stored = await Promise.all(PATHS.map((path) => loadConfiguration(db, path)));
+      const [revisionsConfig, ...jobConfigs] = stored;
       policies = toPolicies(revisionsConfig);
       jobs = jobConfigs.map((c, i) => ({
         enabled: c !== null && !c.Disabled,
         seconds: c?.[TIMED_JOBS[i]!.frequencyProperty] ?? DEFAULT_SECONDS,
-        original: c ?? {},
       }));
-      savedJson = formJson;
+      savedJson = [...formJson];
     } catch (e) {
       failure = e;
     }
@@ -61,20 +62,24 @@
   void load();
   guardUnsaved(() => changed);
 
+  // save sends only the edited configurations, and refuses to overwrite another user's change.
   async function save() {
     busy = true;
     failure = null;
     try {
-      await post(databasePath(db, "admin/revisions/config"), { body: toConfiguration(policies) });
-      for (const [i, { path, frequencyProperty }] of TIMED_JOBS.entries()) {
-        const { enabled, seconds, original } = jobs[i]!;
-        // Even a disabled configuration of archival changes which metadata a write may have.
-        if (path === "data-archival" && !enabled && seconds === DEFAULT_SECONDS && !Object.keys(original).length) continue;
-        const body = { ...original, Disabled: !enabled, [frequencyProperty]: seconds };
-        await post(databasePath(db, `admin/${path}/config`), { body });
-        jobs[i]!.original = body;
+      const sentJson = formJson;
+      const bodies = [
+        toConfiguration(policies),
+        ...jobs.map((job, i) => ({ ...stored[i + 1], Disabled: !job.enabled, [TIMED_JOBS[i]!.frequencyProperty]: job.seconds })),
+      ];
+      for (const [i, path] of PATHS.entries()) {
+        if (sentJson[i] === savedJson[i]) continue;
+        if (JSON.stringify(await loadConfiguration(db, path)) !== JSON.stringify(stored[i]))
+          throw new Error(`The ${path} configuration was changed elsewhere. Reload the page, and make your change again.`);
+        await post(databasePath(db, `admin/${path}/config`), { body: bodies[i] });
+        stored[i] = await loadConfiguration(db, path);
+        savedJson[i] = sentJson[i]!;
       }
-      savedJson = formJson;
       notifySuccess("Saved. Revision limits apply the next time a document changes.");
     } catch (e) {
       failure = e;
@@ -93,8 +98,8 @@
       </span>{/if}
     {#if changed}<span class="tag warning">Unsaved</span>{/if}
   </div>
-  {#if failure}<ErrorMessage error={failure} retry={savedJson ? undefined : load} />{/if}
-  {#if savedJson}
+  {#if failure}<ErrorMessage error={failure} retry={savedJson.length ? undefined : load} />{/if}
+  {#if savedJson.length}
     <fieldset class="body" disabled={!may("admin")}>
       <section>
         <h2>Revisions</h2>

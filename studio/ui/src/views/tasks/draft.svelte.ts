@@ -98,7 +98,10 @@ export class Draft {
   async save(task: Task | undefined) {
     const sent = { ...$state.snapshot(this.current), Name: this.current.Name.trim() };
     const taskState = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
-    const { TaskId } = await saveDefinition(this.kind, { ...sent, ...taskState, TaskId: this.id });
+    const { TaskId } = await saveDefinition(this.kind, { ...sent, ...taskState, TaskId: this.id }).catch((e) => {
+      if (!String(e.message).includes(`with ID ${this.id} does not exist`)) throw e;
+      throw new Error("This task was changed or deleted elsewhere. Copy your changes, and reload the page.");
+    });
     // Reload the definition, because the stored form differs from the one that was sent: the server
     // returns masks in place of secrets.
     const { definition } = await loadDefinition(this.kind, sent.Name).catch(() => ({ definition: sent }));

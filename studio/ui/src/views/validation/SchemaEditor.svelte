@@ -74,7 +74,7 @@
   {#if busy}
     <p class="muted" role="status">Reading documents…</p>
   {:else if audit?.schema === validator.Schema}
-    <p role="status">
+    <p role="status" {@attach (element) => void element.scrollIntoView({ block: "center" })}>
       {pluralize(audit.ValidatedCount, "document")} checked, {formatCount(audit.ErrorCount)} invalid.
       {#if audit.ErrorCount > LISTED_DOCUMENTS_MAX}These are the first {LISTED_DOCUMENTS_MAX}.{/if}
     </p>

@@ -10,7 +10,7 @@ interface JsonSchema {
   items?: JsonSchema;
 }
 
-// proposeSchema returns a schema that all sampled documents satisfy. The sample counts documents,
+// proposeSchema returns a schema that all sampled values satisfy. The sample counts documents,
 // not array items, so it cannot show that a field inside an array is required.
 export function proposeSchema(sample: Schema): JsonSchema {
   const root: JsonSchema = { type: "object" };
