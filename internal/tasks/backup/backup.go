@@ -178,12 +178,13 @@ func (r *backupRun) readEtag(uploads []*targetUpload) {
 
 // chooseMethod decides which kind of backup a target gets, and on which parent it builds.
 //
-// The backup is a full one if that was requested, if the target has no intact chain, if the chain's
-// object lock ends too soon, or if an interrupted full backup can be resumed. Otherwise it is
-// incremental. An incremental snapshot writes no files if nothing has changed or the shipped log
-// suffices, unless r.forceSnapshot is set.
+// The backup is a full one if that was requested, if the target has no intact chain, if a manifest
+// after the chain is unreadable, if the chain's object lock ends too soon, or if an interrupted full
+// backup can be resumed. Otherwise it is incremental. An incremental snapshot writes no files if
+// nothing has changed or the shipped log suffices, unless r.forceSnapshot is set.
 func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
-	if up.parent = up.head(); r.fullRequested || up.parent == nil || !r.lockSuffices(up.parent.KeepUntil) {
+	up.parent = up.head()
+	if r.fullRequested || up.parent == nil || up.parent.ID < up.lastID() || !r.lockSuffices(up.parent.KeepUntil) {
 		up.parent = nil
 	}
 	if up.draft = r.resumableDraft(up); up.draft != nil && up.draft.Manifest.Full() {
@@ -263,8 +264,8 @@ func (r *backupRun) newManifest(uploads []*targetUpload, timeline *archive.Timel
 	idTime := now
 	// IDs must increase even if the clock goes back, because the newest backup is found by its ID.
 	for _, up := range uploads {
-		if up.newest != nil && idTime.Sub(up.newest.ID.Time()) < time.Millisecond {
-			idTime = up.newest.ID.Time().Add(time.Millisecond)
+		if last := up.lastID(); last != "" && idTime.Sub(last.Time()) < time.Millisecond {
+			idTime = last.Time().Add(time.Millisecond)
 		}
 	}
 	if parent := uploads[0].parent; parent != nil {

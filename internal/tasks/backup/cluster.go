@@ -179,6 +179,28 @@ func resumeClusterLog(log *archive.LogFolder) (c clusterLog) {
 	return c
 }
 
+// checkLastClusterFile requests a snapshot if the newest restore point depends on a last file of
+// cluster data that is damaged. The previous shipper may have stopped before it read that file back,
+// or before the snapshot that it requested was complete.
+func (s *shipper) checkLastClusterFile(ctx context.Context, listing *targetListing) error {
+	log, head := listing.catalog.Log(listing.timeline.Name()), listing.head()
+	if log == nil || head == nil || len(log.Cluster) == 0 {
+		return nil
+	}
+	last := log.Cluster[len(log.Cluster)-1]
+	if last.Index <= head.ClusterIndex {
+		return nil
+	}
+	err := archive.Check(ctx, listing.target, last.Object)
+	if !isErrorType[*archive.DamagedError](err) {
+		return err
+	}
+	s.runner.mu.Lock()
+	defer s.runner.mu.Unlock()
+	s.snapshotRequested = true
+	return nil
+}
+
 // sendClusterData stores the current cluster data in the target. It returns an error only if the
 // target failed, in which case no further file of the continuous log may be shipped until a retry
 // succeeds. Other problems do not delay the continuous log, and are left in s.clusterErr.

@@ -67,8 +67,8 @@ func (c *envCopy) canResume(name string, env *storage.Env) bool {
 //
 // A draft is discarded if it no longer fits the timeline, the configuration or the required object
 // lock; if it is too old, or a newer backup exists; if it is incremental and its parent is not
-// up.parent; if the target has an unreadable manifest under its ID; or if one of its files is
-// missing or has the wrong size.
+// up.parent; if the target has an unreadable manifest under its ID or a later one; or if one of its
+// files is missing or has the wrong size.
 func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 	r.mu.Lock()
 	d := up.state.Draft
@@ -79,9 +79,8 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 	m := &d.Manifest
 	switch {
 	case m.Timeline != up.timeline.Name() || m.Continuous != r.config.Continuous || !r.lockSuffices(m.KeepUntil):
-	case r.opts.Now().Sub(m.ID.Time()) > draftAgeMax || up.newest != nil && up.newest.ID >= m.ID:
+	case r.opts.Now().Sub(m.ID.Time()) > draftAgeMax || up.lastID() >= m.ID:
 	case !m.Full() && (up.parent == nil || up.parent.ID != m.Parent):
-	case slices.ContainsFunc(up.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == m.ID }):
 	case d.isListedIn(up.catalog):
 		return d
 	}

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -166,6 +167,13 @@ func (fi *faultInjector) wantReportedPoints(s Status) {
 		}
 		for _, request := range requests {
 			r, err := fi.tryRestore(target, request)
+			// If the target has corrupted a file of cluster data, only OrEarlier restores the point until
+			// the next snapshot. It must still give all documents of the reported transaction.
+			damaged, ok := errors.AsType[*archive.DamagedError](err)
+			if ok && fi.mayHaveCorruptFiles && strings.Contains(damaged.Name, "/cluster/") {
+				request.OrEarlier = true
+				r, err = fi.tryRestore(target, request)
+			}
 			if err != nil && request.LastFileName != "" && fi.isSuperseded(target, request.LastFileName) {
 				continue
 			}

@@ -43,6 +43,22 @@ func (l *targetListing) head() *archive.Backup {
 	return l.newest
 }
 
+// lastID returns the highest ID among the timeline's backups and the task's unreadable manifests,
+// or "" if there are none. The next backup needs a higher ID, because a restore of the newest point
+// is refused while a later manifest is unreadable.
+func (l *targetListing) lastID() archive.ID {
+	var id archive.ID
+	if l.newest != nil {
+		id = l.newest.ID
+	}
+	for _, f := range l.catalog.Unreadable {
+		if !f.Timeline {
+			id = max(id, f.ID)
+		}
+	}
+	return id
+}
+
 // listTarget lists the task's files in a target. A one-time backup builds on nothing, so it gets an
 // empty listing.
 //

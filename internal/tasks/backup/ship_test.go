@@ -388,3 +388,20 @@ func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
 		f.wantClusterData(target)
 	})
 }
+
+func TestShip_ReplacesDamagedClusterDataAfterRestart(t *testing.T) {
+	withFixture(t, 1, 1, func(f *fixture) {
+		f.cluster = backuptest.Cluster(f.t, dbName)
+		f.startShipping()
+		backuptest.Propose(f.t, f.cluster, values.SeedIdentity{Name: dbName, Identity: "users|", Value: 7})
+		f.wait(shipDeadline)
+		f.shutDown()
+		target := f.targets[0]
+		files := f.catalog(target).Logs[0].Cluster
+		flipBit(target, files[len(files)-1].Name)
+
+		f.start()
+		f.wait(time.Minute)
+		f.wantClusterData(target)
+	})
+}

@@ -281,6 +281,9 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
+	if err := s.checkLastClusterFile(ctx, listing); err != nil {
+		return false, err
+	}
 	var points []storage.LogPoint // points from which the log could continue, best first
 	if hasLog {
 		points = append(points, intactEnd)

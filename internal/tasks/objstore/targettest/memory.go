@@ -210,14 +210,15 @@ func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr err
 }
 
 // damage returns a damaged version of b for Shorten or Flip, and b itself for any other fault. It
-// does not modify b.
-func (f Fault) damage(b []byte) []byte {
+// does not modify b. Put and Get flip different bits, so that a faulty download cannot hide a faulty
+// upload.
+func (f Fault) damage(b []byte, bit int) []byte {
 	if f == Shorten {
 		return b[:len(b)/2]
 	}
 	if f == Flip && len(b) > 0 {
 		b = bytes.Clone(b)
-		b[len(b)/2] ^= 4
+		b[len(b)/2] ^= 1 << bit
 	}
 	return b
 }
@@ -245,7 +246,7 @@ func (m *Memory) Put(ctx context.Context, name string, c objstore.Content, keepU
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if old, ok := m.files[name]; !ok {
-		m.files[name], m.lastPut = file{bytes: fault.damage(b), keepUntil: keepUntil}, name
+		m.files[name], m.lastPut = file{bytes: fault.damage(b, 2), keepUntil: keepUntil}, name
 	} else if !bytes.Equal(old.bytes, b) {
 		return &objstore.ExistsError{Location: m.location, Name: name}
 	}
@@ -269,7 +270,7 @@ func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.R
 	if fault == FailAfter {
 		return io.NopCloser(io.MultiReader(bytes.NewReader(b[:len(b)/2]), iotest.ErrReader(ErrInjected))), nil
 	}
-	return io.NopCloser(bytes.NewReader(fault.damage(b))), nil
+	return io.NopCloser(bytes.NewReader(fault.damage(b, 3))), nil
 }
 
 // List yields the files in descending order of their names, to catch callers that assume a sorted
