@@ -22,6 +22,7 @@ type committer struct {
 
 	tally    tally
 	outcomes outcomeCounter
+	rejected rejectedDocuments
 	file     fileState
 	// mark is the marker up to which everything has been written.
 	mark     dump.Mark
@@ -30,6 +31,7 @@ type committer struct {
 
 func startCommitter(ctx context.Context, imp *importer) *committer {
 	c := &committer{importer: imp, batches: make(chan *batch), done: make(chan struct{}), mark: imp.options.ResumeFrom}
+	c.rejected = rejectedDocuments{}
 	go func() {
 		defer close(c.done)
 		for b := range c.batches {
@@ -150,6 +152,7 @@ func (c *committer) isWithinProblemLimit(count int64) bool {
 // *TooManyProblemsError and sets the marker to the start of the item.
 func (c *committer) recordProblem(e *entry) error {
 	c.tally.addProblem(e.kind, *e.problem)
+	c.rejected.record(e)
 	if !c.isWithinProblemLimit(c.tally.problemCount) {
 		c.mark = e.startMark
 		return &TooManyProblemsError{Last: *e.problem, Count: c.tally.problemCount}
@@ -163,6 +166,9 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 	var commands, exchanges []*entry
 	for i := range entries {
 		switch e := &entries[i]; {
+		case e.problem != nil:
+			c.rejected.record(e)
+		case c.rejected.containsOwner(e): // writeOne reports it
 		case e.command != nil:
 			commands = append(commands, e)
 		case e.compareExchange != nil:
@@ -192,6 +198,10 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 		return nil
 	case e.problem != nil:
 		return c.recordProblem(e)
+	case c.rejected.containsOwner(e):
+		c.tally.counts[e.kind].SkippedCount++
+		c.tally.omit("%s of %q were skipped, as the document was rejected", e.kind, e.id)
+		return nil
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})
 	case e.compareExchange != nil:
