@@ -146,12 +146,22 @@ func (d *Database) WithIndexHistory(convert func(history []byte) []byte) *Databa
 	return &next
 }
 
-// ClusterVersion returns VectorVersion for the definitions that earlier builds cannot run.
+// ClusterVersion returns VectorVersion for the definitions that earlier builds cannot run, or would
+// run with other results. A script that defines its own createVector or loadVector runs on any build.
 func (cmd PutIndexes) ClusterVersion() int {
-	if bytes.Contains(cmd.Automatic, []byte(`"SourceEmbeddingType":"`)) || cSharpVectorCall.Match(cmd.Static) {
+	switch {
+	case bytes.Contains(cmd.Automatic, []byte(`"SourceEmbeddingType":"`)),
+		bytes.Contains(cmd.Static, []byte(`"ArchivedDataProcessingBehavior":"ArchivedOnly"`)),
+		cSharpVectorCall.Match(cmd.Static),
+		scriptVectorCall.Match(cmd.Static) && !scriptVectorDefinition.Match(cmd.Static):
 		return VectorVersion
 	}
 	return FirstVersion
 }
 
-var cSharpVectorCall = regexp.MustCompile(`\b(Create|Load)Vector\(`)
+// These patterns match source code inside JSON strings, where line breaks and tabs are escaped.
+var (
+	cSharpVectorCall       = regexp.MustCompile(`(\b|\\[nt])(Create|Load)Vector *\(`)
+	scriptVectorCall       = regexp.MustCompile(`([^.\w]|\\[nt])(create|load)Vector *\(`)
+	scriptVectorDefinition = regexp.MustCompile(`(create|load)Vector *(=|\([^()]*\)( |\\[nrt])*\{)`)
+)
