@@ -131,14 +131,19 @@ func (t *translator) taskForPath(call *rql.Call, path string) string {
 		}
 		return task.Identifier
 	}
-	switch tasks := slices.DeleteFunc(t.embeddingsTasks(), isUnsuitable); len(tasks) {
+	tasks := slices.DeleteFunc(t.embeddingsTasks(), isUnsuitable)
+	// The paths of a script are unknown, so a task that lists the path takes precedence.
+	if slices.ContainsFunc(tasks, func(task embedding.Task) bool { return task.Paths != nil }) {
+		tasks = slices.DeleteFunc(tasks, func(task embedding.Task) bool { return task.Paths == nil })
+	}
+	switch len(tasks) {
 	case 0:
 		t.reject(call.Pos, "this server has no built-in embedding model",
 			"add an embeddings generation task for "+subject+", and name it with ai.task('…')")
 	case 1:
 		return tasks[0].Identifier
 	default:
-		t.reject(call.Pos, "several tasks embed "+subject,
+		t.reject(call.Pos, "several tasks may embed "+subject,
 			fmt.Sprintf("name one: %s(%s, ai.task('%s'))", call.Name, path, tasks[0].Identifier))
 	}
 	return ""

@@ -110,6 +110,17 @@ func (n embeddingsNode) wantEmbedded(want ...string) {
 	}
 }
 
+func TestEmbeddings_QueryPrefersTaskThatListsThePath(t *testing.T) {
+	t.Parallel()
+	n := startEmbeddingsNode(t, ollamaSettings)
+	n.putNote("a", `"lemon"`)
+	script := notesTask(`"EmbeddingsTransformation":{"Script":"embeddings.generate({Other: 'peach'})"}`)
+	n.Want(200, "PUT", etlPath, strings.Replace(script, `"notes"`, `"another"`, 1))
+	n.Want(200, "PUT", etlPath, notesTask(notePaths))
+	n.awaitVectors(2)
+	n.wantFound(textQuery, "melon", "a")
+}
+
 func TestEmbeddings_SendsEachTextOnce(t *testing.T) {
 	t.Parallel()
 	for mode, settings := range map[string]string{"Available": ollamaSettings, "Strict": openAISettings} {
