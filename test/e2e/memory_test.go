@@ -73,13 +73,13 @@ func TestServer_ReleasesMemoryAfterPeak(t *testing.T) {
 	}
 	s.createDatabase(t, "Peak")
 	before := s.memoryStats(t)
-	peak := s.putLarge(t, 4, 5)
+	peak := s.putLarge(t, 12, 4)
 	if peak < before.Anonymous+64<<20 {
 		t.Fatalf("anonymous memory was %d bytes at the peak and %d before, want a rise of at least 64 MiB for a meaningful test", peak, before.Anonymous)
 	}
 	var after memoryStats
 	for deadline := time.Now().Add(45 * time.Second); time.Now().Before(deadline); time.Sleep(time.Second) {
-		if after = s.memoryStats(t); after.Anonymous < before.Anonymous+24<<20 {
+		if after = s.memoryStats(t); after.Anonymous < before.Anonymous+24<<20 && after.TimesGivenBack > 0 {
 			break
 		}
 	}

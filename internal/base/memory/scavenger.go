@@ -20,6 +20,7 @@ type Scavenger struct {
 	lastAllocated     uint64    // total bytes allocated as of the last step
 	bytesSinceRelease uint64    // bytes allocated since memory was last released
 	peakBytes         uint64    // the part of bytesSinceRelease that was allocated while busy
+	hadPeak           bool
 }
 
 // NewScavenger returns a Scavenger that considers the process idle once its allocation rate has
@@ -42,13 +43,18 @@ func (s *Scavenger) Step(allocated, liveBytes uint64, now time.Time) bool {
 	if s.bytesSinceRelease < scavengeBytesMin || now.Sub(s.busyAt) < s.idleTimeout {
 		return false
 	}
-	if s.peakBytes <= liveBytes/peakDivisor && now.Sub(s.releasedAt).Abs() < idleScavengeInterval {
+	s.hadPeak = s.peakBytes > liveBytes/peakDivisor
+	if !s.hadPeak && now.Sub(s.releasedAt).Abs() < idleScavengeInterval {
 		return false // there has been no peak, only the garbage of monitoring
 	}
 	s.MarkReleased()
 	s.releasedAt = now
 	return true
 }
+
+// HadPeak reports whether the release that Step has just requested follows a peak, as opposed to
+// being the periodic release of an idle process.
+func (s *Scavenger) HadPeak() bool { return s.hadPeak }
 
 // MarkReleased records that the caller has released memory without being asked to by Step, for
 // example because memory was low.

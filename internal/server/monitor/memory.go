@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -91,6 +92,11 @@ func (m *memoryMonitor) onSeverityChange(previous memory.Severity, status memory
 func (m *memoryMonitor) releaseMemory() {
 	for rep := range m.service.replicas.All() {
 		rep.DB.Trim()
+	}
+	// A sync.Pool keeps its buffers for one more collection. Without a peak, they are too few to
+	// justify a second one.
+	if m.scavenger.HadPeak() || m.pressure.Status().Severity != memory.Normal {
+		runtime.GC()
 	}
 	debug.FreeOSMemory()
 	m.releases++
