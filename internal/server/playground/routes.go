@@ -79,6 +79,7 @@ var databaseRoutes = map[string]string{
 	"/revisions/conflicts/config":       "GET",
 	"/expiration/config":                "GET",
 	"/refresh/config":                   "GET",
+	"/data-archival/config":             "GET",
 	"/timeseries/config":                "GET",
 	"/timeseries/names/config":          "POST",
 	"/admin/revisions/config":           "POST",
@@ -86,6 +87,7 @@ var databaseRoutes = map[string]string{
 	"/admin/revisions/conflicts/config": "POST",
 	"/admin/expiration/config":          "POST",
 	"/admin/refresh/config":             "POST",
+	"/admin/data-archival/config":       "POST",
 	"/admin/timeseries/config":          "POST",
 	"/admin/timeseries/policy":          "PUT DELETE",
 
