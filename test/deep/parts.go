@@ -136,7 +136,7 @@ var parts = []part{
 		description: "programs, commands and settings of earlier releases still work",
 		packages:    []string{binaryPackage, "./test/released/..."},
 		targets:     []string{"released"},
-		duration:    150 * time.Second,
+		duration:    220 * time.Second,
 	},
 	{
 		name:        "examples",

@@ -23,7 +23,7 @@ func TestBackup_SupersedesDamagedManifest(t *testing.T) {
 			f.restart()
 		},
 		"a power cut brought back an older draft": func(f *fixture) {
-			f.targets[0].SetFaults(faultOnPut(".part", 1, targettest.FailBefore, true))
+			f.targets[0].SetFaults(faultOnPut(".ravendb-snapshot", 0, targettest.FailBefore, true))
 			_, err := f.runner.Backup(f.t.Context(), true, nil)
 			state := f.runner.destinations[0].state
 			olderDraft := state.Draft

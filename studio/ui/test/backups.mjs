@@ -1,6 +1,5 @@
 // Helpers shared by the backup and restore tests.
 
-import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import path from "node:path";
 
@@ -29,10 +28,10 @@ export const waitForProvenBackup = (studio, db) =>
 export async function assertFitsPhone(page) {
   const size = page.viewportSize();
   await page.setViewportSize({ width: 390, height: 800 });
-  const overflowCount = await page
-    .locator("html, .body, dialog")
-    .evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
-  assert.equal(overflowCount, 0, "wider than the window");
+  // Editors and charts adapt to the new width only after their resize observers have run.
+  await until("the page to fit the window", () =>
+    page.locator("html, .body, dialog").evaluateAll((all) => all.every((e) => e.scrollWidth <= e.clientWidth)),
+  );
   await page.setViewportSize(size);
 }
 

@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 
 import { chromium } from "playwright-core";
 
-import { Server, tempDir } from "../../../test/e2e/server.mjs";
+import { Server, tempDir as serverTempDir } from "../../../test/e2e/server.mjs";
 
 // AXE is the source of axe-core, the accessibility checker that assertAccessible runs in the page.
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -37,7 +37,14 @@ export function browserPath() {
   throw new Error(`no browser: none of ${BROWSER_NAMES.join(", ")} is on PATH, and ROOKERY_BROWSER names none`);
 }
 
-export { tempDir };
+const studios = new WeakMap(); // the Studio that each test has opened
+
+// tempDir returns a directory that is removed when the test t ends. That kills the servers that use
+// it, so the test's browser is closed first, or its pages would log connection errors.
+export function tempDir(t) {
+  t.after(() => studios.get(t)?.browser?.close());
+  return serverTempDir(t);
+}
 
 // Studio is a server together with a browser that opens pages of its Studio.
 export class Studio {
@@ -49,6 +56,7 @@ export class Studio {
   // authenticates with the certificate of the first administrator.
   static async open(t, { sample = false, secured = false, args = ["--RunInMemory=true"] } = {}) {
     const studio = new Studio();
+    studios.set(t, studio);
     // The hooks run in the order of their registration. The browser must close before the server
     // stops, or the pages would log connection errors.
     t.after(() => studio.browser?.close());
