@@ -49,28 +49,32 @@ func (x ListedIndex) Definition() *Definition {
 func (x ListedIndex) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
 // Stats is like Index.Stats with the listed name.
-func (x ListedIndex) Stats() (Stats, error) { return x.withListedName(x.stats(false)) }
+func (x ListedIndex) Stats() (Stats, error) { return x.listedStats((*Index).Stats) }
 
 // DetailedStats is like Index.DetailedStats with the listed name.
-func (x ListedIndex) DetailedStats() (Stats, error) { return x.withListedName(x.stats(true)) }
+func (x ListedIndex) DetailedStats() (Stats, error) { return x.listedStats((*Index).DetailedStats) }
 
-// withListedName sets the listed name in st. It suppresses the error of an index that was removed
-// after it was listed.
-func (x ListedIndex) withListedName(st Stats, err error) (Stats, error) {
+func (x ListedIndex) listedStats(read func(*Index) (Stats, error)) (Stats, error) {
+	st, err := readCurrent(x.Index, read)
 	st.Name = x.name
-
-	if _, closed := errors.AsType[*storage.ClosedError](err); closed {
-		err = nil
-	}
 	return st, err
 }
 
-// Failures returns the most recent indexing errors, oldest first. It returns none, and no error,
-// for an index that was removed after it was listed.
-func (x ListedIndex) Failures() ([]Failure, error) {
-	list, err := x.Index.Failures()
-	if _, closed := errors.AsType[*storage.ClosedError](err); closed {
-		return nil, nil
+// Failures returns the most recent indexing errors, oldest first.
+func (x ListedIndex) Failures() ([]Failure, error) { return readCurrent(x.Index, (*Index).Failures) }
+
+// readCurrent calls read for x, or for its successor if x was replaced and closed after it was
+// listed. If x was removed instead, readCurrent returns the incomplete result without an error.
+func readCurrent[T any](x *Index, read func(*Index) (T, error)) (T, error) {
+	for {
+		result, err := read(x)
+		if _, closed := errors.AsType[*storage.ClosedError](err); !closed {
+			return result, err
+		}
+		successor := x.set.list.Load().byName[foldName(x.listedName())]
+		if successor == nil || successor == x {
+			return result, nil
+		}
+		x = successor
 	}
-	return list, err
 }
