@@ -147,16 +147,21 @@ func (d *Database) WithIndexHistory(convert func(history []byte) []byte) *Databa
 }
 
 // ClusterVersion returns VectorVersion for the definitions that earlier builds cannot run, or would
-// run with other results. A script that defines its own createVector or loadVector runs on any build.
+// run with other results.
 func (cmd PutIndexes) ClusterVersion() int {
-	switch {
-	case bytes.Contains(cmd.Automatic, []byte(`"SourceEmbeddingType":"`)),
-		bytes.Contains(cmd.Static, []byte(`"ArchivedDataProcessingBehavior":"ArchivedOnly"`)),
-		cSharpVectorCall.Match(cmd.Static),
-		scriptVectorCall.Match(cmd.Static) && !scriptVectorDefinition.Match(cmd.Static):
+	static, _ := parseOptionalObject(cmd.Static) // putIndexes reports invalid JSON.
+	if slices.ContainsFunc(static, needsVectorVersion) || bytes.Contains(cmd.Automatic, []byte(`"SourceEmbeddingType":"`)) {
 		return VectorVersion
 	}
 	return FirstVersion
+}
+
+// needsVectorVersion examines one static index. A script that defines its own createVector or
+// loadVector runs on any build.
+func needsVectorVersion(index property) bool {
+	return bytes.Contains(index.value, []byte(`"ArchivedDataProcessingBehavior":"ArchivedOnly"`)) ||
+		cSharpVectorCall.Match(index.value) ||
+		scriptVectorCall.Match(index.value) && !scriptVectorDefinition.Match(index.value)
 }
 
 // These patterns match source code inside JSON strings, where line breaks and tabs are escaped.

@@ -23,4 +23,5 @@ func TestPutIndexes_RequiresVersionOnlyForNewFeatures(t *testing.T) {
 	const call = `"Maps":["map('P', d => ({V: createVector(d.V)}))"],`
 	f(call+`"AdditionalSources":{"a":"function createVector(v)\n{ return v }"}`, state.FirstVersion)
 	f(call+`"AdditionalSources":{"a":"const createVector = v => v"}`, state.FirstVersion)
+	f(call+`"Name":"I"},"Other":{"AdditionalSources":{"a":"const createVector = v => v"}`, state.VectorVersion)
 }
