@@ -110,6 +110,25 @@ func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, float64(1+2*(writers-1)), "CountOfDocuments")
 }
 
+func TestBulkDocs_ClusterWidePutKeepsExtensionsOnlyInTheSameCollection(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(collection string, want bool) {
+		storeWithExtensions(n, collection, "a", "1")
+		n.Want(201, "PUT", "/databases/db1/attachments?name=a&id="+collection, "text")
+		put := `{"Type":"PUT","Id":"` + collection + `","Document":{"@metadata":{"@collection":"` + collection + `"}}}`
+		n.Want(201, "POST", apitest.BulkDocsPath, `{"Commands":[`+put+`],"TransactionMode":"ClusterWide"}`)
+		body := n.Want(200, "GET", apitest.DocsPath+"?id="+collection, "").Body
+		for _, name := range []string{"@attachments", "@counters", "@timeseries"} {
+			if got := strings.Contains(body, name); got != want {
+				t.Errorf("%s has %s = %v, want %v", body, name, got, want)
+			}
+		}
+	}
+	f("Users", true)
+	f("Orders", false)
+}
+
 func TestBulkDocs_ClusterWidePut(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
