@@ -14,6 +14,7 @@ import (
 // committer writes batches in its own goroutine, one at a time and in order.
 type committer struct {
 	importer *importer
+	isDump   bool
 	batches  chan *batch   // unbuffered, so a batch is accepted only when the previous one is durable
 	done     chan struct{} // closed when the goroutine has exited
 	err      error         // why the goroutine exited early; read only after done
@@ -22,7 +23,7 @@ type committer struct {
 
 	tally    tally
 	outcomes outcomeCounter
-	rejected rejectedDocuments
+	rejected skippedDocuments
 	file     fileState
 	// mark is the marker up to which everything has been written.
 	mark     dump.Mark
@@ -31,7 +32,7 @@ type committer struct {
 
 func startCommitter(ctx context.Context, imp *importer) *committer {
 	c := &committer{importer: imp, batches: make(chan *batch), done: make(chan struct{}), mark: imp.options.ResumeFrom}
-	c.rejected = rejectedDocuments{}
+	c.isDump = imp.file.Format() == dump.Dump
 	go func() {
 		defer close(c.done)
 		for b := range c.batches {
@@ -152,7 +153,7 @@ func (c *committer) isWithinProblemLimit(count int64) bool {
 // *TooManyProblemsError and sets the marker to the start of the item.
 func (c *committer) recordProblem(e *entry) error {
 	c.tally.addProblem(e.kind, *e.problem)
-	c.rejected.record(e)
+	c.recordRejection(e)
 	if !c.isWithinProblemLimit(c.tally.problemCount) {
 		c.mark = e.startMark
 		return &TooManyProblemsError{Last: *e.problem, Count: c.tally.problemCount}
@@ -165,10 +166,11 @@ func (c *committer) recordProblem(e *entry) error {
 func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 	var commands, exchanges []*entry
 	for i := range entries {
-		switch e := &entries[i]; {
+		e := &entries[i]
+		switch isOrphan, err := c.hasRejectedOwner(e); {
 		case e.problem != nil:
-			c.rejected.record(e)
-		case c.rejected.containsOwner(e): // writeOne reports it
+			c.recordRejection(e)
+		case isOrphan || err != nil: // writeOne reports it
 		case e.command != nil:
 			commands = append(commands, e)
 		case e.compareExchange != nil:
@@ -192,15 +194,17 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 
 // writeOne writes an entry that writeBatch has not written, or records its problem. It returns an
 // error only if the import must stop.
-func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
+func (c *committer) writeOne(ctx context.Context, e *entry) error {
+	isOrphan, err := c.hasRejectedOwner(e)
 	switch {
 	case e.done:
 		return nil
 	case e.problem != nil:
 		return c.recordProblem(e)
-	case c.rejected.containsOwner(e):
+	case err != nil: // This becomes the item's problem below.
+	case isOrphan:
 		c.tally.counts[e.kind].SkippedCount++
-		c.tally.omit("%s of %q were skipped, as the document was rejected", e.kind, e.id)
+		c.tally.omit("%s of %q were skipped, as the document was rejected or has changed since it was imported", e.kind, e.id)
 		return nil
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})

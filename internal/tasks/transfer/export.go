@@ -131,6 +131,7 @@ type exporter struct {
 	// exported even if the documents themselves are not.
 	ownerFilter     *dump.Filter
 	transform       *transform
+	excluded        skippedDocuments // the documents with extensions that the script has skipped
 	longRead        *database.LongRead
 	out             output
 	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump
@@ -207,7 +208,7 @@ func (e *exporter) writeBatch(kind dump.Kind) error {
 	for _, end := range e.batch.ends {
 		text := e.batch.text[start:end]
 		start = end
-		if (kind == dump.Documents || kind == dump.Conflicts) && e.transform != nil {
+		if e.transform != nil {
 			var err error
 			if text, err = e.applyTransform(kind, text); err != nil {
 				return err
@@ -227,21 +228,37 @@ func (e *exporter) writeBatch(kind dump.Kind) error {
 }
 
 // applyTransform applies the transform script to a document or a conflicting version. It returns
-// nil if the script skips it.
+// nil if the script skips it, and for the extensions of a skipped document.
 func (e *exporter) applyTransform(kind dump.Kind, text []byte) ([]byte, error) {
+	if kind != dump.Documents && kind != dump.Conflicts && (!isExtension(kind) || e.excluded.isEmpty()) {
+		return text, nil
+	}
 	item, err := jsondoc.Parse(text)
 	if err != nil {
 		return nil, err
 	}
+	if isExtension(kind) {
+		if isOrphan, err := e.excluded.contains(stringField(item.Root(), "Id")); isOrphan || err != nil {
+			return nil, err
+		}
+		return text, nil
+	}
+	return e.transformDocument(kind, item)
+}
+
+func (e *exporter) transformDocument(kind dump.Kind, item jsondoc.Doc) (_ []byte, err error) {
 	doc := item
 	if kind == dump.Conflicts {
 		if doc, err = parseConflictVersionDoc(item.Root()); err != nil || doc == nil {
-			return text, err
+			return item.Text(), err
 		}
 	}
 	id := stringField(doc.Root(), "@metadata.@id")
 	if doc, err = e.transform.run(e.ctx, id, doc); err != nil {
 		return nil, fmt.Errorf("transform document %q: %w", id, err)
+	}
+	if doc == nil && hasExtensions(item) {
+		e.excluded.add(id)
 	}
 	if kind == dump.Conflicts && doc != nil {
 		doc, err = jsondoc.Set(item, []string{"Doc"}, doc.Text())

@@ -157,6 +157,7 @@ type importer struct {
 	uploads   *database.Uploads // nil in a dry run
 	ids       idAssigner
 	findings  findings
+	excluded  skippedDocuments
 	contents  contentTracker
 	batch     *batch
 	committer *committer
@@ -214,9 +215,8 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 	return imp.committer.submit(full)
 }
 
-// resume skips to the marker of an earlier import. In a dump, it processes the attachment contents
-// and the database record before the marker again, because the rest of the import needs what the
-// earlier one kept in memory: the locations of the contents, and the deferredParts. It
+// resume skips to the marker of an earlier import. In a dump, it recovers what that import kept in
+// memory: the locations of attachment contents, the deferredParts, and the skipped documents. It
 // ignores problems before the marker, which the earlier import has reported.
 func (imp *importer) resume(ctx context.Context) error {
 	mark := imp.options.ResumeFrom
@@ -236,6 +236,8 @@ func (imp *importer) resume(ctx context.Context) error {
 			switch item.Kind {
 			case dump.Attachments:
 				err = imp.importChunk(ctx, &item)
+			case dump.Documents:
+				err = imp.recallDocument(ctx, &item)
 			case dump.DatabaseRecord:
 				err = imp.importRecord(ctx, item.Doc.Root(), imp.file.Report().Origin, &imp.batch.messageLog)
 			default:

@@ -9,8 +9,8 @@ import (
 // Completeness records whether an import left anything out before it stopped. A resumed import
 // cannot find that out from the file, because some omissions depend on the database.
 //
-// The value is a suffix of the marker. Only strict imports add it, since earlier releases of the
-// command line cannot parse it.
+// The value is a suffix of the marker. Earlier releases of the command line cannot parse it and
+// start over, so an import adds it only if it is strict or has rejected a document of a dump.
 type Completeness string
 
 // The values of Completeness.
@@ -46,7 +46,7 @@ func (c *committer) completeness() Completeness {
 		skippedProblems-- // The item that stopped the import comes after the marker.
 	}
 	switch {
-	case o.earlierOmission() != "":
+	case o.earlierOmission() != "", skippedProblems > 0 && !c.rejected.isEmpty():
 		return Incomplete
 	case !o.Strict || c.mark.Items == 0:
 		return Unchecked

@@ -121,6 +121,7 @@ func (list *exclusions) notes() (notes []string) {
 // Reasons for exclusions, in addition to the reasons of dump.Filter.
 const (
 	excludedByScript    = "the transform script excludes them"
+	excludedOwner       = "their documents are excluded"
 	excludedBookkeeping = "they are valid only in the cluster that wrote them, like dead letters"
 )
 

@@ -37,8 +37,14 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		return err
 	}
 	if reason := imp.exclusionReason(item); reason != "" {
-		imp.batch.exclude(item.Kind, reason)
-		return nil
+		return imp.exclude(item, reason)
+	}
+	if isExtension(item.Kind) && !imp.excluded.isEmpty() {
+		if isOrphan, err := imp.excluded.contains(stringField(item.Doc.Root(), "Id")); err != nil {
+			return err
+		} else if isOrphan {
+			return imp.exclude(item, excludedOwner)
+		}
 	}
 	if item.Kind == dump.Subscriptions && imp.options.Subscriptions != nil {
 		return imp.prepareSubscription(ctx, item.Doc, e)
@@ -137,8 +143,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 			return err
 		}
 		if doc == nil {
-			imp.batch.exclude(dump.Documents, excludedByScript)
-			return nil
+			return imp.exclude(item, excludedByScript)
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")

@@ -99,25 +99,6 @@ func TestSchema_ImportKeepsSchemasOfOtherCollections(t *testing.T) {
 	target.Want(400, "PUT", "/databases/db1/docs?id=a", `{}`)
 }
 
-func TestSchema_ImportSkipsCountersOfRejectedDocuments(t *testing.T) {
-	t.Parallel()
-	source, target := apitest.Start(t), apitest.Start(t)
-	store := func(n *apitest.Node, id, email, count string) {
-		n.Want(201, "PUT", "/databases/db1/docs?id="+id, emailDoc(email))
-		n.Want(200, "PATCH", "/databases/db1/docs?id="+id, `{"Patch":{"Script":"incrementCounter(this, 'c', `+count+`)"}}`)
-	}
-	store(source, "EXISTING", "long", "7")
-	store(source, "missing", "long", "7")
-	store(source, "valid", "v", "7")
-	store(target, "existing", "e", "100")
-	target.Want(200, "POST", schemasPath, shortEmails)
-
-	file := source.Want(200, "GET", "/databases/db1/smuggler/export?compression=none", "").Body
-	target.Want(200, "POST", "/databases/db1/smuggler/import?maxErrors=2", file)
-	target.Want(200, "GET", "/databases/db1/counters?docId=existing", "").WantField(t, 100.0, "Counters", 0, "TotalValue")
-	target.Want(200, "GET", "/databases/db1/counters?docId=valid", "").WantField(t, 7.0, "Counters", 0, "TotalValue")
-}
-
 func TestSchemaAndArchival_OfEarlierReleaseStayInactive(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -1,0 +1,77 @@
+package docapi_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const (
+	importPath = "/databases/db1/smuggler/import?"
+	exportPath = "/databases/db1/smuggler/export?compression=none"
+	skipLong   = `{"TransformScript":"if (this.Email == 'long') throw 'skip'"}`
+)
+
+func storeWithExtensions(n *apitest.Node, id, email, value string) {
+	n.Want(201, "PUT", "/databases/db1/docs?id="+id, emailDoc(email))
+	script := "incrementCounter(this, 'c', " + value + "); timeseries(this, 's').append('2026-01-01T00:00:00Z', " + value + ")"
+	n.Want(200, "PATCH", "/databases/db1/docs?id="+id, `{"Patch":{"Script":"`+script+`"}}`)
+}
+
+// startTransfer returns a source with two long emails, and a target that has one of their IDs.
+func startTransfer(t *testing.T) (source, target *apitest.Node) {
+	t.Helper()
+	source, target = apitest.Start(t), apitest.Start(t)
+	storeWithExtensions(source, "EXISTING", "long", "7")
+	storeWithExtensions(source, "missing", "long", "7")
+	storeWithExtensions(source, "valid", "v", "7")
+	storeWithExtensions(source, "zlast", "z", "7")
+	storeWithExtensions(target, "existing", "e", "100")
+	return source, target
+}
+
+func importDump(n *apitest.Node, status int, parameters, options, file string) apitest.Response {
+	const part = "--b\r\nContent-Disposition: form-data; name="
+	body := part + "importOptions\r\n\r\n" + options + "\r\n" + part + "file; filename=dump\r\n\r\n" + file + "\r\n--b--\r\n"
+	return n.Want(status, "POST", importPath+parameters, body, "Content-Type", "multipart/form-data; boundary=b")
+}
+
+func wantOnlyValidExtensions(t *testing.T, target *apitest.Node) {
+	t.Helper()
+	for id, want := range map[string]float64{"existing": 100, "valid": 7, "zlast": 7} {
+		target.Want(200, "GET", "/databases/db1/counters?docId="+id, "").WantField(t, want, "Counters", 0, "TotalValue")
+		target.Want(200, "GET", "/databases/db1/timeseries?name=s&docId="+id, "").WantField(t, want, "Entries", 0, "Values", 0)
+	}
+}
+
+func TestImport_SkipsExtensionsOfSkippedDocuments(t *testing.T) {
+	t.Parallel()
+	// If beforeResume is not nil, the import is interrupted at the last document.
+	f := func(name, parameters, options string, beforeResume func(*apitest.Node)) {
+		t.Run(name, func(t *testing.T) {
+			source, target := startTransfer(t)
+			target.Want(200, "POST", schemasPath, shortEmails)
+			file := source.Want(200, "GET", exportPath, "").Body
+			if beforeResume != nil {
+				stopped := importDump(target, 400, parameters, options, strings.Replace(file, `"z"`, `,,,`, 1))
+				parameters += "&resume=" + stopped.Get(t, "Import", "Mark").(string)
+				beforeResume(target)
+			}
+			importDump(target, 200, parameters, options, file)
+			wantOnlyValidExtensions(t, target)
+		})
+	}
+	f("rejected", "maxErrors=2", "{}", nil)
+	f("rejected and resumed", "maxErrors=2", "{}", func(*apitest.Node) {})
+	f("resumed without the schema", "maxErrors=2", "{}", func(n *apitest.Node) { n.Want(200, "POST", schemasPath, `{"Disabled":true}`) })
+	f("excluded", "", skipLong, nil)
+	f("excluded and resumed after an edit", "", skipLong, func(n *apitest.Node) { n.Want(201, "PUT", "/databases/db1/docs?id=valid", emailDoc("w")) })
+}
+
+func TestExport_SkipsExtensionsOfSkippedDocuments(t *testing.T) {
+	t.Parallel()
+	source, target := startTransfer(t)
+	target.Want(200, "POST", importPath, source.Want(200, "POST", exportPath, skipLong).Body)
+	wantOnlyValidExtensions(t, target)
+}
