@@ -398,6 +398,10 @@ for (const line of this.Lines) {
     await field(dialog, "Password").fill(SECRET);
     await confirm(page, "Save");
     await button(page, `Edit ${ODD_NAME}`).click();
+    await button(dialog, "Replace password").click();
+    await dialog.getByPlaceholder("Leave empty to remove it").waitFor();
+    await confirm(page, "Cancel");
+    await button(page, `Edit ${ODD_NAME}`).click();
     await button(dialog, "Replace password").waitFor();
     await confirm(page, "Save");
     await button(page, `Test ${ODD_NAME}`).click();

@@ -14,12 +14,21 @@
   const advancedFields = $derived(allFields.filter((field) => field.advanced));
   // "More settings" starts out open if any of its fields has a value.
   let showAdvanced = $state(untrack(() => advancedFields.some((field) => settings[field.name])));
+
+  // replacedSecrets has the names of the stored secrets that the user has chosen to replace.
+  const replacedSecrets = $state<string[]>([]);
+
+  function replaceSecret(name: string) {
+    settings[name] = "";
+    replacedSecrets.push(name);
+  }
 </script>
 
 {#snippet fields(list: FormField[])}
   <div class="fields">
     {#each list as field (field.name)}
       {@const isStoredSecret = field.type && settings[field.name] === SECRET_MASK}
+      {@const placeholder = replacedSecrets.includes(field.name) && !field.required ? "Leave empty to remove it" : field.hint}
       {#if field.type === "check"}
         <label class="checkbox-label" class:wide={field.wide}>
           <input type="checkbox" checked={settings[field.name]} onchange={(e) => (settings[field.name] = e.currentTarget.checked)} />
@@ -30,7 +39,7 @@
           <span>{field.label}</span>
           <p class="stored-secret muted">
             Stored
-            <button type="button" class="link" aria-label="Replace {field.label.toLowerCase()}" onclick={() => (settings[field.name] = "")}>
+            <button type="button" class="link" aria-label="Replace {field.label.toLowerCase()}" onclick={() => replaceSecret(field.name)}>
               Replace
             </button>
           </p>
@@ -39,16 +48,16 @@
         <label class="field" class:wide={field.wide || field.type === "lines" || field.type === "list" || list.length === 1}>
           <span>{field.label}</span>
           {#if field.type === "lines"}
-            <textarea class="input mono" rows="3" placeholder={field.hint} spellcheck="false" bind:value={settings[field.name]}></textarea>
+            <textarea class="input mono" rows="3" {placeholder} spellcheck="false" bind:value={settings[field.name]}></textarea>
           {:else if field.type === "list"}
-            <ListInput lines placeholder={field.hint} required={field.required} bind:value={settings[field.name]} />
+            <ListInput lines {placeholder} required={field.required} bind:value={settings[field.name]} />
           {:else if field.type === "number"}
             <input
               class="input"
               type="number"
               min="1"
               max={field.max}
-              placeholder={field.hint}
+              {placeholder}
               bind:value={() => settings[field.name] || null, (n) => (settings[field.name] = n)}
             />
           {:else}
@@ -58,7 +67,7 @@
               autocomplete={field.type === "secret" ? "new-password" : "off"}
               spellcheck="false"
               required={field.required}
-              placeholder={field.hint}
+              {placeholder}
               bind:value={settings[field.name]}
             />
           {/if}
