@@ -67,13 +67,17 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // DryRun checks the schema and sets Found, without writing. It compares the fields and the metadata
 // of the documents, not their extensions.
 func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
-	if _, err := store.Validate(c.In.Put.ID, c.In.Put.Data); err != nil {
+	existing, err := c.findExisting(tx, store)
+	if err != nil {
 		return err
 	}
-	existing, err := c.findExisting(tx, store)
 	if c.Found == FoundOtherVersion && existing.Etag != 0 && bytes.Equal(existing.Data, c.In.Put.Data) {
 		c.Found = FoundSame
+		if !c.In.SkipAttachments && existing.LastModified.Equal(c.In.Put.Restore.At) {
+			return nil // Run would neither write nor validate it.
+		}
 	}
+	_, err = store.Validate(c.In.Put.ID, c.In.Put.Data)
 	return err
 }
 

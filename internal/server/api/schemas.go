@@ -130,7 +130,7 @@ func sharedTypes() []openapi.Type {
 		},
 		{Name: "TransferOptions", Description: "Export and import options. Separate item types with commas.", Definition: `{OperateOnTypes?: string[] | string | null, OperateOnDatabaseRecordType?: string[] | string | null,
 			Collections?: string[] | null, IncludeExpired?: bool, IncludeArtificial?: bool, TransformScript?: string | null, MaxStepsForTransformScript?: int | null,
-			CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
+			IncludeArchived?: bool, CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
 		{
 			Name: "ScheduleConfiguration",
 			Definition: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null,

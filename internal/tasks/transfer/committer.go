@@ -203,8 +203,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) error {
 		return c.recordProblem(e)
 	case err != nil: // This becomes the item's problem below.
 	case isOrphan:
-		c.tally.counts[e.kind].SkippedCount++
-		c.tally.omit("%s of %q were skipped, as the document was rejected or has changed since it was imported", e.kind, e.id)
+		c.skipOrphan(e)
 		return nil
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})

@@ -33,7 +33,7 @@ func (e *exporter) eachDocument(kind dump.Kind, visit func(tx *storage.ReadTx, d
 				return false, err
 			}
 			e.batch.scanned++
-			if !e.ownerFilter.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
+			if !e.selectDocument(&d) {
 				if kind == dump.Documents {
 					e.tally.counts[kind].SkippedCount++
 				}
@@ -46,6 +46,21 @@ func (e *exporter) eachDocument(kind dump.Kind, visit func(tx *storage.ReadTx, d
 		}
 		return false, nil
 	})
+}
+
+// selectDocument reports whether the options include d. If it is left out of an exported collection,
+// it is remembered, so that its revisions are left out too.
+func (e *exporter) selectDocument(d *docstore.Document) bool {
+	reason := e.ownerFilter.ExclusionReason(dump.Documents, d.Data)
+	if reason == dump.ExcludedCollection || docstore.IsBookkeeping(d.Collection) {
+		return false
+	}
+	// The filter cannot see the flags, which are stored outside of d.Data.
+	isSelected := reason == "" && (e.filter.IncludeArchived || d.Flags&docstore.Archived == 0)
+	if !isSelected && d.Flags&dependentFlags != 0 {
+		e.excluded.add(d.ID)
+	}
+	return isSelected
 }
 
 // mayHaveKind returns false if no document has extensions of the given kind, so that the scan can

@@ -131,7 +131,7 @@ type exporter struct {
 	// exported even if the documents themselves are not.
 	ownerFilter     *dump.Filter
 	transform       *transform
-	excluded        skippedDocuments // the documents with extensions that the script has skipped
+	excluded        skippedDocuments // only those that have dependents
 	longRead        *database.LongRead
 	out             output
 	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump
@@ -208,15 +208,13 @@ func (e *exporter) writeBatch(kind dump.Kind) error {
 	for _, end := range e.batch.ends {
 		text := e.batch.text[start:end]
 		start = end
-		if e.transform != nil {
-			var err error
-			if text, err = e.applyTransform(kind, text); err != nil {
-				return err
-			}
-			if text == nil {
-				e.tally.counts[kind].SkippedCount++
-				continue
-			}
+		text, err := e.filterItem(kind, text)
+		if err != nil {
+			return err
+		}
+		if text == nil {
+			e.tally.counts[kind].SkippedCount++
+			continue
 		}
 		e.tally.counts[kind].WrittenCount++
 		e.textBytes += int64(len(text))
@@ -227,26 +225,28 @@ func (e *exporter) writeBatch(kind dump.Kind) error {
 	return nil
 }
 
-// applyTransform applies the transform script to a document or a conflicting version. It returns
-// nil if the script skips it, and for the extensions of a skipped document.
-func (e *exporter) applyTransform(kind dump.Kind, text []byte) ([]byte, error) {
-	if kind != dump.Documents && kind != dump.Conflicts && (!isExtension(kind) || e.excluded.isEmpty()) {
+// filterItem returns the text to write for an item, or nil if the item or its document is skipped.
+func (e *exporter) filterItem(kind dump.Kind, text []byte) ([]byte, error) {
+	needsTransform := e.transform != nil && (kind == dump.Documents || kind == dump.Conflicts)
+	if !needsTransform && (e.excluded.isEmpty() || !isDependent(kind)) {
 		return text, nil
 	}
 	item, err := jsondoc.Parse(text)
 	if err != nil {
 		return nil, err
 	}
-	if isExtension(kind) {
-		if isOrphan, err := e.excluded.contains(stringField(item.Root(), "Id")); isOrphan || err != nil {
-			return nil, err
-		}
-		return text, nil
+	if needsTransform {
+		return e.applyTransform(kind, item)
 	}
-	return e.transformDocument(kind, item)
+	if isOrphan, err := e.excluded.containsOwner(kind, item); isOrphan || err != nil {
+		return nil, err
+	}
+	return text, nil
 }
 
-func (e *exporter) transformDocument(kind dump.Kind, item jsondoc.Doc) (_ []byte, err error) {
+// applyTransform applies the transform script to a document or a conflicting version. It returns
+// nil if the script skips it.
+func (e *exporter) applyTransform(kind dump.Kind, item jsondoc.Doc) (_ []byte, err error) {
 	doc := item
 	if kind == dump.Conflicts {
 		if doc, err = parseConflictVersionDoc(item.Root()); err != nil || doc == nil {
@@ -257,7 +257,7 @@ func (e *exporter) transformDocument(kind dump.Kind, item jsondoc.Doc) (_ []byte
 	if doc, err = e.transform.run(e.ctx, id, doc); err != nil {
 		return nil, fmt.Errorf("transform document %q: %w", id, err)
 	}
-	if doc == nil && hasExtensions(item) {
+	if doc == nil && hasDependents(item) {
 		e.excluded.add(id)
 	}
 	if kind == dump.Conflicts && doc != nil {

@@ -39,12 +39,10 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	if reason := imp.exclusionReason(item); reason != "" {
 		return imp.exclude(item, reason)
 	}
-	if isExtension(item.Kind) && !imp.excluded.isEmpty() {
-		if isOrphan, err := imp.excluded.contains(stringField(item.Doc.Root(), "Id")); err != nil {
-			return err
-		} else if isOrphan {
-			return imp.exclude(item, excludedOwner)
-		}
+	if isOrphan, err := imp.excluded.containsOwner(item.Kind, item.Doc); err != nil {
+		return err
+	} else if isOrphan {
+		return imp.exclude(item, excludedOwner)
 	}
 	if item.Kind == dump.Subscriptions && imp.options.Subscriptions != nil {
 		return imp.prepareSubscription(ctx, item.Doc, e)

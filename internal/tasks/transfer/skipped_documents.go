@@ -1,8 +1,12 @@
 package transfer
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"math"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
@@ -11,54 +15,83 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// In a dump, counters and time series follow the documents as separate items. If a document is
-// excluded or rejected, they must be skipped too, or they would change whichever document the
-// target database has under that ID.
+// In a dump, the dependents of a document (its counters, time series and revisions) follow as
+// separate items. If the document is excluded or rejected, they must be skipped too, or they would
+// change whichever document the target database has under that ID.
 
 // skippedDocuments is a set of document IDs. The zero value is empty.
 type skippedDocuments struct {
-	keys       map[uint64]struct{}
+	// buckets groups the hashes of the IDs by their low bits, which takes less memory than a map entry
+	// for each.
+	buckets    map[uint16][]uint64
+	count      int
 	overflowed bool
 }
 
 func (s *skippedDocuments) add(id string) {
-	if s.keys == nil {
-		s.keys = map[uint64]struct{}{}
+	if s.buckets == nil {
+		s.buckets = map[uint16][]uint64{}
 	}
 	key := idKey(id)
-	if _, ok := s.keys[key]; ok || len(s.keys) < skippedDocumentsMax {
-		s.keys[key] = struct{}{}
-	} else {
+	switch bucket := bucketOf(key); {
+	case slices.Contains(s.buckets[bucket], key):
+	case s.count == skippedDocumentsMax:
 		s.overflowed = true
+	default:
+		s.buckets[bucket] = append(s.buckets[bucket], key)
+		s.count++
 	}
 }
 
-func (s *skippedDocuments) isEmpty() bool { return len(s.keys) == 0 }
+func bucketOf(key uint64) uint16 { return uint16(key & math.MaxUint16) }
+
+func (s *skippedDocuments) isEmpty() bool { return s.count == 0 }
 
 // contains reports whether id was added. It fails if an overflow has made the answer unknown.
 func (s *skippedDocuments) contains(id string) (bool, error) {
-	if _, ok := s.keys[idKey(id)]; ok || !s.overflowed {
+	key := idKey(id)
+	if ok := slices.Contains(s.buckets[bucketOf(key)], key); ok || !s.overflowed {
 		return ok, nil
 	}
 	return false, &dump.TooLargeError{What: "skipped documents in one dump (transfer some collections at a time)", Max: skippedDocumentsMax}
 }
 
-const extensionFlags = docstore.HasCounters | docstore.HasTimeSeries
-
-func isExtension(kind dump.Kind) bool {
-	return kind == dump.CounterGroups || kind == dump.TimeSeries || kind == dump.TimeSeriesDeletedRanges
+// containsOwner reports whether item is a dependent of a document in the set.
+func (s *skippedDocuments) containsOwner(kind dump.Kind, item jsondoc.Doc) (bool, error) {
+	switch {
+	case s.isEmpty() || !isDependent(kind):
+		return false, nil
+	case kind == dump.RevisionDocuments:
+		return s.contains(stringField(item.Root(), "@metadata.@id"))
+	}
+	return s.contains(stringField(item.Root(), "Id"))
 }
 
-func hasExtensions(doc jsondoc.Doc) bool {
-	return docstore.ParseFlags(stringField(doc.Root(), "@metadata.@flags"))&extensionFlags != 0
+const dependentFlags = docstore.HasCounters | docstore.HasTimeSeries | docstore.HasRevisions
+
+func isDependent(kind dump.Kind) bool {
+	return kind == dump.CounterGroups || kind == dump.TimeSeries || kind == dump.TimeSeriesDeletedRanges || kind == dump.RevisionDocuments
 }
 
-// hasRejectedOwner reports whether e is an extension or a conflicting version of a rejected document.
+func hasDependents(doc jsondoc.Doc) bool {
+	return docstore.ParseFlags(stringField(doc.Root(), "@metadata.@flags"))&dependentFlags != 0
+}
+
+// hasRejectedOwner reports whether e is a dependent or a conflicting version of a rejected document.
 func (c *committer) hasRejectedOwner(e *entry) (bool, error) {
-	if c.rejected.isEmpty() || !isExtension(e.kind) && e.kind != dump.Conflicts {
+	if c.rejected.isEmpty() || !isDependent(e.kind) && e.kind != dump.Conflicts {
 		return false, nil
 	}
 	return c.rejected.contains(e.id)
+}
+
+// skipOrphan counts an item of a rejected document. It reports the items of each kind only once.
+func (c *committer) skipOrphan(e *entry) {
+	c.tally.counts[e.kind].SkippedCount++
+	text := fmt.Sprintf("%s of %q were skipped, as the document was rejected or has changed since it was imported", e.kind, e.id)
+	if !slices.Contains(c.tally.omissions, text) {
+		c.tally.omit("%s", text)
+	}
 }
 
 // recordRejection remembers e, which has a problem, if it is a document of a dump.
@@ -69,7 +102,7 @@ func (c *committer) recordRejection(e *entry) {
 }
 
 // exclude skips an item for the given reason. A filter can exclude any number of documents, so only
-// those are remembered that have extensions in the dump or in the database.
+// those are remembered that have dependents in the dump or in the database.
 func (imp *importer) exclude(item *dump.Item, reason string) error {
 	imp.batch.exclude(item.Kind, reason)
 	appliesToEachItem := reason == dump.ExcludedKind || reason == dump.ExcludedCollection
@@ -77,7 +110,7 @@ func (imp *importer) exclude(item *dump.Item, reason string) error {
 		return nil
 	}
 	id := stringField(item.Doc.Root(), "@metadata.@id")
-	if hasExtensions(item.Doc) {
+	if hasDependents(item.Doc) {
 		imp.excluded.add(id)
 		return nil
 	}
@@ -86,10 +119,8 @@ func (imp *importer) exclude(item *dump.Item, reason string) error {
 	}
 	return imp.db.View(func(tx *storage.ReadTx) error {
 		stored, _, err := imp.db.Store().Get(tx, id)
-		if stored.Flags&extensionFlags != 0 {
+		if stored.Flags&dependentFlags != 0 || isItemFault(err) { // A document in conflict has unknown flags.
 			imp.excluded.add(id)
-		}
-		if isItemFault(err) { // The ID is invalid or in conflict, so its extensions cannot change.
 			return nil
 		}
 		return err
@@ -127,8 +158,16 @@ func (imp *importer) isStored(cmd *database.Restore) (isStored bool, err error) 
 			return nil
 		}
 		// An import keeps the modification time, even if its script gives a different result each time.
-		isStored = cmd.Found == database.FoundSame || exists && stored.LastModified.Equal(cmd.In.Put.Restore.At)
+		isStored = exists && cmd.Found != database.FoundInOtherCollection &&
+			(stored.LastModified.Equal(cmd.In.Put.Restore.At) || haveSameFields(stored.Data, cmd.In.Put.Data))
 		return err
 	})
 	return isStored, err
+}
+
+// haveSameFields compares two documents without their metadata, which archival and refresh change.
+func haveSameFields(a, b jsondoc.Doc) bool {
+	a, errA := jsondoc.Remove(a, []string{"@metadata"})
+	b, errB := jsondoc.Remove(b, []string{"@metadata"})
+	return errA == nil && errB == nil && bytes.Equal(a.Text(), b.Text())
 }

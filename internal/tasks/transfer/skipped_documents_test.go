@@ -1,18 +1,15 @@
 package transfer
 
 import (
-	"strconv"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 func TestSkippedDocuments_RefusesToGuessBeyondTheLimit(t *testing.T) {
-	var s skippedDocuments
-	for i := range skippedDocumentsMax {
-		s.add(strconv.Itoa(i))
-	}
-	s.add("0")
+	s := skippedDocuments{count: skippedDocumentsMax - 1}
+	s.add("last")
+	s.add("LAST")
 	if ok, err := s.contains("next"); ok || err != nil {
 		t.Errorf("at the limit, contains = %v, %v, want false", ok, err)
 	}

@@ -23,6 +23,9 @@ func storeWithExtensions(n *apitest.Node, id, email, value string) {
 func startTransfer(t *testing.T) (source, target *apitest.Node) {
 	t.Helper()
 	source, target = apitest.Start(t), apitest.Start(t)
+	for _, n := range []*apitest.Node{source, target} {
+		n.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
+	}
 	storeWithExtensions(source, "EXISTING", "long", "7")
 	storeWithExtensions(source, "missing", "long", "7")
 	storeWithExtensions(source, "valid", "v", "7")
@@ -37,8 +40,16 @@ func importDump(n *apitest.Node, status int, parameters, options, file string) a
 	return n.Want(status, "POST", importPath+parameters, body, "Content-Type", "multipart/form-data; boundary=b")
 }
 
+func importArchived(n *apitest.Node, id, email string) {
+	metadata := `{"@id":"` + id + `","@collection":"Users","@flags":"Archived","@archived":true}`
+	n.Want(200, "POST", importPath, `{"BuildVersion":60,"Docs":[{"Email":"`+email+`","@metadata":`+metadata+`}]}`)
+}
+
 func wantOnlyValidExtensions(t *testing.T, target *apitest.Node) {
 	t.Helper()
+	if body := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body; strings.Contains(body, "long") {
+		t.Errorf("the existing document has revisions of the skipped one: %s", body)
+	}
 	for id, want := range map[string]float64{"existing": 100, "valid": 7, "zlast": 7} {
 		target.Want(200, "GET", "/databases/db1/counters?docId="+id, "").WantField(t, want, "Counters", 0, "TotalValue")
 		target.Want(200, "GET", "/databases/db1/timeseries?name=s&docId="+id, "").WantField(t, want, "Entries", 0, "Values", 0)
@@ -65,13 +76,31 @@ func TestImport_SkipsExtensionsOfSkippedDocuments(t *testing.T) {
 	f("rejected", "maxErrors=2", "{}", nil)
 	f("rejected and resumed", "maxErrors=2", "{}", func(*apitest.Node) {})
 	f("resumed without the schema", "maxErrors=2", "{}", func(n *apitest.Node) { n.Want(200, "POST", schemasPath, `{"Disabled":true}`) })
+	f("resumed after archival", "maxErrors=2", "{}", func(n *apitest.Node) { importArchived(n, "valid", "v") })
 	f("excluded", "", skipLong, nil)
 	f("excluded and resumed after an edit", "", skipLong, func(n *apitest.Node) { n.Want(201, "PUT", "/databases/db1/docs?id=valid", emailDoc("w")) })
 }
 
 func TestExport_SkipsExtensionsOfSkippedDocuments(t *testing.T) {
 	t.Parallel()
-	source, target := startTransfer(t)
-	target.Want(200, "POST", importPath, source.Want(200, "POST", exportPath, skipLong).Body)
-	wantOnlyValidExtensions(t, target)
+	for _, options := range []string{skipLong, `{"IncludeArchived":false}`} {
+		source, target := startTransfer(t)
+		importArchived(source, "existing", "long")
+		target.Want(200, "POST", importPath, source.Want(200, "POST", exportPath, options).Body)
+		wantOnlyValidExtensions(t, target)
+	}
+}
+
+func TestImport_DryRunAgreesOnUnchangedInvalidDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(201, "PUT", "/databases/db1/docs?id=a", emailDoc("long"))
+	n.Want(200, "POST", schemasPath, shortEmails)
+	for _, format := range []string{"dump", "lines"} {
+		file := n.Want(200, "GET", exportPath+"&format="+format, "").Body
+		got := n.Want(200, "POST", importPath+"dryRun=true", file).Get(t, "ProblemCount")
+		if want := n.Want(200, "POST", importPath+"maxErrors=1", file).Get(t, "ProblemCount"); got != want {
+			t.Errorf("%s: the dry run found %v problems, want %v", format, got, want)
+		}
+	}
 }
