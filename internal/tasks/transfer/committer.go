@@ -23,7 +23,7 @@ type committer struct {
 
 	tally    tally
 	outcomes outcomeCounter
-	rejected skippedDocuments
+	rejected idSet
 	file     fileState
 	// mark is the marker up to which everything has been written.
 	mark     dump.Mark

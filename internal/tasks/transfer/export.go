@@ -131,7 +131,7 @@ type exporter struct {
 	// exported even if the documents themselves are not.
 	ownerFilter     *dump.Filter
 	transform       *transform
-	excluded        skippedDocuments // only those that have dependents
+	excluded        idSet // only those that have dependents
 	longRead        *database.LongRead
 	out             output
 	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump

@@ -95,6 +95,9 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 		return Report{}, orCanceled(ctx, err)
 	}
 	defer func() { _ = imp.file.Close() }() // only releases memory, and never fails
+	if err := imp.startHistoryGuard(); err != nil {
+		return Report{}, err
+	}
 	imp.committer = startCommitter(ctx, imp)
 	err = imp.run(ctx)
 	if commitErr := imp.committer.close(); commitErr != nil {
@@ -157,7 +160,8 @@ type importer struct {
 	uploads   *database.Uploads // nil in a dry run
 	ids       idAssigner
 	findings  findings
-	excluded  skippedDocuments
+	excluded  idSet
+	history   historyGuard
 	contents  contentTracker
 	batch     *batch
 	committer *committer

@@ -34,8 +34,8 @@ const (
 	// take about 40 MiB. A repetition of an ID that was not remembered is not counted in
 	// Outcomes.DuplicateCount, but like any other write to an existing document.
 	idsSeenMax = 1 << 20
-	// skippedDocumentsMax limits a set of skippedDocuments, which then takes about 100 MiB.
-	skippedDocumentsMax = 1 << 23
+	// idSetMax limits an idSet, which then takes about 100 MiB.
+	idSetMax = 1 << 23
 	// previewCount and previewBytesMax limit the documents that a dry run shows.
 	previewCount    = 20
 	previewBytesMax = 1 << 20

@@ -122,6 +122,7 @@ func (list *exclusions) notes() (notes []string) {
 const (
 	excludedByScript    = "the transform script excludes them"
 	excludedOwner       = "their documents are excluded"
+	excludedHistory     = "their documents were deleted in the source, but exist in this database"
 	excludedBookkeeping = "they are valid only in the cluster that wrote them, like dead letters"
 )
 

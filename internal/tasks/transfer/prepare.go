@@ -36,6 +36,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	if handled, err := imp.prepareBackupItem(item, e); handled || err != nil {
 		return err
 	}
+	imp.history.observe(item)
 	if reason := imp.exclusionReason(item); reason != "" {
 		return imp.exclude(item, reason)
 	}
@@ -56,8 +57,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		}
 		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
-		e.command = imp.newRevisionCommand(item.Doc, e)
-		return nil
+		return imp.prepareRevision(item, e)
 	case dump.Conflicts:
 		return imp.prepareConflictVersion(ctx, root, e)
 	case dump.Attachments:
@@ -191,6 +191,16 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	}
 	e.command = cmd
 	return nil
+}
+
+func (imp *importer) prepareRevision(item *dump.Item, e *entry) error {
+	cmd := imp.newRevisionCommand(item.Doc, e)
+	isProtected, err := imp.history.protects(e.id)
+	if isProtected {
+		return imp.exclude(item, excludedHistory)
+	}
+	e.command = cmd
+	return err
 }
 
 // newRevisionCommand returns the command that restores a revision, given in the client format.

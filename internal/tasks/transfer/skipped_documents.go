@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -19,45 +18,8 @@ import (
 // separate items. If the document is excluded or rejected, they must be skipped too, or they would
 // change whichever document the target database has under that ID.
 
-// skippedDocuments is a set of document IDs. The zero value is empty.
-type skippedDocuments struct {
-	// buckets groups the hashes of the IDs by their low bits, which takes less memory than a map entry
-	// for each.
-	buckets    map[uint16][]uint64
-	count      int
-	overflowed bool
-}
-
-func (s *skippedDocuments) add(id string) {
-	if s.buckets == nil {
-		s.buckets = map[uint16][]uint64{}
-	}
-	key := idKey(id)
-	switch bucket := bucketOf(key); {
-	case slices.Contains(s.buckets[bucket], key):
-	case s.count == skippedDocumentsMax:
-		s.overflowed = true
-	default:
-		s.buckets[bucket] = append(s.buckets[bucket], key)
-		s.count++
-	}
-}
-
-func bucketOf(key uint64) uint16 { return uint16(key & math.MaxUint16) }
-
-func (s *skippedDocuments) isEmpty() bool { return s.count == 0 }
-
-// contains reports whether id was added. It fails if an overflow has made the answer unknown.
-func (s *skippedDocuments) contains(id string) (bool, error) {
-	key := idKey(id)
-	if ok := slices.Contains(s.buckets[bucketOf(key)], key); ok || !s.overflowed {
-		return ok, nil
-	}
-	return false, &dump.TooLargeError{What: "skipped documents in one dump (transfer some collections at a time)", Max: skippedDocumentsMax}
-}
-
 // containsOwner reports whether item is a dependent of a document in the set.
-func (s *skippedDocuments) containsOwner(kind dump.Kind, item jsondoc.Doc) (bool, error) {
+func (s *idSet) containsOwner(kind dump.Kind, item jsondoc.Doc) (bool, error) {
 	switch {
 	case s.isEmpty() || !isDependent(kind):
 		return false, nil

@@ -26,10 +26,11 @@ func startTransfer(t *testing.T) (source, target *apitest.Node) {
 	for _, n := range []*apitest.Node{source, target} {
 		n.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
 	}
-	storeWithExtensions(source, "EXISTING", "long", "7")
 	storeWithExtensions(source, "missing", "long", "7")
 	storeWithExtensions(source, "valid", "v", "7")
 	storeWithExtensions(source, "zlast", "z", "7")
+	// Test nodes have the same database ID, so only different etags keep the revisions apart.
+	storeWithExtensions(source, "EXISTING", "long", "7")
 	storeWithExtensions(target, "existing", "e", "100")
 	return source, target
 }
@@ -102,5 +103,19 @@ func TestImport_DryRunAgreesOnUnchangedInvalidDocuments(t *testing.T) {
 		if want := n.Want(200, "POST", importPath+"maxErrors=1", file).Get(t, "ProblemCount"); got != want {
 			t.Errorf("%s: the dry run found %v problems, want %v", format, got, want)
 		}
+	}
+}
+
+func TestImport_RevisionsOfDeletedDocumentsDoNotDisplaceExistingOnes(t *testing.T) {
+	t.Parallel()
+	source, target := startTransfer(t)
+	source.Want(204, "DELETE", "/databases/db1/docs?id=existing", "")
+	source.Want(204, "DELETE", "/databases/db1/docs?id=missing", "")
+	source.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
+	target.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
+	target.Want(200, "POST", importPath, source.Want(200, "GET", exportPath, "").Body)
+	wantOnlyValidExtensions(t, target)
+	for _, id := range []string{"missing", "valid"} {
+		target.Want(200, "GET", "/databases/db1/revisions?id="+id, "").WantField(t, 3.0, "TotalResults")
 	}
 }

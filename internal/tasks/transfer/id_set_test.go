@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-func TestSkippedDocuments_RefusesToGuessBeyondTheLimit(t *testing.T) {
-	s := skippedDocuments{count: skippedDocumentsMax - 1}
+func TestIDSet_RefusesToGuessBeyondTheLimit(t *testing.T) {
+	s := idSet{count: idSetMax - 1}
 	s.add("last")
 	s.add("LAST")
 	if ok, err := s.contains("next"); ok || err != nil {
