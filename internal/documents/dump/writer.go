@@ -74,6 +74,14 @@ func (w *Writer) AddText(kind Kind, text []byte) error {
 	return w.Add(kind, func(dst []byte) []byte { return append(dst, text...) })
 }
 
+// Begin starts the list for items of kind, so that the dump has it even if no item follows. kind
+// must not be DatabaseRecord.
+func (w *Writer) Begin(kind Kind) {
+	if w.out.err == nil {
+		w.openMember(kind)
+	}
+}
+
 // openMember starts the member for items of kind, unless it is already open.
 func (w *Writer) openMember(kind Kind) {
 	if kind == w.kind && kind != DatabaseRecord {

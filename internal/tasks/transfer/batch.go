@@ -62,15 +62,20 @@ func (b *batch) add(e *entry) {
 	if e.command == nil && e.compareExchange == nil && e.guardID == "" && e.clusterOp == nil && e.problem == nil {
 		return
 	}
-	const entryBytes = 256 // approximate size of an entry itself
-	b.sizeBytes += entryBytes
+	b.sizeBytes += e.sizeBytes()
+	b.entries = append(b.entries, *e)
+}
+
+// sizeBytes returns the approximate memory that e occupies.
+func (e *entry) sizeBytes() int {
+	size := 256 // the entry itself
 	if e.command != nil {
-		b.sizeBytes += e.command.SizeBytes()
+		size += e.command.SizeBytes()
 	}
 	if e.compareExchange != nil {
-		b.sizeBytes += len(e.compareExchange.Value)
+		size += len(e.compareExchange.Value)
 	}
-	b.entries = append(b.entries, *e)
+	return size
 }
 
 // setProblem records err as the item's problem, and cancels the entry's action. It returns false if

@@ -13,8 +13,10 @@
 // cannot block writes: if they need the memory that the snapshot occupies, the export continues on
 // a newer snapshot (see database.LongRead). An import reads the next batch of items while the
 // previous one is being committed. Both therefore need memory for only a few batches, regardless of
-// the size of the file. The exception is attachments: the hash of each blob, and in an import also
-// the number under which its data is stored (blob.Number), is kept until the end.
+// the size of the file. One exception is attachments: the hash of each blob, and in an import also
+// the number under which its data is stored (blob.Number), is kept until the end. So are hashes of
+// document IDs, which keep the extensions of one document from changing another with the same ID
+// (skipped_documents.go, extension_guard.go).
 //
 // A logical backup (backup.go, incremental.go) is an export of exactly one snapshot, or of the
 // changes since another backup. A full backup and the incremental backups that build on it form a

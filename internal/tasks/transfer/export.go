@@ -129,9 +129,11 @@ type exporter struct {
 	// ownerFilter is a copy of exporter.filter that allows all kinds of items. It selects the
 	// documents that are visited as the owners of extensions, so that their extensions can be
 	// exported even if the documents themselves are not.
-	ownerFilter     *dump.Filter
-	transform       *transform
-	excluded        idSet // only those that have dependents
+	ownerFilter *dump.Filter
+	transform   *transform
+	// excluded holds the skipped documents that have counters, time series or revisions, so that
+	// these are skipped too.
+	excluded        idSet
 	longRead        *database.LongRead
 	out             output
 	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump

@@ -26,9 +26,18 @@ func (s *idSet) add(id string) {
 	case s.count == idSetMax:
 		s.overflowed = true
 	default:
-		s.buckets[bucket] = append(s.buckets[bucket], key)
+		s.buckets[bucket] = append(growSlowly(s.buckets[bucket]), key)
 		s.count++
 	}
+}
+
+// growSlowly makes room for another key. Doubling the capacity, as append does, would leave a third
+// of a large set unused.
+func growSlowly(keys []uint64) []uint64 {
+	if len(keys) < cap(keys) {
+		return keys
+	}
+	return append(make([]uint64, 0, len(keys)+len(keys)/8+2), keys...)
 }
 
 func bucketOf(key uint64) uint16 { return uint16(key & math.MaxUint16) }
@@ -41,5 +50,5 @@ func (s *idSet) contains(id string) (bool, error) {
 	if ok := slices.Contains(s.buckets[bucketOf(key)], key); ok || !s.overflowed {
 		return ok, nil
 	}
-	return false, &dump.TooLargeError{What: "skipped documents in one dump (transfer some collections at a time)", Max: idSetMax}
+	return false, &dump.TooLargeError{What: "documents in one dump (transfer some collections at a time)", Max: idSetMax}
 }

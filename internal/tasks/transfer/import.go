@@ -95,7 +95,7 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 		return Report{}, orCanceled(ctx, err)
 	}
 	defer func() { _ = imp.file.Close() }() // only releases memory, and never fails
-	if err := imp.startHistoryGuard(); err != nil {
+	if err := imp.startGuard(); err != nil {
 		return Report{}, err
 	}
 	imp.committer = startCommitter(ctx, imp)
@@ -160,8 +160,8 @@ type importer struct {
 	uploads   *database.Uploads // nil in a dry run
 	ids       idAssigner
 	findings  findings
-	excluded  idSet
-	history   historyGuard
+	excluded  idSet // the excluded documents that have dependents; see importer.exclude
+	guard     extensionGuard
 	contents  contentTracker
 	batch     *batch
 	committer *committer
@@ -193,7 +193,10 @@ func (imp *importer) run(ctx context.Context) error {
 		if err == nil {
 			err = imp.prepare(ctx, &item, &entry)
 		}
-		if err != nil && !entry.setProblem(&item, err) {
+		if err == nil || entry.setProblem(&item, err) {
+			err = imp.applyGuard(&item, &entry)
+		}
+		if err != nil {
 			return errors.Join(imp.submitBatch(ctx), err) // the items before the failure are valid, so commit them
 		}
 		imp.batch.add(&entry)
@@ -204,6 +207,7 @@ func (imp *importer) run(ctx context.Context) error {
 			}
 		}
 	}
+	imp.skipDeferredRevisions()
 	imp.noteUnknown()
 	return imp.submitBatch(ctx)
 }
@@ -220,8 +224,8 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 }
 
 // resume skips to the marker of an earlier import. In a dump, it recovers what that import kept in
-// memory: the locations of attachment contents, the deferredParts, and the skipped documents. It
-// ignores problems before the marker, which the earlier import has reported.
+// memory: the locations of attachment contents, the deferredParts, the skipped documents, and the
+// state of the guard. It ignores problems before the marker, which the earlier import has reported.
 func (imp *importer) resume(ctx context.Context) error {
 	mark := imp.options.ResumeFrom
 	if mark.Items == 0 {
@@ -236,18 +240,14 @@ func (imp *importer) resume(ctx context.Context) error {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil && !item.Skipped && imp.filter.Kinds.Has(item.Kind) {
-			switch item.Kind {
-			case dump.Attachments:
-				err = imp.importChunk(ctx, &item)
-			case dump.Documents:
-				err = imp.recallDocument(ctx, &item)
-			case dump.DatabaseRecord:
-				err = imp.importRecord(ctx, item.Doc.Root(), imp.file.Report().Origin, &imp.batch.messageLog)
-			default:
-			}
+		var e entry
+		if err == nil {
+			err = imp.recall(ctx, &item, &e)
 		}
-		if err != nil && !(&entry{}).setProblem(&item, err) {
+		if err == nil || e.setProblem(&item, err) {
+			err = imp.applyGuard(&item, &e)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -255,6 +255,27 @@ func (imp *importer) resume(ctx context.Context) error {
 		return &dump.MarkError{Mark: mark}
 	}
 	imp.batch = &batch{mark: mark}
+	return nil
+}
+
+// recall processes an item before the marker. It fills e only if the guard needs to see the item.
+func (imp *importer) recall(ctx context.Context, item *dump.Item, e *entry) error {
+	if item.Skipped || !imp.filter.Kinds.Has(item.Kind) {
+		return nil
+	}
+	switch item.Kind {
+	case dump.Attachments:
+		return imp.importChunk(ctx, item)
+	case dump.Documents:
+		return imp.recallDocument(ctx, item, e)
+	case dump.DatabaseRecord:
+		return imp.importRecord(ctx, item.Doc.Root(), imp.file.Report().Origin, &imp.batch.messageLog)
+	case dump.RevisionDocuments, dump.Tombstones:
+		if imp.guard.db != nil && imp.filter.Kinds.Has(dump.Tombstones) {
+			return imp.prepare(ctx, item, e)
+		}
+	default:
+	}
 	return nil
 }
 

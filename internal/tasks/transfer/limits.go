@@ -34,8 +34,10 @@ const (
 	// take about 40 MiB. A repetition of an ID that was not remembered is not counted in
 	// Outcomes.DuplicateCount, but like any other write to an existing document.
 	idsSeenMax = 1 << 20
-	// idSetMax limits an idSet, which then takes about 100 MiB.
+	// idSetMax limits an idSet, which then takes 76 MiB (BenchmarkIDSet).
 	idSetMax = 1 << 23
+	// deferredBytesMax limits the revisions that extensionGuard keeps until it reads the tombstones.
+	deferredBytesMax = 64 << 20
 	// previewCount and previewBytesMax limit the documents that a dry run shows.
 	previewCount    = 20
 	previewBytesMax = 1 << 20

@@ -53,6 +53,13 @@ func (l *messageLog) omit(format string, args ...any) {
 	}
 }
 
+// omitOnce is like omit, but does not repeat a text.
+func (l *messageLog) omitOnce(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(l.omissions, text) {
+		l.omit("%s", text)
+	}
+}
+
 func (l *messageLog) addAll(other *messageLog) {
 	l.notes = append(l.notes, other.notes[:min(len(other.notes), ReportEntriesMax-len(l.notes))]...)
 	l.omissions = append(l.omissions, other.omissions[:min(len(other.omissions), ReportEntriesMax-len(l.omissions))]...)

@@ -36,7 +36,6 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	if handled, err := imp.prepareBackupItem(item, e); handled || err != nil {
 		return err
 	}
-	imp.history.observe(item)
 	if reason := imp.exclusionReason(item); reason != "" {
 		return imp.exclude(item, reason)
 	}
@@ -57,7 +56,8 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		}
 		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
-		return imp.prepareRevision(item, e)
+		e.command = imp.newRevisionCommand(item.Doc, e)
+		return nil
 	case dump.Conflicts:
 		return imp.prepareConflictVersion(ctx, root, e)
 	case dump.Attachments:
@@ -191,16 +191,6 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	}
 	e.command = cmd
 	return nil
-}
-
-func (imp *importer) prepareRevision(item *dump.Item, e *entry) error {
-	cmd := imp.newRevisionCommand(item.Doc, e)
-	isProtected, err := imp.history.protects(e.id)
-	if isProtected {
-		return imp.exclude(item, excludedHistory)
-	}
-	e.command = cmd
-	return err
 }
 
 // newRevisionCommand returns the command that restores a revision, given in the client format.

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
@@ -50,10 +48,7 @@ func (c *committer) hasRejectedOwner(e *entry) (bool, error) {
 // skipOrphan counts an item of a rejected document. It reports the items of each kind only once.
 func (c *committer) skipOrphan(e *entry) {
 	c.tally.counts[e.kind].SkippedCount++
-	text := fmt.Sprintf("%s of %q were skipped, as the document was rejected or has changed since it was imported", e.kind, e.id)
-	if !slices.Contains(c.tally.omissions, text) {
-		c.tally.omit("%s", text)
-	}
+	c.tally.omitOnce("%s of %q were skipped, as the document was rejected or has changed since it was imported", e.kind, e.id)
 }
 
 // recordRejection remembers e, which has a problem, if it is a document of a dump.
@@ -94,16 +89,15 @@ func (imp *importer) exclude(item *dump.Item, reason string) error {
 // that there may have been any, it looks for the document in the database.
 //
 // It must be called before the committer receives its first batch.
-func (imp *importer) recallDocument(ctx context.Context, item *dump.Item) error {
-	var e entry
+func (imp *importer) recallDocument(ctx context.Context, item *dump.Item, e *entry) error {
 	item.Attachments = nil // They must not be uploaded again.
-	err := imp.prepare(ctx, item, &e)
+	err := imp.prepare(ctx, item, e)
 	isStored := err == nil
 	if cmd, ok := e.command.(*database.Restore); ok && imp.options.ResumeCompleteness == Incomplete {
 		isStored, err = imp.isStored(cmd)
 	}
 	if !isStored {
-		imp.committer.recordRejection(&e)
+		imp.committer.recordRejection(e)
 	}
 	return err
 }

@@ -106,16 +106,95 @@ func TestImport_DryRunAgreesOnUnchangedInvalidDocuments(t *testing.T) {
 	}
 }
 
+const (
+	withTombstones = `{"OperateOnTypes":"Documents, RevisionDocuments, CounterGroups, TimeSeries, Tombstones, Identities"}`
+	keepThree      = `{"Default":{"MinimumRevisionsToKeep":3}}`
+)
+
+// startTransferWithDeletions is like startTransfer, but deletes documents in the source.
+func startTransferWithDeletions(t *testing.T, ids ...string) (source, target *apitest.Node) {
+	t.Helper()
+	source, target = startTransfer(t)
+	for _, id := range ids {
+		source.Want(204, "DELETE", "/databases/db1/docs?id="+id, "")
+	}
+	target.Want(200, "POST", "/databases/db1/admin/revisions/config", keepThree)
+	return source, target
+}
+
 func TestImport_RevisionsOfDeletedDocumentsDoNotDisplaceExistingOnes(t *testing.T) {
 	t.Parallel()
-	source, target := startTransfer(t)
-	source.Want(204, "DELETE", "/databases/db1/docs?id=existing", "")
-	source.Want(204, "DELETE", "/databases/db1/docs?id=missing", "")
-	source.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
-	target.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
-	target.Want(200, "POST", importPath, source.Want(200, "GET", exportPath, "").Body)
-	wantOnlyValidExtensions(t, target)
-	for _, id := range []string{"missing", "valid"} {
-		target.Want(200, "GET", "/databases/db1/revisions?id="+id, "").WantField(t, 3.0, "TotalResults")
+	// The dump has no tombstones, whether or not the import would apply them.
+	for _, options := range []string{"{}", withTombstones} {
+		source, target := startTransferWithDeletions(t, "existing", "missing")
+		report := importDump(target, 200, "", options, source.Want(200, "GET", exportPath, "").Body)
+		if !strings.Contains(report.Body, "deleted in the source, but exist in this database") {
+			t.Errorf("%s: the report does not mention the skipped revisions: %s", options, report.Body)
+		}
+		wantOnlyValidExtensions(t, target)
+		for _, id := range []string{"missing", "valid"} {
+			target.Want(200, "GET", "/databases/db1/revisions?id="+id, "").WantField(t, 3.0, "TotalResults")
+		}
+	}
+}
+
+func TestImport_ProtectsRevisionsIfAllDocumentsWereDeleted(t *testing.T) {
+	t.Parallel()
+	source, target := startTransferWithDeletions(t, "existing", "missing", "valid", "zlast")
+	want := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body
+	importDump(target, 200, "", "{}", source.Want(200, "GET", exportPath, "").Body)
+	if got := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body; got != want {
+		t.Errorf("the revisions changed:\n got %s\nwant %s", got, want)
+	}
+}
+
+func TestImport_AddsRevisionsIfDocumentsAreNotSelected(t *testing.T) {
+	t.Parallel()
+	const onlyRevisions = `{"OperateOnTypes":"RevisionDocuments"}`
+	for _, options := range [][2]string{{onlyRevisions, "{}"}, {"{}", onlyRevisions}} {
+		source, target := startTransfer(t)
+		importDump(target, 200, "", options[1], source.Want(200, "POST", exportPath, options[0]).Body)
+		if body := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body; !strings.Contains(body, "long") {
+			t.Errorf("%s: the revisions were not added: %s", options, body)
+		}
+	}
+}
+
+func TestImport_KeepsRevisionsOfDocumentsThatItDeletes(t *testing.T) {
+	t.Parallel()
+	for _, isResumed := range []bool{false, true} {
+		source, target := startTransferWithDeletions(t, "missing", "existing")
+		target.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
+		file := source.Want(200, "POST", exportPath, withTombstones).Body
+		parameters := ""
+		if isResumed { // Stop between the revisions and their tombstone.
+			stopped := importDump(target, 400, "", withTombstones, strings.Replace(file, `{"Id":"missing"`, `{"Id":,"missing"`, 1))
+			parameters = "resume=" + stopped.Get(t, "Import", "Mark").(string)
+		}
+		importDump(target, 200, parameters, withTombstones, file)
+		target.Want(404, "GET", "/databases/db1/docs?id=existing", "")
+		if body := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body; !strings.Contains(body, "long") {
+			t.Errorf("resumed=%v: the revisions of the deleted document are missing: %s", isResumed, body)
+		}
+	}
+}
+
+func TestImport_SkipsExtensionsOfDocumentWithUnreadableID(t *testing.T) {
+	t.Parallel()
+	for _, damage := range []string{`"@id":,"EXISTING"`, `"@id":5`, `"@ix":"EXISTING"`} {
+		for _, isResumed := range []bool{false, true} {
+			source, target := startTransfer(t)
+			file := strings.Replace(source.Want(200, "GET", exportPath, "").Body, `"@id":"EXISTING"`, damage, 1)
+			parameters := "maxErrors=1"
+			if isResumed {
+				stopped := importDump(target, 400, parameters, "{}", strings.Replace(file, `"z"`, `,,,`, 1))
+				parameters += "&resume=" + stopped.Get(t, "Import", "Mark").(string)
+			}
+			report := importDump(target, 200, parameters, "{}", file)
+			if !strings.Contains(report.Body, "a document whose ID is unreadable") {
+				t.Errorf("%s: the report does not mention the skipped extensions: %s", damage, report.Body)
+			}
+			wantOnlyValidExtensions(t, target)
+		}
 	}
 }

@@ -1,0 +1,172 @@
+package transfer
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// extensionGuard protects the documents that an import does not replace from the extensions of other
+// documents with the same IDs. A dump can have such extensions for two reasons:
+//
+//   - It has the revisions of deleted documents. They would become the newest revisions of the
+//     existing document, and the retention policy would then purge that document's own revisions.
+//   - One of its documents is too damaged to read its ID. Any counter, time series, revision or
+//     conflicting version without a known document may then belong to the damaged one.
+//
+// If the import applies a tombstone to the existing document, the revisions do belong to it.
+// Tombstones follow the revisions in a dump, so these revisions are deferred until then.
+//
+// The reading goroutine owns the guard.
+type extensionGuard struct {
+	db *database.DB // nil if there is nothing to protect
+	// listed holds the IDs of the dump's documents and tombstones, unless the options exclude them.
+	listed           idSet
+	hasUnreadableID  bool
+	hasDocumentsList bool               // the dump has a list of documents, which may be empty
+	deferred         map[uint64][]entry // revisions by idKey, oldest first
+	deferredBytes    int
+}
+
+// startGuard enables the guard if the import reads the documents of a dump into a database that is
+// not empty. An import of extensions alone is meant to add them to existing documents.
+func (imp *importer) startGuard() error {
+	if !imp.filter.Kinds.Has(dump.Documents) || imp.db == nil || imp.restore != nil || imp.file.Format() != dump.Dump {
+		return nil
+	}
+	return imp.db.View(func(tx *storage.ReadTx) error {
+		stats, err := imp.db.Store().Stats(tx)
+		if stats.Documents > 0 {
+			imp.guard.db = imp.db
+		}
+		return err
+	})
+}
+
+// applyGuard shows a prepared entry to the guard, which may skip it, defer it or reject it. A
+// tombstone adds the deferred revisions of its document to the batch.
+func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
+	g := &imp.guard
+	switch {
+	case g.db == nil || e.command == nil && e.problem == nil:
+	case e.kind == dump.Documents && e.id == "":
+		g.hasUnreadableID = true
+	case e.kind == dump.Documents:
+		g.listed.add(e.id)
+	case e.problem != nil:
+	case e.kind == dump.Tombstones:
+		g.listed.add(e.id)
+		imp.releaseRevisions(e)
+	case imp.mayBelongToOtherDocument(e.kind):
+		if err := imp.guardExtension(e); err != nil && !e.setProblem(item, err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayBelongToOtherDocument reports whether the guard must check an item of the given kind. A dump
+// without a list of documents is meant to add revisions to existing ones.
+func (imp *importer) mayBelongToOtherDocument(kind dump.Kind) bool {
+	g := &imp.guard
+	if kind != dump.RevisionDocuments {
+		return g.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
+	}
+	if !g.hasDocumentsList {
+		g.hasDocumentsList = slices.Contains(imp.file.Report().MembersInFile, dump.Documents.Member())
+	}
+	return g.hasDocumentsList
+}
+
+// guardExtension cancels the command of e if it would change a document that the dump does not list.
+func (imp *importer) guardExtension(e *entry) error {
+	g := &imp.guard
+	isListed, overflowErr := g.listed.contains(e.id)
+	if isListed {
+		return nil
+	}
+	switch exists, err := g.exists(e.id); {
+	case err != nil:
+		return err
+	case !exists:
+		if e.kind == dump.Conflicts { // It creates the document, to which further versions belong.
+			g.listed.add(e.id)
+		}
+		return nil
+	case overflowErr != nil:
+		return fmt.Errorf("cannot check that the item belongs to the existing document: %w; "+
+			"to import it anyway, omit the item type Documents", overflowErr)
+	case e.kind == dump.RevisionDocuments && imp.filter.Kinds.Has(dump.Tombstones):
+		return g.deferRevision(e)
+	}
+	imp.skipGuarded(e)
+	return nil
+}
+
+func (g *extensionGuard) exists(id string) (exists bool, err error) {
+	err = g.db.View(func(tx *storage.ReadTx) (err error) {
+		_, exists, err = g.db.Store().Get(tx, id)
+		return err
+	})
+	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+		return true, nil
+	}
+	return exists, err
+}
+
+// skipGuarded cancels the command of e, and reports the reason.
+func (imp *importer) skipGuarded(e *entry) {
+	e.command = nil
+	if !imp.guard.hasUnreadableID {
+		imp.batch.exclude(e.kind, excludedHistory)
+		return
+	}
+	imp.batch.counts[e.kind].SkippedCount++
+	imp.batch.omitOnce("%s of %q were skipped, as they may belong to a document whose ID is unreadable", e.kind, e.id)
+}
+
+// deferRevision takes over the command of e until the tombstone of its document is read.
+func (g *extensionGuard) deferRevision(e *entry) error {
+	if g.deferredBytes+e.sizeBytes() > deferredBytesMax {
+		return &dump.TooLargeError{
+			What: "bytes of revisions that wait for the tombstones of existing documents " +
+				"(import the item type Tombstones alone first, or omit it)",
+			Max: deferredBytesMax,
+		}
+	}
+	if g.deferred == nil {
+		g.deferred = map[uint64][]entry{}
+	}
+	key := idKey(e.id)
+	g.deferred[key] = append(g.deferred[key], *e)
+	g.deferredBytes += e.sizeBytes()
+	e.command = nil
+	return nil
+}
+
+// releaseRevisions adds the deferred revisions of a tombstone's document to the batch.
+func (imp *importer) releaseRevisions(tombstone *entry) {
+	g := &imp.guard
+	key := idKey(tombstone.id)
+	for _, e := range g.deferred[key] {
+		g.deferredBytes -= e.sizeBytes()
+		e.startMark = tombstone.startMark // All other items before the tombstone are written first.
+		imp.batch.add(&e)
+	}
+	delete(g.deferred, key)
+}
+
+// skipDeferredRevisions skips the revisions for which the dump has no tombstone.
+func (imp *importer) skipDeferredRevisions() {
+	for _, key := range slices.Sorted(maps.Keys(imp.guard.deferred)) {
+		for _, e := range imp.guard.deferred[key] {
+			imp.skipGuarded(&e)
+		}
+	}
+}
