@@ -160,8 +160,16 @@ func (s *searcher) newVectorRequest(q *Nearest, f *Field, filter rowSet) (vector
 		if err != nil {
 			return req, err
 		}
-		rows := present.and(filter).asBitmap(s.rowLimit)
-		req.Filter = &vector.Filter{Count: rows.count, Has: rows.has, Rows: rows.all()}
+		rows := present.and(filter)
+		bitmap := rows.asBitmap(s.rowLimit)
+		req.Filter = &vector.Filter{Count: rows.count, Has: bitmap.has, Rows: rows.all()}
+		hasOtherValues, err := s.hasTermsFrom(f, nil)
+		if err != nil {
+			return req, err
+		}
+		if !hasOtherValues {
+			req.Filter.FieldRows = present.count
+		}
 	}
 	if s.RowCount() > s.DocumentCount() {
 		req.Group = s.firstRowOfDocument

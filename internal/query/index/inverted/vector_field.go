@@ -141,11 +141,18 @@ func (r *Reader) VectorField(name string) (*VectorField, error) {
 	if f.Vector != nil {
 		return f.Vector, nil
 	}
-	cursor := r.terms.Cursor()
-	if cursor.Seek(fieldKey(f.number, []byte{markNumber})) && binary.BigEndian.Uint16(cursor.Key()) == f.number {
+	hasValues, err := r.hasTermsFrom(f, []byte{markNumber})
+	if hasValues {
 		return nil, &QueryError{Field: name, Reason: "it is not a vector field: the map must use CreateVector or LoadVector"}
 	}
-	return nil, cursor.Err()
+	return nil, err
+}
+
+// hasTermsFrom reports whether f has postings for a term that is not less than first. Vectors have
+// no postings.
+func (r *Reader) hasTermsFrom(f *Field, first []byte) (bool, error) {
+	cursor := r.terms.Cursor()
+	return cursor.Seek(fieldKey(f.number, first)) && binary.BigEndian.Uint16(cursor.Key()) == f.number, cursor.Err()
 }
 
 // DocumentVectors returns the indexed vectors of a document.

@@ -34,6 +34,9 @@ type Filter struct {
 	Count int
 	Has   func(row uint32) bool
 	Rows  iter.Seq[uint32]
+	// FieldRows is the number of all rows that have vectors, or 0 if it is unknown. If it is set, each
+	// row of the filter must have a vector. It saves a lookup per row if no row has several.
+	FieldRows int
 }
 
 // search holds the state of one search. Its buffers are reused by later searches.
@@ -101,8 +104,11 @@ func (s *search) release() {
 // scanRows scores all vectors of the rows that pass the filter.
 func (s *search) scanRows(ctx context.Context) (err error) {
 	s.pins = storage.NewScanPins(s.tx)
+	hasOneVectorPerRow := s.Filter.FieldRows == s.vectors
 	for row := range s.Filter.Rows {
-		if s.batch, err = s.appendMembers(s.batch, row); err != nil {
+		if hasOneVectorPerRow {
+			s.batch = append(s.batch, newMember(row, 0))
+		} else if s.batch, err = s.appendMembers(s.batch, row); err != nil {
 			return err
 		}
 		if len(s.batch) >= s.batchSize() {

@@ -87,6 +87,22 @@ func TestVectorSearch_SupportsEachForm(t *testing.T) {
 	n.CheckStorage()
 }
 
+// The field has as many vectors as rows with a value, although not every row has exactly one.
+func TestVectorSearch_FiltersRowsWithSeveralVectorsOrOtherValues(t *testing.T) {
+	t.Parallel()
+	for _, other := range []string{"null", "[]", "7"} {
+		n := apitest.Start(t)
+		putPoint(n, "a", `"N":1,"V":[[0,1],[1,0]]`)
+		putPoint(n, "b", `"N":2`)
+		n.Want(201, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"Mixed",
+			"Maps":["map('Points', p => ({N: p.N, V: p.V ? createVector(p.V) : `+other+`}))"]}]}`)
+		ids, scores := searchVectors(n, "from index Mixed where N > 0 and vector.search(V, $v)", "[1,0]")
+		if ids != "a" || scores[0] != 1 {
+			t.Errorf("beside %s, found %q with the scores %v, want a with 1", other, ids, scores)
+		}
+	}
+}
+
 func TestVectorSearch_ExplainsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := startWithPoints(t)
