@@ -21,6 +21,9 @@ type RestoredDocument struct {
 	Put             docstore.Put
 	Attachments     []Attachment // the complete set of attachments that the document has afterwards
 	SkipAttachments bool         // ignore Attachments, and keep the stored ones
+	// MayOmitAttachments indicates that the source may have exported the document without its
+	// attachments. If Attachments is empty, the stored ones are then kept.
+	MayOmitAttachments bool
 	// Contents finds the attachment contents that are not stored yet. It may be nil.
 	Contents ContentLookup
 }
@@ -37,6 +40,16 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 		return nil, err
 	}
 	key := foldID(in.Put.ID)
+	if in.MayOmitAttachments && len(in.Attachments) == 0 {
+		hasNone, err := s.hasSameAttachments(tx, key, nil)
+		if err != nil {
+			return nil, err
+		}
+		if !hasNone {
+			in.SkipAttachments = true
+			in.Put.SkipUnchanged = true
+		}
+	}
 	if !in.SkipAttachments {
 		if in.Attachments, missing, err = s.addAvailableContentRefs(tx, in.Attachments, in.Contents); err != nil {
 			return nil, err

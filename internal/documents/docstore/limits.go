@@ -61,3 +61,7 @@ const (
 	// wakes the readers of all collections.
 	touchedMax = 32
 )
+
+// duplicateScanMax limits the newer revisions that an import compares with a revision, to recognize
+// it under another change vector. Beyond the limit, the revision is stored twice.
+const duplicateScanMax = 1000

@@ -116,7 +116,8 @@ const verbRestoreRevision = "RestoreRevision"
 
 // RestoreRevision stores a revision after the document's existing ones, unless it is already
 // stored. If an imported revision matches the document's current version, it gets the document's
-// change vector, like any revision of that version.
+// change vector, like any revision of that version. Other imported revisions never make the policy
+// purge a newer one, and are dropped instead.
 //
 // After an *InvalidIDError, *InvalidDocumentError or InvalidRevisionVector, nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {
@@ -139,6 +140,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if !in.FromReplica {
 		vector = w.localRevisionVector(in, vector)
 	}
+	isPast := !in.FromReplica && string(vector) == in.ChangeVector
 	if removed, err := s.isRemoved(tx, w.key, vector, timeToTicks(in.At)); err != nil || removed && in.FromReplica {
 		w.err = err
 		return false, w.finish()
@@ -152,6 +154,9 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	}
 	if err != nil || isStored {
 		w.err = err
+		return false, w.finish()
+	}
+	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(in.At, isPast) {
 		return false, w.finish()
 	}
 	w.addRestored(&in, vector)
@@ -190,17 +195,21 @@ func (w *write) localRevisionVector(in RestoredRevision, vector []byte) []byte {
 	return vector
 }
 
-// checkRestored validates the ID and the change vector of a revision.
 func (w *write) checkRestored(in RestoredRevision) {
 	if w.err == nil {
-		w.err = checkID(in.ID)
+		w.err = in.Check()
 	}
-	if w.err != nil {
-		return
+}
+
+// Check validates the ID and the change vector of the revision.
+func (in *RestoredRevision) Check() error {
+	if err := checkID(in.ID); err != nil {
+		return err
 	}
 	if v, err := changevector.Parse(in.ChangeVector); err != nil || in.ChangeVector == "" || v.String() != in.ChangeVector {
-		w.err = InvalidRevisionVector(in.ID, in.ChangeVector)
+		return InvalidRevisionVector(in.ID, in.ChangeVector)
 	}
+	return nil
 }
 
 // resolveCollection sets the write's collection from the input document. Unlike checkCollection, it

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
@@ -278,19 +279,32 @@ func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
 // With peers, revisions arrive in any order and all replicas must keep the same ones, so it is the
 // one with the oldest time.
 func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
-	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...)) {
+	if w.store.hasPeers() {
+		return w.earliestRevision()
+	}
+	for row, err := range w.revisionRows() {
+		return row, err == nil, err
+	}
+	return oldest, false, nil
+}
+
+// earliestRevision returns the revision with the oldest time.
+func (w *write) earliestRevision() (earliest table.Row, found bool, err error) {
+	for row, err := range w.revisionRows() {
 		if err != nil {
 			return row, false, err
 		}
-		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), oldest.Field(fieldTime)),
-			bytes.Compare(row.Field(fieldVector), oldest.Field(fieldVector))) < 0 {
-			oldest, found = row, true
-		}
-		if !w.store.hasPeers() {
-			break
+		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), earliest.Field(fieldTime)),
+			bytes.Compare(row.Field(fieldVector), earliest.Field(fieldVector))) < 0 {
+			earliest, found = row, true
 		}
 	}
-	return oldest, found, nil
+	return earliest, found, nil
+}
+
+// revisionRows yields the document's revisions in the order in which they were stored.
+func (w *write) revisionRows() iter.Seq2[table.Row, error] {
+	return w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...))
 }
 
 func (w *write) removeRevision(row *table.Row) {

@@ -335,6 +335,12 @@ func (r *Reader) Report() Report {
 	return report
 }
 
+// HasMember reports whether the part of a dump that has been read has the member for items of kind,
+// which may be empty.
+func (r *Reader) HasMember(kind Kind) bool {
+	return slices.Contains(r.report.MembersInFile, kind.Member())
+}
+
 // Format returns the file's format.
 func (r *Reader) Format() Format { return r.format }
 

@@ -80,10 +80,6 @@ func (e *exporter) mayHaveKind(tx storage.Tx, kind dump.Kind) (bool, error) {
 }
 
 func (e *exporter) exportDocuments(walk documentWalker) error {
-	if e.dumpWriter != nil {
-		// An empty list shows that the documents of the revisions were deleted; see extensionGuard.
-		e.dumpWriter.Begin(dump.Documents)
-	}
 	return walk(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
 		e.tally.counts[dump.Documents].ReadCount++
 		e.addDocument(d)

@@ -73,6 +73,11 @@ func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 		if !e.filter.Kinds.Has(s.kind) {
 			continue
 		}
+		// An importer must be able to distinguish an empty list of these kinds from a kind that was not
+		// exported; see extensionGuard and bundle.RestoredDocument.MayOmitAttachments.
+		if e.dumpWriter != nil && (s.kind == dump.Documents || s.kind == dump.Attachments) {
+			e.dumpWriter.Begin(s.kind)
+		}
 		if err := s.export(); err != nil {
 			return e.currentReport("The export was interrupted."), orCanceled(ctx, fmt.Errorf("export %s: %w", s.kind, err))
 		}

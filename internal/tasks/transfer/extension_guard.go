@@ -21,17 +21,18 @@ import (
 //     conflicting version without a known document may then belong to the damaged one.
 //
 // If the import applies a tombstone to the existing document, the revisions do belong to it.
-// Tombstones follow the revisions in a dump, so these revisions are deferred until then.
+// Tombstones follow the revisions in a dump, so these revisions are deferred until then. Meanwhile the
+// marker stays before the first of them, so that a resumed import reads them again.
 //
 // The reading goroutine owns the guard.
 type extensionGuard struct {
 	db *database.DB // nil if there is nothing to protect
 	// listed holds the IDs of the dump's documents and tombstones, unless the options exclude them.
-	listed           idSet
-	hasUnreadableID  bool
-	hasDocumentsList bool               // the dump has a list of documents, which may be empty
-	deferred         map[uint64][]entry // revisions by idKey, oldest first
-	deferredBytes    int
+	listed          idSet
+	hasUnreadableID bool
+	deferred        map[uint64][]entry // revisions by idKey, oldest first
+	deferredBytes   int
+	deferredMark    dump.Mark // the marker before the deferred revisions, if there are any
 }
 
 // startGuard enables the guard if the import reads the documents of a dump into a database that is
@@ -49,8 +50,7 @@ func (imp *importer) startGuard() error {
 	})
 }
 
-// applyGuard shows a prepared entry to the guard, which may skip it, defer it or reject it. A
-// tombstone adds the deferred revisions of its document to the batch.
+// applyGuard shows a prepared entry to the guard, which may skip it, defer it or reject it.
 func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
 	g := &imp.guard
 	switch {
@@ -62,7 +62,6 @@ func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
 	case e.problem != nil:
 	case e.kind == dump.Tombstones:
 		g.listed.add(e.id)
-		imp.releaseRevisions(e)
 	case imp.mayBelongToOtherDocument(e.kind):
 		if err := imp.guardExtension(e); err != nil && !e.setProblem(item, err) {
 			return err
@@ -74,14 +73,10 @@ func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
 // mayBelongToOtherDocument reports whether the guard must check an item of the given kind. A dump
 // without a list of documents is meant to add revisions to existing ones.
 func (imp *importer) mayBelongToOtherDocument(kind dump.Kind) bool {
-	g := &imp.guard
-	if kind != dump.RevisionDocuments {
-		return g.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
+	if kind == dump.RevisionDocuments {
+		return imp.file.HasMember(dump.Documents)
 	}
-	if !g.hasDocumentsList {
-		g.hasDocumentsList = slices.Contains(imp.file.Report().MembersInFile, dump.Documents.Member())
-	}
-	return g.hasDocumentsList
+	return imp.guard.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
 }
 
 // guardExtension cancels the command of e if it would change a document that the dump does not list.
@@ -140,8 +135,9 @@ func (g *extensionGuard) deferRevision(e *entry) error {
 			Max: deferredBytesMax,
 		}
 	}
-	if g.deferred == nil {
+	if len(g.deferred) == 0 {
 		g.deferred = map[uint64][]entry{}
+		g.deferredMark = e.startMark
 	}
 	key := idKey(e.id)
 	g.deferred[key] = append(g.deferred[key], *e)
@@ -150,16 +146,27 @@ func (g *extensionGuard) deferRevision(e *entry) error {
 	return nil
 }
 
-// releaseRevisions adds the deferred revisions of a tombstone's document to the batch.
-func (imp *importer) releaseRevisions(tombstone *entry) {
+// releaseRevisions adds the deferred revisions of e's document to the batch if e is a tombstone. They
+// follow the delete, which would otherwise save the existing document after them.
+func (imp *importer) releaseRevisions(e *entry) {
+	if e.kind != dump.Tombstones || e.command == nil {
+		return
+	}
 	g := &imp.guard
-	key := idKey(tombstone.id)
-	for _, e := range g.deferred[key] {
-		g.deferredBytes -= e.sizeBytes()
-		e.startMark = tombstone.startMark // All other items before the tombstone are written first.
-		imp.batch.add(&e)
+	key := idKey(e.id)
+	for _, revision := range g.deferred[key] {
+		g.deferredBytes -= revision.sizeBytes()
+		imp.batch.add(&revision)
 	}
 	delete(g.deferred, key)
+}
+
+// resumeMark returns the marker from which an import can resume, once all entries so far are written.
+func (imp *importer) resumeMark() dump.Mark {
+	if len(imp.guard.deferred) > 0 {
+		return imp.guard.deferredMark
+	}
+	return imp.file.Mark()
 }
 
 // skipDeferredRevisions skips the revisions for which the dump has no tombstone.
@@ -168,5 +175,8 @@ func (imp *importer) skipDeferredRevisions() {
 		for _, e := range imp.guard.deferred[key] {
 			imp.skipGuarded(&e)
 		}
+	}
+	if len(imp.guard.deferred) > 0 {
+		imp.batch.mark = imp.file.Mark()
 	}
 }

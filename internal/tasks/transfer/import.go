@@ -185,7 +185,7 @@ func (imp *importer) run(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		entry := entry{startMark: imp.file.Mark()}
+		entry := entry{startMark: imp.resumeMark()}
 		item, err := imp.file.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -200,7 +200,8 @@ func (imp *importer) run(ctx context.Context) error {
 			return errors.Join(imp.submitBatch(ctx), err) // the items before the failure are valid, so commit them
 		}
 		imp.batch.add(&entry)
-		imp.batch.mark = imp.file.Mark()
+		imp.releaseRevisions(&entry)
+		imp.batch.mark = imp.resumeMark()
 		if imp.batch.isFull(imp.options.batchSize) {
 			if err := imp.submitBatch(ctx); err != nil {
 				return err
@@ -258,7 +259,7 @@ func (imp *importer) resume(ctx context.Context) error {
 	return nil
 }
 
-// recall processes an item before the marker. It fills e only if the guard needs to see the item.
+// recall processes an item before the marker. It fills e only for a document.
 func (imp *importer) recall(ctx context.Context, item *dump.Item, e *entry) error {
 	if item.Skipped || !imp.filter.Kinds.Has(item.Kind) {
 		return nil
@@ -270,13 +271,9 @@ func (imp *importer) recall(ctx context.Context, item *dump.Item, e *entry) erro
 		return imp.recallDocument(ctx, item, e)
 	case dump.DatabaseRecord:
 		return imp.importRecord(ctx, item.Doc.Root(), imp.file.Report().Origin, &imp.batch.messageLog)
-	case dump.RevisionDocuments, dump.Tombstones:
-		if imp.guard.db != nil && imp.filter.Kinds.Has(dump.Tombstones) {
-			return imp.prepare(ctx, item, e)
-		}
 	default:
+		return nil
 	}
-	return nil
 }
 
 // noteUnknown adds notes about the file's properties and the options that this version of Rookery

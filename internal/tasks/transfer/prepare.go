@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // prepare fills e with the action that imports item. It leaves e without an action if the item is
@@ -56,8 +58,9 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		}
 		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
-		e.command = imp.newRevisionCommand(item.Doc, e)
-		return nil
+		cmd := imp.newRevisionCommand(item.Doc, e)
+		e.command = cmd
+		return cmd.In.Check()
 	case dump.Conflicts:
 		return imp.prepareConflictVersion(ctx, root, e)
 	case dump.Attachments:
@@ -67,9 +70,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 	case dump.TimeSeriesDeletedRanges:
 		return prepareDeletedRange(root, e)
 	case dump.Tombstones:
-		e.id = stringField(root, "Id")
-		e.command = &database.Delete{ID: e.id}
-		return docstore.CheckID(e.id)
+		return imp.prepareTombstone(root, e)
 	case dump.Identities:
 		return imp.prepareIdentity(ctx, root, e)
 	case dump.CompareExchange:
@@ -167,6 +168,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	}}
 	if imp.file.Format() == dump.Dump {
 		cmd.In.Put.Archive = docstore.ArchiveChangeTo(flags)
+		cmd.In.MayOmitAttachments = imp.restore == nil && !imp.file.HasMember(dump.Attachments)
 	}
 	if err = imp.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
 		return err
@@ -191,6 +193,26 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	}
 	e.command = cmd
 	return nil
+}
+
+// prepareTombstone prepares a delete, unless the options exclude the collection of the stored document.
+func (imp *importer) prepareTombstone(item jsondoc.Value, e *entry) error {
+	e.id = stringField(item, "Id")
+	e.command = &database.Delete{ID: e.id}
+	if err := docstore.CheckID(e.id); err != nil || len(imp.filter.Collections) == 0 || imp.db == nil || imp.restore != nil {
+		return err
+	}
+	return imp.db.View(func(tx *storage.ReadTx) error {
+		stored, exists, err := imp.db.Store().Get(tx, e.id)
+		if exists && !imp.filter.HasCollection(stored.Collection) {
+			e.command = nil
+			imp.batch.exclude(dump.Tombstones, dump.ExcludedCollection)
+		}
+		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+			return nil
+		}
+		return err
+	})
 }
 
 // newRevisionCommand returns the command that restores a revision, given in the client format.

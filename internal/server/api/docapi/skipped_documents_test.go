@@ -162,19 +162,22 @@ func TestImport_AddsRevisionsIfDocumentsAreNotSelected(t *testing.T) {
 
 func TestImport_KeepsRevisionsOfDocumentsThatItDeletes(t *testing.T) {
 	t.Parallel()
-	for _, isResumed := range []bool{false, true} {
+	for _, interruption := range []string{"none", "resumed", "deleted and resumed"} {
 		source, target := startTransferWithDeletions(t, "missing", "existing")
 		target.Want(200, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
 		file := source.Want(200, "POST", exportPath, withTombstones).Body
 		parameters := ""
-		if isResumed { // Stop between the revisions and their tombstone.
+		if interruption != "none" { // Stop between the revisions and their tombstone.
 			stopped := importDump(target, 400, "", withTombstones, strings.Replace(file, `{"Id":"missing"`, `{"Id":,"missing"`, 1))
 			parameters = "resume=" + stopped.Get(t, "Import", "Mark").(string)
+		}
+		if interruption == "deleted and resumed" {
+			target.Want(204, "DELETE", "/databases/db1/docs?id=existing", "")
 		}
 		importDump(target, 200, parameters, withTombstones, file)
 		target.Want(404, "GET", "/databases/db1/docs?id=existing", "")
 		if body := target.Want(200, "GET", "/databases/db1/revisions?id=existing", "").Body; !strings.Contains(body, "long") {
-			t.Errorf("resumed=%v: the revisions of the deleted document are missing: %s", isResumed, body)
+			t.Errorf("%s: the revisions of the deleted document are missing: %s", interruption, body)
 		}
 	}
 }
