@@ -231,10 +231,9 @@ func TestPropose_FailsWithoutMajority(t *testing.T) {
 		tc.network.Cut("b")
 		tc.network.Cut("c")
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
-		// A deadline would enable the majority check, which cancels at the same virtual time as a retry,
-		// and so can make the outcome uncertain. For the 7 ms, see testCluster.changeMembers.
-		ctx, cancel := context.WithCancel(tc.t.Context())
-		defer time.AfterFunc(10*time.Second+7*time.Millisecond, cancel).Stop()
+		// For the 7 ms in the timeout, see testCluster.changeMembers.
+		ctx, cancel := context.WithTimeout(tc.t.Context(), 10*time.Second+7*time.Millisecond)
+		defer cancel()
 		_, err := tc.nodes[0].Propose(ctx, cluster.Proposal{Command: state.CreateDatabase{Name: "never"}})
 		if _, ok := errors.AsType[*raft.NoLeaderError](err); !ok {
 			tc.t.Errorf("got %v, want a NoLeaderError", err)
