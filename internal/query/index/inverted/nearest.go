@@ -168,7 +168,7 @@ func (s *searcher) newVectorRequest(q *Nearest, f *Field, filter rowSet) (vector
 			return req, err
 		}
 		if !hasOtherValues {
-			req.Filter.FieldRows = present.count
+			req.Filter.IndexedRowCount = present.count
 		}
 	}
 	if s.RowCount() > s.DocumentCount() {

@@ -34,9 +34,10 @@ type Filter struct {
 	Count int
 	Has   func(row uint32) bool
 	Rows  iter.Seq[uint32]
-	// FieldRows is the number of all rows that have vectors, or 0 if it is unknown. If it is set, each
-	// row of the filter must have a vector. It saves a lookup per row if no row has several.
-	FieldRows int
+	// IndexedRowCount is the number of rows in the whole index that have a vector, or 0 if it is unknown.
+	// The caller may set it only if every row of the filter has a vector. If it equals the number of
+	// vectors, each row has exactly one, and the search need not look up which vectors a row has.
+	IndexedRowCount int
 }
 
 // search holds the state of one search. Its buffers are reused by later searches.
@@ -104,7 +105,7 @@ func (s *search) release() {
 // scanRows scores all vectors of the rows that pass the filter.
 func (s *search) scanRows(ctx context.Context) (err error) {
 	s.pins = storage.NewScanPins(s.tx)
-	hasOneVectorPerRow := s.Filter.FieldRows == s.vectors
+	hasOneVectorPerRow := s.Filter.IndexedRowCount == s.vectors
 	for row := range s.Filter.Rows {
 		if hasOneVectorPerRow {
 			s.batch = append(s.batch, newMember(row, 0))
