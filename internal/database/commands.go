@@ -65,7 +65,9 @@ type Delete struct {
 	// Automatic indicates that the server decided on the delete; see
 	// docstore.Store.DeleteAutomatically.
 	Automatic bool
-	Out       DeleteResult
+	// Imported indicates that the delete applies a tombstone of a dump; see docstore.Store.RestoreDelete.
+	Imported bool
+	Out      DeleteResult
 
 	// output is set if a map-reduce index deletes a document that it has written from a reduce
 	// result; see docstore.Store.DeleteIndexOutput.
@@ -94,6 +96,8 @@ func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tomb
 		return store.DeleteIndexOutput(tx, c.ID, c.output.Collection)
 	case c.Automatic:
 		return store.DeleteAutomatically(tx, c.ID, c.Expected)
+	case c.Imported:
+		return store.RestoreDelete(tx, c.ID, c.Expected)
 	default:
 		return store.Delete(tx, c.ID, c.Expected)
 	}

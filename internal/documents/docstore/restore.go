@@ -53,7 +53,7 @@ func (s *Store) WithRestoreMode(fn func() error) error {
 // gets the current time.
 func (w *write) restoredAt() (time.Time, bool) {
 	if w.store.restoring && w.exists && w.verb == verbUpdateExtensions {
-		return ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
+		return ticksToTime(w.storedTicks()), true
 	}
 	return w.importOptions.At, !w.importOptions.At.IsZero()
 }
@@ -89,12 +89,25 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 
 // wasModifiedAt reports whether the stored document was last modified at t.
 func (w *write) wasModifiedAt(t time.Time) bool {
-	return int64(binary.BigEndian.Uint64(w.oldTicks[:])) == timeToTicks(t)
+	return w.storedTicks() == timeToTicks(t)
 }
 
 // wouldMove reports whether the input document is in a different collection than the stored one.
 func (w *write) wouldMove() bool {
 	return !bytes.Equal(append(appendFolded(nil, w.input.collectionName()), 0), w.oldCollectionKey)
+}
+
+// RestoreDelete is like Delete, for an imported tombstone. The caller must import the document's
+// revisions first. If they already record the delete, RestoreDelete creates no revision, unless the
+// stored version would otherwise be missing from the history.
+func (s *Store) RestoreDelete(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
+	w := s.startDelete(tx, id, e)
+	if w.hasImportedDeleteRevision() && !w.lacksRevision() {
+		w.importOptions.SkipRevision = true
+	} else if w.exists {
+		w.applyRetentionByTime(s.now(), false)
+	}
+	return w.delete()
 }
 
 // RestoredRevision is a revision from a dump, a backup or another replica.

@@ -5,10 +5,12 @@ import (
 	"encoding/binary"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// This file contains the steps of RestoreRevision that merge an imported history with a stored one.
+// This file contains the steps of RestoreRevision and RestoreDelete that merge an imported history
+// with a stored one.
 
 // hasEqualRevision reports whether the imported revision is stored under another change vector. That
 // is the case if it was the current version during an earlier import.
@@ -42,7 +44,8 @@ func haveSameLists(a, b *Extensions) bool {
 // Without peers, purgeRevisions removes the revisions that were stored first, so an old dump would
 // displace newer ones. This step removes the earliest revision instead, which may be the imported one.
 func (w *write) applyRetentionByTime(at time.Time, isPast bool) (shouldStore bool) {
-	if w.err != nil || !w.wouldPurgeNewerRevision(at) {
+	p := w.collectionPolicy()
+	if w.store.hasPeers() || p == nil || p.Keep == nil || !w.wouldExceedPolicy(p, timeToTicks(at)) {
 		return w.err == nil
 	}
 	earliest, _, err := w.earliestRevision()
@@ -56,20 +59,56 @@ func (w *write) applyRetentionByTime(at time.Time, isPast bool) (shouldStore boo
 	return w.err == nil
 }
 
-// wouldPurgeNewerRevision reports whether a revision from the given time exceeds the limits of the
-// policy, and the next revision to be purged is newer.
-func (w *write) wouldPurgeNewerRevision(at time.Time) bool {
-	p := w.store.revisionPolicy(w.collectionKey)
-	if w.store.hasPeers() || p == nil || p.Keep == nil || p.KeepAge > 0 && at.After(w.store.now().Add(-p.KeepAge)) {
+// wouldExceedPolicy reports whether the document has revisions, and p would not keep all of them
+// together with one more from the given time.
+func (w *write) wouldExceedPolicy(p *docpolicy.Revisions, ticks int64) bool {
+	if w.err != nil || p.Keep == nil && p.KeepAge <= 0 {
 		return false
 	}
 	count, err := w.store.RevisionCount(w.tx, w.id)
-	if w.err = err; err != nil || count < *p.Keep {
+	if w.err = err; err != nil || count == 0 || p.Keep != nil && count < *p.Keep {
 		return false
 	}
-	first, found, err := w.oldestRevision()
-	w.err = err
-	return found && timeToTicks(at) < revisionTicks(&first)
+	if p.KeepAge <= 0 {
+		return true
+	}
+	oldest, _, err := w.oldestRevision()
+	if w.err = err; err != nil {
+		return false
+	}
+	return min(ticks, revisionTicks(&oldest)) < timeToTicks(w.store.now().Add(-p.KeepAge))
 }
+
+// hasImportedDeleteRevision reports whether the history of the stored document ends with a delete
+// revision that is later than the document, and was stored after it. Only an import can cause that.
+func (w *write) hasImportedDeleteRevision() bool {
+	if w.err != nil || !w.exists {
+		return false
+	}
+	for newest, err := range w.store.Revisions(w.tx, w.id) {
+		w.err = err
+		isLater := newest.Etag > w.oldEtag && timeToTicks(newest.LastModified) > w.storedTicks()
+		return err == nil && newest.Flags&DeleteRevision != 0 && isLater
+	}
+	return false
+}
+
+// lacksRevision reports whether the stored document has no revision, although the policy would keep
+// one. It is false if later revisions have displaced that revision.
+func (w *write) lacksRevision() bool {
+	p := w.collectionPolicy()
+	if !p.KeepsAny() || w.isSavedOrRemoved(w.oldVector, currentVersionTicks) {
+		return false
+	}
+	if !w.wouldExceedPolicy(p, w.storedTicks()) {
+		return true
+	}
+	earliest, _, err := w.earliestRevision()
+	w.err = err
+	return err == nil && revisionTicks(&earliest) <= w.storedTicks()
+}
+
+// storedTicks returns the last-modified time of the stored document.
+func (w *write) storedTicks() int64 { return int64(binary.BigEndian.Uint64(w.oldTicks[:])) }
 
 func revisionTicks(row *table.Row) int64 { return int64(binary.BigEndian.Uint64(row.Field(fieldTime))) }

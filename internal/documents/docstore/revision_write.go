@@ -83,7 +83,7 @@ func (w *write) planDeleteRevision() {
 		if !docrow.HasAnyFlag(w.oldFlagsField, Artificial) {
 			w.policy = w.store.revisionPolicy(w.oldCollectionKey)
 		}
-		w.savesPrevious = w.policy.KeepsAny() && !w.policy.PurgeOnDelete
+		w.savesPrevious = w.policy.KeepsAny() && !w.policy.PurgeOnDelete && !w.importOptions.SkipRevision
 		w.hadRevisions = w.newFlags&HasRevisions != 0 || w.conflicted && !w.store.conflictPolicy.Load().Disabled
 	}
 }
@@ -98,6 +98,7 @@ func (w *write) putDeleteRevision() {
 		}
 		w.recordsRemovals = true
 		w.removeOldestRevisions(func(*table.Row) bool { return true })
+	case w.importOptions.SkipRevision:
 	default:
 		w.text = append(w.text[:0], `{}`...)
 		if string(w.collection) != EmptyCollection {
@@ -275,7 +276,8 @@ func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
 	}
 }
 
-// oldestRevision returns the revision to remove first. Without peers, that is the one stored first.
+// oldestRevision returns the revision to remove first. Without peers, that is the one stored first,
+// so that a write keeps the version that it replaces, even if that was imported with an old time.
 // With peers, revisions arrive in any order and all replicas must keep the same ones, so it is the
 // one with the oldest time.
 func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {

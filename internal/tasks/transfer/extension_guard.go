@@ -26,7 +26,9 @@ import (
 //
 // The reading goroutine owns the guard.
 type extensionGuard struct {
-	db *database.DB // nil if there is nothing to protect
+	db    *database.DB // nil if there is nothing to protect
+	file  *dump.Reader
+	kinds dump.Kinds // the kinds of items that the import selects
 	// listed holds the IDs of the dump's documents and tombstones, unless the options exclude them.
 	listed          idSet
 	hasUnreadableID bool
@@ -35,24 +37,27 @@ type extensionGuard struct {
 	deferredMark    dump.Mark // the marker before the deferred revisions, if there are any
 }
 
-// startGuard enables the guard if the import reads the documents of a dump into a database that is
-// not empty. An import of extensions alone is meant to add them to existing documents.
-func (imp *importer) startGuard() error {
-	if !imp.filter.Kinds.Has(dump.Documents) || imp.db == nil || imp.restore != nil || imp.file.Format() != dump.Dump {
-		return nil
+// newExtensionGuard returns the guard of an import. The guard is active only if the import reads the
+// documents of a dump into a database that is not empty. An import of extensions alone is meant to
+// add them to existing documents.
+func newExtensionGuard(imp *importer) (*extensionGuard, error) {
+	g := &extensionGuard{file: imp.file, kinds: imp.filter.Kinds}
+	if !g.kinds.Has(dump.Documents) || imp.db == nil || imp.restore != nil || imp.file.Format() != dump.Dump {
+		return g, nil
 	}
-	return imp.db.View(func(tx *storage.ReadTx) error {
+	err := imp.db.View(func(tx *storage.ReadTx) error {
 		stats, err := imp.db.Store().Stats(tx)
 		if stats.Documents > 0 {
-			imp.guard.db = imp.db
+			g.db = imp.db
 		}
 		return err
 	})
+	return g, err
 }
 
-// applyGuard shows a prepared entry to the guard, which may skip it, defer it or reject it.
-func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
-	g := &imp.guard
+// check inspects a prepared entry before it is added to b, and may skip it, defer it or reject it.
+// For a tombstone, it adds the deferred revisions of that document to b.
+func (g *extensionGuard) check(b *batch, item *dump.Item, e *entry) error {
 	switch {
 	case g.db == nil || e.command == nil && e.problem == nil:
 	case e.kind == dump.Documents && e.id == "":
@@ -62,8 +67,9 @@ func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
 	case e.problem != nil:
 	case e.kind == dump.Tombstones:
 		g.listed.add(e.id)
-	case imp.mayBelongToOtherDocument(e.kind):
-		if err := imp.guardExtension(e); err != nil && !e.setProblem(item, err) {
+		g.releaseRevisions(b, e.id)
+	case g.mayBelongToOtherDocument(e.kind):
+		if err := g.checkExtension(b, e); err != nil && !e.setProblem(item, err) {
 			return err
 		}
 	}
@@ -72,16 +78,15 @@ func (imp *importer) applyGuard(item *dump.Item, e *entry) error {
 
 // mayBelongToOtherDocument reports whether the guard must check an item of the given kind. A dump
 // without a list of documents is meant to add revisions to existing ones.
-func (imp *importer) mayBelongToOtherDocument(kind dump.Kind) bool {
+func (g *extensionGuard) mayBelongToOtherDocument(kind dump.Kind) bool {
 	if kind == dump.RevisionDocuments {
-		return imp.file.HasMember(dump.Documents)
+		return g.file.HasMember(dump.Documents)
 	}
-	return imp.guard.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
+	return g.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
 }
 
-// guardExtension cancels the command of e if it would change a document that the dump does not list.
-func (imp *importer) guardExtension(e *entry) error {
-	g := &imp.guard
+// checkExtension cancels the command of e if it would change a document that the dump does not list.
+func (g *extensionGuard) checkExtension(b *batch, e *entry) error {
 	isListed, overflowErr := g.listed.contains(e.id)
 	if isListed {
 		return nil
@@ -97,10 +102,10 @@ func (imp *importer) guardExtension(e *entry) error {
 	case overflowErr != nil:
 		return fmt.Errorf("cannot check that the item belongs to the existing document: %w; "+
 			"to import it anyway, omit the item type Documents", overflowErr)
-	case e.kind == dump.RevisionDocuments && imp.filter.Kinds.Has(dump.Tombstones):
+	case e.kind == dump.RevisionDocuments && g.kinds.Has(dump.Tombstones):
 		return g.deferRevision(e)
 	}
-	imp.skipGuarded(e)
+	g.skip(b, e)
 	return nil
 }
 
@@ -115,15 +120,15 @@ func (g *extensionGuard) exists(id string) (exists bool, err error) {
 	return exists, err
 }
 
-// skipGuarded cancels the command of e, and reports the reason.
-func (imp *importer) skipGuarded(e *entry) {
+// skip cancels the command of e, and reports the reason in b.
+func (g *extensionGuard) skip(b *batch, e *entry) {
 	e.command = nil
-	if !imp.guard.hasUnreadableID {
-		imp.batch.exclude(e.kind, excludedHistory)
+	if !g.hasUnreadableID {
+		b.exclude(e.kind, excludedHistory)
 		return
 	}
-	imp.batch.counts[e.kind].SkippedCount++
-	imp.batch.omitOnce("%s of %q were skipped, as they may belong to a document whose ID is unreadable", e.kind, e.id)
+	b.counts[e.kind].SkippedCount++
+	b.omitOnce("%s of %q were skipped, as they may belong to a document whose ID is unreadable", e.kind, e.id)
 }
 
 // deferRevision takes over the command of e until the tombstone of its document is read.
@@ -146,37 +151,32 @@ func (g *extensionGuard) deferRevision(e *entry) error {
 	return nil
 }
 
-// releaseRevisions adds the deferred revisions of e's document to the batch if e is a tombstone. They
-// follow the delete, which would otherwise save the existing document after them.
-func (imp *importer) releaseRevisions(e *entry) {
-	if e.kind != dump.Tombstones || e.command == nil {
-		return
-	}
-	g := &imp.guard
-	key := idKey(e.id)
+// releaseRevisions adds the deferred revisions of a document to b.
+func (g *extensionGuard) releaseRevisions(b *batch, id string) {
+	key := idKey(id)
 	for _, revision := range g.deferred[key] {
 		g.deferredBytes -= revision.sizeBytes()
-		imp.batch.add(&revision)
+		b.add(&revision)
 	}
 	delete(g.deferred, key)
 }
 
 // resumeMark returns the marker from which an import can resume, once all entries so far are written.
-func (imp *importer) resumeMark() dump.Mark {
-	if len(imp.guard.deferred) > 0 {
-		return imp.guard.deferredMark
+func (g *extensionGuard) resumeMark() dump.Mark {
+	if len(g.deferred) > 0 {
+		return g.deferredMark
 	}
-	return imp.file.Mark()
+	return g.file.Mark()
 }
 
 // skipDeferredRevisions skips the revisions for which the dump has no tombstone.
-func (imp *importer) skipDeferredRevisions() {
-	for _, key := range slices.Sorted(maps.Keys(imp.guard.deferred)) {
-		for _, e := range imp.guard.deferred[key] {
-			imp.skipGuarded(&e)
+func (g *extensionGuard) skipDeferredRevisions(b *batch) {
+	for _, key := range slices.Sorted(maps.Keys(g.deferred)) {
+		for _, e := range g.deferred[key] {
+			g.skip(b, &e)
 		}
 	}
-	if len(imp.guard.deferred) > 0 {
-		imp.batch.mark = imp.file.Mark()
+	if len(g.deferred) > 0 {
+		b.mark = g.file.Mark()
 	}
 }

@@ -29,20 +29,18 @@ func TestExtensionGuard_RefusesRevisionsBeyondItsLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	f := func(name string, kinds dump.Kinds, guard extensionGuard) {
+	f := func(name string, guard *extensionGuard) {
 		t.Helper()
-		imp := &importer{filter: &dump.Filter{Kinds: kinds}, batch: &batch{}, guard: guard}
-		imp.guard.db = db
-		imp.guard.listed.add("listed")
-		imp.guard.listed.add("last")
+		guard.listed.add("listed")
+		guard.listed.add("last")
 		for id, wantRefusal := range map[string]bool{"listed": false, "absent": false, "unlisted": true} {
 			e := entry{kind: dump.RevisionDocuments, id: id, command: &database.RestoreRevision{}}
-			err := imp.guardExtension(&e)
+			err := guard.checkExtension(&batch{}, &e)
 			if isRefused := err != nil && fault.Of(err) == fault.TooLarge; isRefused != wantRefusal || e.command == nil {
 				t.Errorf("%s: the revision of %q has the command %v and the error %v", name, id, e.command, err)
 			}
 		}
 	}
-	f("too many documents", dump.KindsDefault, extensionGuard{listed: idSet{count: idSetMax - 1}})
-	f("too many deferred revisions", dump.KindsAll, extensionGuard{deferredBytes: deferredBytesMax})
+	f("too many documents", &extensionGuard{db: db, kinds: dump.KindsDefault, listed: idSet{count: idSetMax - 1}})
+	f("too many deferred revisions", &extensionGuard{db: db, kinds: dump.KindsAll, deferredBytes: deferredBytesMax})
 }

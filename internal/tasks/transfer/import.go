@@ -95,7 +95,7 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 		return Report{}, orCanceled(ctx, err)
 	}
 	defer func() { _ = imp.file.Close() }() // only releases memory, and never fails
-	if err := imp.startGuard(); err != nil {
+	if imp.guard, err = newExtensionGuard(imp); err != nil {
 		return Report{}, err
 	}
 	imp.committer = startCommitter(ctx, imp)
@@ -161,7 +161,7 @@ type importer struct {
 	ids       idAssigner
 	findings  findings
 	excluded  idSet // the excluded documents that have dependents; see importer.exclude
-	guard     extensionGuard
+	guard     *extensionGuard
 	contents  contentTracker
 	batch     *batch
 	committer *committer
@@ -185,7 +185,7 @@ func (imp *importer) run(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		entry := entry{startMark: imp.resumeMark()}
+		entry := entry{startMark: imp.guard.resumeMark()}
 		item, err := imp.file.Next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -194,21 +194,20 @@ func (imp *importer) run(ctx context.Context) error {
 			err = imp.prepare(ctx, &item, &entry)
 		}
 		if err == nil || entry.setProblem(&item, err) {
-			err = imp.applyGuard(&item, &entry)
+			err = imp.guard.check(imp.batch, &item, &entry)
 		}
 		if err != nil {
 			return errors.Join(imp.submitBatch(ctx), err) // the items before the failure are valid, so commit them
 		}
 		imp.batch.add(&entry)
-		imp.releaseRevisions(&entry)
-		imp.batch.mark = imp.resumeMark()
+		imp.batch.mark = imp.guard.resumeMark()
 		if imp.batch.isFull(imp.options.batchSize) {
 			if err := imp.submitBatch(ctx); err != nil {
 				return err
 			}
 		}
 	}
-	imp.skipDeferredRevisions()
+	imp.guard.skipDeferredRevisions(imp.batch)
 	imp.noteUnknown()
 	return imp.submitBatch(ctx)
 }
@@ -246,7 +245,7 @@ func (imp *importer) resume(ctx context.Context) error {
 			err = imp.recall(ctx, &item, &e)
 		}
 		if err == nil || e.setProblem(&item, err) {
-			err = imp.applyGuard(&item, &e)
+			err = imp.guard.check(imp.batch, &item, &e)
 		}
 		if err != nil {
 			return err

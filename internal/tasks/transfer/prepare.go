@@ -198,7 +198,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 // prepareTombstone prepares a delete, unless the options exclude the collection of the stored document.
 func (imp *importer) prepareTombstone(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
-	e.command = &database.Delete{ID: e.id}
+	e.command = &database.Delete{ID: e.id, Imported: true}
 	if err := docstore.CheckID(e.id); err != nil || len(imp.filter.Collections) == 0 || imp.db == nil || imp.restore != nil {
 		return err
 	}
