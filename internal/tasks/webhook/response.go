@@ -5,11 +5,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -76,14 +75,7 @@ func stringField(object jsondoc.Value, name string) string {
 	return ""
 }
 
-// parseRetryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section
-// 10.2.3), into a delay of at most retryAfterMax. It returns 0 for anything else.
+// parseRetryAfter returns the delay that a Retry-After header requests, up to retryAfterMax.
 func parseRetryAfter(header string, now time.Time) time.Duration {
-	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
-		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second
-	}
-	if at, err := http.ParseTime(header); err == nil {
-		return min(max(at.Sub(now), 0), retryAfterMax)
-	}
-	return 0
+	return min(retry.ParseAfterHeader(header, now), retryAfterMax)
 }

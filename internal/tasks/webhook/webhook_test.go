@@ -372,13 +372,9 @@ func TestCheck_RejectsInvalidDefinitionWithoutQuotingIt(t *testing.T) {
 	}
 }
 
-func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
-	now := time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
-	for header, want := range map[string]time.Duration{
-		"7": 7 * time.Second, "18446744073709551615": time.Hour, "-1": 0, "soon": 0,
-		"Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
-	} {
-		if got := webhook.ParseRetryAfter(header, now); got != want {
+func TestRetryAfter_IsLimited(t *testing.T) {
+	for header, want := range map[string]time.Duration{"7": 7 * time.Second, "86400": time.Hour} {
+		if got := webhook.ParseRetryAfter(header, time.Time{}); got != want {
 			t.Errorf("ParseRetryAfter(%q) = %v, want %v", header, got, want)
 		}
 	}

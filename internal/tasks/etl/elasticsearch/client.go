@@ -13,13 +13,13 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
@@ -163,8 +163,8 @@ func (c *client) doOnNode(ctx context.Context, node *url.URL, method, path strin
 		_ = json.Unmarshal(text, &errorBody) // a proxy's error page is not JSON
 		errorBody.Error.Status = response.StatusCode
 		if response.StatusCode == http.StatusTooManyRequests {
-			seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)
-			return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: &errorBody.Error}
+			delay := retry.ParseAfterHeader(response.Header.Get("Retry-After"), time.Now())
+			return &load.BusyError{RetryAfter: delay, Err: &errorBody.Error}
 		}
 		return &errorBody.Error
 	case result != nil && json.Unmarshal(text, result) != nil:

@@ -10,12 +10,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -117,8 +117,8 @@ func (p *provider) classifyFailure(response *http.Response, body jsondoc.Value) 
 	err := fault.Errorf(fault.Unavailable, "%s", strings.TrimSuffix(text, ": "))
 	switch response.StatusCode {
 	case http.StatusTooManyRequests:
-		seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)
-		return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: err}
+		delay := retry.ParseAfterHeader(response.Header.Get("Retry-After"), time.Now())
+		return &load.BusyError{RetryAfter: delay, Err: err}
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return &load.RefusedError{Err: err}
 	}

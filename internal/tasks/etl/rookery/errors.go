@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
@@ -38,8 +39,7 @@ func wrapIfBusy(e *remote.RefusedError, retryAfter string) error {
 		hasErrorType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
 		return e
 	}
-	seconds, _ := strconv.ParseUint(retryAfter, 10, 16)
-	return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: e}
+	return &load.BusyError{RetryAfter: retry.ParseAfterHeader(retryAfter, time.Now()), Err: e}
 }
 
 // isContentError reports whether e was caused by the content of the batch, so that a retry would
