@@ -12,8 +12,9 @@ import (
 // on that for a late change.
 //
 // A change is late if its row was written without a new write in its change vector. That is the
-// case for a revision that was saved after its version of the document was replaced, and for the
-// result of merging two versions on this replica. Any conflicting version may be such a result.
+// case for a revision that was imported, or saved after its version of the document was replaced,
+// and for the result of merging two versions on this replica. Any conflicting version may be such a
+// result.
 func (c *Change) IsLate() bool {
 	return c.Kind == Conflicts ||
 		(c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) &&

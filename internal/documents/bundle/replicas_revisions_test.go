@@ -2,6 +2,7 @@ package bundle_test
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -156,13 +158,7 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 		}
 		r.check(t)
 	}
-	var known changevector.Vector
-	remover.view(t, func(tx *storage.ReadTx) {
-		var err error
-		if known, err = remover.store.KnownVector(tx); err != nil {
-			t.Fatal(err)
-		}
-	})
+	known := remover.knownVector(t)
 	receiver.update(t, func(tx *storage.WriteTx) error {
 		for _, want := range []int{0, 2} {
 			counts, err := receiver.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
@@ -175,4 +171,231 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// A replica that has received a history in reverse order answers queries by time correctly, and lists
+// the deleted document.
+func TestReplicas_ReorderHistoryThatArrivedInReverse(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	writer, reader := replicas[0], replicas[2]
+	writer.putInCollection(t, "a", "Kept", 1)
+	writer.putInCollection(t, "a", "Kept", 2)
+	writer.delete(t, "a")
+	for _, item := range slices.Backward(writer.feed(t, 0)) {
+		reader.apply(t, item)
+	}
+	var history []docstore.Document
+	writer.view(t, func(tx *storage.ReadTx) {
+		for d, err := range writer.store.Revisions(tx, "a") {
+			if err != nil {
+				t.Fatal(err)
+			}
+			history = append(history, d)
+		}
+	})
+	reader.view(t, func(tx *storage.ReadTx) {
+		for _, want := range history {
+			for _, find := range []func(storage.Tx, string, time.Time) (docstore.Document, bool, error){
+				reader.store.RevisionBefore, reader.store.RevisionAsOf,
+			} {
+				if got, _, err := find(tx, "a", want.LastModified); err != nil || got.ChangeVector != want.ChangeVector {
+					t.Errorf("the revision at %v is %q, want %q; %v", want.LastModified, got.ChangeVector, want.ChangeVector, err)
+				}
+			}
+		}
+		if _, found, err := reader.store.RevisionAsOf(tx, "a", time.Unix(1, 0)); found || err != nil {
+			t.Errorf("RevisionAsOf found a revision before the document was created; %v", err)
+		}
+		var deleted []string
+		for d, err := range reader.store.DeletedDocuments(tx, math.MaxInt64) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			deleted = append(deleted, d.ID)
+		}
+		if !slices.Equal(deleted, []string{"a"}) {
+			t.Errorf("deleted documents = %q, want a", deleted)
+		}
+	})
+}
+
+// importVersions imports a document that has had the given number of versions, with its revisions.
+func (r *replica) importVersions(t rapid.TB, id string, count int) {
+	t.Helper()
+	version := func(n int) docstore.RestoredRevision {
+		doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"n":%d,"@metadata":{"@collection":"Kept"}}`, n))
+		if err != nil {
+			t.Fatal(err)
+		}
+		vector := fmt.Sprintf("Z:%d-AAAAAAAAAAAAAAAAAAAAAA", n)
+		return docstore.RestoredRevision{ID: id, ChangeVector: vector, At: time.Unix(int64(n), 0), Data: doc}
+	}
+	r.update(t, func(tx *storage.WriteTx) error {
+		current := version(count)
+		options := docstore.RestoreOptions{At: current.At, HasRevisions: true}
+		_, err := r.store.Put(tx, docstore.Put{ID: id, Data: current.Data, Restore: options})
+		for n := 1; n <= count && err == nil; n++ {
+			_, _, err = r.store.RestoreRevision(tx, version(n), nil)
+		}
+		return err
+	})
+}
+
+// wantVersions compares the property n of a document's revisions, oldest first. It is 0 in a delete
+// revision.
+func (r *replica) wantVersions(t *testing.T, id string, want ...int64) {
+	t.Helper()
+	var got []int64
+	r.view(t, func(tx *storage.ReadTx) {
+		for d, err := range r.store.Revisions(tx, id) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			field, _ := d.Data.Root().Field("n")
+			n, _ := field.Int64()
+			got = append(got, n)
+		}
+	})
+	if slices.Reverse(got); !slices.Equal(got, want) {
+		t.Errorf("versions = %v, want %v", got, want)
+	}
+}
+
+func TestReplicas_OrderImportedVersionAfterTheOneThatItReplaced(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	writer, reader := replicas[0], replicas[2]
+	writer.putInCollection(t, "a", "Kept", 7)
+	writer.importVersions(t, "a", 2)
+	writer.putInCollection(t, "a", "Kept", 8)
+	for _, item := range slices.Backward(writer.feed(t, 0)) {
+		reader.apply(t, item)
+	}
+	writer.wantVersions(t, "a", 1, 7, 2, 8)
+	reader.wantVersions(t, "a", 1, 7, 2, 8)
+}
+
+// Without the tombstone, the imported version does not descend from the deleted one.
+func TestReplicas_OrderImportedVersionAfterPurgedDelete(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	first, second := replicas[0], replicas[2]
+	first.putInCollection(t, "a", "Kept", 7)
+	first.delete(t, "a")
+	converge(t, replicas)
+	second.update(t, func(tx *storage.WriteTx) error {
+		if err := second.store.AdvanceSettled(tx, first.knownVector(t)); err != nil {
+			return err
+		}
+		counts, err := second.store.PurgeTombstones(tx, bundle.PurgeLimitsAt(1e9), 100)
+		if counts == (bundle.PurgeCounts{}) {
+			t.Error("the tombstone was not purged")
+		}
+		return err
+	})
+	second.importVersions(t, "a", 1)
+	second.wantVersions(t, "a", 7, 0, 1)
+}
+
+func (r *replica) knownVector(t *testing.T) (known changevector.Vector) {
+	t.Helper()
+	r.view(t, func(tx *storage.ReadTx) {
+		var err error
+		if known, err = r.store.KnownVector(tx); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return known
+}
+
+func TestReplicas_OrderLosersBeforeTheWinner(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	replicas[0].putInCollection(t, "a", "Kept", 1)
+	converge(t, replicas)
+	replicas[0].putInCollection(t, "a", "Kept", 2)
+	replicas[0].putInCollection(t, "a", "Kept", 3)
+	replicas[2].putInCollection(t, "a", "Kept", 4)
+	converge(t, replicas)
+	for _, r := range replicas {
+		r.wantVersions(t, "a", 1, 2, 3, 4)
+	}
+}
+
+// A write that changes only a counter loses to a concurrent put or delete, although it is later.
+func TestReplicas_EndHistoryWithTheWinner(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	for _, r := range replicas {
+		r.store.SetStoresOrigins(true)
+	}
+	writer, stale := replicas[0], replicas[2]
+	writer.putInCollection(t, "updated", "Kept", 1)
+	writer.putInCollection(t, "deleted", "Kept", 1)
+	converge(t, replicas)
+	writer.putInCollection(t, "updated", "Kept", 2)
+	writer.delete(t, "deleted")
+	for _, id := range []string{"updated", "deleted"} {
+		stale.changeCounter(t, id, counter.Op{Kind: counter.Increment, Name: "c", Value: 1})
+	}
+	converge(t, replicas)
+	for _, r := range replicas {
+		r.wantVersions(t, "updated", 1, 1, 2)
+		r.wantVersions(t, "deleted", 1, 1, 0)
+	}
+	stale.putInCollection(t, "deleted", "Kept", 3)
+	stale.wantVersions(t, "deleted", 1, 1, 0, 3)
+}
+
+func TestReplicas_ImportOnAnotherReplicaDoesNotDoubleRevisions(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	first, second := replicas[0], replicas[2]
+	first.importVersions(t, "a", 3)
+	for _, item := range slices.Backward(first.feed(t, 0)) {
+		second.apply(t, item)
+	}
+	second.importVersions(t, "a", 4)
+	if got := second.revisions(t, "a"); len(got) != 4 {
+		t.Errorf("got the revisions %q, want 4", got)
+	}
+}
+
+func TestReplicas_KeepImportedRevisionsBeyondTheLimitForConflicts(t *testing.T) {
+	replicas := newReplicas(t)
+	for _, r := range replicas {
+		r.store.SetHasOtherReplicas(true)
+		r.store.SetConflictRevisionPolicy(&docpolicy.Revisions{Keep: new(int64(2))})
+	}
+	replicas[0].importVersions(t, "a", 4)
+	converge(t, replicas)
+	for i, r := range replicas {
+		if got := r.revisions(t, "a"); len(got) != 4 {
+			t.Errorf("replica %d has the revisions %q, want 4", i, got)
+		}
+	}
+}
+
+// The revision of the current version has the document's change vector. A replica may already have
+// the document, and would not receive that revision unless it is late.
+func TestRestoreRevision_MarksImportedRevisionsAsLate(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	r := replicas[0]
+	r.importVersions(t, "a", 2)
+	late := 0
+	r.view(t, func(tx *storage.ReadTx) {
+		for c, err := range r.store.Feed(tx, 0, bundle.NewKinds(bundle.Revisions)) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c.IsLate() {
+				late++
+			}
+		}
+	})
+	if late != 2 {
+		t.Errorf("%d revisions are late, want 2", late)
+	}
 }

@@ -62,6 +62,11 @@ const (
 	touchedMax = 32
 )
 
-// duplicateScanMax limits the newer revisions that an import compares with a revision, to recognize
+// duplicateScanMax limits the stored revisions that an import compares with a revision, to recognize
 // it under another change vector. Beyond the limit, the revision is stored twice.
 const duplicateScanMax = 1000
+
+// olderDuplicateScanMax limits how many of those revisions may be older than the imported one. A
+// replica can receive a revision before older ones, so the first older one cannot end the scan. The
+// limit is low because every new revision of a long history reaches it.
+const olderDuplicateScanMax = 64

@@ -124,6 +124,14 @@ type RestoredRevision struct {
 	Verbatim bool
 }
 
+// isImportedByReplica reports whether a revision from another replica has the flags of an imported
+// one. The policy for conflict revisions must not limit these, because the importing replica does not
+// apply it either, and a dump's own revisions configuration takes effect only after its revisions.
+func (in *RestoredRevision) isImportedByReplica() bool {
+	const otherCauses = Conflicted | Resolved | docrow.Forced
+	return in.Flags&(docrow.Late|otherCauses) == docrow.Late && !changevector.IsReceived([]byte(in.ChangeVector))
+}
+
 // verbRestoreRevision identifies a write by RestoreRevision.
 const verbRestoreRevision = "RestoreRevision"
 
@@ -172,10 +180,15 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(in.At, isPast) {
 		return false, w.finish()
 	}
+	if !in.FromReplica {
+		// Other replicas may know the writes in the vector, if it is that of the stored document or the
+		// dump is from this database.
+		in.Flags |= docrow.Late
+	}
 	w.addRestored(&in, vector)
 	w.removeReplacedRevision(replacedKey)
 	w.at = s.now()
-	if in.FromReplica {
+	if in.FromReplica && !in.isImportedByReplica() {
 		w.purgeAfterMerge()
 	} else if policy := s.revisionPolicy(w.collectionKey); policy != nil {
 		w.purgeRevisions(policy)

@@ -1,14 +1,13 @@
 package docstore
 
 import (
-	"bytes"
-	"encoding/binary"
 	"iter"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
 // PutReverted stores an earlier body of a document. The change callback sets the extension lists,
@@ -40,18 +39,24 @@ func (s *Store) PutReverted(tx *storage.WriteTx, id string, data jsondoc.Doc, ch
 // one that is not later. If the older revisions were removed, it returns the oldest remaining one.
 // It returns false if the document has no revisions, or was created later.
 func (s *Store) RevisionAsOf(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
-	d, ok, err := s.RevisionBefore(tx, id, at)
-	if err != nil || ok {
-		return d, ok, err
-	}
-	for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
-		if err != nil || docrow.HasAnyFlag(row.Field(fieldFlags), docrow.FirstRevision) {
+	var state table.Row
+	found := false
+	for row, err := range s.historyRows(tx, id) {
+		if err != nil {
 			return Document{}, false, err
 		}
-		d, err = s.decodeDocument(tx, &row, "")
-		return d, err == nil, err
+		isLater := ticksToTime(revisionTicks(&row)).After(at)
+		state = row
+		found = !isLater || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.FirstRevision)
+		if !isLater {
+			break
+		}
 	}
-	return Document{}, false, nil
+	if !found {
+		return Document{}, false, nil
+	}
+	d, err := s.decodeDocument(tx, &state, "")
+	return d, err == nil, err
 }
 
 // RevisionHeader describes a revision without its body.
@@ -60,6 +65,8 @@ type RevisionHeader struct {
 	Collection   string
 	Etag         int64
 	LastModified time.Time
+	// IsLate indicates that the revision may have been stored long after LastModified; see docrow.Late.
+	IsLate bool
 }
 
 // RevisionHeaders yields the headers of all revisions with etags up to etag, newest first. The
@@ -76,7 +83,7 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 			}
 			header := RevisionHeader{
 				ID: string(row.Field(fieldID)), Collection: s.names.intern(row.Field(fieldCollection)), Etag: docrow.Etag(&row),
-				LastModified: ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
+				LastModified: ticksToTime(revisionTicks(&row)), IsLate: docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Late),
 			}
 			if !yield(header, nil) {
 				return
@@ -85,11 +92,13 @@ func (s *Store) RevisionHeaders(tx storage.Tx, etag int64) iter.Seq2[RevisionHea
 	}
 }
 
-// IsNewestRevision reports whether header describes the document's newest revision up to etag.
-func (s *Store) IsNewestRevision(tx storage.Tx, header RevisionHeader, etag int64) (bool, error) {
-	key := rowKeyPrefix(header.ID)
-	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {
-		return err == nil && bytes.Equal(row.Field(fieldKey), key) && docrow.Etag(&row) == header.Etag, err
+// IsLastRevisionAfter reports whether header describes the revision that was stored last among the
+// document's revisions that are later than the given time, and have etags up to etag.
+func (s *Store) IsLastRevisionAfter(tx storage.Tx, header RevisionHeader, at time.Time, etag int64) (bool, error) {
+	for row, err := range s.lastStoredRevisions(tx, header.ID, etag) {
+		if err != nil || ticksToTime(revisionTicks(&row)).After(at) {
+			return err == nil && docrow.Etag(&row) == header.Etag, err
+		}
 	}
 	return false, nil
 }

@@ -3,10 +3,10 @@ package docstore
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
-	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
 // This file contains the steps of RestoreRevision and RestoreDelete that merge an imported history
@@ -15,17 +15,30 @@ import (
 // hasEqualRevision reports whether the imported revision is stored under another change vector. That
 // is the case if it was the current version during an earlier import.
 func (w *write) hasEqualRevision(in *RestoredRevision) bool {
-	scanned := 0
-	for d, err := range w.store.Revisions(w.tx, w.id) {
+	ticks := timeToTicks(in.At)
+	scanned, older := 0, 0
+	for row, err := range w.store.lastStoredRevisions(w.tx, w.id, math.MaxInt64) {
 		if err != nil {
 			w.err = err
 			return false
 		}
-		if scanned++; d.LastModified.Before(in.At) || scanned > duplicateScanMax {
+		scanned++
+		if revisionTicks(&row) < ticks {
+			older++
+		}
+		if scanned > duplicateScanMax || older > olderDuplicateScanMax {
 			return false
 		}
-		isSameVersion := d.LastModified.Equal(in.At) && d.Flags&DeleteRevision == in.Flags&DeleteRevision
-		if isSameVersion && bytes.Equal(d.Data, w.input.data) && haveSameLists(&d.Extensions, &in.Extensions) {
+		if revisionTicks(&row) != ticks {
+			continue
+		}
+		d, err := w.store.decodeDocument(w.tx, &row, "")
+		if err != nil {
+			w.err = err
+			return false
+		}
+		isSameKind := d.Flags&DeleteRevision == in.Flags&DeleteRevision
+		if isSameKind && bytes.Equal(d.Data, w.input.data) && haveSameLists(&d.Extensions, &in.Extensions) {
 			return true
 		}
 	}
@@ -110,5 +123,3 @@ func (w *write) lacksRevision() bool {
 
 // storedTicks returns the last-modified time of the stored document.
 func (w *write) storedTicks() int64 { return int64(binary.BigEndian.Uint64(w.oldTicks[:])) }
-
-func revisionTicks(row *table.Row) int64 { return int64(binary.BigEndian.Uint64(row.Field(fieldTime))) }

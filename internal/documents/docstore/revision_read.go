@@ -7,25 +7,16 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
 // A revision is read as a Document. Etag is the revision's own, while ChangeVector and LastModified
 // belong to the version that it preserves. Its flags include Revision, and DeleteRevision if it
 // records a delete. The body of a delete revision contains only the collection.
 
-// Revisions yields the revisions of a document, newest first. The ID is case-insensitive. The
-// sequence ends at the first error.
+// Revisions yields the revisions of a document, newest first; revision_order.go defines that order.
+// The ID is case-insensitive. The sequence ends at the first error.
 func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
-	key := rowKeyPrefix(id)
-	last := append(bytes.Clone(key), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
-	return s.decodeDocuments(tx, func(yield func(table.Row, error) bool) {
-		for row, err := range s.revisions.Descend(tx, "", last) {
-			if err == nil && !bytes.Equal(row.Field(fieldKey), key) || !yield(row, err) {
-				return
-			}
-		}
-	})
+	return s.decodeDocuments(tx, s.historyRows(tx, id))
 }
 
 // RevisionCount returns the number of revisions of a document. It reads one record.

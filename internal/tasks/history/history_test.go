@@ -231,6 +231,32 @@ func TestRevertTo_UsesOldestRemainingRevision(t *testing.T) {
 	m.wantState(map[string]docState{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
 }
 
+// Revisions with old times can be stored after newer ones: a write saves the version that it replaces,
+// and an import adds any. They must neither end the scan nor hide a document's later changes.
+func TestRevertTo_ScansPastOldRevisionsThatWereStoredLate(t *testing.T) {
+	m := newMachine(t)
+	defer m.MustClose()
+	const before, after = `{"n":1}`, `{"n":2}`
+	m.Store().SetRevisionPolicies(nil)
+	m.put("saved late", before)
+	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	m.SetNow(baseTime.Add(time.Hour))
+	m.put("imported", before)
+	m.put("other", before)
+	to := m.Now()
+	for _, id := range []string{"other", "imported", "saved late"} {
+		m.put(id, after)
+	}
+	doc, err := jsondoc.Parse([]byte(before))
+	must(t, err)
+	imported := docstore.RestoredRevision{ID: "imported", ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", At: baseTime, Data: doc}
+	must(t, m.Do(t.Context(), &database.RestoreRevision{In: imported}))
+
+	_, err = history.RevertTo(t.Context(), m.DB.DB, history.RevertOptions{To: to, Window: time.Minute}, func(history.RevertProgress) {})
+	must(t, err)
+	m.wantState(map[string]docState{"saved late": {Text: before}, "imported": {Text: before}, "other": {Text: before}})
+}
+
 // putMany advances the clock by a second, and writes the value n to many documents in one
 // transaction.
 func (m *machine) putMany(documents, n int) {

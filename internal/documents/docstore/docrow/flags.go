@@ -47,8 +47,8 @@ const (
 
 	// Late is set on a row that another replica may lack even though it has received all writes in
 	// the row's change vector. Replication would otherwise skip the row for that replica. Such a
-	// row is a revision that was saved after its version had been replaced, or a document or
-	// tombstone that resulted from merging two versions.
+	// row is a revision that was imported or saved after its version had been replaced, or a
+	// document or tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
 	// BeginsCommand marks where a command starts. A command is a group of writes, such as one
