@@ -50,6 +50,10 @@ const (
 	// before it gives up. A revision that it misses for this reason may be stored twice.
 	olderRevisionsMax = 32
 
+	// newestEtagsMax limits the documents for which DeletedDocuments caches the newest revision.
+	// The cache takes about 2 MB with typical IDs.
+	newestEtagsMax = 1 << 15
+
 	// namesMax limits the cached collection names. Further names are allocated each time a document
 	// is read.
 	namesMax = 1024
@@ -62,8 +66,8 @@ const (
 	touchedMax = 32
 )
 
-// duplicateScanMax limits the stored revisions that an import compares with a revision, to recognize
-// it under another change vector. Beyond the limit, the revision is stored twice.
+// duplicateScanMax limits the stored revisions that an import compares with a revision, to
+// recognize it under another change vector. Beyond the limit, the revision is stored twice.
 const duplicateScanMax = 1000
 
 // olderDuplicateScanMax limits how many of those revisions may be older than the imported one. A

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -179,18 +180,52 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 		w.err = err
 		return w.finish()
 	}
-	for w.err == nil {
-		row, found, err := w.findRevisionInScope(&scope)
-		if w.err = err; err != nil || !found {
-			break
-		}
-		w.removeRevision(&row)
+	if w.continuesLastRemoval(&scope) {
+		w.removeRevisionsWithVector(scope.revisionVector)
+	} else {
+		w.removeRevisionsInScope(&scope)
 	}
 	if w.err == nil {
 		w.putRemovalRecord(r, scope.revisionVector)
 	}
 	w.putState()
 	return w.finish()
+}
+
+// continuesLastRemoval reports whether the only revisions that scope adds to the last stored record
+// are those with exactly its change vector. One removal of many revisions writes such records in a
+// row, and scanning the history for each of them would take quadratic time.
+func (w *write) continuesLastRemoval(scope *removalScope) bool {
+	if w.store.hasExternalPeers.Load() || changevector.IsReceived(scope.revisionVector) {
+		return false // the same version may be stored under another change vector
+	}
+	row, found, err := firstRow(w.store.removalRecords.Descend(w.tx, etagIndex, etagKey(nil, math.MaxInt64)))
+	if w.err = err; !found || !bytes.HasPrefix(row.Field(fieldKey), rowKeyPrefix(w.id)) {
+		return false
+	}
+	last, err := decodeRemovalScope(row.Field(fieldData))
+	w.err = err
+	return last.beforeTicks == scope.beforeTicks && slices.Equal(last.known, scope.known)
+}
+
+func (w *write) removeRevisionsWithVector(vector []byte) {
+	for w.err == nil {
+		row, found, err := w.store.findRevision(w.tx, w.key, vector)
+		if w.err = err; !found {
+			return
+		}
+		w.removeRevision(row)
+	}
+}
+
+func (w *write) removeRevisionsInScope(scope *removalScope) {
+	for w.err == nil {
+		row, found, err := w.findRevisionInScope(scope)
+		if w.err = err; err != nil || !found {
+			return
+		}
+		w.removeRevision(&row)
+	}
 }
 
 // findRevisionInScope returns a revision of the document that scope covers.

@@ -61,7 +61,7 @@ func (w *write) applyRetentionByTime(at time.Time, isPast bool) (shouldStore boo
 	if w.store.hasPeers() || p == nil || p.Keep == nil || !w.wouldExceedPolicy(p, timeToTicks(at)) {
 		return w.err == nil
 	}
-	earliest, _, err := w.earliestRevision()
+	earliest, _, err := firstRow(w.revisionsByTime())
 	switch w.err = err; {
 	case err != nil:
 	case revisionTicks(&earliest) <= timeToTicks(at):
@@ -85,7 +85,7 @@ func (w *write) wouldExceedPolicy(p *docpolicy.Revisions, ticks int64) bool {
 	if p.KeepAge <= 0 {
 		return true
 	}
-	oldest, _, err := w.oldestRevision()
+	oldest, _, err := firstRow(w.oldestRevisions())
 	if w.err = err; err != nil {
 		return false
 	}
@@ -93,7 +93,8 @@ func (w *write) wouldExceedPolicy(p *docpolicy.Revisions, ticks int64) bool {
 }
 
 // hasImportedDeleteRevision reports whether the history of the stored document ends with a delete
-// revision that is later than the document, and was stored after it. Only an import can cause that.
+// revision that is later than the document, and was stored after it. An import stores such a
+// revision before it applies the tombstone.
 func (w *write) hasImportedDeleteRevision() bool {
 	if w.err != nil || !w.exists {
 		return false
@@ -116,7 +117,7 @@ func (w *write) lacksRevision() bool {
 	if !w.wouldExceedPolicy(p, w.storedTicks()) {
 		return true
 	}
-	earliest, _, err := w.earliestRevision()
+	earliest, _, err := firstRow(w.revisionsByTime())
 	w.err = err
 	return err == nil && revisionTicks(&earliest) <= w.storedTicks()
 }

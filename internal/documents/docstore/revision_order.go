@@ -15,11 +15,13 @@ import (
 )
 
 // Without peers, the order of a document's history is the order in which its revisions were stored.
-// With peers, a revision can arrive after a newer one: there are several writers, and late revisions
-// (see docrow.Late) are sent with a delay. Readers then correct the stored order; see mustPrecede.
+// With peers, a revision can arrive after a newer one: there are several writers, and late
+// revisions (see docrow.Late) are sent with a delay. Readers then correct the stored order in three
+// steps: sortHistory, moveDescendantsForward and moveWinnerToFront.
 //
-// Last-modified times alone cannot define the order. An imported version keeps its old time although
-// it replaces a later one, and a cluster-wide transaction wins against a later concurrent write.
+// Last-modified times alone cannot define the order. An imported version keeps its old time
+// although it replaces a later one, and a cluster-wide transaction wins against a later concurrent
+// write.
 
 // historyRows yields the revisions of a document, newest first. With peers, it reads the header of
 // every revision before it yields the first. The sequence ends at the first error.
@@ -31,6 +33,7 @@ func (s *Store) historyRows(tx storage.Tx, id string) iter.Seq2[table.Row, error
 		history, err := s.loadHistory(tx, id)
 		if err == nil {
 			sortHistory(history, make([]historyEntry, len(history)/2))
+			history = moveDescendantsForward(history)
 			err = s.moveWinnerToFront(tx, id, history)
 		}
 		if err != nil {
@@ -55,9 +58,14 @@ type historyEntry struct {
 	isConflicted  bool
 	hasExtensions bool
 	isForeign     bool // the change vector is from the dump of another database
-	// mayBeBackdated indicates that the version may have been imported as the current one, so that it
-	// is newer than its time suggests.
+	// mayBeBackdated indicates that the version may have been imported as the current one, so that
+	// it is newer than its time suggests.
 	mayBeBackdated bool
+}
+
+// isAncestorOf reports whether other includes all writes of e, and more.
+func (e *historyEntry) isAncestorOf(other *historyEntry) bool {
+	return changevector.CompareVersions(e.vector, other.vector) == changevector.Before
 }
 
 // loadHistory returns the entries of a document's revisions, in descending order of etags.
@@ -85,18 +93,19 @@ func (s *Store) loadHistory(tx storage.Tx, id string) ([]historyEntry, error) {
 		entry.isConflicted = flags&Conflicted != 0
 		entry.hasExtensions = flags&HasExtensions != 0
 		entry.isForeign = !slices.ContainsFunc(entry.vector, isOfGroup)
-		// The revision of an imported current version has a change vector of this group. It is late if
-		// it comes from the dump. Otherwise only a first revision can lack its predecessor's vector.
+		// The revision of an imported current version has a change vector of this group. It is late
+		// if it comes from the dump. Otherwise only a first revision can lack its predecessor's
+		// vector.
 		entry.mayBeBackdated = !entry.isForeign && !entry.isConflicted && flags&(docrow.Late|docrow.FirstRevision) != 0
 		history = append(history, entry)
 	}
 	return history, nil
 }
 
-// mustPrecede reports whether e is older than other, although e was stored later. Change vectors decide
-// if one version descends from the other. Of two concurrent versions, the loser of a conflict is the
-// older one, or else the one with the earlier time. Vectors are also concurrent if a document was
-// created again after its tombstone had been purged.
+// mustPrecede reports whether e is older than other, although e was stored later. Change vectors
+// decide if one version descends from the other. Of two concurrent versions, the loser of a
+// conflict is the older one, or else the one with the earlier time. Vectors are also concurrent if
+// a document was created again after its tombstone had been purged.
 func (e *historyEntry) mustPrecede(other *historyEntry) bool {
 	if order := changevector.CompareVersions(e.vector, other.vector); order != changevector.Conflict {
 		return order == changevector.Before
@@ -110,9 +119,9 @@ func (e *historyEntry) mustPrecede(other *historyEntry) bool {
 	return e.ticks < other.ticks && !e.mayBeBackdated
 }
 
-// sortHistory reorders entries from descending order of etags to newest first. scratch must hold half
-// of them. It is a merge sort, because mustPrecede is not the strict weak order that slices.SortFunc
-// requires, and must always be called on the entry that was stored later.
+// sortHistory reorders entries from descending order of etags to newest first. scratch must hold
+// half of them. It is a merge sort, because mustPrecede is not the strict weak order that
+// slices.SortFunc requires, and must always be called on the entry that was stored later.
 func sortHistory(entries, scratch []historyEntry) {
 	if len(entries) < 2 {
 		return
@@ -131,9 +140,66 @@ func sortHistory(entries, scratch []historyEntry) {
 	}
 }
 
+// moveDescendantsForward returns history in topological order: an entry that comes after one of
+// its ancestors moves in front of it. sortHistory does not ensure that, because it may never
+// compare the two if a concurrent entry separates them.
+//
+// The descendants of an entry are a prefix of each chain, so finding them takes only a comparison
+// with the first remaining entry of each chain.
+func moveDescendantsForward(history []historyEntry) []historyEntry {
+	chains := splitIntoChains(history)
+	if len(chains) == 1 {
+		return history
+	}
+	sorted := make([]historyEntry, 0, len(history))
+	// takeDescendants appends the remaining descendants of ancestor to sorted, or all remaining
+	// entries if ancestor is nil.
+	var takeDescendants func(ancestor *historyEntry)
+	takeDescendants = func(ancestor *historyEntry) {
+		for {
+			next := -1
+			for i, chain := range chains {
+				if len(chain) == 0 || next >= 0 && chains[next][0] < chain[0] {
+					continue
+				}
+				if ancestor == nil || ancestor.isAncestorOf(&history[chain[0]]) {
+					next = i
+				}
+			}
+			if next < 0 {
+				return
+			}
+			entry := &history[chains[next][0]]
+			chains[next] = chains[next][1:]
+			takeDescendants(entry)
+			sorted = append(sorted, *entry)
+		}
+	}
+	takeDescendants(nil)
+	return sorted
+}
+
+// splitIntoChains partitions the indexes of history into ascending lists, in which each entry is an
+// ancestor of the previous one. A history that is nearly in order has about one chain for each
+// concurrent writer.
+func splitIntoChains(history []historyEntry) (chains [][]int) {
+	for i := range history {
+		found := slices.IndexFunc(chains, func(chain []int) bool {
+			return history[i].isAncestorOf(&history[chain[len(chain)-1]])
+		})
+		if found < 0 {
+			chains = append(chains, []int{i})
+		} else {
+			chains[found] = append(chains[found], i)
+		}
+	}
+	return chains
+}
+
 // moveWinnerToFront makes the winner of the last conflict the newest entry of a sorted history.
-// mustPrecede cannot always identify it, because a loser may lack the flag Conflicted and have the later
-// time. The winner is the revision that no other one descends from, and that matches the document.
+// mustPrecede cannot always identify it, because a loser may lack the flag Conflicted and have the
+// later time. The winner is the revision that no other one descends from, and that matches the
+// document.
 func (s *Store) moveWinnerToFront(tx storage.Tx, id string, history []historyEntry) error {
 	if len(history) < 2 {
 		return nil
@@ -146,9 +212,7 @@ func (s *Store) moveWinnerToFront(tx storage.Tx, id string, history []historyEnt
 		return err
 	}
 	for i, entry := range history[:min(len(history), concurrentRevisionsMax)] {
-		isSuperseded := slices.ContainsFunc(history[:i], func(newer historyEntry) bool {
-			return changevector.CompareVersions(entry.vector, newer.vector) == changevector.Before
-		})
+		isSuperseded := slices.ContainsFunc(history[:i], func(newer historyEntry) bool { return entry.isAncestorOf(&newer) })
 		if isSuperseded || entry.isDelete == exists {
 			continue
 		}

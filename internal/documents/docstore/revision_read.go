@@ -6,6 +6,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -81,10 +82,11 @@ func (s *Store) DeletedDocuments(tx storage.Tx, etag int64) iter.Seq2[Document, 
 		if !ok {
 			return
 		}
+		newestEtags := map[string]int64{}
 		c := tree.Cursor()
 		from := etagKey(nil, etag)
 		for ok := c.Seek(from) && bytes.Equal(c.Key(), from) || c.Err() == nil && c.Prev(); ok; ok = c.Prev() {
-			d, found, err := s.loadDeleteRevision(tx, c.Key(), c.Value())
+			d, found, err := s.loadDeleteRevision(tx, c.Key(), c.Value(), newestEtags)
 			if (found || err != nil) && (!yield(d, err) || err != nil) {
 				return
 			}
@@ -97,7 +99,13 @@ func (s *Store) DeletedDocuments(tx storage.Tx, etag int64) iter.Seq2[Document, 
 
 // loadDeleteRevision returns the delete revision with the given etag and key, if the document does
 // not exist and has no newer revision.
-func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, bool, error) {
+//
+// With peers, finding the newest revision sorts the whole history. newestEtags therefore caches the
+// result by key, for documents that have a superseded delete revision and may have many more.
+func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte, newestEtags map[string]int64) (Document, bool, error) {
+	if newest, ok := newestEtags[string(key)]; ok && !bytes.Equal(etagKey(nil, newest), etag) {
+		return Document{}, false, nil
+	}
 	_, recreated, err := s.documents.Get(tx, bytes.TrimSuffix(key, []byte{0}))
 	if err != nil || recreated {
 		return Document{}, false, err
@@ -110,8 +118,15 @@ func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, b
 	if err != nil {
 		return Document{}, false, err
 	}
-	for newest, err := range s.Revisions(tx, d.ID) {
-		return d, err == nil && newest.Etag == d.Etag, err
+	for newest, err := range s.historyRows(tx, d.ID) {
+		if err != nil || docrow.Etag(&newest) == d.Etag {
+			return d, err == nil, err
+		}
+		if len(newestEtags) == newestEtagsMax {
+			clear(newestEtags)
+		}
+		newestEtags[string(key)] = docrow.Etag(&newest)
+		return Document{}, false, nil
 	}
 	return d, true, nil
 }

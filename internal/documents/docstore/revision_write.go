@@ -2,12 +2,9 @@ package docstore
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
-	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -99,6 +96,7 @@ func (w *write) putDeleteRevision() {
 		w.recordsRemovals = true
 		w.removeOldestRevisions(func(*table.Row) bool { return true })
 	case w.importOptions.SkipRevision:
+		// The imported history already records this delete; see RestoreDelete.
 	default:
 		w.text = append(w.text[:0], `{}`...)
 		if string(w.collection) != EmptyCollection {
@@ -136,8 +134,8 @@ type revision struct {
 	isSnapshot bool       // the counters and time series in extensions are in the form that revisions store
 }
 
-// addRevision stores r under the next etag. Unless r comes from RestoreRevision or is the version
-// that the write creates, it is flagged docrow.Late, so that replication does not skip it.
+// addRevision stores r under the next etag. If r is not the version that the write creates, it is
+// flagged docrow.Late, so that replication does not skip it. RestoreRevision sets that flag itself.
 func (w *write) addRevision(r revision) {
 	w.state.etag++
 	var etag [8]byte
@@ -233,106 +231,4 @@ func (w *write) addCounts(name string, key []byte, deltas ...int64) error {
 		return err
 	}
 	return tree.Put(key, w.record)
-}
-
-// purgeRevisions removes the oldest revisions that p does not keep.
-func (w *write) purgeRevisions(p *docpolicy.Revisions) {
-	if w.err != nil || p.Keep == nil && p.KeepAge <= 0 {
-		return
-	}
-	count, err := w.store.RevisionCount(w.tx, w.id)
-	if err != nil {
-		w.err = err
-		return
-	}
-	excess, removed := int64(0), int64(0)
-	if p.Keep != nil {
-		excess = max(0, count-*p.Keep)
-	} else {
-		excess = count - 1 // the newest revision never expires
-	}
-	cutoff := timeToTicks(w.at.Add(-p.KeepAge))
-	w.removeOldestRevisions(func(row *table.Row) bool {
-		if removed >= excess || p.DeletesMax > 0 && removed >= p.DeletesMax {
-			return false
-		}
-		if p.KeepAge > 0 && int64(binary.BigEndian.Uint64(row.Field(fieldTime))) >= cutoff {
-			return false
-		}
-		removed++
-		return true
-	})
-}
-
-// removeOldestRevisions removes revisions of the document, oldest first, until shouldRemove returns
-// false.
-func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
-	for w.err == nil {
-		row, found, err := w.oldestRevision()
-		if w.err = err; err != nil || !found || !shouldRemove(&row) {
-			return
-		}
-		w.removeRevision(&row)
-	}
-}
-
-// oldestRevision returns the revision to remove first. Without peers, that is the one stored first,
-// so that a write keeps the version that it replaces, even if that was imported with an old time.
-// With peers, revisions arrive in any order and all replicas must keep the same ones, so it is the
-// one with the oldest time.
-func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
-	if w.store.hasPeers() {
-		return w.earliestRevision()
-	}
-	for row, err := range w.revisionRows() {
-		return row, err == nil, err
-	}
-	return oldest, false, nil
-}
-
-// earliestRevision returns the revision with the oldest time.
-func (w *write) earliestRevision() (earliest table.Row, found bool, err error) {
-	for row, err := range w.revisionRows() {
-		if err != nil {
-			return row, false, err
-		}
-		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), earliest.Field(fieldTime)),
-			bytes.Compare(row.Field(fieldVector), earliest.Field(fieldVector))) < 0 {
-			earliest, found = row, true
-		}
-	}
-	return earliest, found, nil
-}
-
-// revisionRows yields the document's revisions in the order in which they were stored.
-func (w *write) revisionRows() iter.Seq2[table.Row, error] {
-	return w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...))
-}
-
-func (w *write) removeRevision(row *table.Row) {
-	w.revisionKey = append(w.revisionKey[:0], row.Field(fieldKey)...)
-	etag := bytes.Clone(row.Field(fieldEtag))
-	collectionKey := bytes.Clone(row.Field(fieldCollectionKey))
-	sizeBytes := int64(row.FieldBytes())
-	flags, extensions, _ := docrow.DecodeFlags(bytes.Clone(row.Field(fieldFlags)))
-	dictionary, _, err := inspectBody(row.Field(fieldData))
-	if w.err = err; err != nil {
-		return
-	}
-	if w.recordRemoval(row); w.err != nil {
-		return
-	}
-	if w.releaseDictionary(dictionary); w.err != nil {
-		return
-	}
-	if _, w.err = w.store.revisions.Delete(w.tx, append(bytes.Clone(w.revisionKey), etag...)); w.err != nil {
-		return
-	}
-	if flags&DeleteRevision != 0 {
-		if w.err = w.indexDeleteRevision(etag, false); w.err != nil {
-			return
-		}
-	}
-	w.releaseExtensions(extensions)
-	w.addRevisionCounts(collectionKey, -1, -sizeBytes)
 }

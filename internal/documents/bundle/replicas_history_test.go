@@ -1,0 +1,160 @@
+package bundle_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// checkDescendantsFirst fails if the history of a document, which starts with the newest revision,
+// lists a version before one that descends from it.
+func (r *replica) checkDescendantsFirst(t rapid.TB, id string) {
+	t.Helper()
+	r.view(t, func(tx *storage.ReadTx) {
+		var listed []changevector.Vector
+		for d, err := range r.store.Revisions(tx, id) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			vector, err := changevector.Parse(d.ChangeVector)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, newer := range listed {
+				if changevector.CompareVersions(newer, vector) == changevector.Before {
+					t.Fatalf("%v is listed as newer than its descendant %v", newer, vector)
+				}
+			}
+			listed = append(listed, vector)
+		}
+	})
+}
+
+// A revision is older than its descendants, whatever their times and their order of arrival.
+func TestReplicas_OrderEveryRevisionBeforeItsDescendants(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		replicas := newReplicas(t)
+		enableRevisions(replicas)
+		n := 0
+		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
+		rt.Repeat(map[string]func(*rapid.T){
+			"put": func(t *rapid.T) {
+				n++
+				drawReplica(t).putInCollection(t, "a", "Kept", n)
+			},
+			"delete": func(t *rapid.T) { drawReplica(t).delete(t, "a") },
+			"import": func(t *rapid.T) { drawReplica(t).importVersions(t, "a", rapid.IntRange(1, 4).Draw(t, "count")) },
+			"increment": func(t *rapid.T) {
+				if r := drawReplica(t); r.exists(t, "a") {
+					r.changeCounter(t, "a", counter.Op{Kind: counter.Increment, Name: "c", Value: 1})
+				}
+			},
+			"deliver": func(t *rapid.T) {
+				items := rapid.Permutation(drawReplica(t).feed(t, 0)).Draw(t, "items")
+				receiver := drawReplica(t)
+				for _, item := range items[:rapid.IntRange(0, len(items)).Draw(t, "count")] {
+					receiver.apply(t, item)
+				}
+			},
+			"": func(t *rapid.T) {
+				for _, r := range replicas {
+					r.checkDescendantsFirst(t, "a")
+				}
+			},
+		})
+	})
+}
+
+// newReplicaWithDeletes returns a replica with peers, on which the documents a and b were created
+// and deleted in turn, count times each.
+func newReplicaWithDeletes(t testing.TB, count int) *replica {
+	t.Helper()
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	for n := range count {
+		for _, id := range []string{"a", "b"} {
+			replicas[0].putInCollection(t, id, "Kept", n)
+			replicas[0].delete(t, id)
+		}
+	}
+	return replicas[0]
+}
+
+func (r *replica) deletedIDs(t testing.TB) (ids []string) {
+	t.Helper()
+	r.view(t, func(tx *storage.ReadTx) {
+		for d, err := range r.store.DeletedDocuments(tx, math.MaxInt64) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			ids = append(ids, d.ID)
+		}
+	})
+	return ids
+}
+
+// Sorting a history allocates for each revision, so the allocations show how often it is sorted.
+func TestDeletedDocuments_CostIsLinearInTheDeletesOfADocument(t *testing.T) {
+	countAllocations := func(deletes int) float64 {
+		r := newReplicaWithDeletes(t, deletes)
+		return testing.AllocsPerRun(1, func() {
+			if got := fmt.Sprint(r.deletedIDs(t)); got != "[b a]" {
+				t.Errorf("deleted documents = %s, want [b a]", got)
+			}
+		})
+	}
+	if few, many := countAllocations(10), countAllocations(100); many > 15*few {
+		t.Errorf("10 deletes take %v allocations, and 100 take %v", few, many)
+	}
+}
+
+// A peer scans the history only for the first record of a removal. The next removal has another
+// scope, which also covers revision 3. The writer has purged that one to make space for revisions
+// that the peer never receives.
+func TestReplicas_ApplyTheScopeOfEachRemoval(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	writer, peer := replicas[0], replicas[2]
+	writer.putInCollection(t, "a", "Few", 1)
+	writer.putInCollection(t, "a", "Few", 2)
+	converge(t, replicas)
+	writer.removeRevisions(t, "a", 2)
+	writer.putInCollection(t, "a", "Few", 3)
+	converge(t, replicas)
+	peer.wantVersions(t, "a", 3)
+
+	writer.putInCollection(t, "a", "Few", 4)
+	writer.putInCollection(t, "a", "Few", 5)
+	writer.removeRevisions(t, "a", 2)
+	peer.apply(t, writer.feed(t, 0)...)
+	peer.wantVersions(t, "a")
+}
+
+// BenchmarkPurgeOnDelete measures a delete that removes a long history, together with its
+// replication to one peer.
+func BenchmarkPurgeOnDelete(b *testing.B) {
+	for _, count := range []int{1000, 10000} {
+		b.Run(fmt.Sprint("revisions=", count), func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				b.StopTimer()
+				replicas := newReplicas(b)
+				enableRevisions(replicas)
+				writer, peer := replicas[0], replicas[2]
+				for n := range count {
+					writer.putInCollection(b, "a", "Purged", n)
+				}
+				peer.apply(b, writer.feed(b, 0)...)
+				b.StartTimer()
+				writer.delete(b, "a")
+				peer.apply(b, writer.feed(b, 0)...)
+			}
+		})
+	}
+}
