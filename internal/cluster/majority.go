@@ -40,8 +40,8 @@ func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, sto
 		return ctx, func() {}
 	}
 	child, cancel := context.WithCancelCause(ctx)
-	// The request is retried every reconcileInterval. The check runs between two attempts, because the
-	// outcome of a canceled attempt can be uncertain.
+	// The request is retried every reconcileInterval. The check runs between two attempts, because
+	// the outcome of a canceled attempt can be uncertain.
 	timer := time.AfterFunc(majorityTimeout+reconcileInterval/2, func() {
 		for c.waitBeforeRetry(child) == nil {
 			if missing := c.missingMajority(); missing != nil && c.leadership.Load().Leader == 0 {

@@ -65,7 +65,8 @@ type Delete struct {
 	// Automatic indicates that the server decided on the delete; see
 	// docstore.Store.DeleteAutomatically.
 	Automatic bool
-	// Imported indicates that the delete applies a tombstone of a dump; see docstore.Store.RestoreDelete.
+	// Imported indicates that the delete applies a tombstone of a dump; see
+	// docstore.Store.RestoreDelete.
 	Imported bool
 	Out      DeleteResult
 

@@ -456,8 +456,8 @@ func TestServer_FindingADatabaseAllocatesNothing(t *testing.T) {
 	mustCreate(t, s, "Shop")
 	ctx := t.Context()
 	for _, name := range []string{"Shop", "shop"} {
-		// AllocsPerRun also counts the allocations of the server's goroutines, which are still starting
-		// the database. With this many runs, they round to zero.
+		// AllocsPerRun also counts the allocations of the server's goroutines, which are still
+		// starting the database. With this many runs, they round to zero.
 		if n := testing.AllocsPerRun(100_000, func() { _, _ = s.Database(ctx, name) }); n != 0 {
 			t.Errorf("Database(%q) allocates %v times, want 0", name, n)
 		}

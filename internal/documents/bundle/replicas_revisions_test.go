@@ -173,8 +173,8 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	})
 }
 
-// A replica that has received a history in reverse order answers queries by time correctly, and lists
-// the deleted document.
+// A replica that has received a history in reverse order answers queries by time correctly, and
+// lists the deleted document.
 func TestReplicas_ReorderHistoryThatArrivedInReverse(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)

@@ -125,8 +125,9 @@ type RestoredRevision struct {
 }
 
 // isImportedByReplica reports whether a revision from another replica has the flags of an imported
-// one. The policy for conflict revisions must not limit these, because the importing replica does not
-// apply it either, and a dump's own revisions configuration takes effect only after its revisions.
+// one. The policy for conflict revisions must not limit these, because the importing replica does
+// not apply it either, and a dump's own revisions configuration takes effect only after its
+// revisions.
 func (in *RestoredRevision) isImportedByReplica() bool {
 	const otherCauses = Conflicted | Resolved | docrow.Forced
 	return in.Flags&(docrow.Late|otherCauses) == docrow.Late && !changevector.IsReceived([]byte(in.ChangeVector))
@@ -181,8 +182,8 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 		return false, w.finish()
 	}
 	if !in.FromReplica {
-		// Other replicas may know the writes in the vector, if it is that of the stored document or the
-		// dump is from this database.
+		// Replication must not skip the revision. Other replicas may already know the writes in its
+		// vector, if the stored document has the same vector or the dump is from this database.
 		in.Flags |= docrow.Late
 	}
 	w.addRestored(&in, vector)

@@ -65,7 +65,8 @@ type RevisionHeader struct {
 	Collection   string
 	Etag         int64
 	LastModified time.Time
-	// IsLate indicates that the revision may have been stored long after LastModified; see docrow.Late.
+	// IsLate indicates that the revision may have been stored long after LastModified; see
+	// docrow.Late.
 	IsLate bool
 }
 

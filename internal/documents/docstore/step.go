@@ -256,8 +256,8 @@ func (f ChangeFeed) DecodeStep(tx storage.Tx, step *Step) (Document, error) {
 	}, nil
 }
 
-// concurrentRevisionsMax limits the concurrent revisions that PreviousRevision and moveWinnerToFront
-// skip.
+// concurrentRevisionsMax limits the concurrent revisions that PreviousRevision and
+// moveWinnerToFront skip.
 const concurrentRevisionsMax = 64
 
 // PreviousRevision returns the last revision stored before r whose version r descends from.

@@ -231,8 +231,9 @@ func TestRevertTo_UsesOldestRemainingRevision(t *testing.T) {
 	m.wantState(map[string]docState{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
 }
 
-// Revisions with old times can be stored after newer ones: a write saves the version that it replaces,
-// and an import adds any. They must neither end the scan nor hide a document's later changes.
+// Revisions with old times can be stored after newer ones: a write saves the version that it
+// replaces, and an import adds any. They must neither end the scan nor hide a document's later
+// changes.
 func TestRevertTo_ScansPastOldRevisionsThatWereStoredLate(t *testing.T) {
 	m := newMachine(t)
 	defer m.MustClose()

@@ -16,8 +16,8 @@ type RevertOptions struct {
 	To time.Time
 	// Window is how far back before To the scan continues. The scan visits the most recently stored
 	// revisions first, and stops at the first one that is older than To minus Window. The margin is
-	// needed because revisions from other nodes are not stored in time order. A revision that was imported
-	// or saved late can be arbitrarily old, and does not stop the scan.
+	// needed because revisions from other nodes are not stored in time order. A revision that was
+	// imported or saved late can be arbitrarily old, and does not stop the scan.
 	Window      time.Duration
 	Collections []string // case-insensitive; empty means all
 }
@@ -69,8 +69,8 @@ func (s *revertScan) revert(ctx context.Context, ids []string) error {
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is
-// returned once, at the first of its revisions after s.To that the scan reaches. A batch may be empty
-// although more follow; s.ended is set after the last one.
+// returned once, at the first of its revisions after s.To that the scan reaches. A batch may be
+// empty although more follow; s.ended is set after the last one.
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0

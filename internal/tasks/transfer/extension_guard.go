@@ -37,9 +37,9 @@ type extensionGuard struct {
 	deferredMark    dump.Mark // the marker before the deferred revisions, if there are any
 }
 
-// newExtensionGuard returns the guard of an import. The guard is active only if the import reads the
-// documents of a dump into a database that is not empty. An import of extensions alone is meant to
-// add them to existing documents.
+// newExtensionGuard returns the guard of an import. The guard is active only if the import reads
+// the documents of a dump into a database that is not empty. An import of extensions alone is meant
+// to add them to existing documents.
 func newExtensionGuard(imp *importer) (*extensionGuard, error) {
 	g := &extensionGuard{file: imp.file, kinds: imp.filter.Kinds}
 	if !g.kinds.Has(dump.Documents) || imp.db == nil || imp.restore != nil || imp.file.Format() != dump.Dump {
@@ -85,7 +85,8 @@ func (g *extensionGuard) mayBelongToOtherDocument(kind dump.Kind) bool {
 	return g.hasUnreadableID && (isDependent(kind) || kind == dump.Conflicts)
 }
 
-// checkExtension cancels the command of e if it would change a document that the dump does not list.
+// checkExtension cancels the command of e if it would change a document that the dump does not
+// list.
 func (g *extensionGuard) checkExtension(b *batch, e *entry) error {
 	isListed, overflowErr := g.listed.contains(e.id)
 	if isListed {

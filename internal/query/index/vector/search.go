@@ -34,9 +34,10 @@ type Filter struct {
 	Count int
 	Has   func(row uint32) bool
 	Rows  iter.Seq[uint32]
-	// IndexedRowCount is the number of rows in the whole index that have a vector, or 0 if it is unknown.
-	// The caller may set it only if every row of the filter has a vector. If it equals the number of
-	// vectors, each row has exactly one, and the search need not look up which vectors a row has.
+	// IndexedRowCount is the number of rows in the whole index that have a vector, or 0 if it is
+	// unknown. The caller may set it only if every row of the filter has a vector. If it equals the
+	// number of vectors, each row has exactly one, and the search need not look up which vectors a
+	// row has.
 	IndexedRowCount int
 }
 
