@@ -1,6 +1,8 @@
 package changevector
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"slices"
 	"strings"
 )
@@ -142,6 +144,19 @@ func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 		i++
 	}
 	return append(result, v[i:]...)
+}
+
+// Alias returns a copy of v in which each database ID is replaced with its hash. The alias is
+// concurrent with the vectors of all real replicas, but has the etags of v, so that the aliases of
+// two versions are in the same order as the versions, unless those imply epochs.
+func (v Vector) Alias() Vector {
+	alias := slices.Clone(v)
+	for i := range alias {
+		hash := sha256.Sum256([]byte(alias[i].DatabaseID))
+		alias[i].DatabaseID = base64.RawStdEncoding.EncodeToString(hash[:16])
+	}
+	slices.SortFunc(alias, compareKeys)
+	return alias
 }
 
 // Etag returns the etag of the entry for tag and databaseID, or 0 if v has no such entry.

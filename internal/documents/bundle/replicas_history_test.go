@@ -1,14 +1,21 @@
 package bundle_test
 
 import (
+	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -16,28 +23,38 @@ import (
 // lists a version before one that descends from it.
 func (r *replica) checkDescendantsFirst(t rapid.TB, id string) {
 	t.Helper()
-	r.view(t, func(tx *storage.ReadTx) {
-		var listed []changevector.Vector
-		for d, err := range r.store.Revisions(tx, id) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			vector, err := changevector.Parse(d.ChangeVector)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, newer := range listed {
-				if changevector.CompareVersions(newer, vector) == changevector.Before {
-					t.Fatalf("%v is listed as newer than its descendant %v", newer, vector)
-				}
-			}
-			listed = append(listed, vector)
+	var listed []changevector.Vector
+	for _, d := range r.history(t, id) {
+		vector, err := changevector.Parse(d.ChangeVector)
+		if err != nil {
+			t.Fatal(err)
 		}
-	})
+		for _, newer := range listed {
+			if changevector.CompareVersions(newer, vector) == changevector.Before {
+				t.Fatalf("%v is listed as newer than its descendant %v", newer, vector)
+			}
+		}
+		listed = append(listed, vector)
+	}
+}
+
+// checkPutsKeepOrder fails if puts change the order of a document's existing revisions. The first
+// put may do so, because it ends the preference for the winner of the last conflict.
+func (r *replica) checkPutsKeepOrder(t rapid.TB, id string) {
+	t.Helper()
+	r.putInCollection(t, id, "Kept", -1)
+	before := r.history(t, id)
+	for n := range 4 {
+		r.putInCollection(t, id, "Kept", -2-n)
+		if !slices.EqualFunc(r.history(t, id)[n+1:], before, func(a, b docstore.Document) bool { return a.Etag == b.Etag }) {
+			t.Fatalf("put %d has changed the order of the earlier revisions", n+2)
+		}
+	}
 }
 
 // A revision is older than its descendants, whatever their times and their order of arrival.
-func TestReplicas_OrderEveryRevisionBeforeItsDescendants(t *testing.T) {
+// Ordinary writes do not reorder the history.
+func TestReplicas_KeepHistoriesInCausalOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
 		enableRevisions(replicas)
@@ -68,6 +85,10 @@ func TestReplicas_OrderEveryRevisionBeforeItsDescendants(t *testing.T) {
 				}
 			},
 		})
+		converge(rt, replicas)
+		for _, r := range replicas {
+			r.checkPutsKeepOrder(rt, "a")
+		}
 	})
 }
 
@@ -134,6 +155,150 @@ func TestReplicas_ApplyTheScopeOfEachRemoval(t *testing.T) {
 	writer.removeRevisions(t, "a", 2)
 	peer.apply(t, writer.feed(t, 0)...)
 	peer.wantVersions(t, "a")
+}
+
+// history returns the revisions of a document, newest first.
+func (r *replica) history(t rapid.TB, id string) (history []docstore.Document) {
+	t.Helper()
+	r.view(t, func(tx *storage.ReadTx) {
+		for d, err := range r.store.Revisions(tx, id) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			d.Data = bytes.Clone(d.Data)
+			history = append(history, d)
+		}
+	})
+	return history
+}
+
+// The other group keeps all revisions, whereas the source keeps two.
+func TestExternalRemovalScope_CoversOnlyTheRemovedRevisions(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	source, archive := replicas[0], replicas[2]
+	archive.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	for n := 1; n <= 4; n++ {
+		source.putInCollection(t, "a", "Few", n)
+		archive.apply(t, source.feed(t, 0)...)
+	}
+	source.removeRevisions(t, "a", 2)
+	source.view(t, func(from *storage.ReadTx) {
+		for c, err := range source.store.Feed(from, 0, bundle.NewKinds(bundle.RemovedRevisions)) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			archive.update(t, func(tx *storage.WriteTx) error {
+				removal, err := docstore.DecodeRemovedRevision(&c.Row)
+				if err != nil {
+					return err
+				}
+				if removal.Scope, err = docstore.ExternalRemovalScope(removal.Scope); err != nil {
+					return err
+				}
+				return archive.store.ApplyRemovedRevision(tx, removal)
+			})
+		}
+	})
+	archive.wantVersions(t, "a", 1, 2)
+}
+
+// The second round also removes the revisions that the first one has imported.
+func TestReplicas_ImportRemovedRevisionsAtTheirFormerPosition(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	writer := replicas[0]
+	for n := 1; n <= 4; n++ {
+		writer.putInCollection(t, "a", "Kept", n)
+	}
+	dump := writer.history(t, "a")
+	for range 2 {
+		writer.update(t, func(tx *storage.WriteTx) error {
+			_, err := writer.store.DeleteRevisions(tx, "a", docstore.RevisionFilter{To: dump[2].LastModified}, 10)
+			return err
+		})
+		converge(t, replicas)
+		replicas[2].wantVersions(t, "a", 3, 4)
+		for _, importer := range []*replica{writer, replicas[2]} {
+			importer.update(t, func(tx *storage.WriteTx) error {
+				for _, d := range slices.Backward(dump) {
+					in := docstore.RestoredRevision{ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Data: d.Data}
+					if _, _, err := importer.store.RestoreRevision(tx, in, nil); err != nil {
+						return err
+					}
+				}
+				return nil
+			})
+		}
+		converge(t, replicas)
+		for _, r := range replicas {
+			r.wantVersions(t, "a", 1, 2, 3, 4)
+		}
+	}
+}
+
+// All aliases of a vector with the etag 0 are equal, so the search for an unused one must give up.
+func TestRestoreRevision_ImportsRemovedRevisionWithoutWrites(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	r := replicas[0]
+	r.putInCollection(t, "a", "Kept", 1)
+	d := r.history(t, "a")[0]
+	in := docstore.RestoredRevision{ID: "b", ChangeVector: "Z:0-AAAAAAAAAAAAAAAAAAAAAA", At: d.LastModified, Data: d.Data}
+	for range 2 {
+		r.update(t, func(tx *storage.WriteTx) error { _, _, err := r.store.RestoreRevision(tx, in, nil); return err })
+		r.wantVersions(t, "b", 1)
+		r.removeRevisions(t, "b", 1)
+	}
+}
+
+// Every replica applies a cluster-wide transaction itself. A replica that lags can first receive
+// the revision of the write from another one, or the removal of that revision.
+func TestReplicas_ApplyClusterTxAfterItsRevisionHasArrived(t *testing.T) {
+	f := func(collection string, removals int, want ...int64) {
+		t.Helper()
+		replicas := newReplicas(t)
+		enableRevisions(replicas)
+		first, lagging := replicas[0], replicas[2]
+		first.putInCollection(t, "a", "Kept", 1)
+		converge(t, replicas)
+		clusterTx := docstore.ClusterTx{Index: 5, ID: "c123456789012345678901", At: time.Unix(2e9, 0)}
+		apply := func(r *replica) {
+			r.update(t, func(tx *storage.WriteTx) error {
+				doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"n":2,"@metadata":{"@collection":%q}}`, collection))
+				if err == nil && collection != "Kept" {
+					_, _, err = r.store.DeleteInClusterTx(tx, "a", clusterTx)
+				}
+				if err == nil && collection != "" {
+					_, err = r.store.Put(tx, docstore.Put{ID: "a", Data: doc, ClusterTx: clusterTx})
+				}
+				return err
+			})
+		}
+		apply(first)
+		if removals > 0 {
+			first.removeRevisions(t, "a", removals)
+		}
+		for _, encoded := range first.feed(t, 0) {
+			item, _, err := bundle.DecodeItem(encoded)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if item.Kind == bundle.Revisions || item.Kind == bundle.RemovedRevisions {
+				lagging.apply(t, encoded)
+			}
+		}
+		apply(lagging)
+		for _, r := range []*replica{first, lagging} {
+			r.wantVersions(t, "a", want...)
+			r.check(t)
+		}
+	}
+	f("Kept", 0, 1, 2)
+	f("Kept", 2)
+	f("", 0, 1, 0) // only a delete
+	f("", 2)
+	f("Other", 0, 1, 0, 2)
 }
 
 // BenchmarkPurgeOnDelete measures a delete that removes a long history, together with its

@@ -212,13 +212,15 @@ func (s *Store) VectorForVersion(tx storage.Tx, id string, version changevector.
 }
 
 // ExternalRemovalScope converts RemovedRevision.Scope into the form that is sent to other groups.
+// That form covers only the removed revision. Another group has its own retention policy, and may
+// have to keep the earlier revisions that this group has purged.
 func ExternalRemovalScope(field []byte) ([]byte, error) {
 	scope, err := decodeRemovalScope(field)
 	if err != nil {
 		return nil, err
 	}
 	revision, err := changevector.Parse(string(scope.revisionVector))
-	scope.revisionVector, scope.known = revision.Version().AppendText(nil), scope.known.Version()
+	scope = removalScope{revisionVector: revision.Version().AppendText(nil)}
 	return scope.append(nil), err
 }
 

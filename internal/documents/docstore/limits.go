@@ -50,6 +50,10 @@ const (
 	// before it gives up. A revision that it misses for this reason may be stored twice.
 	olderRevisionsMax = 32
 
+	// aliasesMax limits the aliases that replaceRemovedVector tries. Each round of removing and
+	// importing a revision uses one. If a vector has no writes, a record covers all of its aliases.
+	aliasesMax = 16
+
 	// newestEtagsMax limits the documents for which DeletedDocuments caches the newest revision.
 	// The cache takes about 2 MB with typical IDs.
 	newestEtagsMax = 1 << 15

@@ -23,7 +23,8 @@ import (
 // policy. However, if the policy limits their number, a replica that never received the explicitly
 // removed revision has kept an older one, which the removing replica had dropped to make space. The
 // record therefore also holds the time of the removing replica's oldest revision, and the versions
-// that the removing replica knew. Earlier revisions of those versions are removed too.
+// that the removing replica knew. Earlier revisions of those versions are removed too, but only
+// within the group; see ExternalRemovalScope.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -196,7 +197,8 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 // are those with exactly its change vector. One removal of many revisions writes such records in a
 // row, and scanning the history for each of them would take quadratic time.
 func (w *write) continuesLastRemoval(scope *removalScope) bool {
-	if w.store.hasExternalPeers.Load() || changevector.IsReceived(scope.revisionVector) {
+	vector, err := changevector.Parse(string(scope.revisionVector))
+	if err != nil || vector.HasExternalTag() || w.store.hasExternalPeers.Load() {
 		return false // the same version may be stored under another change vector
 	}
 	row, found, err := firstRow(w.store.removalRecords.Descend(w.tx, etagIndex, etagKey(nil, math.MaxInt64)))

@@ -2,6 +2,7 @@ package docstore
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"time"
 
@@ -166,16 +167,15 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if removed, err := s.isRemoved(tx, w.key, vector, timeToTicks(in.At)); err != nil || removed && in.FromReplica {
 		w.err = err
 		return false, w.finish()
-	} else if removed { // other replicas would reject a removed revision, so give it a new change vector
-		vector, w.err = s.appendVector(nil, vector, w.state.etag+1)
+	} else if removed {
+		vector = w.replaceRemovedVector(vector, timeToTicks(in.At))
 	}
-	existing, isStored, err := s.findRevision(tx, w.key, vector)
+	existing, isStored, err := w.findRevisionOfKind(vector, in.Flags)
 	var replacedKey []byte
 	if isStored && err == nil && in.FromReplica {
 		replacedKey, isStored = mergeRevision(&in, existing)
 	}
-	if err != nil || isStored {
-		w.err = err
+	if w.err = cmp.Or(w.err, err); w.err != nil || isStored {
 		return false, w.finish()
 	}
 	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(in.At, isPast) {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 )
 
@@ -45,6 +46,27 @@ func (w *write) hasEqualRevision(in *RestoredRevision) bool {
 	return false
 }
 
+// replaceRemovedVector returns a new change vector for an imported revision that a removal record
+// covers, because other replicas would reject that revision. The current version's vector gets a
+// new write. That would make a past version a descendant of the versions that replaced it, so a
+// past version gets the first alias that no record covers, unless there is none within aliasesMax.
+func (w *write) replaceRemovedVector(text []byte, ticks int64) []byte {
+	vector, err := changevector.Parse(string(text))
+	isCurrent := bytes.Equal(text, w.oldVector)
+	for i := 0; i < aliasesMax && !isCurrent && err == nil; i++ {
+		vector = vector.Alias()
+		alias := vector.AppendText(nil)
+		var isRemoved bool
+		if isRemoved, err = w.store.isRemoved(w.tx, w.key, alias, ticks); !isRemoved && err == nil {
+			return alias
+		}
+	}
+	if w.err = err; err == nil {
+		text, w.err = w.store.appendVector(nil, text, w.state.etag+1)
+	}
+	return text
+}
+
 func haveSameLists(a, b *Extensions) bool {
 	return bytes.Equal(a.Attachments, b.Attachments) && bytes.Equal(a.Counters, b.Counters) &&
 		bytes.Equal(a.TimeSeries, b.TimeSeries)
@@ -61,7 +83,7 @@ func (w *write) applyRetentionByTime(at time.Time, isPast bool) (shouldStore boo
 	if w.store.hasPeers() || p == nil || p.Keep == nil || !w.wouldExceedPolicy(p, timeToTicks(at)) {
 		return w.err == nil
 	}
-	earliest, _, err := firstRow(w.revisionsByTime())
+	earliest, _, err := w.earliestRevision()
 	switch w.err = err; {
 	case err != nil:
 	case revisionTicks(&earliest) <= timeToTicks(at):
@@ -117,7 +139,7 @@ func (w *write) lacksRevision() bool {
 	if !w.wouldExceedPolicy(p, w.storedTicks()) {
 		return true
 	}
-	earliest, _, err := firstRow(w.revisionsByTime())
+	earliest, _, err := w.earliestRevision()
 	w.err = err
 	return err == nil && revisionTicks(&earliest) <= w.storedTicks()
 }

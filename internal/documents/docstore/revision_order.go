@@ -6,6 +6,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -57,7 +58,7 @@ type historyEntry struct {
 	isDelete      bool
 	isConflicted  bool
 	hasExtensions bool
-	isForeign     bool // the change vector is from the dump of another database
+	isForeign     bool // the change vector is from the dump of another database, or is an alias
 	// mayBeBackdated indicates that the version may have been imported as the current one, so that
 	// it is newer than its time suggests.
 	mayBeBackdated bool
@@ -110,7 +111,7 @@ func (e *historyEntry) mustPrecede(other *historyEntry) bool {
 	if order := changevector.CompareVersions(e.vector, other.vector); order != changevector.Conflict {
 		return order == changevector.Before
 	}
-	if e.isConflicted != other.isConflicted {
+	if e.isConflicted != other.isConflicted && e.isForeign == other.isForeign {
 		return e.isConflicted
 	}
 	if e.isDelete && other.hasExtensions && !e.isForeign {
@@ -122,11 +123,14 @@ func (e *historyEntry) mustPrecede(other *historyEntry) bool {
 // sortHistory reorders entries from descending order of etags to newest first. scratch must hold
 // half of them. It is a merge sort, because mustPrecede is not the strict weak order that
 // slices.SortFunc requires, and must always be called on the entry that was stored later.
+//
+// The result depends on how the entries are split. The earlier part is always a power of two long,
+// so that a new revision does not change how the existing ones are split, and thus their order.
 func sortHistory(entries, scratch []historyEntry) {
 	if len(entries) < 2 {
 		return
 	}
-	middle := len(entries) / 2
+	middle := len(entries) - 1<<(bits.Len(uint(len(entries)-1))-1)
 	sortHistory(entries[:middle], scratch)
 	sortHistory(entries[middle:], scratch)
 	storedLater := scratch[:copy(scratch, entries[:middle])]

@@ -95,6 +95,25 @@ func (s *Store) findRevision(tx storage.Tx, lowerID, vector []byte) (found *tabl
 	return nil, false, nil
 }
 
+// findRevisionOfKind is like findRevision, but returns a delete revision if and only if flags has
+// DeleteRevision. A cluster-wide write that changes a document's collection is a delete and a put
+// with the same change vector, and their revisions must not be taken for each other.
+func (w *write) findRevisionOfKind(vector []byte, flags Flags) (*table.Row, bool, error) {
+	isOfKind := func(row *table.Row) bool {
+		return docrow.AllFlags(row.Field(fieldFlags))&DeleteRevision == flags&DeleteRevision
+	}
+	first, found, err := w.store.findRevision(w.tx, w.key, vector)
+	if !found || isOfKind(first) {
+		return first, found, err
+	}
+	for row, err := range w.revisionRows() {
+		if err != nil || isOfKind(&row) && isSameVersion(row.Field(fieldVector), vector) {
+			return &row, err == nil, err
+		}
+	}
+	return nil, false, nil
+}
+
 // NeedsRevision reports whether the next write of d must first save its current version, because no
 // revision of it exists.
 func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {

@@ -3,8 +3,8 @@ package docstore
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
@@ -24,39 +24,34 @@ func (w *write) purgeRevisions(p *docpolicy.Revisions) {
 		w.err = err
 		return
 	}
-	excess, removed := int64(0), int64(0)
+	excess := count - 1 // the newest revision never expires
 	if p.Keep != nil {
-		excess = max(0, count-*p.Keep)
-	} else {
-		excess = count - 1 // the newest revision never expires
+		excess = count - *p.Keep
 	}
-	if excess <= 0 {
-		return
+	if p.DeletesMax > 0 {
+		excess = min(excess, p.DeletesMax)
 	}
-	cutoff := timeToTicks(w.at.Add(-p.KeepAge))
-	w.removeOldestRevisions(func(row *table.Row) bool {
-		if removed >= excess || p.DeletesMax > 0 && removed >= p.DeletesMax {
-			return false
-		}
-		if p.KeepAge > 0 && int64(binary.BigEndian.Uint64(row.Field(fieldTime))) >= cutoff {
-			return false
-		}
-		removed++
-		return true
-	})
+	cutoff := int64(math.MaxInt64)
+	if p.KeepAge > 0 {
+		cutoff = timeToTicks(w.at.Add(-p.KeepAge))
+	}
+	w.removeOldestRevisions(excess, cutoff)
 }
 
-// removeOldestRevisions removes revisions of the document, oldest first, until shouldRemove returns
-// false.
-func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
-	if w.err != nil {
+func (w *write) removeAllRevisions() { w.removeOldestRevisions(math.MaxInt64, math.MaxInt64) }
+
+// removeOldestRevisions removes up to limit revisions of the document, oldest first. It stops at
+// the first one whose time is not before cutoffTicks.
+func (w *write) removeOldestRevisions(limit, cutoffTicks int64) {
+	if w.err != nil || limit <= 0 {
 		return
 	}
 	for row, err := range w.oldestRevisions() {
-		if w.err = err; err != nil || !shouldRemove(&row) {
+		if w.err = err; err != nil || revisionTicks(&row) >= cutoffTicks {
 			return
 		}
-		if w.removeRevision(&row); w.err != nil {
+		w.removeRevision(&row)
+		if limit--; limit == 0 || w.err != nil {
 			return
 		}
 	}
@@ -69,11 +64,10 @@ func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
 // if that was imported with an old time. With peers, revisions arrive in any order and all replicas
 // must keep the same ones, so it is the order of their times.
 func (w *write) oldestRevisions() iter.Seq2[table.Row, error] {
+	if w.store.hasPeers() {
+		return w.revisionsByTime
+	}
 	return func(yield func(table.Row, error) bool) {
-		if w.store.hasPeers() {
-			w.revisionsByTime()(yield)
-			return
-		}
 		for {
 			row, found, err := firstRow(w.revisionRows())
 			if !found && err == nil || !yield(row, err) || err != nil {
@@ -83,37 +77,61 @@ func (w *write) oldestRevisions() iter.Seq2[table.Row, error] {
 	}
 }
 
-// revisionsByTime yields the document's revisions in ascending order of times, and then of change
-// vectors. It scans them all before it yields the first, so the caller may remove them. The
-// sequence ends at the first error.
-func (w *write) revisionsByTime() iter.Seq2[table.Row, error] {
-	type sortKey struct {
-		ticks, etag int64
-		vector      []byte // points into a page, which the first removal invalidates
+// revisionsByTime implements oldestRevisions with peers. Most writes need only the earliest
+// revision, so it sorts the history only if the caller continues.
+func (w *write) revisionsByTime(yield func(table.Row, error) bool) {
+	row, found, err := w.earliestRevision()
+	if !found && err == nil || !yield(row, err) || err != nil {
+		return
 	}
-	return func(yield func(table.Row, error) bool) {
-		var keys []sortKey
-		for row, err := range w.revisionRows() {
-			if err == nil {
-				err = checkLengths(revisionsTable, &row)
-			}
-			if err != nil {
-				yield(table.Row{}, err)
-				return
-			}
-			keys = append(keys, sortKey{revisionTicks(&row), docrow.Etag(&row), row.Field(fieldVector)})
+	var keys []purgeKey
+	for row, err := range w.revisionRows() {
+		if err != nil {
+			yield(row, err)
+			return
 		}
-		slices.SortFunc(keys, func(a, b sortKey) int {
-			return cmp.Or(cmp.Compare(a.ticks, b.ticks), bytes.Compare(a.vector, b.vector), cmp.Compare(a.etag, b.etag))
-		})
-		prefix := append(bytes.Clone(w.key), 0)
-		for _, key := range keys {
-			row, ok, err := w.store.revisions.Get(w.tx, etagKey(prefix, key.etag))
-			if (ok || err != nil) && (!yield(row, err) || err != nil) {
-				return
-			}
+		keys = append(keys, purgeKeyOf(&row))
+	}
+	slices.SortStableFunc(keys, purgeKey.compare)
+	prefix := rowKeyPrefix(w.id)
+	for _, key := range keys {
+		row, found, err := w.store.revisions.Get(w.tx, etagKey(prefix, key.etag))
+		if (found || err != nil) && (!yield(row, err) || err != nil) {
+			return
 		}
 	}
+}
+
+// purgeKey orders revisions in the same way on all replicas: by time, and then by change vector.
+type purgeKey struct {
+	ticks  int64
+	vector []byte // points into a page, which the next write invalidates
+	etag   int64
+}
+
+func purgeKeyOf(row *table.Row) purgeKey {
+	return purgeKey{ticks: revisionTicks(row), vector: row.Field(fieldVector), etag: docrow.Etag(row)}
+}
+
+func (k purgeKey) compare(other purgeKey) int {
+	if k.ticks != other.ticks {
+		return cmp.Compare(k.ticks, other.ticks)
+	}
+	return bytes.Compare(k.vector, other.vector)
+}
+
+// earliestRevision returns the revision with the lowest purgeKey.
+func (w *write) earliestRevision() (earliest table.Row, found bool, err error) {
+	var lowest purgeKey
+	for row, err := range w.revisionRows() {
+		if err != nil {
+			return row, false, err
+		}
+		if key := purgeKeyOf(&row); !found || key.compare(lowest) < 0 {
+			earliest, lowest, found = row, key, true
+		}
+	}
+	return earliest, found, nil
 }
 
 func firstRow(rows iter.Seq2[table.Row, error]) (row table.Row, found bool, err error) {
@@ -123,9 +141,19 @@ func firstRow(rows iter.Seq2[table.Row, error]) (row table.Row, found bool, err 
 	return row, false, nil
 }
 
-// revisionRows yields the document's revisions in the order in which they were stored.
+// revisionRows yields the document's revisions in the order in which they were stored. The sequence
+// ends at the first error.
 func (w *write) revisionRows() iter.Seq2[table.Row, error] {
-	return w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...))
+	return func(yield func(table.Row, error) bool) {
+		for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...)) {
+			if err == nil {
+				err = checkLengths(revisionsTable, &row)
+			}
+			if !yield(row, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 func (w *write) removeRevision(row *table.Row) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
-	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
 // This file contains the steps of a write that concern revisions. Planning runs before the document
@@ -66,10 +65,7 @@ func (w *write) putRevision() {
 		if w.verb == verbSave {
 			flags |= docrow.Forced
 		}
-		w.addRevision(revision{
-			vector: w.vector, ticks: w.ticksBytes, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored,
-			begins: w.inheritedBeginsFlag(),
-		})
+		w.addOwnRevision(revision{flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored})
 		w.purgeRevisions(w.policy)
 	}
 }
@@ -94,7 +90,7 @@ func (w *write) putDeleteRevision() {
 			return // completeDelete removes the revisions, once the delete is final
 		}
 		w.recordsRemovals = true
-		w.removeOldestRevisions(func(*table.Row) bool { return true })
+		w.removeAllRevisions()
 	case w.importOptions.SkipRevision:
 		// The imported history already records this delete; see RestoreDelete.
 	default:
@@ -106,11 +102,33 @@ func (w *write) putDeleteRevision() {
 		if w.data, w.err = w.parser.Append(w.data[:0], w.text); w.err != nil {
 			return
 		}
-		w.addRevision(revision{vector: w.vector, ticks: w.ticksBytes, flags: DeleteRevision, body: w.data, begins: w.inheritedBeginsFlag()})
+		w.addOwnRevision(revision{flags: DeleteRevision, body: w.data})
 		if w.policy != nil {
 			w.purgeRevisions(w.policy)
 		}
 	}
+}
+
+// addOwnRevision stores r as the revision of the version that the write creates.
+func (w *write) addOwnRevision(r revision) {
+	if w.clusterTx.Index != 0 && w.hasReceivedOwnRevision(r.flags) {
+		return
+	}
+	r.vector, r.ticks, r.begins = w.vector, w.ticksBytes, w.inheritedBeginsFlag()
+	w.addRevision(r)
+}
+
+// hasReceivedOwnRevision reports whether replication has delivered the revision of a cluster-wide
+// write, or its removal, before this replica applies the write. It also returns true after an
+// error.
+func (w *write) hasReceivedOwnRevision(flags Flags) (found bool) {
+	if !w.store.hasOtherReplicas.Load() {
+		return false
+	}
+	if _, found, w.err = w.findRevisionOfKind(w.vector, flags); !found && w.err == nil {
+		found, w.err = w.store.isRemoved(w.tx, w.key, w.vector, currentVersionTicks)
+	}
+	return found || w.err != nil
 }
 
 // inheritedBeginsFlag returns docrow.BeginsCommand if the newest row is the document or tombstone

@@ -55,7 +55,7 @@ func (w *write) completeDelete() {
 	w.deleteExtensions()
 	if w.store.purgesOnDelete(w.oldCollectionKey) {
 		w.recordsRemovals = true
-		w.removeOldestRevisions(func(*table.Row) bool { return true })
+		w.removeAllRevisions()
 		w.recordsRemovals = false
 	}
 }
