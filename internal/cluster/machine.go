@@ -30,6 +30,9 @@ type AppliedCommand struct {
 	Ticket      uint64 // Proposal.Ticket; no two log entries have the same nonzero ticket
 	Command     state.Command
 	Err         error // why the command was rejected; nil if it took effect
+	// Skipped is set for a command on values that the value store had applied before a restart. The
+	// replay does not compute its result again, so Err is nil even if the command was rejected.
+	Skipped bool
 }
 
 var _ raft.StateMachine = (*stateMachine)(nil)
@@ -212,8 +215,10 @@ func (b *applyBatch) apply(e *raft.Entry) error {
 	// configuration change must be rejected too, or Raft's membership would diverge from the State.
 	e.Rejected = e.IsConfChange && (result.Err != nil || result.Index != e.Index)
 	if b.collectCommands && p.Command != nil {
+		_, isValueCommand := p.Command.(values.Command)
 		b.commands = append(b.commands, AppliedCommand{
 			ClusterID: b.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err,
+			Skipped: isValueCommand && !b.updatesValues(e.Index),
 		})
 	}
 	if p.Ticket != 0 {
@@ -222,17 +227,22 @@ func (b *applyBatch) apply(e *raft.Entry) error {
 	return err
 }
 
-// applyCommand applies e to the State or to the value store. The value store records its own
-// applied index, so each entry changes it only once, even when the log is replayed.
+// updatesValues reports whether the entry at index may change the value store. The store records
+// its own applied index, so each entry changes it only once, even when the log is replayed.
+func (b *applyBatch) updatesValues(index uint64) bool {
+	return b.valueStore != nil && index > b.valueStore.AppliedIndex() || mutation.Is(mutation.ApplyTwice)
+}
+
+// applyCommand applies e to the State or to the value store.
 func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
-	before, updateValues := b.state, b.valueStore != nil && e.Index > b.valueStore.AppliedIndex() || mutation.Is(mutation.ApplyTwice)
+	before := b.state
 	if cmd, ok := e.Command.(values.Command); ok {
 		if values.IsStrictCommand(cmd) {
 			b.state = before.WithProgress(e.Index)
 		} else {
 			b.state = before.WithIndex(e.Index)
 		}
-		if !updateValues {
+		if !b.updatesValues(e.Index) {
 			return Result{Index: e.Index}, nil
 		}
 		if err := b.ensureWriter(); err != nil {
@@ -244,7 +254,7 @@ func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
 	next, res := state.Apply(before, e)
 	b.state, b.logOnly = next, b.logOnly || e.Command != nil
 	result := Result{Index: res.Index, Outcomes: res.Outcomes, Err: res.Err}
-	if !updateValues {
+	if !b.updatesValues(e.Index) {
 		return result, nil
 	}
 	for _, o := range res.Outcomes {

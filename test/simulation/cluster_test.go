@@ -20,7 +20,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
-	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -391,12 +390,13 @@ func (h traceHandler) WithAttrs(list []slog.Attr) slog.Handler {
 
 func (h traceHandler) WithGroup(string) slog.Handler { return h }
 
-// logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
-// twice. It also holds the seed's coverage counts, to which it adds the applied commands, and other
-// checks add what they have exercised.
+// logChecker verifies that all nodes apply the same Raft log with the same results, and that no
+// proposal is applied twice. It also holds the seed's coverage counts, to which it adds the applied
+// commands, and other checks add what they have exercised.
 type logChecker struct {
 	mu      sync.Mutex
 	entries map[uint64]string // a description of the entry at each index of the Raft log
+	results map[uint64]string // the error of the entry at each index, as text
 	// the Raft index at which each proposal was applied, by its unique cluster.Proposal.Ticket
 	tickets   map[uint64]uint64
 	coverage  map[string]int // how often the seed has exercised each part of wantedCoverage
@@ -411,7 +411,11 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries == nil {
-		c.entries, c.tickets, c.coverage, c.clusterID = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, applied.ClusterID
+		c.entries = map[uint64]string{}
+		c.results = map[uint64]string{}
+		c.tickets = map[uint64]uint64{}
+		c.coverage = map[string]int{}
+		c.clusterID = applied.ClusterID
 	}
 	if applied.ClusterID != c.clusterID {
 		return // from a node that has not joined yet
@@ -421,12 +425,7 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 	if err != nil {
 		sim.t.Error(err)
 	}
-	if errors.As(applied.Err, new(*values.TransactionConflictError)) {
-		// A node that replays its log after a restart does not recompute this error, so it cannot
-		// be compared. checkRegisters verifies the outcomes of transactions instead.
-		applied.Err = nil
-	}
-	text := fmt.Sprintf("%d %s %s %v", applied.Term, applied.Command.Type(), command, applied.Err)
+	text := fmt.Sprintf("%d %s %s", applied.Term, applied.Command.Type(), command)
 	if previous, ok := c.entries[applied.Index]; ok && previous != text {
 		sim.t.Errorf("entry %d of the Raft log is\n%s\non %s, want what another node has applied:\n%s", applied.Index, text, proc.node.address, previous)
 	}
@@ -435,6 +434,15 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 		sim.t.Errorf("a single proposal of %s was applied at the Raft indexes %d and %d, want it applied once", applied.Command.Type(), previous, applied.Index)
 	}
 	c.tickets[applied.Ticket] = applied.Index
+	if applied.Skipped {
+		return
+	}
+	result := fmt.Sprint(applied.Err)
+	if previous, ok := c.results[applied.Index]; ok && previous != result {
+		sim.t.Errorf("entry %d of the Raft log has the result %s on %s, want %s as on another node:\n%s",
+			applied.Index, result, proc.node.address, previous, text)
+	}
+	c.results[applied.Index] = result
 	if applied.Err == nil {
 		c.coverage[applied.Command.Type()]++
 	}
@@ -445,6 +453,7 @@ func (c *logChecker) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	clear(c.entries)
+	clear(c.results)
 	clear(c.tickets)
 }
 
