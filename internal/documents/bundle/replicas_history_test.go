@@ -1,17 +1,14 @@
 package bundle_test
 
 import (
-	"bytes"
 	"fmt"
 	"math"
 	"slices"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
@@ -157,21 +154,6 @@ func TestReplicas_ApplyTheScopeOfEachRemoval(t *testing.T) {
 	peer.wantVersions(t, "a")
 }
 
-// history returns the revisions of a document, newest first.
-func (r *replica) history(t rapid.TB, id string) (history []docstore.Document) {
-	t.Helper()
-	r.view(t, func(tx *storage.ReadTx) {
-		for d, err := range r.store.Revisions(tx, id) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			d.Data = bytes.Clone(d.Data)
-			history = append(history, d)
-		}
-	})
-	return history
-}
-
 // The other group keeps all revisions, whereas the source keeps two.
 func TestExternalRemovalScope_CoversOnlyTheRemovedRevisions(t *testing.T) {
 	replicas := newReplicas(t)
@@ -250,55 +232,6 @@ func TestRestoreRevision_ImportsRemovedRevisionWithoutWrites(t *testing.T) {
 		r.wantVersions(t, "b", 1)
 		r.removeRevisions(t, "b", 1)
 	}
-}
-
-// Every replica applies a cluster-wide transaction itself. A replica that lags can first receive
-// the revision of the write from another one, or the removal of that revision.
-func TestReplicas_ApplyClusterTxAfterItsRevisionHasArrived(t *testing.T) {
-	f := func(collection string, removals int, want ...int64) {
-		t.Helper()
-		replicas := newReplicas(t)
-		enableRevisions(replicas)
-		first, lagging := replicas[0], replicas[2]
-		first.putInCollection(t, "a", "Kept", 1)
-		converge(t, replicas)
-		clusterTx := docstore.ClusterTx{Index: 5, ID: "c123456789012345678901", At: time.Unix(2e9, 0)}
-		apply := func(r *replica) {
-			r.update(t, func(tx *storage.WriteTx) error {
-				doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"n":2,"@metadata":{"@collection":%q}}`, collection))
-				if err == nil && collection != "Kept" {
-					_, _, err = r.store.DeleteInClusterTx(tx, "a", clusterTx)
-				}
-				if err == nil && collection != "" {
-					_, err = r.store.Put(tx, docstore.Put{ID: "a", Data: doc, ClusterTx: clusterTx})
-				}
-				return err
-			})
-		}
-		apply(first)
-		if removals > 0 {
-			first.removeRevisions(t, "a", removals)
-		}
-		for _, encoded := range first.feed(t, 0) {
-			item, _, err := bundle.DecodeItem(encoded)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if item.Kind == bundle.Revisions || item.Kind == bundle.RemovedRevisions {
-				lagging.apply(t, encoded)
-			}
-		}
-		apply(lagging)
-		for _, r := range []*replica{first, lagging} {
-			r.wantVersions(t, "a", want...)
-			r.check(t)
-		}
-	}
-	f("Kept", 0, 1, 2)
-	f("Kept", 2)
-	f("", 0, 1, 0) // only a delete
-	f("", 2)
-	f("Other", 0, 1, 0, 2)
 }
 
 // BenchmarkPurgeOnDelete measures a delete that removes a long history, together with its

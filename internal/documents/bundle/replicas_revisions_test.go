@@ -1,6 +1,7 @@
 package bundle_test
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -19,18 +20,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// revisions returns the change vector, flags and body of each revision of a document, sorted as
-// strings.
-func (r *replica) revisions(t rapid.TB, id string) (list []string) {
+// history returns the revisions of a document, newest first.
+func (r *replica) history(t rapid.TB, id string) (history []docstore.Document) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
 		for d, err := range r.store.Revisions(tx, id) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			list = append(list, fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text())))
+			d.Data = bytes.Clone(d.Data)
+			history = append(history, d)
 		}
 	})
+	return history
+}
+
+// revisions returns the change vector, flags and body of each revision of a document, sorted as
+// strings.
+func (r *replica) revisions(t rapid.TB, id string) (list []string) {
+	t.Helper()
+	for _, d := range r.history(t, id) {
+		list = append(list, fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text())))
+	}
 	slices.Sort(list)
 	return list
 }
@@ -185,15 +196,7 @@ func TestReplicas_ReorderHistoryThatArrivedInReverse(t *testing.T) {
 	for _, item := range slices.Backward(writer.feed(t, 0)) {
 		reader.apply(t, item)
 	}
-	var history []docstore.Document
-	writer.view(t, func(tx *storage.ReadTx) {
-		for d, err := range writer.store.Revisions(tx, "a") {
-			if err != nil {
-				t.Fatal(err)
-			}
-			history = append(history, d)
-		}
-	})
+	history := writer.history(t, "a")
 	reader.view(t, func(tx *storage.ReadTx) {
 		for _, want := range history {
 			for _, find := range []func(storage.Tx, string, time.Time) (docstore.Document, bool, error){
@@ -247,16 +250,11 @@ func (r *replica) importVersions(t rapid.TB, id string, count int) {
 func (r *replica) wantVersions(t *testing.T, id string, want ...int64) {
 	t.Helper()
 	var got []int64
-	r.view(t, func(tx *storage.ReadTx) {
-		for d, err := range r.store.Revisions(tx, id) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			field, _ := d.Data.Root().Field("n")
-			n, _ := field.Int64()
-			got = append(got, n)
-		}
-	})
+	for _, d := range r.history(t, id) {
+		field, _ := d.Data.Root().Field("n")
+		n, _ := field.Int64()
+		got = append(got, n)
+	}
 	if slices.Reverse(got); !slices.Equal(got, want) {
 		t.Errorf("versions = %v, want %v", got, want)
 	}

@@ -361,7 +361,7 @@ func (w *write) saveLoser(r revision, ticks int64, collectionKey, collection []b
 		return
 	}
 	w.importOptions.HasRevisions = true
-	if w.isSavedOrRemoved(r.vector, ticks) {
+	if w.isSavedOrRemoved(r.vector, ticks, putRevisions) {
 		return
 	}
 	w.idBytes = append(w.idBytes[:0], w.id...)

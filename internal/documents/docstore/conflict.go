@@ -307,7 +307,7 @@ func (w *write) versionExtensions(v *Version) Extensions {
 
 // saveVersion saves a conflicting version as a revision, unless it was already saved or removed.
 func (w *write) saveVersion(v *Version) {
-	if w.isSavedOrRemoved([]byte(v.ChangeVector), timeToTicks(v.LastModified)) {
+	if w.isSavedOrRemoved([]byte(v.ChangeVector), timeToTicks(v.LastModified), putRevisions) {
 		return
 	}
 	r := revision{vector: []byte(v.ChangeVector), flags: v.Flags | Conflicted, extensions: v.Extensions, body: v.Data}

@@ -29,8 +29,9 @@
 //   - A collection key is a lower-case collection name and a zero byte. Ticks are units of 100 ns.
 //   - The input document is the one that a write is about to store (write.input).
 //   - A departure records that a document left a collection without a tombstone (departures.go).
-//   - A delete revision records a delete, and a conflict revision preserves a conflicting version.
-//     A removal record replicates the explicit removal of a revision (removal_record.go).
+//   - A delete revision records a delete, and any other revision is a put revision. A conflict
+//     revision preserves a conflicting version.
+//   - A removal record replicates the explicit removal of a revision (removal_record.go).
 //
 // Every method runs in the transaction that it is given. The package starts no goroutines, and
 // locks only its cache of bodies. Any number of goroutines may read, each with its own transaction.

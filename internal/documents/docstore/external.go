@@ -2,7 +2,6 @@ package docstore
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -141,59 +140,6 @@ func isSameVersion(a, b []byte) bool {
 	x, errA := changevector.Parse(string(a))
 	y, errB := changevector.Parse(string(b))
 	return errA == nil && errB == nil && changevector.CompareVersions(x, y) == changevector.Equal
-}
-
-// findRevisionByVersion is like findRevision, but matches a revision with the same writes under a
-// different change vector text. That happens when the stored or the requested revision came from
-// outside the group.
-func (s *Store) findRevisionByVersion(tx storage.Tx, lowerID, vectorText []byte) (found *table.Row, ok bool, err error) {
-	vector, err := changevector.Parse(string(vectorText))
-	if err != nil {
-		return nil, false, err
-	}
-	known, err := s.KnownVector(tx)
-	if err != nil {
-		return nil, false, err
-	}
-	key, version := append(bytes.Clone(lowerID), 0), vector.Version()
-	if vector.Local().Version().Sum() > 0 || len(changevector.Intersect(version, known.Version())) > 0 {
-		return s.findRecentRevision(tx, key, version)
-	}
-	if len(version) == 0 {
-		return nil, false, nil
-	}
-	// If the version has no writes of this group, the stored change vector starts with the
-	// version's text.
-	prefix := version.AppendText(nil)
-	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, prefix[:min(len(prefix), table.IntactPrefixBytes)]) {
-		if err != nil {
-			return nil, false, err
-		}
-		if bytes.Equal(row.Field(fieldKey), key) && isSameVersion(row.Field(fieldVector), vectorText) {
-			return &row, true, nil
-		}
-	}
-	return nil, false, nil
-}
-
-// findRecentRevision searches a document's revisions for a version, from the last one stored
-// backward. It gives up after passing olderRevisionsMax revisions of earlier versions.
-func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
-	olderRevisions := 0
-	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
-		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || olderRevisions == olderRevisionsMax {
-			return nil, false, err
-		}
-		stored, err := changevector.Parse(string(row.Field(fieldVector)))
-		order := changevector.Compare(stored.Version(), version)
-		if err != nil || order == changevector.Equal {
-			return &row, err == nil, err
-		}
-		if order == changevector.Before {
-			olderRevisions++
-		}
-	}
-	return nil, false, nil
 }
 
 // VectorForVersion returns the change vector of a document or its tombstone, if it contains the

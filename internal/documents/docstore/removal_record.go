@@ -25,6 +25,9 @@ import (
 // record therefore also holds the time of the removing replica's oldest revision, and the versions
 // that the removing replica knew. Earlier revisions of those versions are removed too, but only
 // within the group; see ExternalRemovalScope.
+//
+// A record covers both revisions of a pair (see revision_lookup.go), so an operation that writes
+// records must remove both or neither.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -99,9 +102,12 @@ func (s *Store) isRemoved(tx storage.Tx, lowerID, vector []byte, ticks int64) (b
 // later than any revision, so only a record for exactly that version covers it.
 const currentVersionTicks = math.MaxInt64
 
+// needsRemovalRecords reports whether explicit removals must be recorded, for peers or backups.
+func (s *Store) needsRemovalRecords() bool { return s.hasPeers() || s.forceRemovalRecords }
+
 // recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
 func (w *write) recordRemoval(revision *table.Row) {
-	if w.err != nil || !w.recordsRemovals || !w.store.hasPeers() && !w.store.forceRemovalRecords {
+	if w.err != nil || !w.recordsRemovals || !w.store.needsRemovalRecords() {
 		return
 	}
 	if w.removalScope == nil {
@@ -212,7 +218,7 @@ func (w *write) continuesLastRemoval(scope *removalScope) bool {
 
 func (w *write) removeRevisionsWithVector(vector []byte) {
 	for w.err == nil {
-		row, found, err := w.store.findRevision(w.tx, w.key, vector)
+		row, found, err := w.store.findRevision(w.tx, w.key, vector, allRevisions)
 		if w.err = err; !found {
 			return
 		}
@@ -341,7 +347,7 @@ func (c *checker) checkRemovals() {
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
 			c.report(corruptRow(removalRecordsTable, &row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag)))
 		}
-		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revisionVector); exists || err != nil {
+		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revisionVector, allRevisions); exists || err != nil {
 			c.report(corruptRow(removalRecordsTable, &row, "the revision still exists"))
 		}
 	}

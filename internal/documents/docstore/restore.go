@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -106,7 +107,7 @@ func (s *Store) RestoreDelete(tx *storage.WriteTx, id string, e Expected) (Tombs
 	if w.hasImportedDeleteRevision() && !w.lacksRevision() {
 		w.importOptions.SkipRevision = true
 	} else if w.exists {
-		w.applyRetentionByTime(s.now(), false)
+		w.applyRetentionByTime(w.collectionPolicy(), s.now(), false)
 	}
 	return w.delete()
 }
@@ -170,7 +171,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	} else if removed {
 		vector = w.replaceRemovedVector(vector, timeToTicks(in.At))
 	}
-	existing, isStored, err := w.findRevisionOfKind(vector, in.Flags)
+	existing, isStored, err := s.findRevision(tx, w.key, vector, revisionTypeOf(in.Flags))
 	var replacedKey []byte
 	if isStored && err == nil && in.FromReplica {
 		replacedKey, isStored = mergeRevision(&in, existing)
@@ -178,7 +179,8 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if w.err = cmp.Or(w.err, err); w.err != nil || isStored {
 		return false, w.finish()
 	}
-	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(in.At, isPast) {
+	policy := w.policyForRestored(in.At)
+	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(policy, in.At, isPast) {
 		return false, w.finish()
 	}
 	if !in.FromReplica {
@@ -189,13 +191,23 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	w.addRestored(&in, vector)
 	w.removeReplacedRevision(replacedKey)
 	w.at = s.now()
-	if in.FromReplica && !in.isImportedByReplica() {
-		w.purgeAfterMerge()
-	} else if policy := s.revisionPolicy(w.collectionKey); policy != nil {
+	if policy != nil {
 		w.purgeRevisions(policy)
+	} else if in.FromReplica && !in.isImportedByReplica() {
+		w.purgeRevisions(s.conflictPolicy.Load())
 	}
 	w.putState()
 	return w.err == nil, w.finish()
+}
+
+// policyForRestored returns the policy that limits the history when a revision with the given time
+// is added to it, or nil. The document may have changed its collection since then, and the limits
+// of a former collection must not purge the revisions that the current one keeps.
+func (w *write) policyForRestored(at time.Time) *docpolicy.Revisions {
+	if (w.exists || w.wasDeleted) && timeToTicks(at) <= w.storedTicks() {
+		return cmp.Or(w.store.revisionPolicy(w.oldCollectionKey), w.collectionPolicy())
+	}
+	return w.collectionPolicy()
 }
 
 // addRestored stores the input document as a revision with the given change vector.

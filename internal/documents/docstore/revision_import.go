@@ -78,8 +78,7 @@ func haveSameLists(a, b *Extensions) bool {
 //
 // Without peers, purgeRevisions removes the revisions that were stored first, so an old dump would
 // displace newer ones. This step removes the earliest revision instead, which may be the imported one.
-func (w *write) applyRetentionByTime(at time.Time, isPast bool) (shouldStore bool) {
-	p := w.collectionPolicy()
+func (w *write) applyRetentionByTime(p *docpolicy.Revisions, at time.Time, isPast bool) (shouldStore bool) {
 	if w.store.hasPeers() || p == nil || p.Keep == nil || !w.wouldExceedPolicy(p, timeToTicks(at)) {
 		return w.err == nil
 	}
@@ -133,7 +132,7 @@ func (w *write) hasImportedDeleteRevision() bool {
 // one. It is false if later revisions have displaced that revision.
 func (w *write) lacksRevision() bool {
 	p := w.collectionPolicy()
-	if !p.KeepsAny() || w.isSavedOrRemoved(w.oldVector, currentVersionTicks) {
+	if !p.KeepsAny() || w.isSavedOrRemoved(w.oldVector, currentVersionTicks, putRevisions) {
 		return false
 	}
 	if !w.wouldExceedPolicy(p, w.storedTicks()) {

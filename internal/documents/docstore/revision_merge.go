@@ -52,7 +52,7 @@ func (w *write) removeReplacedRevision(replacedKey []byte) {
 }
 
 // purgeAfterMerge enforces the collection's revision policy, or else the policy for conflict
-// revisions, after a revision has arrived from another replica or a version has lost a merge.
+// revisions, after a version has lost a merge or was saved on request.
 func (w *write) purgeAfterMerge() {
 	policy := w.collectionPolicy()
 	if policy == nil {

@@ -108,7 +108,11 @@ func (s *Store) loadHistory(tx storage.Tx, id string) ([]historyEntry, error) {
 // conflict is the older one, or else the one with the earlier time. Vectors are also concurrent if
 // a document was created again after its tombstone had been purged.
 func (e *historyEntry) mustPrecede(other *historyEntry) bool {
-	if order := changevector.CompareVersions(e.vector, other.vector); order != changevector.Conflict {
+	order := changevector.CompareVersions(e.vector, other.vector)
+	if order == changevector.Equal {
+		return e.isDelete && !other.isDelete // a change of collection; see revision_lookup.go
+	}
+	if order != changevector.Conflict {
 		return order == changevector.Before
 	}
 	if e.isConflicted != other.isConflicted && e.isForeign == other.isForeign {

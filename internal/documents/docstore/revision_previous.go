@@ -3,10 +3,8 @@ package docstore
 import (
 	"bytes"
 
-	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
 // A write preserves the version that it replaces. Usually that version became a revision when it
@@ -53,65 +51,28 @@ func (w *write) readOldBody() {
 	w.err = err
 }
 
-// hasRevision reports whether a document has a revision with the given change vector, or had one
-// that was explicitly removed. It first tries likelyKey: the lower-case ID and a 9-byte suffix (a
-// zero byte and the etag after the document's), where the document's own write puts the revision.
+// hasRevision reports whether a document has a put revision with the given change vector, or had
+// one that was explicitly removed. It first tries likelyKey, where the document's own write stores
+// the revision: the lower-case ID, a zero byte, and the etag after the document's (8 bytes).
 func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, error) {
 	row, ok, err := s.revisions.Get(tx, likelyKey)
-	if err != nil || ok && bytes.Equal(row.Field(fieldVector), vector) {
+	if err != nil || ok && bytes.Equal(row.Field(fieldVector), vector) && !isDeleteRevision(&row) {
 		return ok, err
 	}
-	if _, ok, err = s.findRevision(tx, likelyKey[:len(likelyKey)-9], vector); ok || err != nil {
+	if _, ok, err = s.findRevision(tx, likelyKey[:len(likelyKey)-9], vector, putRevisions); ok || err != nil {
 		return ok, err
 	}
 	// a removed revision must not be created again
 	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentVersionTicks)
 }
 
-// isSavedOrRemoved reports whether the document's revision with the given change vector exists or
-// was explicitly removed.
-func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (found bool) {
-	if _, found, w.err = w.store.findRevision(w.tx, w.key, vector); !found && w.err == nil {
+// isSavedOrRemoved reports whether the document's revision with the given change vector and type
+// exists or was explicitly removed. It also returns true after an error.
+func (w *write) isSavedOrRemoved(vector []byte, ticks int64, types revisionTypes) (found bool) {
+	if _, found, w.err = w.store.findRevision(w.tx, w.key, vector, types); !found && w.err == nil {
 		found, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
 	}
 	return found || w.err != nil
-}
-
-// findRevision returns the revision with the given change vector of the document with the given
-// lower-case ID. It must compare the ID, because documents written by one cluster-wide transaction
-// can share a vector.
-func (s *Store) findRevision(tx storage.Tx, lowerID, vector []byte) (found *table.Row, ok bool, err error) {
-	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
-		if err != nil {
-			return nil, false, err
-		}
-		if bytes.Equal(row.Field(fieldVector), vector) && bytes.Equal(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}), lowerID) {
-			return &row, true, nil
-		}
-	}
-	if s.hasExternalPeers.Load() || changevector.IsReceived(vector) {
-		return s.findRevisionByVersion(tx, lowerID, vector)
-	}
-	return nil, false, nil
-}
-
-// findRevisionOfKind is like findRevision, but returns a delete revision if and only if flags has
-// DeleteRevision. A cluster-wide write that changes a document's collection is a delete and a put
-// with the same change vector, and their revisions must not be taken for each other.
-func (w *write) findRevisionOfKind(vector []byte, flags Flags) (*table.Row, bool, error) {
-	isOfKind := func(row *table.Row) bool {
-		return docrow.AllFlags(row.Field(fieldFlags))&DeleteRevision == flags&DeleteRevision
-	}
-	first, found, err := w.store.findRevision(w.tx, w.key, vector)
-	if !found || isOfKind(first) {
-		return first, found, err
-	}
-	for row, err := range w.revisionRows() {
-		if err != nil || isOfKind(&row) && isSameVersion(row.Field(fieldVector), vector) {
-			return &row, err == nil, err
-		}
-	}
-	return nil, false, nil
 }
 
 // NeedsRevision reports whether the next write of d must first save its current version, because no

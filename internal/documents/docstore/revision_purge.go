@@ -28,34 +28,37 @@ func (w *write) purgeRevisions(p *docpolicy.Revisions) {
 	if p.Keep != nil {
 		excess = count - *p.Keep
 	}
+	limit := excess
 	if p.DeletesMax > 0 {
-		excess = min(excess, p.DeletesMax)
+		limit = min(excess, p.DeletesMax)
 	}
 	cutoff := int64(math.MaxInt64)
 	if p.KeepAge > 0 {
 		cutoff = timeToTicks(w.at.Add(-p.KeepAge))
 	}
-	w.removeOldestRevisions(excess, cutoff)
-}
-
-func (w *write) removeAllRevisions() { w.removeOldestRevisions(math.MaxInt64, math.MaxInt64) }
-
-// removeOldestRevisions removes up to limit revisions of the document, oldest first. It stops at
-// the first one whose time is not before cutoffTicks.
-func (w *write) removeOldestRevisions(limit, cutoffTicks int64) {
-	if w.err != nil || limit <= 0 {
+	if limit <= 0 {
 		return
 	}
+	removed := int64(0)
 	for row, err := range w.oldestRevisions() {
-		if w.err = err; err != nil || revisionTicks(&row) >= cutoffTicks {
+		if w.err = err; err != nil || revisionTicks(&row) >= cutoff {
 			return
 		}
+		if removed == excess-1 && w.recordsRemovals && w.store.needsRemovalRecords() {
+			// The policy keeps the next revision, so the removal record must not cover it.
+			_, isPaired, err := w.store.findPairedPut(w.tx, &row)
+			if w.err = err; err != nil || isPaired {
+				return
+			}
+		}
 		w.removeRevision(&row)
-		if limit--; limit == 0 || w.err != nil {
+		if removed++; removed == limit || w.err != nil {
 			return
 		}
 	}
 }
+
+func (w *write) removeAllRevisions() { w.purgeRevisions(&docpolicy.Revisions{Keep: new(int64(0))}) }
 
 // oldestRevisions yields the document's revisions in the order in which they are purged. The caller
 // must remove each revision before it continues. The sequence ends at the first error.
@@ -103,19 +106,29 @@ func (w *write) revisionsByTime(yield func(table.Row, error) bool) {
 }
 
 // purgeKey orders revisions in the same way on all replicas: by time, and then by change vector.
+// The delete revision of a pair comes before its put revision.
 type purgeKey struct {
-	ticks  int64
-	vector []byte // points into a page, which the next write invalidates
-	etag   int64
+	ticks    int64
+	vector   []byte // points into a page, which the next write invalidates
+	etag     int64
+	isDelete bool
 }
 
 func purgeKeyOf(row *table.Row) purgeKey {
-	return purgeKey{ticks: revisionTicks(row), vector: row.Field(fieldVector), etag: docrow.Etag(row)}
+	return purgeKey{
+		ticks: revisionTicks(row), vector: row.Field(fieldVector), etag: docrow.Etag(row), isDelete: isDeleteRevision(row),
+	}
 }
 
 func (k purgeKey) compare(other purgeKey) int {
 	if k.ticks != other.ticks {
 		return cmp.Compare(k.ticks, other.ticks)
+	}
+	if k.isDelete != other.isDelete && isSameVersion(k.vector, other.vector) {
+		if k.isDelete {
+			return -1
+		}
+		return 1
 	}
 	return bytes.Compare(k.vector, other.vector)
 }

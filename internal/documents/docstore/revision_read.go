@@ -42,17 +42,26 @@ func (s *Store) RevisionStats(tx storage.Tx, collection string) (count, sizeByte
 	return int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:])), nil
 }
 
-// RevisionByVector returns the revision with the given change vector.
+// RevisionByVector returns the revision with the given change vector. If a delete revision and a
+// put revision of a document share the vector, it returns the put revision.
 func (s *Store) RevisionByVector(tx storage.Tx, changeVector string) (Document, bool, error) {
 	vector := []byte(changeVector)
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
 		if err != nil {
 			return Document{}, false, err
 		}
-		if bytes.Equal(row.Field(fieldVector), vector) {
-			d, err := s.decodeDocument(tx, &row, "")
-			return d, err == nil, err
+		if !bytes.Equal(row.Field(fieldVector), vector) {
+			continue
 		}
+		put, isPaired, err := s.findPairedPut(tx, &row)
+		if err != nil {
+			return Document{}, false, err
+		}
+		if isPaired {
+			row = *put
+		}
+		d, err := s.decodeDocument(tx, &row, "")
+		return d, err == nil, err
 	}
 	return Document{}, false, nil
 }

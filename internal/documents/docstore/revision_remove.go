@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -32,25 +34,19 @@ func (o *EnforceOptions) includes(key []byte) bool {
 }
 
 // EnforcePolicy removes up to opts.Limit revisions of a document that its policy does not keep, and
-// returns their number. If the collection has no policy at all, it removes all revisions, subject
-// to opts.IncludeForced. A disabled policy still determines what is kept.
+// returns their number. If there is no policy at all, it removes all revisions, subject to
+// opts.IncludeForced. A disabled policy still determines what is kept.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOptions) (int, error) {
-	var collection []byte
-	for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
-		if err != nil {
-			return 0, err
-		}
-		collection = bytes.Clone(row.Field(fieldCollectionKey))
-		break
-	}
-	if !opts.includes(collection) {
-		return 0, nil
+	collection, err := s.policyCollection(tx, id)
+	if err != nil {
+		return 0, err
 	}
 	policy := s.configuredPolicy(collection)
 	if policy == nil {
-		return s.removeMatchingRevisions(tx, id, opts.Limit, func(row *table.Row) bool {
-			return opts.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced)
-		})
+		return s.removeUnconfiguredRevisions(tx, id, opts)
+	}
+	if !opts.includes(collection) {
+		return 0, nil
 	}
 	before, err := s.RevisionCount(tx, id)
 	if err != nil {
@@ -70,6 +66,62 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOption
 	return int(before - after), err
 }
 
+// policyCollection returns the key of the collection whose policy limits a document's history, which
+// can span several collections. That is the document's collection if it has a policy, and otherwise
+// the collection of the newest revision.
+func (s *Store) policyCollection(tx storage.Tx, id string) ([]byte, error) {
+	row, found, err := s.documents.Get(tx, appendFolded(nil, id))
+	if err == nil && (!found || s.configuredPolicy(row.Field(fieldCollectionKey)) == nil) {
+		row, found, err = firstRow(s.historyRows(tx, id))
+	}
+	if err != nil || !found {
+		return nil, err
+	}
+	return bytes.Clone(row.Field(fieldCollectionKey)), nil
+}
+
+// removeUnconfiguredRevisions removes a document's revisions in collections without a policy.
+func (s *Store) removeUnconfiguredRevisions(tx *storage.WriteTx, id string, opts EnforceOptions) (int, error) {
+	isRemovable := func(row *table.Row) bool {
+		collection := row.Field(fieldCollectionKey)
+		return s.configuredPolicy(collection) == nil && opts.includes(collection) &&
+			(opts.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced))
+	}
+	kept := versionSet{} // the versions that no removal record may cover
+	if s.needsRemovalRecords() {
+		for row, err := range s.lastStoredRevisions(tx, id, math.MaxInt64) {
+			if err != nil {
+				return 0, err
+			}
+			if !isRemovable(&row) {
+				kept.add(string(row.Field(fieldVector)))
+			}
+		}
+	}
+	return s.removeMatchingRevisions(tx, id, opts.Limit, func(row *table.Row) bool {
+		return isRemovable(row) && !kept.contains(row)
+	})
+}
+
+// versionSet is a set of versions; see changevector.Vector.Version. Like a removal record, it does
+// not distinguish change vectors that differ only in how they reached this group.
+type versionSet map[string]bool
+
+// add adds the version of a change vector. It ignores a malformed vector, which no revision has.
+func (set versionSet) add(vector string) {
+	if v, err := changevector.Parse(vector); err == nil {
+		set[v.Version().String()] = true
+	}
+}
+
+func (set versionSet) contains(revision *table.Row) bool {
+	if len(set) == 0 {
+		return false
+	}
+	v, err := changevector.Parse(string(revision.Field(fieldVector)))
+	return err == nil && set[v.Version().String()]
+}
+
 // RevisionFilter selects revisions of a document.
 type RevisionFilter struct {
 	From, To      time.Time // the range of last-modified times, both inclusive
@@ -79,10 +131,20 @@ type RevisionFilter struct {
 // DeleteRevisions removes up to limit revisions of a document that match filter, and returns their
 // number.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionFilter, limit int) (int, error) {
+	// The revisions of a pair from another group have different vectors, but one record covers both.
+	received := versionSet{}
+	for _, vector := range filter.ChangeVectors {
+		if s.needsRemovalRecords() && changevector.IsReceived([]byte(vector)) {
+			received.add(vector)
+		}
+	}
 	return s.removeMatchingRevisions(tx, id, limit, func(row *table.Row) bool {
 		at := ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
-		return !at.Before(filter.From) && !at.After(filter.To) &&
-			(filter.ChangeVectors == nil || slices.Contains(filter.ChangeVectors, string(row.Field(fieldVector))))
+		if at.Before(filter.From) || at.After(filter.To) {
+			return false
+		}
+		return filter.ChangeVectors == nil || slices.Contains(filter.ChangeVectors, string(row.Field(fieldVector))) ||
+			received.contains(row)
 	})
 }
 

@@ -111,24 +111,14 @@ func (w *write) putDeleteRevision() {
 
 // addOwnRevision stores r as the revision of the version that the write creates.
 func (w *write) addOwnRevision(r revision) {
-	if w.clusterTx.Index != 0 && w.hasReceivedOwnRevision(r.flags) {
+	// Every replica applies a cluster-wide write, so replication may already have delivered its
+	// revision, or the removal of that revision.
+	mayHaveArrived := w.clusterTx.Index != 0 && w.store.hasOtherReplicas.Load()
+	if mayHaveArrived && w.isSavedOrRemoved(w.vector, currentVersionTicks, revisionTypeOf(r.flags)) {
 		return
 	}
 	r.vector, r.ticks, r.begins = w.vector, w.ticksBytes, w.inheritedBeginsFlag()
 	w.addRevision(r)
-}
-
-// hasReceivedOwnRevision reports whether replication has delivered the revision of a cluster-wide
-// write, or its removal, before this replica applies the write. It also returns true after an
-// error.
-func (w *write) hasReceivedOwnRevision(flags Flags) (found bool) {
-	if !w.store.hasOtherReplicas.Load() {
-		return false
-	}
-	if _, found, w.err = w.findRevisionOfKind(w.vector, flags); !found && w.err == nil {
-		found, w.err = w.store.isRemoved(w.tx, w.key, w.vector, currentVersionTicks)
-	}
-	return found || w.err != nil
 }
 
 // inheritedBeginsFlag returns docrow.BeginsCommand if the newest row is the document or tombstone

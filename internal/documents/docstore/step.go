@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -226,18 +227,40 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 }
 
 // RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
-// positive, and by changeVector otherwise.
-func (f ChangeFeed) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
+// positive, and by changeVector otherwise. If a delete revision and a put revision share the vector,
+// it returns the put revision, unless that is in none of the given collections. The empty name
+// stands for all collections.
+func (f ChangeFeed) RevisionStep(
+	tx storage.Tx, id string, etag int64, changeVector string, collections ...string,
+) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
 		*row, ok, err = f.store.revisions.Get(tx, etagKey(rowKeyPrefix(id), etag))
 	} else {
-		row, ok, err = f.store.findRevision(tx, appendFolded(nil, id), []byte(changeVector))
+		row, ok, err = f.findRevisionIn(tx, collections, appendFolded(nil, id), []byte(changeVector))
 	}
 	if err == nil && ok {
 		err = step.setRow(StepWritten, revisionsTable, row)
 	}
 	return step, ok && err == nil, err
+}
+
+// findRevisionIn implements the lookup by change vector of RevisionStep.
+func (f ChangeFeed) findRevisionIn(tx storage.Tx, collections []string, lowerID, vector []byte) (*table.Row, bool, error) {
+	row, found, err := f.store.findRevision(tx, lowerID, vector, allRevisions)
+	if !found {
+		return nil, false, err
+	}
+	for _, types := range [...]revisionTypes{putRevisions, deleteRevisions} {
+		candidate, found, err := f.store.findRevision(tx, lowerID, vector, types)
+		containsCandidate := func(name string) bool {
+			return name == "" || bytes.Equal(collectionKey(name), candidate.Field(fieldCollectionKey))
+		}
+		if err != nil || found && slices.ContainsFunc(collections, containsCandidate) {
+			return candidate, found, err
+		}
+	}
+	return row, true, nil
 }
 
 // DecodeStep decodes a step. Only a StepWritten has a body, which may point into a page. A step

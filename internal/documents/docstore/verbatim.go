@@ -3,6 +3,7 @@ package docstore
 import (
 	"bytes"
 	"iter"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
@@ -141,13 +142,29 @@ func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[
 	}
 }
 
-// KeepRevisions calls keep with the change vector of each of a document's revisions, and removes
-// the revision if it returns false.
-func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keep func(vector []byte) bool) error {
-	count, err := s.RevisionCount(tx, id)
-	if err == nil && count > 0 {
-		_, err = s.removeMatchingRevisions(tx, id, int(count), func(row *table.Row) bool { return !keep(row.Field(fieldVector)) })
+// KeepRevisions removes revisions of a document. countToKeep returns how many revisions with a given
+// change vector must remain. If that is only one of a pair (see revision_lookup.go), the put
+// revision remains, because retention purges the delete revision first.
+func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, countToKeep func(vector []byte) int) error {
+	stored := map[string]int{}
+	for vector, err := range s.RevisionVectors(tx, id, math.MaxInt64) {
+		if err != nil {
+			return err
+		}
+		stored[string(vector)]++
 	}
+	if len(stored) == 0 {
+		return nil
+	}
+	_, err := s.removeMatchingRevisions(tx, id, math.MaxInt, func(row *table.Row) bool {
+		vector := row.Field(fieldVector)
+		count := countToKeep(vector)
+		shouldRemove := count == 0 || count < stored[string(vector)] && isDeleteRevision(row)
+		if shouldRemove {
+			stored[string(vector)]--
+		}
+		return shouldRemove
+	})
 	return err
 }
 

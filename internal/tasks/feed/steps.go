@@ -173,7 +173,7 @@ func (s Source) latestStep(tx storage.Tx, store *bundle.Store, id string) (last 
 // identifies the revision either by its local etag or by its change vector, and leaves the other
 // argument zero.
 func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, changeVector string) (step, bool, error) {
-	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, changeVector)
+	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, changeVector, s.collectionNames()...)
 	return step{etag: doc.Etag, doc: &doc}, ok, err
 }
 

@@ -351,8 +351,7 @@ func (e *exporter) exportKeptRevisions() error {
 	})
 }
 
-// revisionFingerprint distinguishes a revision from the other revisions of its document. It is the
-// beginning of the SHA-256 hash of the revision's change vector.
+// revisionFingerprint is the beginning of the SHA-256 hash of a revision's change vector.
 type revisionFingerprint [8]byte
 
 func computeFingerprint(changeVector []byte) revisionFingerprint {
@@ -360,15 +359,16 @@ func computeFingerprint(changeVector []byte) revisionFingerprint {
 	return revisionFingerprint(sum[:])
 }
 
-// parseFingerprints decodes the list that exportKeptRevisions writes.
-func parseFingerprints(text string) (map[revisionFingerprint]bool, bool) {
+// parseFingerprints decodes the list that exportKeptRevisions writes, and returns how often each
+// fingerprint occurs. Two revisions of a document can have the same change vector.
+func parseFingerprints(text string) (map[revisionFingerprint]int, bool) {
 	data, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(data)%len(revisionFingerprint{}) != 0 {
 		return nil, false
 	}
-	fingerprints := map[revisionFingerprint]bool{}
+	fingerprints := map[revisionFingerprint]int{}
 	for fingerprint := range slices.Chunk(data, len(revisionFingerprint{})) {
-		fingerprints[revisionFingerprint(fingerprint)] = true
+		fingerprints[revisionFingerprint(fingerprint)]++
 	}
 	return fingerprints, true
 }

@@ -241,7 +241,7 @@ func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 		return &dump.ShapeError{Msg: "a list of kept revisions needs Id (a string) and Kept (base64, 8 bytes per revision)"}
 	}
 	e.command = &verbatimCommand{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
-		return store.KeepRevisions(tx, id, func(vector []byte) bool { return kept[computeFingerprint(vector)] })
+		return store.KeepRevisions(tx, id, func(vector []byte) int { return kept[computeFingerprint(vector)] })
 	}}
 	return nil
 }

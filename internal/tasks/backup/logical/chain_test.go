@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -83,6 +84,26 @@ func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 		t.Errorf("backup of one revision and one entry = %+v, want a change of at most 20,000 bytes", r)
 	}
 	c.wantRestoreMatchesSource()
+}
+
+// A cluster-wide change of collection creates two revisions with the same change vector. Retention
+// purges them one at a time.
+func TestRestore_DistinguishesRevisionsWithTheSameChangeVector(t *testing.T) {
+	c := newChain(t)
+	c.src.DB.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: new(int64(3))}})
+	c.apply(newPut("users/1", `{"@metadata":{"@collection":"Guests"}}`))
+	doc, err := jsondoc.Parse([]byte(userJSON))
+	must(t, err)
+	must(t, c.src.DB.Do(t.Context(), &database.ApplyClusterTx{
+		Tx:     docstore.ClusterTx{Index: 1, ID: strings.Repeat("c", 22), At: time.Now()},
+		Writes: []database.ClusterTxWrite{{ID: "users/1", Data: doc}},
+	}))
+	c.backUp()
+	for range 3 {
+		c.apply(newPut("users/1", userJSON))
+		c.backUp()
+		c.wantRestoreMatchesSource()
+	}
 }
 
 // remoteDeleteCommand simulates a delete on another replica, which has not seen the document's
