@@ -33,6 +33,8 @@ var (
 // TestSeed runs one seed in this process:
 //
 //	go test ./test/simulation -run TestSeed -v -args -seed 7 -tell
+//
+// To repeat a failure exactly, run bin/simulation.test with the environment that runSeed sets.
 func TestSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
@@ -179,7 +181,7 @@ func TestSimulation(t *testing.T) {
 			virtual, cpuTime = virtual+result.virtualTime, cpuTime+result.cpuTime
 			maps.Copy(covered, result.covered)
 			if result.failed {
-				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, summarizeFailure(result.output))
+				t.Errorf("seed %d fails: repeat it with make simulation FIRST=%d SEEDS=1\n%s", seed, seed, summarizeFailure(result.output))
 			}
 		})
 	}

@@ -49,6 +49,15 @@ type deliveryState struct {
 	newestConfirmed changevector.Vector // change vector of the newest confirmed version
 	lastReceived    changevector.Vector // change vector of the last version received
 	deleteReceived  bool                // a delete was received
+	lastSender      *process            // the process that sent the last version
+}
+
+// mayBeRewrite reports whether sender may have rewritten v since it last delivered it. Replication
+// can remove a counter or time series and add it again, which rewrites the document twice and
+// leaves its JSON unchanged. The exception is limited to the documents of those two workloads.
+func (d *deliveryState) mayBeRewrite(sender *process, v deliveredVersion) bool {
+	hasChangingLists := strings.HasPrefix(v.id, "series/") || strings.HasPrefix(v.id, "counts/")
+	return hasChangingLists && sender == d.lastSender && changevector.Compare(v.vector, d.lastReceived) == changevector.Equal
 }
 
 // deliveredVersion is one delivered version of a document. item is its JSON as it was delivered.
@@ -146,7 +155,7 @@ func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions [
 		}
 		switch {
 		case c.mayRepeat:
-		case d.confirmed[v.item]:
+		case d.confirmed[v.item] && !d.mayBeRewrite(proc, v):
 			c.sim.t.Errorf("%s: %s %s was confirmed, but was delivered again by %s", c.name, v.id, vector, proc.node.address)
 		case changevector.Compare(vector, d.newestConfirmed) == changevector.Before:
 			c.sim.t.Errorf("%s: %s %s was delivered by %s after the newer %s was confirmed", c.name, v.id, vector, proc.node.address, d.newestConfirmed)
@@ -154,6 +163,7 @@ func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions [
 			c.repeats++
 		}
 		d.received[item.ChangeVector], d.lastReceived, d.deleteReceived = true, vector, d.deleteReceived || v.deleted
+		d.lastSender = proc
 		versions, traceItems = append(versions, v), append(traceItems, fmt.Sprint(v.id, " ", vector))
 	}
 	c.sim.tracef("%s gets from %s: %s", c.name, proc.node.address, strings.Join(traceItems, "; "))
