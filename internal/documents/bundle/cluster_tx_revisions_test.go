@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -25,6 +27,9 @@ func (r *replica) applyClusterTx(t testing.TB, n int64, collection string) {
 		t.Fatal(err)
 	}
 	r.update(t, func(tx *storage.WriteTx) error {
+		if isApplied, err := r.store.HasClusterTx(tx, "a", clusterTx); isApplied || err != nil {
+			return err
+		}
 		if collection == "" {
 			_, _, err := r.store.DeleteInClusterTx(tx, "a", clusterTx)
 			return err
@@ -244,6 +249,36 @@ func TestCollectionChange_ReplicaUsesThePolicyOfTheNewCollection(t *testing.T) {
 		replicas[2].apply(t, item)
 	}
 	replicas[2].wantVersions(t, "a", 1, 0, 2, 3, 4, 5)
+}
+
+// The lagging replica's document, and then its tombstone, stay in the former collection.
+func TestCollectionChange_LaggingReplicaKeepsTheHistoryOfADeletedDocument(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		replicas := newReplicas(t)
+		configureCollections(replicas, map[string]docpolicy.Revisions{"old": {Keep: new(int64(1))}, "new": {}})
+		writer, lagging := replicas[0], replicas[2]
+		writer.putInCollection(rt, "a", "Old", 1)
+		converge(rt, replicas)
+		writer.delete(rt, "a")
+		for n := 2; n <= 4; n++ {
+			writer.putInCollection(rt, "a", "New", n)
+		}
+		writer.delete(rt, "a")
+		lagging.apply(rt, rapid.Permutation(writer.feed(rt, 0)).Draw(rt, "items")...)
+		got := lagging.revisions(rt, "a")
+		for _, want := range writer.revisions(rt, "a") {
+			if !slices.Contains(got, want) {
+				rt.Fatalf("the replica lacks the revision %s", want)
+			}
+		}
+	})
+}
+
+func TestCollectionChange_PurgedRevisionDoesNotReturnFromAnotherReplica(t *testing.T) {
+	replicas := newCollectionChange(t, map[string]docpolicy.Revisions{"old": {Keep: new(int64(1))}, "new": {}})
+	replicas[2].applyClusterTx(t, 1, "Old")
+	replicas[0].apply(t, replicas[2].feed(t, 0)...)
+	replicas[0].wantVersions(t, "a", 0, 2)
 }
 
 // BenchmarkClusterTxWithRevisions measures a cluster-wide put of a document whose history grows by

@@ -179,6 +179,9 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if w.err = cmp.Or(w.err, err); w.err != nil || isStored {
 		return false, w.finish()
 	}
+	if in.FromReplica && replacedKey == nil && w.wasPurgedInFormerCollection(timeToTicks(in.At)) {
+		return false, w.finish()
+	}
 	policy := w.policyForRestored(in.At)
 	if isPast && w.hasEqualRevision(&in) || !in.FromReplica && !w.applyRetentionByTime(policy, in.At, isPast) {
 		return false, w.finish()
@@ -202,9 +205,10 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 
 // policyForRestored returns the policy that limits the history when a revision with the given time
 // is added to it, or nil. The document may have changed its collection since then, and the limits
-// of a former collection must not purge the revisions that the current one keeps.
+// of a former collection must not purge the revisions that the current one keeps. A tombstone does
+// not count: on a replica that missed the change, it is in the former collection.
 func (w *write) policyForRestored(at time.Time) *docpolicy.Revisions {
-	if (w.exists || w.wasDeleted) && timeToTicks(at) <= w.storedTicks() {
+	if w.exists && timeToTicks(at) <= w.storedTicks() {
 		return cmp.Or(w.store.revisionPolicy(w.oldCollectionKey), w.collectionPolicy())
 	}
 	return w.collectionPolicy()

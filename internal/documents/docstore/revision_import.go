@@ -82,7 +82,7 @@ func (w *write) applyRetentionByTime(p *docpolicy.Revisions, at time.Time, isPas
 	if w.store.hasPeers() || p == nil || p.Keep == nil || !w.wouldExceedPolicy(p, timeToTicks(at)) {
 		return w.err == nil
 	}
-	earliest, _, err := w.earliestRevision()
+	earliest, _, err := w.scanRevisionTimes()
 	switch w.err = err; {
 	case err != nil:
 	case revisionTicks(&earliest) <= timeToTicks(at):
@@ -106,8 +106,8 @@ func (w *write) wouldExceedPolicy(p *docpolicy.Revisions, ticks int64) bool {
 	if p.KeepAge <= 0 {
 		return true
 	}
-	oldest, _, err := firstRow(w.oldestRevisions())
-	if w.err = err; err != nil {
+	oldest, found, err := firstRow(w.purgeCandidates(p))
+	if w.err = err; !found {
 		return false
 	}
 	return min(ticks, revisionTicks(&oldest)) < timeToTicks(w.store.now().Add(-p.KeepAge))
@@ -138,7 +138,7 @@ func (w *write) lacksRevision() bool {
 	if !w.wouldExceedPolicy(p, w.storedTicks()) {
 		return true
 	}
-	earliest, _, err := w.earliestRevision()
+	earliest, _, err := w.scanRevisionTimes()
 	w.err = err
 	return err == nil && revisionTicks(&earliest) <= w.storedTicks()
 }

@@ -40,7 +40,7 @@ func (w *write) purgeRevisions(p *docpolicy.Revisions) {
 		return
 	}
 	removed := int64(0)
-	for row, err := range w.oldestRevisions() {
+	for row, err := range w.purgeCandidates(p) {
 		if w.err = err; err != nil || revisionTicks(&row) >= cutoff {
 			return
 		}
@@ -60,15 +60,15 @@ func (w *write) purgeRevisions(p *docpolicy.Revisions) {
 
 func (w *write) removeAllRevisions() { w.purgeRevisions(&docpolicy.Revisions{Keep: new(int64(0))}) }
 
-// oldestRevisions yields the document's revisions in the order in which they are purged. The caller
-// must remove each revision before it continues. The sequence ends at the first error.
+// purgeCandidates yields the revisions that p may purge, oldest first. The caller must remove each
+// revision before it continues. The sequence ends at the first error.
 //
 // Without peers, that is the stored order, so that a write keeps the version that it replaces, even
 // if that was imported with an old time. With peers, revisions arrive in any order and all replicas
 // must keep the same ones, so it is the order of their times.
-func (w *write) oldestRevisions() iter.Seq2[table.Row, error] {
+func (w *write) purgeCandidates(p *docpolicy.Revisions) iter.Seq2[table.Row, error] {
 	if w.store.hasPeers() {
-		return w.revisionsByTime
+		return func(yield func(table.Row, error) bool) { w.purgeCandidatesByTime(p, yield) }
 	}
 	return func(yield func(table.Row, error) bool) {
 		for {
@@ -80,11 +80,25 @@ func (w *write) oldestRevisions() iter.Seq2[table.Row, error] {
 	}
 }
 
-// revisionsByTime implements oldestRevisions with peers. Most writes need only the earliest
+// purgeCandidatesByTime implements purgeCandidates with peers. Most writes need only the earliest
 // revision, so it sorts the history only if the caller continues.
-func (w *write) revisionsByTime(yield func(table.Row, error) bool) {
-	row, found, err := w.earliestRevision()
-	if !found && err == nil || !yield(row, err) || err != nil {
+//
+// A replica that lags may have taken p from a collection that the document has since left.
+// Automatic retention therefore purges nothing if the collection of the latest revision has other
+// limits.
+func (w *write) purgeCandidatesByTime(p *docpolicy.Revisions, yield func(table.Row, error) bool) {
+	earliest, latestCollection, err := w.scanRevisionTimes()
+	if err != nil {
+		yield(earliest, err)
+		return
+	}
+	if latestCollection == nil {
+		return
+	}
+	if latest := w.store.revisionPolicy(latestCollection); !w.recordsRemovals && latest != nil && !haveSameLimits(latest, p) {
+		return
+	}
+	if !yield(earliest, nil) {
 		return
 	}
 	var keys []purgeKey
@@ -133,18 +147,52 @@ func (k purgeKey) compare(other purgeKey) int {
 	return bytes.Compare(k.vector, other.vector)
 }
 
-// earliestRevision returns the revision with the lowest purgeKey.
-func (w *write) earliestRevision() (earliest table.Row, found bool, err error) {
-	var lowest purgeKey
+// scanRevisionTimes returns the revision with the lowest purgeKey, and the collection key of the
+// revision with the highest. That key is nil if the document has no revisions.
+func (w *write) scanRevisionTimes() (earliest table.Row, latestCollection []byte, err error) {
+	var lowest, highest purgeKey
 	for row, err := range w.revisionRows() {
 		if err != nil {
-			return row, false, err
+			return row, nil, err
 		}
-		if key := purgeKeyOf(&row); !found || key.compare(lowest) < 0 {
-			earliest, lowest, found = row, key, true
+		key := purgeKeyOf(&row)
+		if latestCollection == nil || key.compare(lowest) < 0 {
+			earliest, lowest = row, key
+		}
+		if latestCollection == nil || key.compare(highest) > 0 {
+			latestCollection, highest = row.Field(fieldCollectionKey), key
 		}
 	}
-	return earliest, found, nil
+	return earliest, latestCollection, nil
+}
+
+func haveSameLimits(a, b *docpolicy.Revisions) bool {
+	hasSameCount := a.Keep == b.Keep || a.Keep != nil && b.Keep != nil && *a.Keep == *b.Keep
+	return hasSameCount && a.KeepAge == b.KeepAge
+}
+
+// wasPurgedInFormerCollection reports whether a revision from another replica is in a collection
+// that the document has left, and has as many successors there as that collection keeps. Retention
+// has then purged it before, and the limits of the current collection would let it return. It also
+// returns true after an error.
+func (w *write) wasPurgedInFormerCollection(ticks int64) bool {
+	if !w.exists || ticks >= w.storedTicks() || bytes.Equal(w.collectionKey, w.oldCollectionKey) {
+		return false
+	}
+	p := w.collectionPolicy()
+	if p == nil || p.Keep == nil || p.KeepAge > 0 || p.DeletesMax > 0 {
+		return false
+	}
+	successors := int64(0)
+	for row, err := range w.revisionRows() {
+		if w.err = err; err != nil {
+			return true
+		}
+		if revisionTicks(&row) > ticks && bytes.Equal(row.Field(fieldCollectionKey), w.collectionKey) {
+			successors++
+		}
+	}
+	return successors >= *p.Keep
 }
 
 func firstRow(rows iter.Seq2[table.Row, error]) (row table.Row, found bool, err error) {

@@ -66,9 +66,9 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOption
 	return int(before - after), err
 }
 
-// policyCollection returns the key of the collection whose policy limits a document's history, which
-// can span several collections. That is the document's collection if it has a policy, and otherwise
-// the collection of the newest revision.
+// policyCollection returns the key of the collection whose policy limits a document's history,
+// which can span several collections. That is the document's collection if it has a policy, and
+// otherwise the collection of the newest revision.
 func (s *Store) policyCollection(tx storage.Tx, id string) ([]byte, error) {
 	row, found, err := s.documents.Get(tx, appendFolded(nil, id))
 	if err == nil && (!found || s.configuredPolicy(row.Field(fieldCollectionKey)) == nil) {
@@ -133,9 +133,14 @@ type RevisionFilter struct {
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionFilter, limit int) (int, error) {
 	// The revisions of a pair from another group have different vectors, but one record covers both.
 	received := versionSet{}
-	for _, vector := range filter.ChangeVectors {
-		if s.needsRemovalRecords() && changevector.IsReceived([]byte(vector)) {
-			received.add(vector)
+	if filter.ChangeVectors != nil && s.needsRemovalRecords() {
+		for ref, err := range s.RevisionRefs(tx, id, math.MaxInt64) {
+			if err != nil {
+				return 0, err
+			}
+			if changevector.IsReceived([]byte(ref.ChangeVector)) && slices.Contains(filter.ChangeVectors, ref.ChangeVector) {
+				received.add(ref.ChangeVector)
+			}
 		}
 	}
 	return s.removeMatchingRevisions(tx, id, limit, func(row *table.Row) bool {

@@ -227,9 +227,9 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 }
 
 // RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
-// positive, and by changeVector otherwise. If a delete revision and a put revision share the vector,
-// it returns the put revision, unless that is in none of the given collections. The empty name
-// stands for all collections.
+// positive, and by changeVector otherwise. If a delete revision and a put revision share the
+// vector, it returns the put revision, unless that is in none of the given collections. The empty
+// name stands for all collections.
 func (f ChangeFeed) RevisionStep(
 	tx storage.Tx, id string, etag int64, changeVector string, collections ...string,
 ) (step Step, ok bool, err error) {

@@ -3,7 +3,6 @@ package docstore
 import (
 	"bytes"
 	"iter"
-	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
@@ -123,48 +122,43 @@ func (s *Store) WithRemovalRecords(fn func() error) error {
 	return fn()
 }
 
-// RevisionVectors yields the change vectors of a document's revisions up to an etag, without
-// reading their bodies. The vectors point into pages of tx. The sequence ends at the first error.
-func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
+// RevisionRef identifies a revision among those of its document. The change vector alone does not;
+// see revision_lookup.go.
+type RevisionRef struct {
+	ChangeVector string
+	IsDelete     bool
+}
+
+func revisionRefOf(row *table.Row) RevisionRef {
+	return RevisionRef{ChangeVector: string(row.Field(fieldVector)), IsDelete: isDeleteRevision(row)}
+}
+
+// RevisionRefs yields references to a document's revisions up to an etag, without reading their
+// bodies. The sequence ends at the first error.
+func (s *Store) RevisionRefs(tx storage.Tx, id string, upto int64) iter.Seq2[RevisionRef, error] {
+	return func(yield func(RevisionRef, error) bool) {
 		for row, err := range s.revisions.AscendPrefix(tx, "", rowKeyPrefix(id)) {
 			if err == nil {
 				err = checkLengths(revisionsTable, &row)
 			}
 			if err != nil {
-				yield(nil, err)
+				yield(RevisionRef{}, err)
 				return
 			}
-			if docrow.Etag(&row) > upto || !yield(row.Field(fieldVector), nil) {
+			if docrow.Etag(&row) > upto || !yield(revisionRefOf(&row), nil) {
 				return
 			}
 		}
 	}
 }
 
-// KeepRevisions removes revisions of a document. countToKeep returns how many revisions with a given
-// change vector must remain. If that is only one of a pair (see revision_lookup.go), the put
-// revision remains, because retention purges the delete revision first.
-func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, countToKeep func(vector []byte) int) error {
-	stored := map[string]int{}
-	for vector, err := range s.RevisionVectors(tx, id, math.MaxInt64) {
-		if err != nil {
-			return err
-		}
-		stored[string(vector)]++
+// KeepRevisions calls keep for each of a document's revisions, and removes the revision if it
+// returns false.
+func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keep func(RevisionRef) bool) error {
+	count, err := s.RevisionCount(tx, id)
+	if err == nil && count > 0 {
+		_, err = s.removeMatchingRevisions(tx, id, int(count), func(row *table.Row) bool { return !keep(revisionRefOf(row)) })
 	}
-	if len(stored) == 0 {
-		return nil
-	}
-	_, err := s.removeMatchingRevisions(tx, id, math.MaxInt, func(row *table.Row) bool {
-		vector := row.Field(fieldVector)
-		count := countToKeep(vector)
-		shouldRemove := count == 0 || count < stored[string(vector)] && isDeleteRevision(row)
-		if shouldRemove {
-			stored[string(vector)]--
-		}
-		return shouldRemove
-	})
 	return err
 }
 

@@ -1,11 +1,9 @@
 package transfer
 
 import (
-	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"iter"
-	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -335,12 +333,11 @@ func (e *exporter) exportKeptRevisions() error {
 			return true, nil
 		}
 		var kept []byte
-		for vector, err := range store.RevisionVectors(tx, id, e.sinceEtag()) {
+		for ref, err := range store.RevisionRefs(tx, id, e.sinceEtag()) {
 			if err != nil {
 				return false, err
 			}
-			fingerprint := computeFingerprint(vector)
-			kept = append(kept, fingerprint[:]...)
+			kept = appendKeptRevision(kept, ref)
 		}
 		e.tally.counts[dump.RevisionsKept].ReadCount++
 		e.batch.add(func(dst []byte) []byte {
@@ -349,26 +346,4 @@ func (e *exporter) exportKeptRevisions() error {
 		})
 		return true, nil
 	})
-}
-
-// revisionFingerprint is the beginning of the SHA-256 hash of a revision's change vector.
-type revisionFingerprint [8]byte
-
-func computeFingerprint(changeVector []byte) revisionFingerprint {
-	sum := sha256.Sum256(changeVector)
-	return revisionFingerprint(sum[:])
-}
-
-// parseFingerprints decodes the list that exportKeptRevisions writes, and returns how often each
-// fingerprint occurs. Two revisions of a document can have the same change vector.
-func parseFingerprints(text string) (map[revisionFingerprint]int, bool) {
-	data, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || len(data)%len(revisionFingerprint{}) != 0 {
-		return nil, false
-	}
-	fingerprints := map[revisionFingerprint]int{}
-	for fingerprint := range slices.Chunk(data, len(revisionFingerprint{})) {
-		fingerprints[revisionFingerprint(fingerprint)]++
-	}
-	return fingerprints, true
 }

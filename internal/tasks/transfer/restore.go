@@ -236,12 +236,12 @@ func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
 func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	id := stringField(item, "Id")
 	text, _ := item.Field("Kept")
-	kept, ok := parseFingerprints(text.Str())
+	kept, ok := parseKeptRevisions(text.Str())
 	if e.id = id; !ok || text.Kind() != jsondoc.String {
 		return &dump.ShapeError{Msg: "a list of kept revisions needs Id (a string) and Kept (base64, 8 bytes per revision)"}
 	}
 	e.command = &verbatimCommand{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
-		return store.KeepRevisions(tx, id, func(vector []byte) int { return kept[computeFingerprint(vector)] })
+		return kept.removeOthers(tx, store, id)
 	}}
 	return nil
 }

@@ -86,9 +86,10 @@ func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 	c.wantRestoreMatchesSource()
 }
 
-// A cluster-wide change of collection creates two revisions with the same change vector. Retention
-// purges them one at a time.
-func TestRestore_DistinguishesRevisionsWithTheSameChangeVector(t *testing.T) {
+// newChainWithCollectionChange returns a chain whose full backup has a delete revision and a put
+// revision with the same change vector. Its database keeps three revisions.
+func newChainWithCollectionChange(t *testing.T) *chain {
+	t.Helper()
 	c := newChain(t)
 	c.src.DB.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: new(int64(3))}})
 	c.apply(newPut("users/1", `{"@metadata":{"@collection":"Guests"}}`))
@@ -99,6 +100,36 @@ func TestRestore_DistinguishesRevisionsWithTheSameChangeVector(t *testing.T) {
 		Writes: []database.ClusterTxWrite{{ID: "users/1", Data: doc}},
 	}))
 	c.backUp()
+	return c
+}
+
+// markConflictedCommand merges the flag Conflicted into a document's newest revision, as
+// replication does. The revision gets a new etag.
+type markConflictedCommand struct{ id string }
+
+func (c markConflictedCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	d, _, err := store.RevisionBefore(tx, c.id, time.Unix(1e11, 0))
+	if err != nil {
+		return err
+	}
+	_, _, err = store.RestoreRevision(tx, docstore.RestoredRevision{
+		ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Data: bytes.Clone(d.Data),
+		Flags: d.Flags | docstore.Conflicted, FromReplica: true,
+	}, nil)
+	return err
+}
+
+func (markConflictedCommand) SizeBytes() int { return 0 }
+
+func TestRestore_ReplacesOnlyThePutRevisionOfACollectionChange(t *testing.T) {
+	c := newChainWithCollectionChange(t)
+	c.apply(markConflictedCommand{id: "users/1"})
+	c.backUp()
+	c.wantRestoreMatchesSource()
+}
+
+func TestRestore_PurgesTheRevisionsOfACollectionChangeOneAtATime(t *testing.T) {
+	c := newChainWithCollectionChange(t)
 	for range 3 {
 		c.apply(newPut("users/1", userJSON))
 		c.backUp()
