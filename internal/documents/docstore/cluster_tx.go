@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -76,23 +77,41 @@ func (s *Store) addsEntryToClusterTx() bool {
 // HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That
 // happens when another replica applied the transaction first and replicated the result, possibly
 // through another group.
+//
+// If the document is in conflict, it reports whether a conflicting version has superseded the
+// result of clusterTx. The result itself does not count, so that the transaction still resolves the
+// conflict.
 func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (bool, error) {
 	w := s.startWrite(tx, "HasClusterTx", Any())
 	w.setID(id)
 	w.load()
+	if w.err == nil && w.conflicted {
+		isSuperseded := slices.ContainsFunc(w.candidates(), func(c candidate) bool {
+			included := s.lastIncludedClusterTx(c.vector, &clusterTx)
+			// An ordinary write on top of the result includes the same index, but has another time.
+			return included > clusterTx.Index || included == clusterTx.Index && timeToTicks(c.At) != timeToTicks(clusterTx.At)
+		})
+		return isSuperseded, w.finish()
+	}
 	if w.err != nil || !w.exists && !w.wasDeleted ||
 		!bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
 		return false, w.finish()
 	}
 	previous, err := changevector.Parse(string(w.oldVector))
-	applied := previous.Etag(ClusterTxTag, clusterTx.ID)
+	return err == nil && s.lastIncludedClusterTx(previous, &clusterTx) >= clusterTx.Index, errors.Join(err, w.finish())
+}
+
+// lastIncludedClusterTx returns the index of the last transaction that a version includes from the
+// Raft log of clusterTx, or 0.
+func (s *Store) lastIncludedClusterTx(version changevector.Vector, clusterTx *ClusterTx) int64 {
+	applied := version.Etag(ClusterTxTag, clusterTx.ID)
 	// A transaction of this cluster has ForeignRaftTag if it came back through another group. Such
 	// an entry may be from before a rollback of the Raft log, in which case the version lacks the
 	// timestamp of clusterTx. A sole replica always applies a transaction before it can come back.
-	if !s.addsEntryToClusterTx() && timestampOf(previous) >= timestampOf(clusterTx.commonEntries()) {
-		applied = max(applied, previous.Etag(changevector.ForeignRaftTag, clusterTx.ID))
+	if !s.addsEntryToClusterTx() && timestampOf(version) >= timestampOf(clusterTx.commonEntries()) {
+		applied = max(applied, version.Etag(changevector.ForeignRaftTag, clusterTx.ID))
 	}
-	return err == nil && applied >= clusterTx.Index, errors.Join(err, w.finish())
+	return applied
 }
 
 // DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.
