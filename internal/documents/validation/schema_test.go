@@ -70,7 +70,7 @@ func TestCompile_RejectsInvalidSchemas(t *testing.T) {
 	f(fmt.Sprintf(`{"$schema":%q}`, "file://"+filepath.ToSlash(file)), "cannot load")
 	f(`{"$ref":"other.json"}`, "cannot load")
 	f(`{"minimum":"1"}`, `'minimum': type is number, but the value is "1"`)
-	f(`{"pattern":"(?=a)"}`, "regex")
+	f(`{"pattern":"(?=a)"}`, "without lookaround")
 	f(``, "not JSON")
 	f(strings.Repeat(" ", validation.SchemaBytesMax)+"{}", "at most")
 }

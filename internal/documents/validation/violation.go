@@ -105,6 +105,9 @@ func describeRule(k jsonschema.ErrorKind) string {
 	case *kind.Pattern:
 		limit = k.Want
 	case *kind.Format:
+		if k.Want == "regex" {
+			return "format is regex (RE2, without lookaround or backreferences)"
+		}
 		limit = k.Want
 	case *kind.FalseSchema:
 		return "the schema allows no value here"
