@@ -344,8 +344,8 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	if err != nil {
 		return nil, nil, err
 	}
-	if cmd.Expected != 0 && cmd.Expected != d.Etag {
-		return nil, nil, &RecordConflictError{Name: d.Name, Expected: cmd.Expected, Actual: d.Etag}
+	if err := d.CheckEtag(cmd.Expected); err != nil {
+		return nil, nil, err
 	}
 	r, err := parseRecord(cmd.Record)
 	if err != nil {
@@ -487,7 +487,7 @@ func (s *State) setLockMode(e Entry, cmd SetLockMode) (*State, []Outcome, error)
 }
 
 func (s *State) putSettings(e Entry, cmd PutSettings) (*State, []Outcome, error) {
-	d, err := s.Find(cmd.Name)
+	d, err := s.findWithEtag(cmd.Name, cmd.Expected)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -520,7 +520,7 @@ func (s *State) putClientConfiguration(e Entry, cmd PutClientConfiguration) (*St
 }
 
 func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome, error) {
-	d, err := s.Find(cmd.Name)
+	d, err := s.findWithEtag(cmd.Name, cmd.Expected)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -471,6 +471,26 @@ func TestApply_PutCode(t *testing.T) {
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.PutCode{Name: "none", Kind: state.Sorters}), fault.NotFound)
 }
 
+func TestApply_ChecksTheEtagOfPartialUpdatesFromVectorVersion(t *testing.T) {
+	f := func(newCommand func(etag uint64) state.Command) {
+		t.Helper()
+		fx := fixture{t: t, state: singleNodeState(t)}
+		stale := fx.create("a", `{}`).Index
+		fx.mustApply(newCommand(stale))
+		fx.mustApply(newCommand(stale)) // An older build would apply it too.
+		fx.mustApply(state.RaiseVersion{To: state.VectorVersion})
+		wantRejected[*state.RecordConflictError](t, fx.apply(newCommand(stale)), fault.Conflict)
+		fx.mustApply(newCommand(fx.database("a").Etag))
+		fx.mustApply(newCommand(0))
+	}
+	f(func(etag uint64) state.Command {
+		return state.PutSettings{Name: "a", Settings: []byte(`{}`), Expected: etag}
+	})
+	f(func(etag uint64) state.Command {
+		return state.PutRecordFields{Name: "a", Fields: []byte(`{}`), Expected: etag}
+	})
+}
+
 func TestApply_PutRecordFields(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", `{"Revisions":{"x":1},"Custom":1}`)

@@ -79,10 +79,12 @@ type SetLockMode struct {
 }
 
 // PutSettings replaces a database's settings. Null values are dropped. Errors:
-// *DatabaseMissingError, *InvalidCommandError.
+// *DatabaseMissingError, *RecordConflictError, *InvalidCommandError.
 type PutSettings struct {
 	Name     string
 	Settings json.RawMessage `json:",omitempty"` // a JSON object with string values
+	// Expected is the etag that the record must have; 0 means any. See State.ChecksRecordEtags.
+	Expected uint64 `json:",omitempty"`
 }
 
 // PutClientConfiguration replaces the client configuration of a database. If Name is empty, it
@@ -94,11 +96,13 @@ type PutClientConfiguration struct {
 }
 
 // PutRecordFields replaces individual opaque properties of a database's record, such as Revisions
-// or Expiration. A null value removes the property. Errors: *DatabaseMissingError, and
-// *InvalidCommandError for a property that has its own command.
+// or Expiration. A null value removes the property. Errors: *DatabaseMissingError,
+// *RecordConflictError, and *InvalidCommandError for a property that has its own command.
 type PutRecordFields struct {
 	Name   string
 	Fields json.RawMessage `json:",omitempty"` // a JSON object
+	// Expected is the etag that the record must have; 0 means any. See State.ChecksRecordEtags.
+	Expected uint64 `json:",omitempty"`
 }
 
 // Type returns the command's name in the log.

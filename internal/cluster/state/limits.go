@@ -103,3 +103,7 @@ const (
 	uniqueFieldsMax      = 8
 	uniqueTextBytesMax   = 512 // of a name, a collection or a field
 )
+
+// recordUpdateAttemptsMax limits RetryOnRecordConflict. Each conflict means that another change has
+// succeeded, so this many concurrent changes of one record all succeed.
+const recordUpdateAttemptsMax = 256

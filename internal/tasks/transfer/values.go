@@ -2,7 +2,6 @@ package transfer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strconv"
@@ -156,21 +155,33 @@ func (imp *importer) putRecordPart(ctx context.Context, name string, value []byt
 	if err := checkRecordPart(name, value); err != nil {
 		return err
 	}
-	if name == state.SchemaValidationProperty && imp.restore == nil {
-		record, err := imp.cluster.Record()
-		if err != nil {
-			return err
-		}
-		if value, err = validation.MergeConfigurations(record.ActiveField(name), value); err != nil {
-			return err
-		}
+	switch {
+	case name == "Client":
+		return imp.cluster.Propose(ctx, state.PutClientConfiguration{Name: imp.db.Name(), Configuration: slices.Clone(value)})
+	case name == state.SchemaValidationProperty && imp.restore == nil:
+		return state.RetryOnRecordConflict(func() error { return imp.mergeSchemas(ctx, value) })
 	}
-	value = state.Activate(name, slices.Clone(value))
-	if name == "Client" {
-		return imp.cluster.Propose(ctx, state.PutClientConfiguration{Name: imp.db.Name(), Configuration: value})
+	return imp.putRecordField(ctx, name, value, 0)
+}
+
+// mergeSchemas adds the imported schemas to those of the database.
+func (imp *importer) mergeSchemas(ctx context.Context, imported []byte) error {
+	record, err := imp.cluster.Record()
+	if err != nil {
+		return err
 	}
+	merged, err := validation.MergeConfigurations(record.ActiveField(state.SchemaValidationProperty), imported)
+	if err != nil {
+		return err
+	}
+	return imp.putRecordField(ctx, state.SchemaValidationProperty, merged, record.Etag)
+}
+
+// putRecordField replaces a property of the record, if the record has the given etag. 0 means any.
+func (imp *importer) putRecordField(ctx context.Context, name string, value []byte, etag uint64) error {
 	fields := append(jsondoc.AppendString([]byte{'{'}, name), ':')
-	return imp.cluster.Propose(ctx, state.PutRecordFields{Name: imp.db.Name(), Fields: json.RawMessage(append(append(fields, value...), '}'))})
+	fields = append(append(fields, state.Activate(name, value)...), '}')
+	return imp.cluster.Propose(ctx, state.PutRecordFields{Name: imp.db.Name(), Fields: fields, Expected: etag})
 }
 
 // checkRecordPart rejects a configuration that a database could not apply.

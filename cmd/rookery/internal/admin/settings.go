@@ -122,19 +122,23 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		}
 		return cli.Usagef("%s", advice)
 	}
-	var record struct{ Settings cli.Object }
-	if err := target.Get(cmd.Context(), "/admin/record", nil, &record); err != nil {
+	isUnchanged := false
+	err = updateRecord(cmd.Context(), target, func(record recordSnapshot) error {
+		overrides := cli.Object{}
+		maps.Copy(overrides, record.Settings)
+		if existed := overrides.Remove(setting.Key); len(args) == 2 {
+			overrides[setting.Key] = args[1]
+		} else if !existed {
+			isUnchanged = true
+			return nil
+		}
+		return target.SendJSON(cmd.Context(), http.MethodPut, "/admin/configuration/settings", record.precondition(), overrides, nil)
+	})
+	if err != nil {
 		return err
 	}
-	overrides := cli.Object{}
-	maps.Copy(overrides, record.Settings)
-	if existed := overrides.Remove(setting.Key); len(args) == 2 {
-		overrides[setting.Key] = args[1]
-	} else if !existed {
+	if isUnchanged {
 		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
-	}
-	if err := target.SendJSON(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, overrides, nil); err != nil {
-		return err
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
 		if strings.HasPrefix(setting.Key, "Consistency.") {

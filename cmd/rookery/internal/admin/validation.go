@@ -42,17 +42,22 @@ func newValidationCommand() *cobra.Command {
 
 // changeSchemas edits the schemas by collection, and saves them.
 func changeSchemas(cmd *cobra.Command, db cli.Remote, change func(validators cli.Object) error) error {
-	var configuration cli.Object
-	if err := db.Get(cmd.Context(), validationPath, nil, &configuration); err != nil {
-		return err
-	}
-	if err := change(configuration.Child("ValidatorsPerCollection")); err != nil {
-		return err
-	}
-	if configuration["Disabled"] == true {
+	isDisabled := false
+	err := updateRecord(cmd.Context(), db, func(record recordSnapshot) error {
+		var configuration cli.Object
+		if err := db.Get(cmd.Context(), validationPath, nil, &configuration); err != nil {
+			return err
+		}
+		if err := change(configuration.Child("ValidatorsPerCollection")); err != nil {
+			return err
+		}
+		isDisabled = configuration["Disabled"] == true
+		return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, record.precondition(), configuration, nil)
+	})
+	if isDisabled {
 		cli.Notef(cmd, "Schema validation is disabled for the whole database, so no schema has an effect.")
 	}
-	return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, nil, configuration, nil)
+	return err
 }
 
 func setSchema(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -117,6 +122,10 @@ func auditCollection(cmd *cobra.Command, db cli.Remote, args []string) error {
 	}
 	if err := (cli.Operation{Name: "audit", Remote: db, Path: "/schema-validation/validate", Body: body}).Run(cmd, &result); err != nil {
 		return err
+	}
+	if result.ValidatedCount == 0 {
+		cli.Notef(cmd, "Nothing was checked, because collection %q has no documents. Check the spelling of its name.", args[0])
+		return nil
 	}
 	if result.ErrorCount == 0 {
 		cli.Notef(cmd, "Documents checked: %d. None violates the schema.", result.ValidatedCount)

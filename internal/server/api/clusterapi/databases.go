@@ -488,8 +488,12 @@ func (h *handler) putSettings(r *web.Request) error {
 	if _, err := h.server.Config().ForDatabase(parsed); err != nil {
 		return err
 	}
-	if _, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(),
-		state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
+	err = h.env.WithRecordEtag(r, func(expected uint64) error {
+		cmd := state.PutSettings{Name: r.DBName, Settings: settings, Expected: expected}
+		_, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(), cmd)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if warnings := config.IgnoredSettingWarnings(parsed); len(warnings) > 0 {

@@ -250,7 +250,7 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 			Method: "PUT", Path: "/databases/{db}/admin/configuration/settings", Permission: access.AdminDatabase,
 			Handler:   h.putSettings,
 			Summary:   "Replaces the settings of a database. They take effect when the database reloads.",
-			Query:     []openapi.Param{web.RequestIDParam},
+			Query:     []openapi.Param{web.RequestIDParam, web.RecordEtagParam},
 			Bodies:    []string{"{[key]: string | null}"},
 			Responses: []string{"204"},
 		},

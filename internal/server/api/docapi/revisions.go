@@ -213,11 +213,17 @@ func (h *handler) writeRecordField(r *web.Request, name string) error {
 // putRecordField replaces a property of the database record, and responds with the Raft index of
 // the change.
 func (h *handler) putRecordField(r *web.Request, name string, value []byte) error {
+	return h.putRecordFieldIfMatch(r, name, value, 0)
+}
+
+// putRecordFieldIfMatch is like putRecordField, with the precondition
+// state.PutRecordFields.Expected.
+func (h *handler) putRecordFieldIfMatch(r *web.Request, name string, value []byte, etag uint64) error {
 	if len(value) == 0 {
 		value = []byte("null")
 	}
 	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{
-		Name: r.DBName, Fields: fmt.Appendf(nil, `{%q:%s}`, name, state.Activate(name, value)),
+		Name: r.DBName, Fields: fmt.Appendf(nil, `{%q:%s}`, name, state.Activate(name, value)), Expected: etag,
 	})
 	if err != nil {
 		return err

@@ -30,7 +30,7 @@ func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 		return err
 	}
 	defer h.env.UnlockConfiguration()
-	return h.putSeriesConfiguration(r, c)
+	return h.putSeriesConfiguration(r, c, 0)
 }
 
 // putTimeSeriesPolicy adds a policy to a collection, or replaces the policy with the same name. A
@@ -111,30 +111,33 @@ func (h *handler) updateCollectionPolicies(r *web.Request, change func(*timeseri
 }
 
 // updateSeriesConfiguration applies change to the current configuration and saves it. A lock
-// serializes this read-modify-write among the requests on this node.
+// serializes this read-modify-write among the requests on this node, and the record's etag detects
+// changes by other nodes.
 func (h *handler) updateSeriesConfiguration(r *web.Request, change func(*timeseries.Configuration) error) error {
 	if err := h.env.LockConfiguration(r); err != nil {
 		return err
 	}
 	defer h.env.UnlockConfiguration()
-	record, ok := h.server.Cluster().State().Database(r.DBName)
-	if !ok {
-		return &state.DatabaseMissingError{Name: r.DBName}
-	}
-	c, err := timeseries.ParseConfiguration(record.Field("TimeSeries"))
-	if err != nil {
-		return err
-	}
-	if err := change(c); err != nil {
-		return err
-	}
-	return h.putSeriesConfiguration(r, c)
+	return state.RetryOnRecordConflict(func() error {
+		record, ok := h.server.Cluster().State().Database(r.DBName)
+		if !ok {
+			return &state.DatabaseMissingError{Name: r.DBName}
+		}
+		c, err := timeseries.ParseConfiguration(record.Field("TimeSeries"))
+		if err != nil {
+			return err
+		}
+		if err := change(c); err != nil {
+			return err
+		}
+		return h.putSeriesConfiguration(r, c, record.Etag)
+	})
 }
 
-func (h *handler) putSeriesConfiguration(r *web.Request, c *timeseries.Configuration) error {
+func (h *handler) putSeriesConfiguration(r *web.Request, c *timeseries.Configuration, etag uint64) error {
 	text, err := json.Marshal(c)
 	if err != nil {
 		return err
 	}
-	return h.putRecordField(r, "TimeSeries", text)
+	return h.putRecordFieldIfMatch(r, "TimeSeries", text, etag)
 }

@@ -32,7 +32,9 @@ func (h *handler) postSchemaValidation(r *web.Request) error {
 	if _, err := validation.ParseConfiguration(text, r.DB.Store().Schemas()); err != nil {
 		return err
 	}
-	return h.putRecordField(r, state.SchemaValidationProperty, text)
+	return h.env.WithRecordEtag(r, func(expected uint64) error {
+		return h.putRecordFieldIfMatch(r, state.SchemaValidationProperty, text, expected)
+	})
 }
 
 func (h *handler) postSchemaAudit(r *web.Request) error {

@@ -18,7 +18,7 @@ func (h *handler) validationRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/admin/schema-validation/config", Permission: access.AdminDatabase,
 			Handler:   h.postSchemaValidation,
 			Summary:   "Replaces the schemas of all collections.",
-			Query:     []openapi.Param{web.RequestIDParam},
+			Query:     []openapi.Param{web.RequestIDParam, web.RecordEtagParam},
 			Bodies:    []string{"SchemaValidation"},
 			Responses: []string{"200 Decided"},
 		},
