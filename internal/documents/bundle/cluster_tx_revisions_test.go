@@ -281,6 +281,26 @@ func TestCollectionChange_PurgedRevisionDoesNotReturnFromAnotherReplica(t *testi
 	replicas[0].wantVersions(t, "a", 0, 2)
 }
 
+// New has no policy. Its forced revision arrives before the replica applies the change.
+func TestCollectionChange_LaterRevisionsDoNotCountTowardTheFormerLimit(t *testing.T) {
+	replicas := newCollectionChange(t, map[string]docpolicy.Revisions{"old": {Keep: new(int64(2))}})
+	writer, lagging := replicas[0], replicas[2]
+	lagging.applyClusterTx(t, 1, "Old")
+	writer.forceRevision(t)
+	items := writer.feed(t, 0)
+	lagging.apply(t, items[len(items)-1])
+	lagging.applyClusterTx(t, 2, "New")
+	lagging.wantVersions(t, "a", 1, 0, 2)
+}
+
+func TestCollectionChange_DeleteStaysOlderThanThePutInADeletedDocument(t *testing.T) {
+	replicas := newCollectionChange(t, map[string]docpolicy.Revisions{"old": {}})
+	replicas[0].forceRevision(t)
+	replicas[0].delete(t, "a")
+	replicas[0].enforce(t, 10)
+	wantConvergedVersions(t, replicas, 1, 0, 2)
+}
+
 // BenchmarkClusterTxWithRevisions measures a cluster-wide put of a document whose history grows by
 // one revision in each iteration. With other replicas, the put first looks up its own revision.
 func BenchmarkClusterTxWithRevisions(b *testing.B) {

@@ -64,9 +64,11 @@ type historyEntry struct {
 	mayBeBackdated bool
 }
 
-// isAncestorOf reports whether other includes all writes of e, and more.
+// isAncestorOf reports whether other includes all writes of e, and more. The delete revision of a
+// pair also counts as an ancestor of its put revision; see revision_lookup.go.
 func (e *historyEntry) isAncestorOf(other *historyEntry) bool {
-	return changevector.CompareVersions(e.vector, other.vector) == changevector.Before
+	order := changevector.CompareVersions(e.vector, other.vector)
+	return order == changevector.Before || order == changevector.Equal && e.isDelete && !other.isDelete
 }
 
 // loadHistory returns the entries of a document's revisions, in descending order of etags.
@@ -110,7 +112,7 @@ func (s *Store) loadHistory(tx storage.Tx, id string) ([]historyEntry, error) {
 func (e *historyEntry) mustPrecede(other *historyEntry) bool {
 	order := changevector.CompareVersions(e.vector, other.vector)
 	if order == changevector.Equal {
-		return e.isDelete && !other.isDelete // a change of collection; see revision_lookup.go
+		return e.isAncestorOf(other)
 	}
 	if order != changevector.Conflict {
 		return order == changevector.Before

@@ -95,7 +95,8 @@ func (w *write) purgeCandidatesByTime(p *docpolicy.Revisions, yield func(table.R
 	if latestCollection == nil {
 		return
 	}
-	if latest := w.store.revisionPolicy(latestCollection); !w.recordsRemovals && latest != nil && !haveSameLimits(latest, p) {
+	latest := cmp.Or(w.store.revisionPolicy(latestCollection), w.store.conflictPolicy.Load())
+	if !w.recordsRemovals && !haveSameLimits(latest, p) {
 		return
 	}
 	if !yield(earliest, nil) {
