@@ -15,8 +15,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/listen"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 const usage = `usage: rookery-net echo                        send back what each client sends

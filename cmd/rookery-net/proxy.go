@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/delegation"
+	"github.com/rookerydb/rookery/internal/server/security/delegation"
 )
 
 // proxy connects each client to one backend.

@@ -17,7 +17,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/delegation"
+	"github.com/rookerydb/rookery/internal/server/security/delegation"
 )
 
 func TestProxy_TriesNextNodeAfterRefusal(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
-	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 func TestAlertRules_NameExistingCommandsAndSettings(t *testing.T) {

@@ -3,8 +3,8 @@ package server
 import (
 	"os"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
-	"github.com/rookerydb/rookery/internal/server/notification"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/notification"
 )
 
 // Alerts returns the notification center.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 )
 
 // AuditDirName is the name of the audit log's directory in the data directory. It is used unless

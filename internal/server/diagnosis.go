@@ -2,8 +2,8 @@ package server
 
 import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/diagnosis"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // Diagnosis returns the service for profiles and debug packages.

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // The server starts three times: on an empty disk, after a clean stop, and after a crash. The test

@@ -3,8 +3,8 @@ package server
 import (
 	"path"
 
-	"github.com/rookerydb/rookery/internal/server/diagnosis"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 

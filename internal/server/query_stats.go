@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/rookerydb/rookery/internal/query/shape"
-	"github.com/rookerydb/rookery/internal/server/advisor"
+	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/advisor"
+	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
 )
 
 func TestAdvisor_IndexIsUnusedOnlyIfAllNodesAgree(t *testing.T) {

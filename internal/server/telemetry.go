@@ -2,9 +2,9 @@ package server
 
 import (
 	"github.com/rookerydb/rookery/internal/base/trace"
-	"github.com/rookerydb/rookery/internal/server/export/otlp"
-	"github.com/rookerydb/rookery/internal/server/metrics"
-	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/otlp"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 )
 
 // Tracer returns the node's tracer, or nil if tracing is off.

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // rareSchedule is a cron expression that almost never fires: on February 29, if that is a Sunday.

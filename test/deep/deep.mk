@@ -90,7 +90,7 @@ WIRE ?= client client/internal/login \
 	$(addprefix internal/base/,changevector jsondoc trace) \
 	internal/cluster $(addprefix internal/cluster/,gossip raft state transport values) \
 	internal/documents/bundle \
-	$(addprefix internal/server/,api api/docapi api/web bulkinsert delegation export/snmp join login setup tcpapi tlsport) \
+	$(addprefix internal/server/,api api/docapi api/web bulkinsert monitor/export/snmp setup tcpapi $(addprefix security/,delegation join login tlsport)) \
 	$(addprefix internal/tasks/,replication replication/dial webhook)
 
 .PHONY: fuzz-wire
@@ -205,7 +205,7 @@ operations: $(BUILT) ## monitoring and deployment with Prometheus, Zabbix, SNMP,
 acme: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## order and renew certificates from Pebble, a test authority
 	tools/browser.sh
 	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool
-	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
+	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -run Pebble ./internal/server/security/acme ./internal/server/security ./internal/server/node ./test/e2e
 
 .PHONY: histories
 histories: $(NODE_CLIENTS) ## check client histories of three nodes over HISTORY_ROUNDS of faults; CONSISTENCY selects one mode, SEED repeats the faults, PLANTED names a bug to find

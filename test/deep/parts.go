@@ -149,7 +149,7 @@ var parts = []part{
 	{
 		name:        "acme",
 		description: "public certificates are ordered, resumed after a stop at each step, and renewed, against a test authority",
-		packages:    []string{binaryPackage, "./internal/server/acme/...", "./internal/server/security", "./test/e2e"},
+		packages:    []string{binaryPackage, "./internal/server/security/acme/...", "./internal/server/security", "./test/e2e"},
 		paths:       []string{"tools/pebble", "studio/ui/src/setup"},
 		targets:     []string{"acme"},
 		duration:    90 * time.Second,

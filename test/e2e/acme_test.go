@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/security/acme/acmetest"
 )
 
 // awaitTrustedCertificate waits until a client that trusts only the ACME CA accepts the server's

@@ -6,7 +6,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/security/acme/acmetest"
 )
 
 // This test starts the test CA for the browser test of the setup page, which is skipped without it.

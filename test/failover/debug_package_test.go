@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
-	"github.com/rookerydb/rookery/internal/server/doctor"
+	"github.com/rookerydb/rookery/internal/server/monitor/doctor"
 )
 
 func TestClusterPackage_WorksWithoutOtherNodes(t *testing.T) {

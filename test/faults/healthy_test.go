@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 	"github.com/rookerydb/rookery/test/nodes"
 )
 

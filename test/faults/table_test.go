@@ -5,7 +5,7 @@ package faults_test
 import (
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 // faults lists the faults, beginning with the slowest.

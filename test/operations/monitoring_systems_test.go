@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/thirdparty"
 )

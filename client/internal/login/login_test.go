@@ -32,7 +32,7 @@ func mustPrivateKey(raw []byte) hpke.PrivateKey {
 // loadVectors returns the server's test vectors, and the corresponding Attempt at the point where
 // its request has been sent.
 func loadVectors() (v testVectors, a *Attempt) {
-	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
+	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/security/login/testdata/vectors.json")), &v)
 	key, _ := ParseKey(v.Key)
 	return must(v, err), &Attempt{Request: v.Request, key: key, ephemeral: mustPrivateKey(v.ClientPrivate)}
 }

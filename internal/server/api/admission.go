@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // routeNeeds returns the bottlenecks that the requests of rt wait for.

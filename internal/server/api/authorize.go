@@ -3,8 +3,8 @@ package api
 import (
 	"net"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // authorize authenticates the caller of r, and returns an error unless the caller may use the

@@ -2,8 +2,8 @@ package api
 
 import (
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // checkExclusion rejects a request that should go to another node because this node is excluded:

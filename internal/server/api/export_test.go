@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // MultiGetCountMax is the largest number of requests in a multi_get.

@@ -9,16 +9,16 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/export"
-	"github.com/rookerydb/rookery/internal/server/export/raven"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/export"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/raven"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 	"github.com/rookerydb/rookery/internal/server/playground"
-	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // Options configures a Handler.

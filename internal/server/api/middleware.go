@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // crossOrigin protects against cross-site request forgery: it rejects browser requests from other

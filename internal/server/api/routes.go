@@ -3,7 +3,6 @@ package api
 import (
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
 	"github.com/rookerydb/rookery/internal/server/api/docapi"
 	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
@@ -12,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // routes returns every route of the API. The order of routes with the same path is the order of the

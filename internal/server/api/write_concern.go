@@ -3,8 +3,8 @@ package api
 import (
 	"context"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // handleWithWriteConcern runs the handler of a route. If the database's write concern is Majority,

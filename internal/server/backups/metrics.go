@@ -3,9 +3,9 @@ package backups
 import (
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 	"github.com/rookerydb/rookery/internal/server/replica"
-	"github.com/rookerydb/rookery/internal/server/sampler"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 

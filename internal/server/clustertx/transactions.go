@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/server/replica"
-	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 // Alerts holds the settings of alerts and performance hints.

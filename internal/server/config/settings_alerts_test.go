@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 func TestParse_AlertHolds(t *testing.T) {

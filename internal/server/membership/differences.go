@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // RunNodeComparison compares the settings and builds of the nodes until ctx ends. It logs and

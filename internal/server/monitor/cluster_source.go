@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
-	"github.com/rookerydb/rookery/internal/server/metrics"
-	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 )
 
 // clusterSource measures the cluster and the other nodes, as this node sees them.

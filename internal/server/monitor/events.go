@@ -3,7 +3,7 @@ package monitor
 import (
 	"fmt"
 
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // Events returns the events of this node's log that q selects.

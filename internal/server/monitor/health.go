@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
 // RunHealthReports gossips this node's health until ctx ends or a report cannot be published.

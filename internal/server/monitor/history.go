@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
 // Activity is a sample of a database's counters. Rates are differences between two samples.

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/query/index"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/server/replica"
-	"github.com/rookerydb/rookery/internal/server/sampler"
-	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 

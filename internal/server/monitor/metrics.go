@@ -1,8 +1,8 @@
 package monitor
 
 import (
-	"github.com/rookerydb/rookery/internal/server/metrics"
-	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 )
 
 // Metrics returns the latest snapshot of this node's metrics with their history. It never blocks.

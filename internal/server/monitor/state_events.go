@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // stateEvents returns the events for the changes between two states of the cluster. Every node

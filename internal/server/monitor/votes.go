@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // At most votesListedMax votes and candidacies get their own event in each votePeriod. Further ones

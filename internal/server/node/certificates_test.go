@@ -23,11 +23,11 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
-	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/security/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // certFixture is an organization's own CA, and a node that uses certificates from it.

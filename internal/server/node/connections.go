@@ -2,8 +2,8 @@ package node
 
 import (
 	"github.com/rookerydb/rookery/internal/server/admission"
-	"github.com/rookerydb/rookery/internal/server/metrics"
-	"github.com/rookerydb/rookery/internal/server/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
 )
 
 // newConnLimiter returns the limiter for all ports of the node, and adds the HTTP connections and

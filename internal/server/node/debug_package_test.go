@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func TestClusterPackage_CoversSecuredCluster(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/join"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/join"
 )
 
 // wantLogged waits until every node has logged the given error code.

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/export"
-	"github.com/rookerydb/rookery/internal/server/export/raven"
+	"github.com/rookerydb/rookery/internal/server/monitor/export"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/raven"
 )
 
 // openMonitoringTokens reads Monitoring.TokenFile. It returns nil if the setting is empty.

@@ -4,8 +4,8 @@ import (
 	"crypto/tls"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/acme/acmetest"
 )
 
 // Pebble is the test ACME server of Let's Encrypt, not the storage engine. One node orders a

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"net"
 
-	"github.com/rookerydb/rookery/internal/server/audit"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/join"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/join"
+	"github.com/rookerydb/rookery/internal/server/security/tlsport"
 	"github.com/rookerydb/rookery/internal/server/seed"
-	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
 // openPorts wraps the listeners of https addresses in TLS, and returns the listeners on which to

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/withhold"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/embeddings"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"

@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )

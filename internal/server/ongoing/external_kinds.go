@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )

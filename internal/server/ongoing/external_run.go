@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
-	"github.com/rookerydb/rookery/internal/server/withhold"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"

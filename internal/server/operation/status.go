@@ -3,7 +3,7 @@ package operation
 import (
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // ID identifies an operation on one node.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/server/throttle"
+	"github.com/rookerydb/rookery/internal/server/security/throttle"
 )
 
 // Resource is something of which a client may have only a limited number open.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/acme"
+	"github.com/rookerydb/rookery/internal/server/security/acme"
 )
 
 const (

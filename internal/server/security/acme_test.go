@@ -19,11 +19,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/acme"
-	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/acme"
+	"github.com/rookerydb/rookery/internal/server/security/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 

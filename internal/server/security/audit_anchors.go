@@ -3,7 +3,7 @@ package security
 import (
 	"context"
 
-	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 )
 
 // AuditAnchors stores the anchors of all nodes' audit logs in the cluster state. It implements

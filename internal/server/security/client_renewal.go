@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // withIssuer returns c with IssuerCertificate set to the candidate that signed leaf, if any, so

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/join"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 

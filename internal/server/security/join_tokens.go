@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/security/join"
 )
 
 // tokenIDLength is the length of the hash prefix that serves as a token's ID.

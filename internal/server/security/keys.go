@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/login"
 )
 
 // apiKeys holds a node's state for API keys. All tables are indexed by key ID. See ADR 0068.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/login"
 )
 
 var errBearerRefused = errcode.BearerRefused.Errorf("the bearer token is not valid")

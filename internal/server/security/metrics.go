@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
 // ReadMetrics adds the expiry of this node's certificates to out. The kinds are "node", "authority"

@@ -7,8 +7,8 @@ import (
 	"net"
 
 	"github.com/rookerydb/rookery/internal/cluster/transport"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // NodeProtocol is the ALPN protocol name for connections between nodes.

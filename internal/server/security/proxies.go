@@ -4,9 +4,9 @@ import (
 	"crypto/x509"
 	"io"
 
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // AdmitProxy returns an error unless the holder of the certificate chain proxy may act for the

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"path"
 
-	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/security/keyring"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 

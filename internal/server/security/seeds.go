@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/server/audit"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/join"
 	"github.com/rookerydb/rookery/internal/server/seed"
 )
 

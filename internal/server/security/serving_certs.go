@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // servingInputs holds the inputs from which servingCerts is computed, so that changes can be

@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 
-	"github.com/rookerydb/rookery/internal/server/cert"
-	"github.com/rookerydb/rookery/internal/server/throttle"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/throttle"
 )
 
 // failLogin counts a failed login, waits for the throttling delay that earlier failures have

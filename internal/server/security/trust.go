@@ -13,8 +13,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // trustStore holds the CAs that are trusted for node certificates. It is rebuilt when the table of

@@ -7,10 +7,10 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/audit"
-	"github.com/rookerydb/rookery/internal/server/delegation"
 	"github.com/rookerydb/rookery/internal/server/errcode"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
+	"github.com/rookerydb/rookery/internal/server/security/delegation"
 )
 
 // authorize rejects a connection that lacks write permission for database, which is required

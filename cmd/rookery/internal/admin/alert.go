@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func newAlertCommand() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 func TestAlert_ListsChecksAndSilences(t *testing.T) {

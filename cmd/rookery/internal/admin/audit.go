@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 )
 
 func newAuditCommand() *cobra.Command {

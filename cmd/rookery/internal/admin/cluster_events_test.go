@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // A node crashes before its second event reaches the disk, and reuses that event's number after the

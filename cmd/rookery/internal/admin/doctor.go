@@ -16,8 +16,8 @@ import (
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/doctor"
+	"github.com/rookerydb/rookery/internal/server/monitor/doctor"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 const (

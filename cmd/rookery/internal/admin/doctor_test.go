@@ -10,8 +10,8 @@ import (
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 func TestDoctor_ExitCodes(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
-	"github.com/rookerydb/rookery/internal/server/access"
-	"github.com/rookerydb/rookery/internal/server/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func newNodeTopCommand() *cobra.Command {

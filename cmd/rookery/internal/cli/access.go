@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // These keys of cobra.Command.Annotations record what a command declared about its access.

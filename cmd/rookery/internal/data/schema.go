@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/query/schema"
-	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // schemaFlags holds the flags of "rookery schema".

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/listen"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
 	"github.com/rookerydb/rookery/internal/tasks/objstore/remote"

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/security/keyring"
 )
 
 // keyTextBytesMax bounds how much is read where a key is expected. A key is much shorter, so an

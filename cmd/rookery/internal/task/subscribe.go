@@ -18,7 +18,7 @@ import (
 
 	"github.com/rookerydb/rookery/client"
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
-	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/errcode"
-	"github.com/rookerydb/rookery/internal/server/login/logintest"
+	"github.com/rookerydb/rookery/internal/server/security/login/logintest"
 )
 
 // Constants for tests of API keys. LoginKeyPath serves the public key that a client needs to log

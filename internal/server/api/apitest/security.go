@@ -13,8 +13,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // CallerKind is a kind of caller, and a column of testdata/access.tsv in package api.

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 )
 
 // clusterStatusResponse describes the whole cluster as this node sees it. Sizes are in bytes.

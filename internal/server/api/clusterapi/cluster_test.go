@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
 )
 
 // A node without a leader responds with a status that makes clients fail over. The test starts only

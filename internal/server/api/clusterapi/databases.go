@@ -17,11 +17,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // getDatabases returns a page of the databases that the caller may read, in sorted order.

@@ -3,9 +3,9 @@ package clusterapi
 import (
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 const eventSchema = `{Number: int, At: time, Kind: string, Severity: 'Info' | 'Good' | 'Warning', Node?: string, Database?: string, Term?: int, Count?: int, Text: string}`

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // requestedOperation returns the operation that the id parameter selects. An operation that the

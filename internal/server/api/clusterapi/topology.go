@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // getDatabaseTopology returns the nodes to which clients may send requests for a database: the

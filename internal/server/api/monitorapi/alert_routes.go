@@ -3,9 +3,9 @@ package monitorapi
 import (
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func (h *handler) alertRoutes() []web.Route {

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/notification"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
+	"github.com/rookerydb/rookery/internal/server/monitor/notification"
 )
 
 // getClusterHealth responds with 200 whatever the health is. A load balancer that removed nodes

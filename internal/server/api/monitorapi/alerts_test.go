@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 func TestAlerts_ListDismissAndPostpone(t *testing.T) {

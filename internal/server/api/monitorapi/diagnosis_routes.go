@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func (h *handler) diagnosisRoutes() []web.Route {

@@ -7,11 +7,11 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/export"
-	"github.com/rookerydb/rookery/internal/server/export/prometheus"
-	"github.com/rookerydb/rookery/internal/server/export/raven"
-	"github.com/rookerydb/rookery/internal/server/export/snmp"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/export"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/prometheus"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/raven"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/snmp"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
 // NewRavenExporter returns the exporter for Options.Raven.

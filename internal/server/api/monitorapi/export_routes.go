@@ -1,10 +1,10 @@
 package monitorapi
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/export/raven"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/raven"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // exportRoutes returns the routes for monitoring systems.

@@ -15,10 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/export"
-	"github.com/rookerydb/rookery/internal/server/export/raven"
+	"github.com/rookerydb/rookery/internal/server/monitor/export"
+	"github.com/rookerydb/rookery/internal/server/monitor/export/raven"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 const (

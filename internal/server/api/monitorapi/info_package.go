@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/diagnosis"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
-	"github.com/rookerydb/rookery/internal/server/withhold"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // debugFile describes a file in a debug package: its name, a description of its contents, and the

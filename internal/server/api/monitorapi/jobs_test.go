@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
 )
 
 // TestJobs_ReportRuns runs in a synctest bubble, without a network, so that the time of each run is

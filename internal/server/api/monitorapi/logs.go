@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/logbuffer"
+	"github.com/rookerydb/rookery/internal/server/monitor/logbuffer"
 )
 
 // logConfiguration is the log configuration that clients read and write, in the format of RavenDB's

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/metrics"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 )
 
 func TestMetricsHistory_SelectsSeriesAndSamples(t *testing.T) {

@@ -1,9 +1,9 @@
 package queryapi
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // indexRoutes returns the routes that define, control and inspect indexes. A "!" after the name of

@@ -13,9 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/server/advisor"
-	"github.com/rookerydb/rookery/internal/server/alert"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
 const queryStatsPath = "/databases/db1/debug/queries/"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 )
 
 // auditPageSize is the default number of audit entries in a response.

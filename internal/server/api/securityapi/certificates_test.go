@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // An operator can neither grant a clearance above its own, nor change or delete a certificate that

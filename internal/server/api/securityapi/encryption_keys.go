@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/security/keyring"
 )
 
 // keyBytes is the length of a database's encryption key.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/security/login"
 )
 
 // credentialBytesMax limits the request bodies of unauthenticated callers.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 // The tests in this file call the routes that need a secured node, so that apitest compares their

@@ -1,9 +1,9 @@
 package taskapi
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // backupSourceProperties describes the properties that identify a backup and a restore point in it.

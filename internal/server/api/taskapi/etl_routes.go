@@ -1,9 +1,9 @@
 package taskapi
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // connectionStringRoutes returns the routes for connection strings: named addresses and credentials

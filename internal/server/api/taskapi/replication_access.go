@@ -11,8 +11,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/security/access"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )

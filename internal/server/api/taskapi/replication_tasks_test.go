@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
-	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
 
 const (

@@ -1,9 +1,9 @@
 package taskapi
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 func (h *handler) subscriptionRoutes() []web.Route {

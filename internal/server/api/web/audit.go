@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/security/audit"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/playground"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // StartOperation starts an operation on the request's database, and responds with its ID.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/rookerydb/rookery/internal/server/delegation"
+	"github.com/rookerydb/rookery/internal/server/security/delegation"
 )
 
 type proxyKey struct{}

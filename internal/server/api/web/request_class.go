@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // RequestClass groups routes for metrics. The zero value marks a request that is not counted,

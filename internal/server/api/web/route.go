@@ -1,8 +1,8 @@
 package web
 
 import (
-	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // Route is one endpoint of the API: what it matches, the permission that it requires, its handler
