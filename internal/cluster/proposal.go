@@ -37,7 +37,7 @@ const (
 	// RaiseVersion to cluster version 3 or later has the new cluster version as its format version,
 	// so that an older build stops at the entry. Otherwise that build would reject the command, and
 	// continue with a diverged State.
-	commandVersion = 9
+	commandVersion = 10
 )
 
 // envelope is the form of a proposal in the log. It is documented in docs/internals/format/raft.md.

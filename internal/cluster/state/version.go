@@ -14,13 +14,14 @@ const (
 	FirstVersion         = 1
 	ObserverVersion      = 2 // the observer, draining nodes, and task ownership
 	SubscriptionsVersion = 3
-	BackupsVersion       = 4 // backup schedules and restores
-	OngoingVersion       = 5 // ongoing tasks and connection strings
-	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes; SilenceAlert
-	StrictVersion        = 7 // strict databases
-	UniqueVersion        = 8 // unique constraints, and compressed write sets
-	VectorVersion        = 9 // vector indexes, embeddings tasks, schema validation and data archival
-	NewestVersion        = VectorVersion
+	BackupsVersion       = 4  // backup schedules and restores
+	OngoingVersion       = 5  // ongoing tasks and connection strings
+	DurabilityVersion    = 6  // replication and restore formats that protect acknowledged writes; SilenceAlert
+	StrictVersion        = 7  // strict databases
+	UniqueVersion        = 8  // unique constraints, and compressed write sets
+	VectorVersion        = 9  // vector indexes, embeddings tasks, schema validation and data archival
+	WritePathVersion     = 10 // cluster-wide writes as complete versions or write sets; order keys of revisions
+	NewestVersion        = WritePathVersion
 )
 
 // ClusterVersion returns the current cluster version.
