@@ -29,6 +29,9 @@ func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 // advance.
 func (c *PutAttachment) SizeBytes() int { return len(c.In.Content.Rest) }
 
+// Traits implements Command.
+func (c *PutAttachment) Traits() Traits { return Ordinary }
+
 // DeleteAttachment removes an attachment. Expected is a precondition on the attachment, not on its
 // document. The command succeeds for a missing attachment, unless Expected requires one.
 type DeleteAttachment struct {
@@ -46,6 +49,9 @@ func (c *DeleteAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err er
 // SizeBytes implements Command.
 func (c *DeleteAttachment) SizeBytes() int { return len(c.DocumentID) }
 
+// Traits implements Command.
+func (c *DeleteAttachment) Traits() Traits { return FreesSpace }
+
 // CopyAttachment copies an attachment to another document or to another name.
 type CopyAttachment struct {
 	In  bundle.AttachmentTransfer
@@ -61,6 +67,9 @@ func (c *CopyAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err erro
 // SizeBytes implements Command.
 func (c *CopyAttachment) SizeBytes() int { return len(c.In.DocumentID) }
 
+// Traits implements Command.
+func (c *CopyAttachment) Traits() Traits { return Ordinary }
+
 // MoveAttachment is like CopyAttachment, but removes the source attachment.
 type MoveAttachment struct {
 	In  bundle.AttachmentTransfer
@@ -75,3 +84,6 @@ func (c *MoveAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err erro
 
 // SizeBytes implements Command.
 func (c *MoveAttachment) SizeBytes() int { return len(c.In.DocumentID) }
+
+// Traits implements Command.
+func (c *MoveAttachment) Traits() Traits { return Ordinary }

@@ -72,7 +72,7 @@ func (b *batch) runOnce() (commit *storage.PendingCommit, rolledBack bool, err e
 			return nil, true, nil
 		}
 	}
-	if b.onlyDeletes() {
+	if b.freesSpace() {
 		tx.UseDeleteReserve()
 	}
 	commit, err = tx.CommitAsync()
@@ -169,7 +169,7 @@ func (b *batch) runOneByOne() error {
 			tx.Rollback()
 			continue
 		}
-		if onlyDeletes(p.cmd) {
+		if p.traits.Has(FreesSpace) {
 			tx.UseDeleteReserve()
 		}
 		if err := tx.Commit(); err != nil && p.err == nil {
@@ -206,26 +206,23 @@ func (b *batch) addToRecording() {
 	var entries []byte
 	at := b.db.options.Now()
 	for _, p := range b.commands {
-		if !isHousekeeping(p.cmd) && !errors.Is(p.err, errResubmit) {
+		if p.isRecorded() {
 			entries = appendRecorded(entries, p, at)
 		}
 	}
 	b.recorder.leave(b.recordingSeq, entries)
 }
 
-// isHousekeeping reports whether cmd is internal work without a visible effect, which is not
-// recorded.
-func isHousekeeping(cmd Command) bool {
-	switch c := cmd.(type) {
-	case *writeUploadPart, *cleanContent, *expireReceipts, *ApplyWriteSet, *UpdateUniqueIndex, *DeleteUniqueIndex, *FindDuplicates:
-		return true
-	case *Batch:
-		// A Batch is not recorded if it was out of order and will be resubmitted (see Begin), if it
-		// was a retry that only returned the stored receipt, or if it consists of housekeeping
-		// commands, as when Uploads writes its buffered parts.
-		return c.outOfOrder || c.Idempotency != nil && c.Idempotency.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
+// isRecorded reports whether a recording includes p, which has run. It omits housekeeping, commands
+// that will be resubmitted (see Begin), and retries that have only returned the stored receipt.
+func (p *pendingCommand) isRecorded() bool {
+	if b, ok := p.cmd.(*Batch); ok {
+		isReplayed := b.Idempotency != nil && b.Idempotency.Replayed
+		if b.outOfOrder || isReplayed {
+			return false
+		}
 	}
-	return false
+	return !p.traits.Has(Housekeeping) && !errors.Is(p.err, errResubmit)
 }
 
 // takeCompressionSession adds the compression session of tx, if it has one, to b.sessions, where it

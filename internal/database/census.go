@@ -30,6 +30,9 @@ func (c *ApplyCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) 
 // SizeBytes implements Command.
 func (c *ApplyCensus) SizeBytes() int { return 0 }
 
+// Traits implements Command.
+func (c *ApplyCensus) Traits() Traits { return Local }
+
 // RemoveMissing deletes the counters and time series entries that another replica has deleted while
 // this one was disconnected. Missing is that replica's response to a bundle.Probe: the probed items
 // that it no longer has.
@@ -42,3 +45,6 @@ func (c *RemoveMissing) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *RemoveMissing) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *RemoveMissing) Traits() Traits { return Local }

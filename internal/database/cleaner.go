@@ -211,6 +211,9 @@ func (c *cleanContent) Run(tx *storage.WriteTx, store *bundle.Store) (err error)
 // SizeBytes implements Command.
 func (c *cleanContent) SizeBytes() int { return 0 }
 
+// Traits implements Command.
+func (c *cleanContent) Traits() Traits { return Local | Housekeeping | FreesSpace | SkipsWriteGuard }
+
 // WaitCleaned waits until the background removal of unused attachment contents is idle. Tests call
 // it to make the sequence of disk operations repeatable.
 func (db *DB) WaitCleaned() {

@@ -98,6 +98,9 @@ func (c *ApplyClusterTx) SizeBytes() int {
 	return n
 }
 
+// Traits implements Command.
+func (c *ApplyClusterTx) Traits() Traits { return Local | SkipsWriteGuard }
+
 // eachCommand yields ordinary commands that reproduce the effect of c in another database, for a
 // recording (recorder.go). It returns false if yield has stopped it.
 func (c *ApplyClusterTx) eachCommand(yield func(Command) bool) bool {

@@ -48,6 +48,14 @@ func (c *Put) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *Put) SizeBytes() int { return len(c.In.Data) }
 
+// Traits implements Command.
+func (c *Put) Traits() Traits {
+	if c.In.IndexOutput {
+		return Local
+	}
+	return Ordinary
+}
+
 // precompress compresses a large document in the caller's goroutine, so that other writes do not
 // wait for that.
 func (c *Put) precompress(store *bundle.Store) { c.In.Compressed = store.Precompress(c.In.Data) }
@@ -107,6 +115,14 @@ func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tomb
 // SizeBytes implements Command.
 func (c *Delete) SizeBytes() int { return len(c.ID) }
 
+// Traits implements Command.
+func (c *Delete) Traits() Traits {
+	if c.output != nil {
+		return Local | FreesSpace
+	}
+	return FreesSpace
+}
+
 // SaveRevision saves the current version of a document as a revision, regardless of the revisions
 // configuration.
 type SaveRevision struct {
@@ -128,6 +144,9 @@ func (c *SaveRevision) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *SaveRevision) SizeBytes() int { return len(c.ID) }
 
+// Traits implements Command.
+func (c *SaveRevision) Traits() Traits { return Ordinary }
+
 // DeletePrefix removes all documents with the given ID prefix.
 type DeletePrefix struct {
 	Prefix string
@@ -143,6 +162,9 @@ func (c *DeletePrefix) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *DeletePrefix) SizeBytes() int { return len(c.Prefix) }
+
+// Traits implements Command.
+func (c *DeletePrefix) Traits() Traits { return FreesSpace }
 
 // Batch runs its commands in order, atomically. Each command sees the effects of the earlier ones.
 type Batch struct {
@@ -205,6 +227,9 @@ func (b *Batch) SizeBytes() int {
 	return n
 }
 
+// Traits returns the traits that all commands of the Batch share.
+func (b *Batch) Traits() Traits { return sharedTraits(b.Commands) }
+
 // NextHiLo issues a HiLo range to a client: a range of numbers from which the client generates
 // document IDs without further requests.
 type NextHiLo struct {
@@ -221,6 +246,9 @@ func (c *NextHiLo) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *NextHiLo) SizeBytes() int { return len(c.In.Tag) }
 
+// Traits implements Command.
+func (c *NextHiLo) Traits() Traits { return Ordinary }
+
 // ReturnHiLo gives the unused end of a HiLo range back to the database. Tag is the ID prefix, such
 // as "users". Last is the last number that the client has used, and End is the highest number of
 // the range.
@@ -236,3 +264,6 @@ func (c *ReturnHiLo) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *ReturnHiLo) SizeBytes() int { return len(c.Tag) }
+
+// Traits implements Command.
+func (c *ReturnHiLo) Traits() Traits { return Ordinary }

@@ -21,3 +21,6 @@ func (c *AddConflict) Run(tx *storage.WriteTx, store *bundle.Store) (err error) 
 
 // SizeBytes implements Command.
 func (c *AddConflict) SizeBytes() int { return len(c.In.Data) }
+
+// Traits implements Command.
+func (c *AddConflict) Traits() Traits { return Ordinary }

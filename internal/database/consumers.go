@@ -287,6 +287,9 @@ func (c *registerConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err er
 // SizeBytes implements Command.
 func (c *registerConsumer) SizeBytes() int { return len(c.name) }
 
+// Traits implements Command.
+func (c *registerConsumer) Traits() Traits { return Local | SkipsWriteGuard }
+
 // advanceConsumer is the command that advances a consumer's position to etag. Its result is
 // position, which may differ from etag: it never decreases, and never exceeds the database's last
 // etag.
@@ -304,6 +307,9 @@ func (c *advanceConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 // SizeBytes implements Command.
 func (c *advanceConsumer) SizeBytes() int { return len(c.name) }
 
+// Traits implements Command.
+func (c *advanceConsumer) Traits() Traits { return Local | SkipsWriteGuard }
+
 // unregisterConsumer is the command that removes a consumer.
 type unregisterConsumer struct{ name string }
 
@@ -314,3 +320,6 @@ func (c *unregisterConsumer) Run(tx *storage.WriteTx, store *bundle.Store) error
 
 // SizeBytes implements Command.
 func (c *unregisterConsumer) SizeBytes() int { return len(c.name) }
+
+// Traits implements Command.
+func (c *unregisterConsumer) Traits() Traits { return Local | FreesSpace | SkipsWriteGuard }

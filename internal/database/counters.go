@@ -31,6 +31,9 @@ func (c *ChangeCounters) SizeBytes() int {
 	return n
 }
 
+// Traits implements Command.
+func (c *ChangeCounters) Traits() Traits { return Ordinary }
+
 // encodeCounters encodes c for a recording. The first field is the document ID. Each further field
 // is one operation: its kind (1 byte), its value (8 bytes) and the counter's name. A command with a
 // counter.Merge operation, which carries another replica's data, cannot be replayed, and is

@@ -11,28 +11,11 @@ import (
 // they are the way to free space. Storage reserves some pages for such commands, and other commands
 // in the same batch cannot make them fail (see failNonDeletes).
 
-// onlyDeletes reports whether cmd only deletes data.
-func onlyDeletes(cmd Command) bool {
-	switch c := cmd.(type) {
-	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *PurgeTombstones, *unregisterConsumer, *expireReceipts, *cleanContent,
-		*DeleteUniqueIndex:
-		return true
-	case *Batch:
-		for _, sub := range c.Commands {
-			if !onlyDeletes(sub) {
-				return false
-			}
-		}
-		return true
-	}
-	return false
-}
-
 // commit commits cmd in a batch. A delete that fails because the disk is full is retried once,
 // because a sync may have freed journals meanwhile.
 func (db *DB) commit(ctx context.Context, cmd Command) error {
 	err := db.commitOnce(ctx, cmd)
-	if err != nil && isDiskFull(err) && onlyDeletes(cmd) {
+	if err != nil && isDiskFull(err) && cmd.Traits().Has(FreesSpace) {
 		err = db.commitOnce(ctx, cmd)
 	}
 	for errors.Is(err, errResubmit) {
@@ -46,10 +29,10 @@ func isDiskFull(err error) bool {
 	return full
 }
 
-// onlyDeletes reports whether all commands of the batch that have not failed only delete data.
-func (b *batch) onlyDeletes() bool {
+// freesSpace reports whether all commands of the batch that have not failed only delete data.
+func (b *batch) freesSpace() bool {
 	for _, p := range b.commands {
-		if p.err == nil && !onlyDeletes(p.cmd) {
+		if p.err == nil && !p.traits.Has(FreesSpace) {
 			return false
 		}
 	}
@@ -65,13 +48,13 @@ func (b *batch) failNonDeletes(err error) (retry bool) {
 		return false
 	}
 	for _, p := range b.commands {
-		retry = retry || p.err == nil && onlyDeletes(p.cmd)
+		retry = retry || p.err == nil && p.traits.Has(FreesSpace)
 	}
-	if !retry || b.onlyDeletes() {
+	if !retry || b.freesSpace() {
 		return false
 	}
 	for _, p := range b.commands {
-		if p.err == nil && !onlyDeletes(p.cmd) {
+		if p.err == nil && !p.traits.Has(FreesSpace) {
 			p.err = err
 		}
 	}

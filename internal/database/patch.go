@@ -152,6 +152,9 @@ func (c *Patch) SizeBytes() int {
 	return c.In.SizeBytes()
 }
 
+// Traits implements Command.
+func (c *Patch) Traits() Traits { return Ordinary }
+
 // hasPlanners reports whether any command in the Batch is a planner.
 func (b *Batch) hasPlanners() bool {
 	for _, cmd := range b.Commands {

@@ -28,6 +28,9 @@ func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 // SizeBytes implements Command.
 func (c *PurgeTombstones) SizeBytes() int { return 0 }
 
+// Traits implements Command.
+func (c *PurgeTombstones) Traits() Traits { return Local | FreesSpace | SkipsWriteGuard }
+
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
 // acknowledged. For tombstones it ignores overdue consumers (see Consumer.SetRetentionExceeded). It
 // returns the number of document tombstones removed, and stops early if ctx ends.

@@ -52,3 +52,6 @@ func (c *expireReceipts) Run(tx *storage.WriteTx, store *bundle.Store) (err erro
 
 // SizeBytes implements Command.
 func (c *expireReceipts) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *expireReceipts) Traits() Traits { return Local | Housekeeping | FreesSpace | SkipsWriteGuard }

@@ -68,26 +68,9 @@ func (db *DB) recordRefusal(err error) {
 	}
 }
 
-// checkWriteGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to a
-// client: local bookkeeping, and transactions that the cluster has already committed. A database
-// needs those to open and to serve reads.
-func (db *DB) checkWriteGuard(cmd Command) error {
-	if db.options.WriteGuard == nil {
-		return nil
-	}
-	switch cmd.(type) {
-	case *registerConsumer,
-		*advanceConsumer,
-		*unregisterConsumer,
-		*cleanContent,
-		*expireReceipts,
-		*TrackDates,
-		*PurgeTombstones,
-		*AdvanceSettled,
-		*UpdateUniqueIndex,
-		*DeleteUniqueIndex,
-		*ApplyClusterTx,
-		*ApplyWriteSet:
+// checkWriteGuard applies Options.WriteGuard to a command with the given traits.
+func (db *DB) checkWriteGuard(traits Traits) error {
+	if db.options.WriteGuard == nil || traits.Has(SkipsWriteGuard) {
 		return nil
 	}
 	return db.options.WriteGuard()

@@ -162,6 +162,14 @@ func (b *ReplicationBatch) SizeBytes() (n int) {
 	return n
 }
 
+// Traits implements Command.
+func (b *ReplicationBatch) Traits() Traits {
+	if b.External != nil {
+		return Ordinary
+	}
+	return Local
+}
+
 func itemSizeBytes(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
 
 // AdvanceSettled records that every replica has the writes in Vector.
@@ -175,6 +183,9 @@ func (c *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *AdvanceSettled) SizeBytes() int { return 0 }
 
+// Traits implements Command.
+func (c *AdvanceSettled) Traits() Traits { return Local | SkipsWriteGuard }
+
 // AdvanceKnown records that this replica has every write in Vector, or a later version of the same
 // item.
 type AdvanceKnown struct{ Vector changevector.Vector }
@@ -186,3 +197,6 @@ func (c *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *AdvanceKnown) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *AdvanceKnown) Traits() Traits { return Local }

@@ -136,6 +136,9 @@ func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, e
 // SizeBytes implements Command.
 func (c *Restore) SizeBytes() int { return len(c.In.Put.Data) }
 
+// Traits implements Command.
+func (c *Restore) Traits() Traits { return Ordinary }
+
 // RestoreRevision stores an imported revision.
 type RestoreRevision struct {
 	In       docstore.RestoredRevision
@@ -154,6 +157,9 @@ func (c *RestoreRevision) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 // SizeBytes implements Command.
 func (c *RestoreRevision) SizeBytes() int { return len(c.In.Data) }
 
+// Traits implements Command.
+func (c *RestoreRevision) Traits() Traits { return Ordinary }
+
 // RestoreVersion adds an imported version of a document that was in conflict.
 type RestoreVersion struct{ In docstore.Version }
 
@@ -165,6 +171,9 @@ func (c *RestoreVersion) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *RestoreVersion) SizeBytes() int { return len(c.In.Data) }
+
+// Traits implements Command.
+func (c *RestoreVersion) Traits() Traits { return Ordinary }
 
 // RestoreCounters sets counters to their imported values. The document keeps its last-modified
 // time.
@@ -195,6 +204,9 @@ func splitInConflict(err error) (bool, error) {
 // SizeBytes implements Command.
 func (c *RestoreCounters) SizeBytes() int { return (&ChangeCounters{ID: c.ID, Ops: c.Ops}).SizeBytes() }
 
+// Traits implements Command.
+func (c *RestoreCounters) Traits() Traits { return Ordinary }
+
 // RestoreSeries writes imported time series entries. The entries are in the source's stored form,
 // so in an incremental series they are merged instead of being added as increments. The document
 // keeps its last-modified time.
@@ -215,6 +227,9 @@ func (c *RestoreSeries) SizeBytes() int {
 	return (&ChangeSeries{In: bundle.SeriesChange{ID: c.ID, Name: c.Name, Appends: c.Entries}}).SizeBytes()
 }
 
+// Traits implements Command.
+func (c *RestoreSeries) Traits() Traits { return Ordinary }
+
 // RestoreDeletedRange deletes a time series range that was deleted in the source of the import. The
 // document keeps its last-modified time.
 type RestoreDeletedRange struct {
@@ -231,3 +246,6 @@ func (c *RestoreDeletedRange) Run(tx *storage.WriteTx, store *bundle.Store) (err
 
 // SizeBytes implements Command.
 func (c *RestoreDeletedRange) SizeBytes() int { return len(c.ID) + len(c.Name) }
+
+// Traits implements Command.
+func (c *RestoreDeletedRange) Traits() Traits { return Ordinary }

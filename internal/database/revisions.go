@@ -32,6 +32,9 @@ func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *Revert) SizeBytes() int { return len(c.ID) + len(c.ChangeVector) }
 
+// Traits implements Command.
+func (c *Revert) Traits() Traits { return Ordinary }
+
 // RevertTo reverts documents to their states at a given time.
 type RevertTo struct {
 	IDs     []string
@@ -56,6 +59,9 @@ func (c *RevertTo) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *RevertTo) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *RevertTo) Traits() Traits { return Ordinary }
 
 // RemoveRevisions removes up to Limit revisions of the given documents in one transaction. It
 // removes the revisions that match Filter or, if Enforce is set, the revisions that the database's
@@ -95,3 +101,6 @@ func (c *RemoveRevisions) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *RemoveRevisions) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *RemoveRevisions) Traits() Traits { return FreesSpace }

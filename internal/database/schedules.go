@@ -58,6 +58,9 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *ApplySchedule) SizeBytes() int { return 0 }
 
+// Traits implements Command.
+func (c *ApplySchedule) Traits() Traits { return Ordinary }
+
 // TrackDates backfills the trees that index documents by their schedule times. These trees may
 // lack documents that an older release has stored.
 type TrackDates struct {
@@ -76,3 +79,6 @@ func (c *TrackDates) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // SizeBytes implements Command.
 func (c *TrackDates) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *TrackDates) Traits() Traits { return Local | SkipsWriteGuard }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -130,37 +129,9 @@ func (db *DB) checkProposedWrites(tx *storage.WriteTx) error {
 	return err
 }
 
-// A LocalCommand is a Command whose changes are not replicated, such as the position of a task. In
-// a strict database, it runs without the other replicas.
-type LocalCommand interface {
-	Command
-	// Local only marks the type.
-	Local()
-}
-
-// isLocal reports whether cmd needs no place in the log of a strict database. That is also true of
-// commands that store what the log or another replica has delivered.
-func isLocal(cmd Command) bool {
-	switch c := cmd.(type) {
-	case LocalCommand, *registerConsumer, *advanceConsumer, *unregisterConsumer, *cleanContent, *writeUploadPart,
-		*expireReceipts, *TrackDates, *PurgeTombstones, *AdvanceSettled, *AdvanceKnown, *ApplyCensus, *RemoveMissing,
-		*ApplyClusterTx, *ApplyWriteSet:
-		return true
-	case *ReplicationBatch:
-		return c.External == nil
-	case *Put:
-		return c.In.IndexOutput
-	case *Delete:
-		return c.output != nil
-	case *Batch:
-		return len(c.Commands) > 0 && !slices.ContainsFunc(c.Commands, func(sub Command) bool { return !isLocal(sub) })
-	}
-	return false
-}
-
 // prepareStrict runs before cmd is queued in a strict database.
 func (db *DB) prepareStrict(ctx context.Context, cmd Command) error {
-	if isLocal(cmd) {
+	if cmd.Traits().Has(Local) {
 		return nil
 	}
 	if _, ok := cmd.(*ReplicationBatch); ok {
@@ -214,6 +185,9 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *ApplyWriteSet) SizeBytes() int { return writeset.SizeBytes(c.Changes) }
+
+// Traits implements Command.
+func (c *ApplyWriteSet) Traits() Traits { return Local | Housekeeping | SkipsWriteGuard }
 
 // AwaitLogPosition waits until the replica has applied the log with the given ID up to position.
 func (db *DB) AwaitLogPosition(ctx context.Context, id string, position int64) error {

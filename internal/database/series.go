@@ -28,6 +28,9 @@ func (c *ChangeSeries) SizeBytes() int {
 	return len(c.In.ID) + len(c.In.Name) + entryBytes*(len(c.In.Appends)+len(c.In.Increments))
 }
 
+// Traits implements Command.
+func (c *ChangeSeries) Traits() Traits { return Ordinary }
+
 // CopySeries merges entries of one time series into another.
 type CopySeries struct {
 	In  bundle.SeriesCopy
@@ -42,6 +45,9 @@ func (c *CopySeries) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // SizeBytes implements Command.
 func (c *CopySeries) SizeBytes() int { return len(c.In.ID) + len(c.In.TargetID) }
+
+// Traits implements Command.
+func (c *CopySeries) Traits() Traits { return Ordinary }
 
 // ApplySeriesPolicies rolls up a time series and enforces its retention. It does at most one
 // transaction's worth of work.
@@ -60,6 +66,9 @@ func (c *ApplySeriesPolicies) Run(tx *storage.WriteTx, store *bundle.Store) (err
 
 // SizeBytes implements Command.
 func (c *ApplySeriesPolicies) SizeBytes() int { return len(c.ID) }
+
+// Traits implements Command.
+func (c *ApplySeriesPolicies) Traits() Traits { return Ordinary }
 
 // encodeChangeSeries encodes a ChangeSeries for a recording; see recording.Kind.
 func encodeChangeSeries(in *bundle.SeriesChange) [][]byte {

@@ -14,7 +14,7 @@ import (
 )
 
 // runStrict is batch.run for a strict database. The transaction first applies the log's entries
-// that the replica lacks, then runs the local commands (see isLocal), and then the others, which
+// that the replica lacks, then runs the local commands (see Local), and then the others, which
 // are called ordered. It commits only after the log has accepted their effects, so readers never
 // see a write that could be undone. If the log rejects them, everything runs again.
 //
@@ -47,7 +47,7 @@ func (b *batch) runStrict(s Sequencer) (*storage.PendingCommit, error) {
 	}
 }
 
-func isOrdered(p *pendingCommand) bool { return !isLocal(p.cmd) }
+func isOrdered(p *pendingCommand) bool { return !p.traits.Has(Local) }
 
 // takeQueued adds the commands that are queued now, as far as they fit.
 func (b *batch) takeQueued() {
@@ -84,7 +84,7 @@ func (a *strictAttempt) run(ctx context.Context) (*storage.PendingCommit, error)
 			}
 			return nil, err
 		}
-		if !slices.ContainsFunc(a.commands, func(p *pendingCommand) bool { return !onlyDeletes(p.cmd) }) {
+		if !slices.ContainsFunc(a.commands, func(p *pendingCommand) bool { return !p.traits.Has(FreesSpace) }) {
 			tx.UseDeleteReserve()
 		}
 		commit, err := tx.CommitAsync()

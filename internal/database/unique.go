@@ -147,8 +147,8 @@ func (c *UpdateUniqueIndex) Run(tx *storage.WriteTx, store *bundle.Store) (err e
 // SizeBytes returns an estimate, so that a batch takes only a few steps.
 func (c *UpdateUniqueIndex) SizeBytes() int { return mergeBytesMax / 4 }
 
-// Local implements LocalCommand.
-func (c *UpdateUniqueIndex) Local() {}
+// Traits implements Command.
+func (c *UpdateUniqueIndex) Traits() Traits { return Local | Housekeeping | SkipsWriteGuard }
 
 // DeleteUniqueIndex runs one step of deleting an index; see unique.Index.Delete.
 type DeleteUniqueIndex struct{ Index *unique.Index }
@@ -161,8 +161,10 @@ func (c *DeleteUniqueIndex) Run(tx *storage.WriteTx, _ *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *DeleteUniqueIndex) SizeBytes() int { return 0 }
 
-// Local implements LocalCommand.
-func (c *DeleteUniqueIndex) Local() {}
+// Traits implements Command.
+func (c *DeleteUniqueIndex) Traits() Traits {
+	return Local | Housekeeping | FreesSpace | SkipsWriteGuard
+}
 
 // FindDuplicates reports the duplicates in an index that is nearly up to date. It is an ordered
 // command, so in a strict database the log confirms that it has seen all earlier writes.
@@ -186,3 +188,6 @@ func (c *FindDuplicates) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *FindDuplicates) SizeBytes() int { return 0 }
+
+// Traits implements Command.
+func (c *FindDuplicates) Traits() Traits { return Housekeeping }

@@ -199,3 +199,6 @@ func (p *writeUploadPart) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 
 // SizeBytes implements Command.
 func (p *writeUploadPart) SizeBytes() int { return len(p.part) }
+
+// Traits implements Command.
+func (p *writeUploadPart) Traits() Traits { return Local | Housekeeping }

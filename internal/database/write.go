@@ -21,6 +21,8 @@ type Command interface {
 	// SizeBytes returns the approximate size of the documents that the command carries. It is used
 	// to limit the size of a batch.
 	SizeBytes() int
+	// Traits returns the properties of the command. They must not depend on its result.
+	Traits() Traits
 }
 
 // Do runs cmd, and returns once the command is durable or has been rejected.
@@ -75,7 +77,8 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := db.checkWriteGuard(cmd); err != nil {
+	traits := cmd.Traits()
+	if err := db.checkWriteGuard(traits); err != nil {
 		return err
 	}
 	tracker := db.trackerFromContext(ctx)
@@ -84,6 +87,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 		p = &pendingCommand{wake: make(chan signal, 1)}
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
+	p.traits = traits
 	p.tracked = tracker != nil
 	db.startSpans(ctx, p)
 	isCommitter, err := db.queue.add(p)

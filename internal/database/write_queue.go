@@ -25,7 +25,8 @@ type pendingCommand struct {
 	tx   storage.TxID // the transaction that the command last ran in
 	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
-	memoryBytes int // see estimateMemory
+	traits      Traits // the result of cmd.Traits
+	memoryBytes int    // see estimateMemory
 
 	// tracked is set if the caller runs inside WithWriteConcern or RunBulkLoad. The committer then
 	// records the last etag before and after the command, for DB.describeWrites.

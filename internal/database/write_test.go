@@ -108,6 +108,8 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 
 func (b *blocker) SizeBytes() int { return 0 }
 
+func (b *blocker) Traits() database.Traits { return database.Ordinary }
+
 // writeThenFail is a command that writes a document, and then calls fail and returns its result.
 // fail usually returns an error or panics, which forces a rollback.
 type writeThenFail struct {
@@ -125,6 +127,8 @@ func (w *writeThenFail) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (w *writeThenFail) SizeBytes() int { return 10 }
+
+func (w *writeThenFail) Traits() database.Traits { return database.Ordinary }
 
 // runQueued starts all commands while the committer is blocked, so that they share one batch, and
 // returns their errors.

@@ -24,6 +24,8 @@ type writeFunc[S any] func(tx *storage.WriteTx) error
 func (f writeFunc[S]) Run(tx *storage.WriteTx, _ S) error { return f(tx) }
 func (writeFunc[S]) SizeBytes() int                       { return 0 }
 
+func (writeFunc[S]) Traits() database.Traits { return database.Ordinary }
+
 func newWriteCommand[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { return f }
 
 // commitXY commits a cluster-wide transaction that writes body to x and y, or deletes them if body

@@ -107,6 +107,8 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 
 func (b *blocker) SizeBytes() int { return 0 }
 
+func (b *blocker) Traits() database.Traits { return database.Ordinary }
+
 func readRecording(t *testing.T, disk vfs.FS) []byte {
 	t.Helper()
 	b, err := vfs.ReadFile(disk, recordingFile)

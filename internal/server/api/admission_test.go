@@ -23,6 +23,8 @@ type blockingCommand struct{ started, release chan struct{} }
 
 func (blockingCommand) SizeBytes() int { return 1 << 29 }
 
+func (blockingCommand) Traits() database.Traits { return database.Ordinary }
+
 func (c blockingCommand) Run(*storage.WriteTx, *bundle.Store) error {
 	c.started <- struct{}{}
 	<-c.release

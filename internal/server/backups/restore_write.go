@@ -225,6 +225,9 @@ func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0, because the command carries no data.
 func (w *inheritWrites) SizeBytes() int { return 0 }
 
+// Traits implements database.Command.
+func (w *inheritWrites) Traits() database.Traits { return database.Ordinary }
+
 // importFiles imports logical backups, or exports, into the empty database. data is the cluster
 // data of the backup. If it is nil, the changes to the database record are taken from the files
 // themselves; see importingCluster.

@@ -186,6 +186,8 @@ func (a *replicatedWrite) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (a *replicatedWrite) SizeBytes() int { return len(a.Data) }
 
+func (a *replicatedWrite) Traits() database.Traits { return database.Ordinary }
+
 // onlyDocument returns the only document of the database.
 func onlyDocument(db *databasetest.DB) (id, text string) {
 	db.MustView(func(tx *storage.ReadTx) error {

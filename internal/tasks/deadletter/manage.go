@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -148,3 +149,6 @@ func (c *updateCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes estimates the size of the writes.
 func (c *updateCommand) SizeBytes() int { return len(c.ids) * 2 * entryOverheadBytes }
+
+// Traits implements database.Command.
+func (c *updateCommand) Traits() database.Traits { return database.Ordinary }

@@ -3,6 +3,7 @@ package deadletter
 import (
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -67,6 +68,9 @@ func (c *Record) SizeBytes() int {
 	}
 	return n
 }
+
+// Traits implements database.Command.
+func (c *Record) Traits() database.Traits { return database.Ordinary }
 
 // entryOverheadBytes is the approximate size of an entry without its strings.
 const entryOverheadBytes = 256

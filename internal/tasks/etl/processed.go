@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -58,3 +59,6 @@ func (c deleteSentCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes estimates the size of the writes.
 func (c deleteSentCommand) SizeBytes() int { return len(c) * itemOverheadBytes }
+
+// Traits implements database.Command.
+func (c deleteSentCommand) Traits() database.Traits { return database.Ordinary }

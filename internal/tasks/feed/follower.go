@@ -202,7 +202,6 @@ func (c setBookmarks) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// Local marks the command as a database.LocalCommand.
-func (c setBookmarks) Local() {}
-
 func (c setBookmarks) SizeBytes() int { return 0 }
+
+func (c setBookmarks) Traits() database.Traits { return database.Local }

@@ -279,6 +279,8 @@ func (id startEpochCommand) Run(tx *storage.WriteTx, store *bundle.Store) error 
 
 func (startEpochCommand) SizeBytes() int { return 0 }
 
+func (startEpochCommand) Traits() database.Traits { return database.Ordinary }
+
 // chooseConflictPolicy randomly makes a replica either keep all conflicts open or resolve them as
 // they arrive.
 func (m *model) chooseConflictPolicy() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -214,6 +215,8 @@ func (c *commitCommand) SizeBytes() (n int) {
 	}
 	return n
 }
+
+func (c *commitCommand) Traits() database.Traits { return database.Ordinary }
 
 func (it *item) sizeBytes() int {
 	if it.plan != nil {

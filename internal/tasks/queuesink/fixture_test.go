@@ -13,6 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -290,6 +291,8 @@ type replicatedReceipt struct {
 }
 
 func (r replicatedReceipt) SizeBytes() int { return 0 }
+
+func (r replicatedReceipt) Traits() database.Traits { return database.Ordinary }
 
 func (r replicatedReceipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	data, _ := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@queue-sinks"}}`))

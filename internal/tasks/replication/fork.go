@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -51,9 +52,9 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *forkCommand) SizeBytes() int { return 0 }
 
-// Local marks the command as a database.LocalCommand. A replica that needs a fork may lack writes,
-// and cannot receive them before the fork.
-func (c *forkCommand) Local() {}
+// Traits makes the command local. A replica that needs a fork may lack writes, and cannot receive
+// them before the fork.
+func (c *forkCommand) Traits() database.Traits { return database.Local }
 
 // isEpochShadowedLocked reports whether a peer's vector covers the epoch that this process has
 // started, although the peer has no write of that epoch.

@@ -405,3 +405,5 @@ func (c deleteOutputCommand) Run(tx *storage.WriteTx, store *bundle.Store) error
 }
 
 func (deleteOutputCommand) SizeBytes() int { return 0 }
+
+func (deleteOutputCommand) Traits() database.Traits { return database.Ordinary }

@@ -257,12 +257,11 @@ func (c saveDestinations) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// Local marks the command as a database.LocalCommand.
-func (c saveDestinations) Local() {}
-
 func (c saveDestinations) SizeBytes() (n int) {
 	for _, record := range c {
 		n += len(record)
 	}
 	return n
 }
+
+func (c saveDestinations) Traits() database.Traits { return database.Local }

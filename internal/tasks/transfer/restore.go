@@ -184,6 +184,8 @@ func (c *verbatimCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (c *verbatimCommand) SizeBytes() int { return c.sizeBytes }
 
+func (c *verbatimCommand) Traits() database.Traits { return database.Ordinary }
+
 // putVerbatim is a database.Command that restores a document with its original change vector.
 type putVerbatim struct {
 	docstore.Document
@@ -198,6 +200,8 @@ func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (v *putVerbatim) SizeBytes() int { return len(v.Data) }
+
+func (v *putVerbatim) Traits() database.Traits { return database.Ordinary }
 
 // prepareVerbatimDocument prepares the restore of a document verbatim, that is, with its original
 // change vector, modification time, flags and lists of extensions.

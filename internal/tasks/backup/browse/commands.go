@@ -115,6 +115,9 @@ func (c *recoverCommand) counterOps(tx storage.Tx, store *bundle.Store) (ops []c
 // SizeBytes returns the size of the document's body.
 func (c *recoverCommand) SizeBytes() int { return len(c.Data) }
 
+// Traits implements database.Command.
+func (c *recoverCommand) Traits() database.Traits { return database.Ordinary }
+
 // putEntriesCommand is the command that writes entries of a time series. It runs after the
 // recoverCommand of its document.
 type putEntriesCommand struct {
@@ -186,3 +189,6 @@ func (c *putEntriesCommand) differences(tx storage.Tx, store *bundle.Store) (lis
 func (c *putEntriesCommand) SizeBytes() int {
 	return (&database.RestoreSeries{ID: c.document.ID, Name: c.name, Entries: c.entries}).SizeBytes()
 }
+
+// Traits implements database.Command.
+func (c *putEntriesCommand) Traits() database.Traits { return database.Ordinary }

@@ -121,6 +121,8 @@ func (c markConflictedCommand) Run(tx *storage.WriteTx, store *bundle.Store) err
 
 func (markConflictedCommand) SizeBytes() int { return 0 }
 
+func (markConflictedCommand) Traits() database.Traits { return database.Ordinary }
+
 func TestRestore_ReplacesOnlyThePutRevisionOfACollectionChange(t *testing.T) {
 	c := newChainWithCollectionChange(t)
 	c.apply(markConflictedCommand{id: "users/1"})
@@ -157,6 +159,8 @@ func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error
 }
 
 func (remoteDeleteCommand) SizeBytes() int { return 0 }
+
+func (remoteDeleteCommand) Traits() database.Traits { return database.Ordinary }
 
 // No backup contains the counter and the time series while their document is deleted, and
 // recreating the document gives them no new etag. The next backup must find them anyway, through

@@ -132,8 +132,8 @@ func (c *advanceCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// Local marks the command as a database.LocalCommand.
-func (c *advanceCommand) Local() {}
-
 // SizeBytes returns the length of the hold's name.
 func (c *advanceCommand) SizeBytes() int { return len(c.name) }
+
+// Traits implements database.Command.
+func (c *advanceCommand) Traits() database.Traits { return database.Local }

@@ -30,6 +30,8 @@ type commandFunc func(tx *storage.WriteTx, s *bundle.Store) error
 func (c commandFunc) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
 func (commandFunc) SizeBytes() int                                   { return 0 }
 
+func (commandFunc) Traits() database.Traits { return database.Ordinary }
+
 func (f *fixture) write(c commandFunc) { noError(f.t, f.db.Do(f.t.Context(), c)) }
 
 func (f *fixture) putDocument(id, text string) {
