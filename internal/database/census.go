@@ -31,7 +31,7 @@ func (c *ApplyCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) 
 func (c *ApplyCensus) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *ApplyCensus) Traits() Traits { return Local }
+func (c *ApplyCensus) Traits() Traits { return Local | FreesSpace }
 
 // RemoveMissing deletes the counters and time series entries that another replica has deleted while
 // this one was disconnected. Missing is that replica's response to a bundle.Probe: the probed items
@@ -47,4 +47,4 @@ func (c *RemoveMissing) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *RemoveMissing) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *RemoveMissing) Traits() Traits { return Local }
+func (c *RemoveMissing) Traits() Traits { return Local | FreesSpace }

@@ -212,7 +212,7 @@ func (c *cleanContent) Run(tx *storage.WriteTx, store *bundle.Store) (err error)
 func (c *cleanContent) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *cleanContent) Traits() Traits { return Local | Housekeeping | FreesSpace | SkipsWriteGuard }
+func (c *cleanContent) Traits() Traits { return Bookkeeping | FreesSpace }
 
 // WaitCleaned waits until the background removal of unused attachment contents is idle. Tests call
 // it to make the sequence of disk operations repeatable.

@@ -99,7 +99,15 @@ func (c *ApplyClusterTx) SizeBytes() int {
 }
 
 // Traits implements Command.
-func (c *ApplyClusterTx) Traits() Traits { return Local | SkipsWriteGuard }
+func (c *ApplyClusterTx) Traits() Traits {
+	const traits = Local | SkipsWriteGuard
+	for i := range c.Writes {
+		if c.Writes[i].Data != nil {
+			return traits
+		}
+	}
+	return traits | FreesSpace
+}
 
 // eachCommand yields ordinary commands that reproduce the effect of c in another database, for a
 // recording (recorder.go). It returns false if yield has stopped it.

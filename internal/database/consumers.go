@@ -288,7 +288,7 @@ func (c *registerConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err er
 func (c *registerConsumer) SizeBytes() int { return len(c.name) }
 
 // Traits implements Command.
-func (c *registerConsumer) Traits() Traits { return Local | SkipsWriteGuard }
+func (c *registerConsumer) Traits() Traits { return Bookkeeping }
 
 // advanceConsumer is the command that advances a consumer's position to etag. Its result is
 // position, which may differ from etag: it never decreases, and never exceeds the database's last
@@ -308,7 +308,7 @@ func (c *advanceConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 func (c *advanceConsumer) SizeBytes() int { return len(c.name) }
 
 // Traits implements Command.
-func (c *advanceConsumer) Traits() Traits { return Local | SkipsWriteGuard }
+func (c *advanceConsumer) Traits() Traits { return Bookkeeping }
 
 // unregisterConsumer is the command that removes a consumer.
 type unregisterConsumer struct{ name string }
@@ -322,4 +322,4 @@ func (c *unregisterConsumer) Run(tx *storage.WriteTx, store *bundle.Store) error
 func (c *unregisterConsumer) SizeBytes() int { return len(c.name) }
 
 // Traits implements Command.
-func (c *unregisterConsumer) Traits() Traits { return Local | FreesSpace | SkipsWriteGuard }
+func (c *unregisterConsumer) Traits() Traits { return Bookkeeping | FreesSpace }

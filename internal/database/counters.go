@@ -32,7 +32,14 @@ func (c *ChangeCounters) SizeBytes() int {
 }
 
 // Traits implements Command.
-func (c *ChangeCounters) Traits() Traits { return Ordinary }
+func (c *ChangeCounters) Traits() Traits {
+	for i := range c.Ops {
+		if c.Ops[i].Kind != counter.Delete {
+			return Ordinary
+		}
+	}
+	return FreesSpace
+}
 
 // encodeCounters encodes c for a recording. The first field is the document ID. Each further field
 // is one operation: its kind (1 byte), its value (8 bytes) and the counter's name. A command with a

@@ -29,7 +29,7 @@ func (c *PurgeTombstones) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 func (c *PurgeTombstones) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *PurgeTombstones) Traits() Traits { return Local | FreesSpace | SkipsWriteGuard }
+func (c *PurgeTombstones) Traits() Traits { return Bookkeeping | FreesSpace }
 
 // CleanTombstones purges the deletion markers up to the given etag that all consumers have
 // acknowledged. For tombstones it ignores overdue consumers (see Consumer.SetRetentionExceeded). It

@@ -54,4 +54,4 @@ func (c *expireReceipts) Run(tx *storage.WriteTx, store *bundle.Store) (err erro
 func (c *expireReceipts) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *expireReceipts) Traits() Traits { return Local | Housekeeping | FreesSpace | SkipsWriteGuard }
+func (c *expireReceipts) Traits() Traits { return Bookkeeping | FreesSpace }

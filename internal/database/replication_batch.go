@@ -184,7 +184,7 @@ func (c *AdvanceSettled) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *AdvanceSettled) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *AdvanceSettled) Traits() Traits { return Local | SkipsWriteGuard }
+func (c *AdvanceSettled) Traits() Traits { return Bookkeeping }
 
 // AdvanceKnown records that this replica has every write in Vector, or a later version of the same
 // item.
@@ -199,4 +199,4 @@ func (c *AdvanceKnown) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *AdvanceKnown) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *AdvanceKnown) Traits() Traits { return Local }
+func (c *AdvanceKnown) Traits() Traits { return Local | Housekeeping }

@@ -248,4 +248,4 @@ func (c *RestoreDeletedRange) Run(tx *storage.WriteTx, store *bundle.Store) (err
 func (c *RestoreDeletedRange) SizeBytes() int { return len(c.ID) + len(c.Name) }
 
 // Traits implements Command.
-func (c *RestoreDeletedRange) Traits() Traits { return Ordinary }
+func (c *RestoreDeletedRange) Traits() Traits { return FreesSpace }

@@ -59,7 +59,12 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *ApplySchedule) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *ApplySchedule) Traits() Traits { return Ordinary }
+func (c *ApplySchedule) Traits() Traits {
+	if c.Schedule == docstore.Expiration {
+		return FreesSpace
+	}
+	return Ordinary
+}
 
 // TrackDates backfills the trees that index documents by their schedule times. These trees may
 // lack documents that an older release has stored.
@@ -81,4 +86,4 @@ func (c *TrackDates) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 func (c *TrackDates) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *TrackDates) Traits() Traits { return Local | SkipsWriteGuard }
+func (c *TrackDates) Traits() Traits { return Bookkeeping }

@@ -29,7 +29,12 @@ func (c *ChangeSeries) SizeBytes() int {
 }
 
 // Traits implements Command.
-func (c *ChangeSeries) Traits() Traits { return Ordinary }
+func (c *ChangeSeries) Traits() Traits {
+	if len(c.In.Appends) == 0 && len(c.In.Increments) == 0 {
+		return FreesSpace
+	}
+	return Ordinary
+}
 
 // CopySeries merges entries of one time series into another.
 type CopySeries struct {

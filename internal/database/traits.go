@@ -22,6 +22,10 @@ const (
 	SkipsWriteGuard
 )
 
+// Bookkeeping holds the traits of a command that changes only the replica's private state, such as
+// the position of a task.
+const Bookkeeping = Local | Housekeeping | SkipsWriteGuard
+
 // Has reports whether t includes all of the given traits.
 func (t Traits) Has(traits Traits) bool { return t&traits == traits }
 

@@ -148,7 +148,7 @@ func (c *UpdateUniqueIndex) Run(tx *storage.WriteTx, store *bundle.Store) (err e
 func (c *UpdateUniqueIndex) SizeBytes() int { return mergeBytesMax / 4 }
 
 // Traits implements Command.
-func (c *UpdateUniqueIndex) Traits() Traits { return Local | Housekeeping | SkipsWriteGuard }
+func (c *UpdateUniqueIndex) Traits() Traits { return Bookkeeping }
 
 // DeleteUniqueIndex runs one step of deleting an index; see unique.Index.Delete.
 type DeleteUniqueIndex struct{ Index *unique.Index }
@@ -162,9 +162,7 @@ func (c *DeleteUniqueIndex) Run(tx *storage.WriteTx, _ *bundle.Store) error {
 func (c *DeleteUniqueIndex) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *DeleteUniqueIndex) Traits() Traits {
-	return Local | Housekeeping | FreesSpace | SkipsWriteGuard
-}
+func (c *DeleteUniqueIndex) Traits() Traits { return Bookkeeping | FreesSpace }
 
 // FindDuplicates reports the duplicates in an index that is nearly up to date. It is an ordered
 // command, so in a strict database the log confirms that it has seen all earlier writes.

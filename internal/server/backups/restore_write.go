@@ -226,7 +226,7 @@ func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (w *inheritWrites) SizeBytes() int { return 0 }
 
 // Traits implements database.Command.
-func (w *inheritWrites) Traits() database.Traits { return database.Ordinary }
+func (w *inheritWrites) Traits() database.Traits { return database.Bookkeeping }
 
 // importFiles imports logical backups, or exports, into the empty database. data is the cluster
 // data of the backup. If it is nil, the changes to the database record are taken from the files

@@ -61,4 +61,4 @@ func (c deleteSentCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c deleteSentCommand) SizeBytes() int { return len(c) * itemOverheadBytes }
 
 // Traits implements database.Command.
-func (c deleteSentCommand) Traits() database.Traits { return database.Ordinary }
+func (c deleteSentCommand) Traits() database.Traits { return database.FreesSpace }

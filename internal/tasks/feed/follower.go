@@ -204,4 +204,4 @@ func (c setBookmarks) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (c setBookmarks) SizeBytes() int { return 0 }
 
-func (c setBookmarks) Traits() database.Traits { return database.Local }
+func (c setBookmarks) Traits() database.Traits { return database.Bookkeeping }

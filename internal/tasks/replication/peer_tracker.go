@@ -264,4 +264,4 @@ func (c saveDestinations) SizeBytes() (n int) {
 	return n
 }
 
-func (c saveDestinations) Traits() database.Traits { return database.Local }
+func (c saveDestinations) Traits() database.Traits { return database.Bookkeeping }

@@ -88,7 +88,7 @@ func (c *foreignDelete) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (c *foreignDelete) SizeBytes() int { return len(c.id) }
 
-func (c *foreignDelete) Traits() database.Traits { return database.Ordinary }
+func (c *foreignDelete) Traits() database.Traits { return database.FreesSpace }
 
 // prepareForeignDelete prepares an item that has dump.Item.Deleted set.
 func (imp *importer) prepareForeignDelete(doc jsondoc.Value, e *entry) {

@@ -136,4 +136,4 @@ func (c *advanceCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *advanceCommand) SizeBytes() int { return len(c.name) }
 
 // Traits implements database.Command.
-func (c *advanceCommand) Traits() database.Traits { return database.Local }
+func (c *advanceCommand) Traits() database.Traits { return database.Bookkeeping }
