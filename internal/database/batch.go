@@ -114,10 +114,14 @@ func (b *batch) runCommand(tx *storage.WriteTx, p *pendingCommand) (mustRollBack
 	changesBefore := tx.ChangeCount()
 	p.tx = tx.ID()
 	eventCount := b.configureEventCollection()
-	if p.err = b.db.runPending(tx, p); p.err != nil {
-		b.events = b.events[:eventCount]
+	if p.err = b.db.runPending(tx, p); p.err == nil {
+		return false
 	}
-	return p.err != nil && (tx.ChangeCount() != changesBefore || isPanic(p.err)) && !mutation.Is(mutation.CommitRejected)
+	b.events = b.events[:eventCount]
+	// A read beyond the limit of pinned pages would fail the commit, even if nothing has changed.
+	_, isPinLimit := errors.AsType[*storage.PinLimitError](p.err)
+	isTxUnusable := tx.ChangeCount() != changesBefore || isPanic(p.err) || isPinLimit
+	return isTxUnusable && !mutation.Is(mutation.CommitRejected)
 }
 
 // grow adds more commands to the batch, and returns false when the batch is complete. It takes the

@@ -47,4 +47,4 @@ func (c *RemoveMissing) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *RemoveMissing) SizeBytes() int { return 0 }
 
 // Traits implements Command.
-func (c *RemoveMissing) Traits() Traits { return Local | FreesSpace }
+func (c *RemoveMissing) Traits() Traits { return Local | FreesSpace | Committed }

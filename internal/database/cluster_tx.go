@@ -100,7 +100,7 @@ func (c *ApplyClusterTx) SizeBytes() int {
 
 // Traits implements Command.
 func (c *ApplyClusterTx) Traits() Traits {
-	const traits = Local | SkipsWriteGuard
+	const traits = Local | SkipsWriteGuard | Committed
 	for i := range c.Writes {
 		if c.Writes[i].Data != nil {
 			return traits

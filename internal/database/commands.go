@@ -219,9 +219,11 @@ func (b *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error
 }
 
 // SizeBytes implements Command.
-func (b *Batch) SizeBytes() int {
+func (b *Batch) SizeBytes() int { return totalSizeBytes(b.Commands) }
+
+func totalSizeBytes(commands []Command) int {
 	n := 0
-	for _, cmd := range b.Commands {
+	for _, cmd := range commands {
 		n += cmd.SizeBytes()
 	}
 	return n

@@ -235,7 +235,7 @@ func encodeCommand(cmd Command) (recording.Kind, [][]byte) {
 		return recording.Delete, [][]byte{[]byte(c.ID), []byte(c.Expected.String())}
 	case *DeletePrefix:
 		return recording.DeletePrefix, [][]byte{[]byte(c.Prefix)}
-	case *Batch, *Patch, *ApplyClusterTx, *ApplySchedule:
+	case *Batch, *Patch, *ApplyEntries, *ApplyClusterTx, *ApplySchedule:
 		var fields [][]byte
 		for cmd := range simpleCommands(cmd) {
 			kind, parts := encodeCommand(cmd)
@@ -293,6 +293,8 @@ func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 			}
 		}
 		return true
+	case *ApplyEntries:
+		return eachSimpleCommand(&Batch{Commands: c.Entries[:c.Applied]}, yield)
 	case *ApplyClusterTx:
 		return c.eachCommand(yield)
 	case *ApplySchedule:

@@ -167,7 +167,7 @@ func (b *ReplicationBatch) Traits() Traits {
 	if b.External != nil {
 		return Ordinary
 	}
-	return Local
+	return Local | Committed
 }
 
 func itemSizeBytes(item *bundle.Item) int { return len(item.Data) + len(item.Row) }

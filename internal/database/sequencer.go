@@ -187,7 +187,7 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *ApplyWriteSet) SizeBytes() int { return writeset.SizeBytes(c.Changes) }
 
 // Traits implements Command.
-func (c *ApplyWriteSet) Traits() Traits { return Local | Housekeeping | SkipsWriteGuard }
+func (c *ApplyWriteSet) Traits() Traits { return Local | Housekeeping | SkipsWriteGuard | Committed }
 
 // AwaitLogPosition waits until the replica has applied the log with the given ID up to position.
 func (db *DB) AwaitLogPosition(ctx context.Context, id string, position int64) error {

@@ -146,10 +146,12 @@ func (a *strictAttempt) catchUp(tx *storage.WriteTx) error {
 		}
 	}
 	a.configureEventCollection()
-	for _, cmd := range a.entries {
-		if err := a.db.runCommand(tx, cmd); err != nil {
-			return err
-		}
+	apply := &ApplyEntries{Entries: a.entries}
+	if err := a.db.runCommand(tx, apply); err != nil {
+		return err
+	}
+	if !apply.IsComplete() && a.refusal == nil {
+		a.refusal = errResubmit
 	}
 	return nil
 }
@@ -250,6 +252,7 @@ func (a *strictAttempt) append(ctx context.Context, tx *storage.WriteTx, set *Wr
 		return a.refuse(err)
 	}
 	a.isInLog = true
+	tx.LiftLimits() // The batch can no longer be refused.
 	if set.Changes == nil {
 		return nil
 	}

@@ -20,6 +20,9 @@ const (
 	// SkipsWriteGuard exempts a command from Options.WriteGuard. It is for commands that acknowledge
 	// nothing to a client, and that a database needs to open and to serve reads.
 	SkipsWriteGuard
+	// Committed marks a command that stores what the log or another replica has already committed. It
+	// is exempt from the memory limits of a transaction, because a refusal would stop the replica.
+	Committed
 )
 
 // Bookkeeping holds the traits of a command that changes only the replica's private state, such as

@@ -185,6 +185,10 @@ func (db *DB) runCommand(tx *storage.WriteTx, cmd Command) (err error) {
 			err = &PanicError{Value: v, Stack: debug.Stack()}
 		}
 	}()
+	if cmd.Traits().Has(Committed) {
+		tx.LiftLimits()
+		defer tx.RestoreLimits()
+	}
 	db.store.BeginCommand()
 	return cmd.Run(tx, db.store)
 }

@@ -21,7 +21,8 @@ import (
 type frameCache struct {
 	evictionSampler readahead.Sampler // the only field that is used if the file is mapped
 
-	source *frameSource
+	source    *frameSource
+	exemption limitExemption // see WriteTx.LiftLimits; only the writer changes it
 
 	mu     sync.Mutex // guards the fields below
 	byPage map[PageNo]*frame
@@ -154,7 +155,7 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
-	if pinned := f.bytes - f.unpinnedBytes; pinned+int64(n) > f.source.pinnedBytesMax {
+	if pinned := f.bytes - f.unpinnedBytes; f.exemption.exceeds(pinned+int64(n), f.source.pinnedBytesMax) {
 		return nil, &PinLimitError{Bytes: pinned}
 	}
 	f.evict(f.source.cachedBytesMax - int64(n))

@@ -39,6 +39,8 @@ type writer struct {
 	changeCount      uint64       // number of mutating page operations, over all transactions
 	err              error        // the first error of a page operation
 	useDeleteReserve bool         // see WriteTx.UseDeleteReserve
+
+	exemption limitExemption // see WriteTx.LiftLimits
 }
 
 // begin starts a transaction on the newest state, which may not be durable yet. The caller must
@@ -61,6 +63,8 @@ func (w *writer) begin(e *Env) {
 		w.id = base.tx
 	}
 	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
+	w.exemption = limitExemption{}
+	w.frames.exemption = limitExemption{}
 	w.space = freespace.New(w, base.nextPage, &w.hints)
 	if w.catalog == nil {
 		w.catalog = btree.New(w, base.catalog)
@@ -224,7 +228,7 @@ func (w *writer) supersede(old *buffer) {
 
 // checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
 func (w *writer) checkSize() error {
-	if changed := w.tableBytes - w.base.tableBytes; changed > w.env.opts.MaxUnflushedBytes {
+	if changed := w.tableBytes - w.base.tableBytes; w.exemption.exceeds(changed, w.env.opts.MaxUnflushedBytes) {
 		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the limit", changed))
 	}
 	return nil

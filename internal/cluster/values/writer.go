@@ -110,6 +110,7 @@ func (s *Store) Begin() (*Writer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("begin a write of values: %w", err)
 	}
+	tx.LiftLimits() // Committed entries cannot be refused.
 	return &Writer{tx: tx, exchange: s.exchange, transactions: s.transactions, appliedIndex: s.appliedIndex, tracker: s.tracker}, nil
 }
 

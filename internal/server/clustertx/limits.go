@@ -12,4 +12,8 @@ const (
 	// cluster-wide transactions that are applied in one batch.
 	applyBatchBytesMax        = 8 << 20
 	applyBatchTransactionsMax = 1024
+
+	// dryRunIndexOffset places a dry run after the transactions that commit while it is queued. The
+	// replica would otherwise skip it as already applied.
+	dryRunIndexOffset = 1 << 20
 )

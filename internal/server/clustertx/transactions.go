@@ -97,6 +97,9 @@ func (s *Service) propose(ctx context.Context, requestID string, cmd values.Tran
 	if err := s.prepareDocuments(ctx, &cmd); err != nil && !s.cluster.HasRequestResult(requestID) {
 		return cluster.Result{}, err
 	}
+	if err := s.checkSize(ctx, &cmd); err != nil && !s.cluster.HasRequestResult(requestID) {
+		return cluster.Result{}, err
+	}
 
 	result, err := s.proposeUnlessConstrained(ctx, requestID, cmd)
 	conflict, isConflict := errors.AsType[*values.TransactionConflictError](err)
@@ -256,13 +259,13 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		// the database has all of them.
 		stateIndex := s.cluster.State().Index
 		batch, more, err := rep.nextTransactions()
-		if err == nil && len(batch.Commands) > 0 {
+		if err == nil && len(batch.Entries) > 0 {
 			err = rep.DB.Do(ctx, batch)
 		}
 		if err != nil {
 			return err
 		}
-		if !more {
+		if !more && batch.IsComplete() {
 			rep.appliedIndex.Store(stateIndex)
 		}
 	}
@@ -271,13 +274,13 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 
 // nextTransactions returns the next batch of transactions that the database has not applied, and
 // reports whether more may follow.
-func (rep *Replica) nextTransactions() (batch *database.Batch, more bool, err error) {
+func (rep *Replica) nextTransactions() (batch *database.ApplyEntries, more bool, err error) {
 	last, err := rep.DB.LastClusterTx(rep.Record.Topology.ClusterTransactionID)
 	if err != nil {
 		return nil, false, err
 	}
-	batch = &database.Batch{}
-	batch.Commands, more, err = rep.Commands(uint64(last))
+	batch = &database.ApplyEntries{}
+	batch.Entries, more, err = rep.Commands(uint64(last))
 	return batch, more, err
 }
 
