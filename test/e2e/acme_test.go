@@ -16,7 +16,7 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 	t.Helper()
 	roots := pebble.Roots()
 	acmetest.Await(t, "a certificate for "+name, func() bool {
-		conn, err := tls.Dial("tcp", strings.TrimPrefix(s.url, "https://"), &tls.Config{ServerName: name, RootCAs: roots})
+		conn, err := tls.Dial("tcp", strings.TrimPrefix(s.URL, "https://"), &tls.Config{ServerName: name, RootCAs: roots})
 		return err == nil && conn.Close() == nil
 	})
 }
@@ -64,11 +64,10 @@ func TestPebble_ServerReusesCertificateAfterRestart(t *testing.T) {
 	for range 2 {
 		s := startServer(t, dir, args...)
 		awaitTrustedCertificate(t, pebble, s, "db.test")
-		if code, out := runBinary(t, "cert", "server", s.url, "--cert", filepath.Join(dir, "certificates", "admin.pfx")); code != 0 || !strings.Contains(out, "Acme") {
+		if code, out := runBinary(t, "cert", "server", s.URL, "--cert", filepath.Join(dir, "certificates", "admin.pfx")); code != 0 || !strings.Contains(out, "Acme") {
 			t.Errorf("cert server: exit code %d, want 0 and output that mentions Acme: %s", code, out)
 		}
-		_ = s.cmd.Process.Kill()
-		<-s.exited
+		s.Kill()
 	}
 	if pebble.Orders() != 1 {
 		t.Errorf("the CA received %d certificate orders, want 1", pebble.Orders())

@@ -21,28 +21,28 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 			if err := json.Unmarshal(s.mustRequest(t, "GET", "/info/tcp", "").field(t, "NodeAddress"), &out); err != nil {
 				t.Fatal(err)
 			}
-			s.kill()
+			s.Kill()
 			occupyAddress(t, out)
 		}
 		var extraArgs []string
 		for i := range c.servers {
 			c.servers[i] = startServer(t, c.dirs[i], extraArgs...)
 			if useJoin {
-				extraArgs = []string{"--join", c.servers[0].url}
+				extraArgs = []string{"--join", c.servers[0].URL}
 			}
 		}
 		if !useJoin {
-			if code, out := runBinary(t, "cluster", "move", c.servers[0].url, "B", c.servers[1].url); code != 0 || !strings.Contains(out, "node B moved") {
+			if code, out := runBinary(t, "cluster", "move", c.servers[0].URL, "B", c.servers[1].URL); code != 0 || !strings.Contains(out, "node B moved") {
 				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
-			if code, out := runBinary(t, "cluster", "move", c.servers[1].url, "C", c.servers[2].url); code != 0 {
+			if code, out := runBinary(t, "cluster", "move", c.servers[1].URL, "C", c.servers[2].URL); code != 0 {
 				t.Fatalf("cluster move: exit code %d, want 0: %s", code, out)
 			}
 		}
 		c.waitUntil("all nodes know the new addresses", func(s *server) bool {
 			nodes := string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "AllNodes"))
 			for i := range c.servers {
-				if !strings.Contains(nodes, c.servers[i].url) {
+				if !strings.Contains(nodes, c.servers[i].URL) {
 					return false
 				}
 			}

@@ -60,19 +60,19 @@ func checkOtherArchitecture(t *testing.T, command func(args ...string) *exec.Cmd
 	s.mustRequest(t, "PUT", "/databases/Peak/docs?id=users/1", `{"V":"A","N":-3,"@metadata":{"@collection":"Users"}}`)
 	s.mustRequest(t, "PATCH", "/databases/Peak/docs?id=users/1", `{"Patch":{"Script":"this.V += 'da'; this.N *= 1e10"}}`)
 	wantUserAndCount(t, s, 301)
-	s.kill()
+	s.Kill()
 	s = startOther()
 	wantUserAndCount(t, s, 301)
-	s.kill()
+	s.Kill()
 
 	s = startServer(t, dir)
 	wantUserAndCount(t, s, 301)
 	s.putBatch(t, 1, 0, 300)
-	s.kill()
+	s.Kill()
 	s = startOther()
 	wantUserAndCount(t, s, 601)
-	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
+	if code := s.Stop(t); code != 0 {
+		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.Log())
 	}
 	if out, err := command("check", dir).CombinedOutput(); err != nil {
 		t.Errorf("check by the other binary: %v\n%s", err, out)

@@ -73,11 +73,11 @@ func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
 	write("before")
 	c.waitUntil("each node reports a healthy cluster", func(s *server) bool { got := fetchClusterStatus(t, s); return got.Leader != "" && got.isHealthy(10) })
 
-	if code, out := runBinary(t, "cluster", "status", c.servers[2].url, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
+	if code, out := runBinary(t, "cluster", "status", c.servers[2].URL, "-o", "table"); code != 0 || !strings.Contains(out, "All replicas are up to date.") {
 		t.Errorf("cluster status: exit code %d, want 0 and all replicas up to date\n%s", code, out)
 	}
 
-	c.servers[0].kill()
+	c.servers[0].Kill()
 	others := c.servers[1:]
 	c.servers = others
 	write("during")
@@ -92,7 +92,7 @@ func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
 		return laggingLinks == 2 && !got.Nodes[0].Responds && len(got.Events) > 0 && strings.Contains(fmt.Sprint(got.Events), "Node A does not respond")
 	})
 
-	if code, out := runBinary(t, "cluster", "status", others[1].url, "-o", "table"); code != 0 ||
+	if code, out := runBinary(t, "cluster", "status", others[1].URL, "-o", "table"); code != 0 ||
 		!strings.Contains(out, "Away for ") || !strings.Contains(out, "10 changes, ") {
 		t.Errorf("cluster status while A is down: exit code %d, want 0 and a report of A's downtime and lag\n%s", code, out)
 	}

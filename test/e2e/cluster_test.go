@@ -34,7 +34,7 @@ func startCluster(t *testing.T, n int) *testCluster {
 			c.servers = append(c.servers, startServer(t, c.dirs[i]))
 			continue
 		}
-		c.servers = append(c.servers, startServer(t, c.dirs[i], "--join", c.servers[0].url))
+		c.servers = append(c.servers, startServer(t, c.dirs[i], "--join", c.servers[0].URL))
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == n
@@ -50,7 +50,7 @@ func (c *testCluster) waitUntil(description string, cond func(*server) bool) {
 	for _, s := range c.servers {
 		for !cond(s) {
 			if time.Now().After(deadline) {
-				c.t.Fatalf("timed out waiting until %s:\n%s", description, s.log())
+				c.t.Fatalf("timed out waiting until %s:\n%s", description, s.Log())
 			}
 			<-time.After(20 * time.Millisecond)
 		}
@@ -95,7 +95,7 @@ func (c *testCluster) awaitConvergence() string {
 		}
 		if time.Now().After(deadline) {
 			for i, s := range c.servers {
-				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(listings[i], `"V"`), s.log())
+				c.t.Logf("node %d has %d documents; its log:\n%s", i, strings.Count(listings[i], `"V"`), s.Log())
 			}
 			c.t.Fatalf("after a minute, nodes differ: %s", firstDifference(listings))
 		}
@@ -161,7 +161,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 		for range 50 + rng.IntN(300) {
 			<-ackSignals
 		}
-		c.servers[victim].kill()
+		c.servers[victim].Kill()
 		for range 50 { // the other nodes keep accepting writes
 			<-ackSignals
 		}
@@ -176,8 +176,8 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 		}
 	}
 	for i, s := range c.servers {
-		if code := s.terminate(t); code != 0 {
-			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
+		if code := s.Stop(t); code != 0 {
+			t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.Log())
 		}
 		if code, out := runBinary(t, "check", c.dirs[i]); code != 0 {
 			t.Errorf("check after the kills: exit code %d, want 0\n%s", code, out)
@@ -209,7 +209,7 @@ func TestCluster_MovesADatabase(t *testing.T) {
 	c.waitUntil("only B has the database", func(s *server) bool {
 		return string(s.mustRequest(t, "GET", "/admin/databases?name=One", "").field(t, "Topology", "Members")) == `["B"]`
 	})
-	u, err := url.Parse(b.url)
+	u, err := url.Parse(b.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +247,7 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 		if len(runners) != 1 {
 			t.Fatalf("%d of %d nodes ran the expiration job, want 1", len(runners), len(c.servers))
 		}
-		runners[0].kill()
+		runners[0].Kill()
 		c.servers = slices.DeleteFunc(c.servers, func(s *server) bool { return s == runners[0] })
 	}
 }
@@ -268,7 +268,7 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 		}
 		return s == c.servers[2] || string(s.mustRequest(t, "GET", "/databases/Two/stats", "").field(t, "CountOfDocuments")) == "1"
 	})
-	a.kill()
+	a.Kill()
 	for i := range 50 {
 		b.mustRequest(t, "PUT", fmt.Sprint("/databases/Two/docs?id=docs/", i), `{}`)
 	}
@@ -296,7 +296,7 @@ func TestCluster_RemovedNodeRejoinsImmediately(t *testing.T) {
 	c := startCluster(t, 3)
 	a, b := c.servers[0], c.servers[1]
 	a.mustRequest(t, "DELETE", "/admin/cluster/node?nodeTag=B", "")
-	if got := string(a.mustRequest(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.url), "").field(t, "NodeTag")); got != `"D"` {
+	if got := string(a.mustRequest(t, "PUT", "/admin/cluster/node?url="+url.QueryEscape(b.URL), "").field(t, "NodeTag")); got != `"D"` {
 		t.Errorf("the node rejoined with the tag %s, want D", got)
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {

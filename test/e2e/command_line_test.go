@@ -43,7 +43,7 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 	s.createDatabase(t, "One")
 	wantRefusal(t, serveArgs(dir), filepath.Base(dir))
 	s.mustRequest(t, "GET", "/databases/One/stats", "") // the first server is unaffected
-	if code := s.terminate(t); code != 0 {
+	if code := s.Stop(t); code != 0 {
 		t.Errorf("exit code: got %d, want 0", code)
 	}
 	startServer(t, dir) // the directory is free again
@@ -78,8 +78,8 @@ func TestStart_RequiresOptInForUnsecuredPublicAddress(t *testing.T) {
 	wantRefusal(t, append(args, "--ServerUrl=http://0.0.0.0:0"), "Security.UnsecuredAccessAllowed")
 
 	s := startServer(t, t.TempDir(), "--ServerUrl=http://0.0.0.0:0", "--Security.UnsecuredAccessAllowed=PublicNetwork")
-	if !strings.HasPrefix(s.url, "http://") {
-		t.Errorf("address: got %s, want an http URL", s.url)
+	if !strings.HasPrefix(s.URL, "http://") {
+		t.Errorf("address: got %s, want an http URL", s.URL)
 	}
 }
 
@@ -89,8 +89,8 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
-	if code := s.terminate(t); code != 0 {
-		t.Fatalf("exit code: got %d, want 0\n%s", code, s.log())
+	if code := s.Stop(t); code != 0 {
+		t.Fatalf("exit code: got %d, want 0\n%s", code, s.Log())
 	}
 	if n := raiseFormatVersion(t, dir); n < 2 {
 		t.Fatalf("found %d header files below %s, want at least 2", n, dir)
@@ -169,11 +169,11 @@ func TestVersion_PrintsNameAndGoVersion(t *testing.T) {
 func TestHealthcheck_ReportsWhetherServerResponds(t *testing.T) {
 	markSmokeTest(t)
 	s := startServer(t, t.TempDir())
-	if code, out := runBinary(t, "healthcheck", "--url", s.url); code != 0 {
+	if code, out := runBinary(t, "healthcheck", "--url", s.URL); code != 0 {
 		t.Errorf("healthcheck of a running server: got exit code %d, want 0\n%s", code, out)
 	}
-	s.kill()
-	if code, out := runBinary(t, "healthcheck", "--url", s.url); code == 0 {
+	s.Kill()
+	if code, out := runBinary(t, "healthcheck", "--url", s.URL); code == 0 {
 		t.Errorf("healthcheck of a stopped server: got exit code 0, want an error\n%s", out)
 	}
 }
@@ -185,7 +185,7 @@ func TestCheck_FindsADamagedPage(t *testing.T) {
 	for i := range 50 {
 		s.mustRequest(t, "PUT", fmt.Sprintf("/databases/One/docs?id=docs/%d", i), `{"Text":"`+strings.Repeat("words ", 40)+`"}`)
 	}
-	if code := s.terminate(t); code != 0 {
+	if code := s.Stop(t); code != 0 {
 		t.Fatalf("exit code: got %d, want 0", code)
 	}
 	if code, out := runBinary(t, "check", dir); code != 0 {

@@ -50,7 +50,7 @@ func TestServer_SurvivesFullDisk(t *testing.T) {
 		}
 	}
 	test.wantAllAcked(t)
-	test.server.kill()
+	test.server.Kill()
 	if code, out := runBinary(t, "check", disk.dataDir()); code != 0 {
 		t.Errorf("check after %d rounds: exit code %d, want 0\n%s", rounds, code, out)
 	}
@@ -89,7 +89,7 @@ func (f *diskFullTest) runRound(t *testing.T, round int) {
 		f.awaitWritesResume(t, round, "the server that saw the disk fill up", resumeTimeout)
 	case 1:
 		f.writeUntilFull(t, round, fillWriters)
-		f.server.kill()
+		f.server.Kill()
 		f.startOnFullDisk(t)
 		f.awaitWritesResume(t, round, "a server started on the full disk", resumeTimeout)
 	case 2:
@@ -99,7 +99,7 @@ func (f *diskFullTest) runRound(t *testing.T, round int) {
 		f.awaitWritesResume(t, round, "a server killed under load and started on the full disk", resumeTimeout)
 	case 3:
 		f.writeUntilFull(t, round, fillWriters)
-		f.server.kill()
+		f.server.Kill()
 		f.disk.free(t)
 		f.server = startServer(t, f.disk.dataDir())
 		f.awaitWritesResume(t, round, "a server started with free space", resumeTimeout)
@@ -159,7 +159,7 @@ func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusalsToAwait int) 
 		<-ended
 	}
 	if refusalsToAwait < fillWriters {
-		f.server.kill()
+		f.server.Kill()
 	}
 	writers.Wait()
 	if t.Failed() {
@@ -229,7 +229,7 @@ func (f *diskFullTest) awaitWritesResume(t *testing.T, round int, scenario strin
 	for {
 		resp, err := f.server.request(t.Context(), "PUT", "/databases/Full/docs?id="+id, `{"V":"here","@metadata":{"@collection":"Full"}}`)
 		if err != nil {
-			t.Fatalf("round %d, %s: the server does not respond: %v\n%s", round, scenario, err, f.server.log())
+			t.Fatalf("round %d, %s: the server does not respond: %v\n%s", round, scenario, err, f.server.Log())
 		}
 		if resp.status == 201 {
 			break
@@ -299,7 +299,7 @@ func TestServer_FreesSpaceOnFullDisk(t *testing.T) {
 	test.server = startServer(t, disk.dataDir())
 	test.server.createDatabase(t, "Full")
 	test.writeUntilFull(t, 0, fillWriters)
-	test.server.kill()
+	test.server.Kill()
 	disk.fill(t)
 	test.server = startServer(t, disk.dataDir())
 	test.wantAllAcked(t)

@@ -1,5 +1,5 @@
-// Package e2e tests the real binary as a black box, through its protocol and its exit codes. It
-// shares no code with the binary.
+// Package e2e tests the real binary as a black box, through its protocol and its exit codes. Package
+// nodes starts the processes.
 //
 // Start at startServer and runBinary (server_test.go). The Go tests kill the server, start a second
 // server on the same directory, and give the server invalid directories and settings (kill_test.go,

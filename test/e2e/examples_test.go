@@ -167,7 +167,7 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spareURLOrPID strin
 	}
 	switch {
 	case strings.Contains(text, "https://localhost"):
-		url = startCommand(t, binaryCommand(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).url
+		url = startCommand(t, binaryCommand(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).URL
 		for _, name := range []string{"admin.pfx", "ca.pem"} {
 			if err := os.Link(filepath.Join(data, "certificates", name), filepath.Join(dir, name)); err != nil {
 				t.Fatal(err)
@@ -178,14 +178,14 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spareURLOrPID strin
 		createSampleDatabase(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
 	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.command):
 		c := startCluster(t, 3)
-		url, spareURLOrPID = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)
+		url, spareURLOrPID = c.servers[0].URL, strconv.Itoa(c.servers[2].PID())
 		createSampleDatabase(url+"/Northwind", "--replicas=3")
 		switch s.command {
 		case "cluster":
-			spareURLOrPID = startServer(t, t.TempDir()).url
+			spareURLOrPID = startServer(t, t.TempDir()).URL
 		case "cluster recover":
 			for _, node := range c.servers {
-				node.kill()
+				node.Kill()
 			}
 			if err := os.Symlink(c.dirs[0], data); err != nil {
 				t.Fatal(err)
@@ -193,13 +193,13 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spareURLOrPID strin
 		}
 	case strings.Contains(text, "./data"):
 		node := startServer(t, data)
-		createSampleDatabase(node.url + "/Northwind")
-		node.terminate(t)
-		url = node.url
+		createSampleDatabase(node.URL + "/Northwind")
+		node.Stop(t)
+		url = node.URL
 	default:
 		demo := binaryCommand(t, "demo", "--url", "http://127.0.0.1:0")
 		demo.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
-		url = startCommand(t, demo).url
+		url = startCommand(t, demo).URL
 	}
 	return url, spareURLOrPID
 }

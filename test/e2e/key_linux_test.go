@@ -37,12 +37,12 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		for form, needle := range map[string]string{"raw": string(raw), "base64": text} {
-			if found := findInMemory(t, s.cmd.Process.Pid, needle); found != "" {
+			if found := findInMemory(t, s.PID(), needle); found != "" {
 				t.Errorf("the %s (%s) is in the memory mapping %s", name, form, found)
 			}
 		}
 	}
-	if findInMemory(t, s.cmd.Process.Pid, "DatabaseDoesNotExistException") == "" {
+	if findInMemory(t, s.PID(), "DatabaseDoesNotExistException") == "" {
 		t.Error("the scan misses a string that is known to be in memory")
 	}
 	stopServer(t, s)

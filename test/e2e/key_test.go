@@ -67,8 +67,8 @@ func wantDocumentReadable(t *testing.T, s *server, name string) {
 
 func stopServer(t *testing.T, s *server) {
 	t.Helper()
-	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code after an interrupt = %d, want 0\n%s", code, s.log())
+	if code := s.Stop(t); code != 0 {
+		t.Errorf("exit code after an interrupt = %d, want 0\n%s", code, s.Log())
 	}
 }
 

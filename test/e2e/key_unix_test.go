@@ -55,7 +55,7 @@ func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 				t.Errorf("%s: the error does not contain %q: %s", script, word, resp.body)
 			}
 		}
-		if strings.Contains(string(resp.body)+s.log(), key) {
+		if strings.Contains(string(resp.body)+s.Log(), key) {
 			t.Errorf("%s: the key is shown: %s", script, resp.body)
 		}
 		stopServer(t, s)

@@ -23,7 +23,7 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 		s.mustRequest(t, "POST", "/databases/Shop/bulk_docs", newBatchBody(batch, rng))
 	}
 	want := s.mustRequest(t, "GET", "/databases/Shop/stats", "").documentCount(t)
-	if code := s.terminate(t); code != 0 {
+	if code := s.Stop(t); code != 0 {
 		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
 	stateCounts := map[string]int{}
@@ -35,7 +35,7 @@ func TestCompact_KilledLeavesDatabaseIntact(t *testing.T) {
 			t.Fatalf("%d documents after the killed compaction, want %d (seed %d; the kills so far left %v)", got, want, seed, stateCounts)
 		}
 		s.mustRequest(t, "PUT", "/databases/Shop/docs?id=users/0-0", `{"again":true}`)
-		if code := s.terminate(t); code != 0 {
+		if code := s.Stop(t); code != 0 {
 			t.Fatalf("exit code after an interrupt = %d, want 0", code)
 		}
 	}

@@ -60,8 +60,8 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 		}
 	}
 	h.checkAll(t, s)
-	if code := s.terminate(t); code != 0 {
-		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.log())
+	if code := s.Stop(t); code != 0 {
+		t.Errorf("exit code after an interrupt: got %d, want 0\n%s", code, s.Log())
 	}
 	if code, out := runBinary(t, "check", dir); code != 0 {
 		t.Errorf("check after %d kills: exit code %d, want 0\n%s", loops, code, out)
@@ -104,10 +104,10 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, acksBefor
 		})
 	}
 	<-killNow
-	s.kill()
+	s.Kill()
 	writers.Wait()
 	if got := acked.Load(); got < int64(acksBeforeKill) && !t.Failed() {
-		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.log())
+		t.Errorf("loop %d: the server exited unexpectedly after %d writes:\n%s", loop, got, s.Log())
 	}
 }
 
@@ -243,7 +243,7 @@ func loadValueFrom(t *testing.T, s *server, database, id string) (string, bool) 
 	t.Helper()
 	resp, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")
 	if err != nil {
-		t.Fatalf("GET %s: %v\n%s", id, err, s.log())
+		t.Fatalf("GET %s: %v\n%s", id, err, s.Log())
 	}
 	if resp.status == 404 {
 		return "", false

@@ -92,23 +92,20 @@ func runPage(t *testing.T, path, text string) {
 	if !shellBlock.MatchString(text) {
 		t.Fatalf("%s has no commands", path)
 	}
-	binary, err := rookeryBinary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := binaryCommand(t).Path
 	dir := t.TempDir() // created first, so that it outlives the server, which may write backups there
 	s := startServer(t, t.TempDir())
 	s.createDatabase(t, "Northwind")
 	s.mustRequest(t, "POST", "/databases/Northwind/studio/sample-data", "")
-	toActual := strings.NewReplacer("127.0.0.1:8080", strings.TrimPrefix(s.url, "http://"), "bin/rookery", binary)
+	toActual := strings.NewReplacer("127.0.0.1:8080", strings.TrimPrefix(s.URL, "http://"), "bin/rookery", binary)
 	prepareWorkDir(t, dir, toActual.Replace(text))
-	toDocumented := strings.NewReplacer(s.url, "http://127.0.0.1:8080", binary, "bin/rookery")
+	toDocumented := strings.NewReplacer(s.URL, "http://127.0.0.1:8080", binary, "bin/rookery")
 	updated := shellBlock.ReplaceAllStringFunc(text, func(block string) string {
 		parts := shellBlock.FindStringSubmatch(block)
 		commands, want := toActual.Replace(parts[1]), parts[2]
 		ctx, cancel := context.WithTimeout(t.Context(), blockTimeout)
 		defer cancel()
-		shell := exec.CommandContext(ctx, "bash", "-eu", "-c", "U="+s.url+"\n"+commands)
+		shell := exec.CommandContext(ctx, "bash", "-eu", "-c", "U="+s.URL+"\n"+commands)
 		shell.Dir = dir
 		shell.Env = append(shell.Environ(), "PATH="+filepath.Dir(binary)+string(filepath.ListSeparator)+os.Getenv("PATH"))
 		out, err := shell.CombinedOutput()

@@ -20,7 +20,7 @@ func TestCluster_FormsFromServerOfEarlierRelease(t *testing.T) {
 	c := &testCluster{t: t, servers: []*server{startServer(t, filepath.Join(dir, "stopped"))}}
 	first := c.servers[0]
 	want := string(first.mustRequest(t, "GET", "/databases/small/stats", "").field(t, "CountOfDocuments"))
-	c.servers = append(c.servers, startServer(t, t.TempDir(), "--join", first.url))
+	c.servers = append(c.servers, startServer(t, t.TempDir(), "--join", first.URL))
 	c.waitUntil("both nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 2
 	})
@@ -41,7 +41,7 @@ func TestCluster_TransfersLeadershipOnGracefulShutdown(t *testing.T) {
 	}
 	oldLeader := reportedLeader(c.servers[0])
 	i := int(oldLeader[0] - 'A')
-	if code := c.servers[i].terminate(t); code != 0 {
+	if code := c.servers[i].Stop(t); code != 0 {
 		t.Fatalf("exit code after an interrupt = %d, want 0", code)
 	}
 	var leaders []string

@@ -83,7 +83,7 @@ func (s *server) residentPeak() int64 { return s.processBytes("VmHWM") }
 
 // processBytes returns a memory field of /proc/PID/status in bytes, or 0 if the process has exited.
 func (s *server) processBytes(name string) int64 {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
 	_, rest, _ := strings.Cut(string(text), "\n"+name+":")
 	var kib int64
 	_, _ = fmt.Sscan(rest, &kib)
@@ -161,7 +161,7 @@ func (l *importLoad) putNextBatch(ctx context.Context, t *testing.T, w int, cras
 		return false
 	}
 	if err != nil || resp.status != 201 {
-		t.Errorf("bulk_docs: error %v, status %d, want 201: %.300s\n%s", err, resp.status, resp.body, tail(l.server.log()))
+		t.Errorf("bulk_docs: error %v, status %d, want 201: %.300s\n%s", err, resp.status, resp.body, tail(l.server.Log()))
 		return false
 	}
 	l.ackedBatches[w].Add(1)
@@ -195,8 +195,8 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 	t.Helper()
 	for from := l.ackedDocuments(); l.ackedDocuments() < from+int64(4+round%5)*importBatchDocs; time.Sleep(time.Millisecond) {
 		select {
-		case <-l.server.exited:
-			t.Errorf("the server exited unexpectedly:\n%s", tail(l.server.log()))
+		case <-l.server.Exited():
+			t.Errorf("the server exited unexpectedly:\n%s", tail(l.server.Log()))
 			return
 		case <-t.Context().Done():
 			return
@@ -204,16 +204,16 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 		}
 	}
 	limit := unix.Rlimit{Cur: 1 << 20, Max: 1 << 20}
-	if err := unix.Prlimit(l.server.cmd.Process.Pid, syscall.RLIMIT_DATA, &limit, nil); err != nil {
+	if err := unix.Prlimit(l.server.PID(), syscall.RLIMIT_DATA, &limit, nil); err != nil {
 		t.Logf("cannot lower the memory limit: %v", err)
-		l.server.kill()
+		l.server.Kill()
 	}
 	select {
-	case <-l.server.exited:
+	case <-l.server.Exited():
 		l.oomExits++
 	case <-time.After(oomTimeout):
 		l.killed++
-		l.server.kill()
+		l.server.Kill()
 	}
 }
 

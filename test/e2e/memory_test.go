@@ -145,7 +145,7 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 		t.Errorf("anonymous memory was %d bytes at the peak and is %d now, want at most %d", peak, stats.Anonymous, limit)
 	}
 	t.Logf("%d MiB of anonymous memory at the peak while writing large documents; the limit is %d MiB", peak>>20, limit>>20)
-	s.kill()
+	s.Kill()
 	s = startServer(t, dir, arg)
 	var stats struct{ CountOfDocuments int }
 	s.mustRequest(t, "GET", "/databases/Peak/stats", "").decode(t, &stats)

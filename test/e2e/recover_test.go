@@ -22,7 +22,7 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	}
 	before := c.awaitConvergence()
 	for _, s := range c.servers {
-		s.kill()
+		s.Kill()
 	}
 	code, out := runBinary(t, "cluster", "recover", c.dirs[2])
 	for _, want := range []string{
@@ -50,7 +50,7 @@ func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 
 	c.servers[2] = survivor
 	for i := range 2 {
-		c.servers[i] = startServer(t, c.dirs[i], "--join", survivor.url)
+		c.servers[i] = startServer(t, c.dirs[i], "--join", survivor.URL)
 	}
 	c.waitUntil("all nodes are voters", func(s *server) bool {
 		return strings.Count(string(s.mustRequest(t, "GET", "/cluster/topology", "").field(t, "Topology", "Members")), "http:") == 3

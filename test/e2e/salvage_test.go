@@ -69,7 +69,7 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 	if code != 2 || !strings.Contains(out, "a server has") {
 		t.Errorf("salvage of a database in use: got exit code %d, want 2\n%s", code, out)
 	}
-	s.kill()
+	s.Kill()
 	return want
 }
 

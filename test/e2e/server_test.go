@@ -1,7 +1,6 @@
 package e2e_test
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -15,12 +14,12 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/rookerydb/rookery/test/nodes"
 )
 
-const (
-	startTimeout = 15 * time.Second // far longer than a start takes, even while other tests run
-	stopTimeout  = 20 * time.Second
-)
+// startTimeout is far longer than a start takes, even while other tests run.
+const startTimeout = 15 * time.Second
 
 // buildDir is the directory of the binary that rookeryBinary built. It is empty if none was built.
 var buildDir string
@@ -92,15 +91,7 @@ func runBinary(t *testing.T, args ...string) (int, string) {
 }
 
 // server is a running server process.
-type server struct {
-	url string
-	cmd *exec.Cmd
-
-	mu     sync.Mutex // guards output
-	output bytes.Buffer
-
-	exited chan struct{} // closed when the process has exited
-}
+type server struct{ *nodes.Process }
 
 // serveArgs returns the arguments that every server in these tests starts with.
 func serveArgs(dir string) []string {
@@ -119,80 +110,7 @@ func startServer(t *testing.T, dir string, extraArgs ...string) *server {
 // startCommand is like startServer, but runs a prepared command.
 func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
-	s := launch(t, cmd)
-	if s.url == "" {
-		t.Fatalf("the server exited with %d before it printed its address:\n%s", s.cmd.ProcessState.ExitCode(), s.log())
-	}
-	return s
-}
-
-// launch starts cmd, and waits until it prints its address or exits. In the latter case, the
-// server's url is empty. The process is killed when the test ends.
-func launch(t *testing.T, cmd *exec.Cmd) *server {
-	t.Helper()
-	s := &server{cmd: cmd, exited: make(chan struct{})}
-	s.cmd.Stderr = s
-	out, err := s.cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	address := make(chan string, 1)
-	go func() {
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			fmt.Fprintln(s, lines.Text())
-			if url, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
-				address <- url
-			}
-		}
-		_ = s.cmd.Wait()
-		close(s.exited)
-	}()
-	t.Cleanup(s.kill)
-	select {
-	case s.url = <-address:
-	case <-s.exited:
-	case <-time.After(startTimeout):
-		t.Fatalf("the server did not print its address:\n%s", s.log())
-	}
-	return s
-}
-
-// Write appends p to s.output. It receives the standard output and the standard error of the
-// process.
-func (s *server) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.output.Write(p)
-}
-
-// log returns everything that the server has printed so far.
-func (s *server) log() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.output.String()
-}
-
-// kill kills the process, as in a crash, and waits for it to exit.
-func (s *server) kill() {
-	_ = s.cmd.Process.Kill()
-	<-s.exited
-}
-
-// terminate interrupts the server, waits for it to exit, and returns its exit code.
-func (s *server) terminate(t *testing.T) int {
-	t.Helper()
-	if err := s.cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case <-s.exited:
-	case <-time.After(stopTimeout):
-		t.Fatalf("the server did not exit:\n%s", s.log())
-	}
-	return s.cmd.ProcessState.ExitCode()
+	return &server{nodes.StartProcess(t, cmd)}
 }
 
 // httpResponse is a response whose body has been read.
@@ -213,7 +131,7 @@ func (r httpResponse) decode(t *testing.T, dst any) {
 // request sends one request. It returns an error only if the connection fails, not for an error
 // status.
 func (s *server) request(ctx context.Context, method, path, body string) (httpResponse, error) {
-	r, err := http.NewRequestWithContext(ctx, method, s.url+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, method, s.URL+path, strings.NewReader(body))
 	if err != nil {
 		return httpResponse{}, err
 	}
@@ -231,7 +149,7 @@ func (s *server) mustRequest(t *testing.T, method, path, body string) httpRespon
 	t.Helper()
 	resp, err := s.request(t.Context(), method, path, body)
 	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", method, path, err, s.log())
+		t.Fatalf("%s %s: %v\n%s", method, path, err, s.Log())
 	}
 	if resp.status/100 != 2 {
 		t.Fatalf("%s %s: status %d, want 2xx: %s", method, path, resp.status, resp.body)

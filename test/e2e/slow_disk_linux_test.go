@@ -77,7 +77,7 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	s.createDatabase(t, "Peak")
 	s.putBatch(t, 0, 0, cachedReads)
 	normalLatency := measure(func() { s.putValue(t, "before", "x") })
-	if err := cgroup.add(s.cmd.Process.Pid); err != nil {
+	if err := cgroup.add(s.PID()); err != nil {
 		t.Skipf("cannot move a process into the cgroup: %v", err)
 	}
 
@@ -91,12 +91,12 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	removeLimit()
 	took := <-writeDone
 	if len(readLatencies) == 0 || loggedAfter == 0 || hintedAfter == 0 {
-		t.Fatalf("%d reads while the disk was slow, which was reported after %v in the log and after %v as a hint (0s means never); want at least one read and both reports\n%s", len(readLatencies), loggedAfter, hintedAfter, tail(s.log()))
+		t.Fatalf("%d reads while the disk was slow, which was reported after %v in the log and after %v as a hint (0s means never); want at least one read and both reports\n%s", len(readLatencies), loggedAfter, hintedAfter, tail(s.Log()))
 	}
 	slices.Sort(readLatencies)
 	t.Logf("writes: %v before, %v on the slow disk; %d cached reads meanwhile, p50 %v, p99 %v; reported after %v in the log, %v as a hint",
 		normalLatency, took, len(readLatencies), readLatencies[len(readLatencies)/2], readLatencies[len(readLatencies)*99/100], loggedAfter, hintedAfter)
-	s.kill()
+	s.Kill()
 	s = startServer(t, dir)
 	if got, _ := loadValueFrom(t, s, "Peak", "stalling"); got != text {
 		t.Errorf("the document written on the slow disk differs after a restart: got %d bytes, want %d", len(got), len(text))
@@ -122,7 +122,7 @@ func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, writeDone cha
 		readLatencies = append(readLatencies, measure(func() {
 			s.mustRequest(t, "GET", fmt.Sprintf("/databases/Peak/docs?id=small/0-0-%d", i%cachedReads), "")
 		}))
-		if loggedAfter == 0 && strings.Contains(s.log(), "disk operation is stalled") {
+		if loggedAfter == 0 && strings.Contains(s.Log(), "disk operation is stalled") {
 			loggedAfter = time.Since(stallStart)
 		}
 		hints := s.mustRequest(t, "GET", "/databases/Peak/debug/performance-hints", "")

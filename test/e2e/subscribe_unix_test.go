@@ -25,7 +25,7 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 	for _, query := range []string{"from Notes", "from Books"} {
 		for _, interrupt := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, Ctrl-C: %t", query, interrupt), func(t *testing.T) {
-				cmd := binaryCommand(t, "subscribe", s.url+"/shop", query)
+				cmd := binaryCommand(t, "subscribe", s.URL+"/shop", query)
 				var stderr strings.Builder
 				cmd.Stderr = &stderr
 				out, err := cmd.StdoutPipe()
@@ -45,7 +45,7 @@ func TestSubscribe_EndsCleanly(t *testing.T) {
 				if err := cmd.Wait(); err != nil || stderr.Len() > 0 || !strings.Contains(line, `s/1"`) {
 					t.Errorf("subscribe printed %q and exited with %v; want a document, a clean exit and no error output: %s", line, err, &stderr)
 				}
-				if _, list := runBinary(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
+				if _, list := runBinary(t, "subscription", "list", s.URL+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
 					t.Errorf("the temporary subscription was not deleted: %s", list)
 				}
 			})

@@ -7,6 +7,9 @@
 // tests, and upgrade.go has the methods that test/upgrade needs to restart nodes with other
 // binaries. StartInNamespaces replaces the proxies with a network that acts on single packets.
 //
+// StartProcess (process.go) runs a single server from a command that the test has prepared, for
+// tests of the command line, of TLS, or of the ways in which nodes join.
+//
 // SmallProfile (small.go) gives each node the memory, the single core and the disk of a small
 // machine.
 package nodes

@@ -1,15 +1,12 @@
 package nodes
 
 import (
-	"bufio"
-	"fmt"
 	"log/slog"
 	"net"
 	"os/exec"
 	"strings"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/node"
@@ -43,12 +40,14 @@ func (c *Cluster) startInProcess(state *nodeState) *instance {
 // startProcess starts the binary. It tries three times, because another process may take the chosen
 // ports before the node binds them.
 func (c *Cluster) startProcess(state *nodeState) *instance {
+	var err error
 	for range 3 {
-		if started := c.tryStartProcess(state); started != nil {
+		var started *instance
+		if started, err = c.tryStartProcess(state); err == nil {
 			return started
 		}
 	}
-	c.t.Fatalf("a node failed to start: see %s", state.log.Name())
+	c.t.Fatalf("a node failed to start: %v; see %s", err, state.log.Name())
 	return nil
 }
 
@@ -65,54 +64,38 @@ func (c *Cluster) newInstance(state *nodeState) (*instance, func(*exec.Cmd) erro
 	return inst, (*exec.Cmd).Start
 }
 
-// tryStartProcess starts the binary. It returns nil if the process exits or times out before it
-// reports its address.
-func (c *Cluster) tryStartProcess(state *nodeState) *instance {
+// tryStartProcess starts the binary. The test fails if the process later exits without being killed
+// or stopped.
+func (c *Cluster) tryStartProcess(state *nodeState) (*instance, error) {
 	inst, start := c.newInstance(state)
 	cmd := exec.Command(c.options.Binary,
 		append([]string{"serve", "--ServerUrl=http://" + inst.http, "--ServerUrl.Tcp=tcp://" + inst.tcp}, state.settings...)...)
 	if profile := c.options.Profile; profile != nil {
 		cmd = profile.Command(cmd.Path, cmd.Args[1:]...)
 	}
-	cmd.Stderr = state.log
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = start(cmd)
+	p := &Process{cmd: cmd}
+	if err := p.launch(start, state.log); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	ready, exited := make(chan struct{}), make(chan struct{})
-	var shouldRun atomic.Bool // an exit is a failure while this is set
+	var mayExit atomic.Bool
+	exitChecked := make(chan struct{})
 	go func() {
-		defer close(exited)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			fmt.Fprintln(state.log, lines.Text())
-			if strings.HasPrefix(lines.Text(), "Server available on: ") {
-				shouldRun.Store(true)
-				close(ready)
-			}
-		}
-		if err := cmd.Wait(); shouldRun.Load() {
-			c.t.Errorf("a node exited unexpectedly (%v): see %s", err, state.log.Name())
+		defer close(exitChecked)
+		<-p.exited
+		if !mayExit.Load() {
+			c.t.Errorf("a node exited unexpectedly (%v): see %s", cmd.ProcessState, state.log.Name())
 		}
 	}()
-	inst.process, inst.kill = cmd.Process, func() {
-		shouldRun.Store(false)
-		_ = cmd.Process.Kill() // fails if the process has already exited
-		<-exited
+	inst.process = cmd.Process
+	inst.kill = func() {
+		mayExit.Store(true)
+		p.Kill()
+		<-exitChecked
 	}
 	inst.stop = func() <-chan struct{} {
-		shouldRun.Store(false)
+		mayExit.Store(true)
 		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if the process has already exited
-		return exited
+		return exitChecked
 	}
-	select {
-	case <-ready:
-		return inst
-	case <-exited:
-	case <-time.After(waitTimeout):
-		inst.kill()
-	}
-	return nil
+	return inst, nil
 }

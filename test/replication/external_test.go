@@ -16,8 +16,8 @@ import (
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
-	proxyToA := thirdparty.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
-	if out := a.run("replication", "add", a.shopURL, b.shopURL, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
+	proxyToA := thirdparty.NewProxy(t, strings.TrimPrefix(a.URL, "http://"))
+	if out := a.run("replication", "add", a.shopURL, b.shopURL, "--wait=2m"); !strings.Contains(out, "Connected to "+b.URL) {
 		t.Errorf("replication add printed %q, want it to report the connection", out)
 	}
 	b.run("replication", "add", b.shopURL, "http://"+proxyToA.Address+"/Shop")
@@ -79,8 +79,8 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 		t.Errorf("replication add without TLS = %v, want an error that the database is encrypted", err)
 	}
 	ca := "--to-ca=" + b.path("data/certificates/ca.pem")
-	b.run("api-key", "create", b.url, "reader", "--access=Shop=Read", "--out=reader.key")
-	b.run("api-key", "create", b.url, "writer", "--access=Shop=ReadWrite", "--out=writer.key")
+	b.run("api-key", "create", b.URL, "reader", "--access=Shop=Read", "--out=reader.key")
+	b.run("api-key", "create", b.URL, "writer", "--access=Shop=ReadWrite", "--out=writer.key")
 	add(b.shopURL, "--to-key-file="+b.path("writer.key"))
 	a.awaitStatus("certificates/ca.pem")
 	add(b.shopURL, ca, "--to-key-file="+b.path("reader.key"))
@@ -89,16 +89,16 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	add(b.shopURL, ca, "--to-key-file="+b.path("writer.key"))
 	b.awaitValue("1", "x")
 
-	for line := range strings.Lines(b.run("api-key", "list", b.url)) {
+	for line := range strings.Lines(b.run("api-key", "list", b.URL)) {
 		if strings.Contains(line, "writer") {
-			b.run("api-key", "revoke", b.url, strings.Fields(line)[0])
+			b.run("api-key", "revoke", b.URL, strings.Fields(line)[0])
 		}
 	}
 	a.awaitStatus("api-key-refused")
 	a.put("2", "x")
 	add(b.shopURL, "--to-cert="+b.cert)
 	b.awaitValue("2", "x")
-	if log := b.run("audit", "list", b.url, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
+	if log := b.run("audit", "list", b.URL, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
 		t.Errorf("want an entry for GET /replication/connect with status 101 (Switching Protocols) in the audit log, got:\n%s", log)
 	}
 }

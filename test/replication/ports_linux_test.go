@@ -26,7 +26,7 @@ type socket struct {
 // 3 is the state, where 0A means listening, and field 9 is the socket's inode.
 func (s *server) sockets() (list []socket) {
 	s.t.Helper()
-	proc, fdTargets := fmt.Sprintf("/proc/%d", s.pid), map[string]bool{}
+	proc, fdTargets := fmt.Sprintf("/proc/%d", s.PID()), map[string]bool{}
 	files, err := filepath.Glob(proc + "/fd/*")
 	must(s.t, err)
 	for _, file := range files {
@@ -58,9 +58,9 @@ func (s *server) listedPorts() (ports []string) {
 		switch setting, secured, unsecured := row[1], row[2], row[3]; {
 		case s.cert != "" && secured != "open", s.cert == "" && unsecured != "open":
 		case setting == "ServerUrl":
-			ports = append(ports, addressPort(s.url))
+			ports = append(ports, addressPort(s.URL))
 		case setting == "ServerUrl.Tcp" && s.cert == "":
-			resp, err := http.Get(s.url + "/info/tcp")
+			resp, err := http.Get(s.URL + "/info/tcp")
 			must(s.t, err)
 			var info struct{ URL string }
 			must(s.t, json.NewDecoder(resp.Body).Decode(&info))
@@ -80,11 +80,11 @@ func (s *server) listedPorts() (ports []string) {
 func TestPorts_MatchTheManual(t *testing.T) {
 	t.Parallel()
 	securedA := startSecured(t)
-	token := regexp.MustCompile(`rkj1-\S+`).FindString(securedA.run("cluster", "token", "create", securedA.url))
-	securedB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=https://127.0.0.1:0", "--join", securedA.url, "--token", token)...)
+	token := regexp.MustCompile(`rkj1-\S+`).FindString(securedA.run("cluster", "token", "create", securedA.URL))
+	securedB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=https://127.0.0.1:0", "--join", securedA.URL, "--token", token)...)
 	securedB.cert = securedA.cert
 	plainA := startPlain(t)
-	plainB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plainA.url)...)
+	plainB := startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0", "--join", plainA.URL)...)
 	for _, s := range []*server{securedA, plainA} {
 		thirdparty.Await(t, "the second node gets a replica", func() error {
 			_, err := s.tryRun("", "database", "replica", "add", s.shopURL, "B")
@@ -111,11 +111,11 @@ func TestPorts_MatchTheManual(t *testing.T) {
 			case sock.protocol == "tcp" && (slices.Contains(ownPorts, sock.local) || slices.Contains(allListedPorts, sock.remote)):
 				connections++
 			default:
-				t.Errorf("%s has a socket that the manual does not explain: %+v", s.url, sock)
+				t.Errorf("%s has a socket that the manual does not explain: %+v", s.URL, sock)
 			}
 		}
 		if slices.Sort(ownPorts); !slices.Equal(slices.Compact(slices.Sorted(slices.Values(listening))), ownPorts) || connections == 0 {
-			t.Errorf("%s listens on the ports %v and has %d connections; want the ports of the manual, %v, and at least one connection", s.url, listening, connections, ownPorts)
+			t.Errorf("%s listens on the ports %v and has %d connections; want the ports of the manual, %v, and at least one connection", s.URL, listening, connections, ownPorts)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestReverseTunnel_LosesNoWriteWhenEachPartIsKilled(t *testing.T) {
 	must(t, os.WriteFile(secret, []byte(rand.Text()+rand.Text()), 0o600))
 	relay := nettools.Start(t, "tunnel", "relay", "--secret-file", secret)
 	clients, agents := relay.NextAddress(), relay.NextAddress()
-	agentArgs := []string{"tunnel", "agent", "--secret-file", secret, agents, "127.0.0.1:" + addressPort(destination.url)}
+	agentArgs := []string{"tunnel", "agent", "--secret-file", secret, agents, "127.0.0.1:" + addressPort(destination.URL)}
 	agent := nettools.Start(t, agentArgs...)
 	source.run("replication", "add", source.shopURL, "https://"+clients+"/Shop", "--to-cert", destination.cert)
 
@@ -26,9 +26,9 @@ func TestReverseTunnel_LosesNoWriteWhenEachPartIsKilled(t *testing.T) {
 		ids = append(ids, id)
 	}
 	restart := func(s *server) {
-		url := s.url
+		url := s.URL
 		s.start(append(loopbackOnlyArgs, "--secure", "--ServerUrl="+url, "--PublicServerUrl=https://127.0.0.2:8080")...)
-		s.url, s.shopURL = url, url+"/Shop"
+		s.URL, s.shopURL = url, url+"/Shop"
 	}
 	put("first")
 	destination.awaitValue("1", ids...)
@@ -41,8 +41,8 @@ func TestReverseTunnel_LosesNoWriteWhenEachPartIsKilled(t *testing.T) {
 			destination.wantAbsent("during-relay") // replication does not bypass the tunnel
 			nettools.Start(t, "tunnel", "relay", "--secret-file", secret, "--listen", clients, "--agent-listen", agents)
 		}},
-		{"destination", destination.kill, func() { restart(destination) }},
-		{"source", source.kill, func() { restart(source) }},
+		{"destination", destination.Kill, func() { restart(destination) }},
+		{"source", source.Kill, func() { restart(source) }},
 	} {
 		put("before-" + part.name)
 		part.kill()

@@ -20,7 +20,7 @@ func (s *server) restart() {
 // request sends a request to the database Shop of an unsecured server, and returns the response.
 func (s *server) request(method, path, body string) string {
 	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), method, s.url+"/databases/Shop/"+path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(s.t.Context(), method, s.URL+"/databases/Shop/"+path, strings.NewReader(body))
 	must(s.t, err)
 	resp, err := http.DefaultClient.Do(req)
 	must(s.t, err)
@@ -53,7 +53,7 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
 	a.writeEveryKind("first", 1)
-	a.stop()
+	a.Stop(t)
 	must(t, os.CopyFS(a.path("copy"), os.DirFS(a.path("data"))))
 	a.restart()
 	a.run("replication", "add", a.shopURL, b.shopURL)
@@ -63,18 +63,18 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 	a.put("lost", "first", "marker")
 	b.awaitValue("lost", "marker")
 
-	a.kill()
+	a.Kill()
 	must(t, os.RemoveAll(a.path("data/Databases")))
 	must(t, os.RemoveAll(a.path("data/System")))
 	must(t, os.Rename(a.path("copy/Databases"), a.path("data/Databases")))
 	must(t, os.Rename(a.path("copy/System"), a.path("data/System")))
 	a.restart()
 	a.awaitValue("first", "ordinary")
-	a.stop() // A clean shutdown without a write must not make the files look current.
+	a.Stop(t) // A clean shutdown without a write must not make the files look current.
 	a.restart()
 	a.writeEveryKind("new", 100)
 	a.increment("first", 1) // A new counter must not bring back the old body.
-	a.stop()
+	a.Stop(t)
 	a.restart()
 
 	a.run("replication", "add", a.shopURL, b.shopURL)
@@ -84,7 +84,7 @@ func TestCopyOlderThanFirstTask_LosesNoWrite(t *testing.T) {
 		s.awaitValue("new", "new", "ordinary", "cluster-wide")
 		thirdparty.Await(t, "the counter has the increments of both histories", func() error {
 			if got := s.request("GET", "counters?docId=ordinary", ""); !strings.Contains(got, `"TotalValue":131`) {
-				return fmt.Errorf("counters at %s = %s, want a total of 131", s.url, got)
+				return fmt.Errorf("counters at %s = %s, want a total of 131", s.URL, got)
 			}
 			return nil
 		})
@@ -95,7 +95,7 @@ func TestCleanRestart_ContinuesEtags(t *testing.T) {
 	t.Parallel()
 	s := startPlain(t)
 	for i, command := range [][]string{{"version"}, {"check", "data"}, {"compact", "data", "Shop"}} {
-		s.stop()
+		s.Stop(t)
 		s.run(command...)
 		s.restart()
 		got := s.request("PUT", "docs?id=doc", `{}`)

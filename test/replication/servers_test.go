@@ -1,7 +1,6 @@
 package replication_test
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,10 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
+	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
@@ -33,14 +31,12 @@ func binary(t *testing.T) string {
 // server is a server process with the database Shop. Its methods run commands of the rookery CLI as
 // the administrator.
 type server struct {
-	t        *testing.T
-	url, dir string
-	shopURL  string   // the address of the database, as URL/DATABASE
-	prefix   []string // prepended to each command, to run it in a network namespace
-	cert     string   // the administrator's certificate; empty if the server is not secured
-	pid      int
-	kill     func()
-	stop     func() // shuts the server down cleanly
+	*nodes.Process
+	t       *testing.T
+	dir     string
+	shopURL string   // the address of the database, as URL/DATABASE
+	prefix  []string // prepended to each command, to run it in a network namespace
+	cert    string   // the administrator's certificate; empty if the server is not secured
 }
 
 // startPlain starts an unsecured server, and creates the database Shop.
@@ -70,46 +66,15 @@ func (s *server) start(settings ...string) *server {
 	t := s.t
 	t.Helper()
 	cmd := s.command(slices.Concat([]string{"serve", "--DataDir=data"}, settings)...)
-	log, err := os.Create(filepath.Join(s.dir, "log"))
-	must(t, err)
-	cmd.Stderr = log
-	out, err := cmd.StdoutPipe()
-	must(t, err)
-	must(t, cmd.Start())
-	urls, exited := make(chan string, 1), make(chan struct{})
-	go func() {
-		defer close(exited)
-		for lines := bufio.NewScanner(out); lines.Scan(); {
-			if rest, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
-				urls <- strings.Fields(rest)[0]
-			}
-		}
-		_ = cmd.Wait() // the error only reports the kill
-	}()
-	s.pid, s.kill = cmd.Process.Pid, sync.OnceFunc(func() {
-		_ = cmd.Process.Kill() // fails if the process has already exited
-		<-exited
-		_ = log.Close()
-	})
-	s.stop = func() {
-		must(t, cmd.Process.Signal(os.Interrupt))
-		<-exited
-		s.kill()
-	}
+	process := nodes.StartProcess(t, cmd)
+	s.Process = process
 	t.Cleanup(func() {
-		if s.kill(); t.Failed() {
-			text, _ := os.ReadFile(log.Name())
-			t.Logf("the log of %s ends with:\n%s", s.url, text[max(0, len(text)-3000):])
+		if t.Failed() {
+			text := process.Log()
+			t.Logf("the log of %s ends with:\n%s", process.URL, text[max(0, len(text)-3000):])
 		}
 	})
-	select {
-	case s.url = <-urls:
-	case <-exited:
-		t.Fatal("the server exited during startup")
-	case <-time.After(thirdparty.WaitTimeout):
-		t.Fatal("the server did not start in time")
-	}
-	if s.shopURL = s.url + "/Shop"; slices.Contains(settings, "--secure") {
+	if s.shopURL = s.URL + "/Shop"; slices.Contains(settings, "--secure") {
 		s.cert = filepath.Join(s.dir, "data", "certificates", "admin.pem")
 	}
 	return s
@@ -182,7 +147,7 @@ func (s *server) awaitValue(value string, ids ...string) {
 	for _, id := range ids {
 		thirdparty.Await(s.t, id+" is replicated", func() error {
 			if got := s.value(id); got != value {
-				return fmt.Errorf("Value = %.20q at %s, want %.20q", got, s.url, value)
+				return fmt.Errorf("Value = %.20q at %s, want %.20q", got, s.URL, value)
 			}
 			return nil
 		})
@@ -195,7 +160,7 @@ func (s *server) wantAbsent(ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
 		if got := s.value(id); got != "" {
-			s.t.Errorf("%s has the document %s with the value %q, want it absent", s.url, id, got)
+			s.t.Errorf("%s has the document %s with the value %q, want it absent", s.URL, id, got)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func startBehindTunnel(t *testing.T) *server {
 	t.Helper()
 	url := "https://127.0.0.1:" + freePort(t)
 	s := startServer(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl="+url, "--PublicServerUrl=https://127.0.0.2:8080")...)
-	s.url, s.shopURL = url, url+"/Shop"
+	s.URL, s.shopURL = url, url+"/Shop"
 	return s.createShop()
 }
 
@@ -79,7 +79,7 @@ func TestTunnel_WorksAsDocumented(t *testing.T) {
 	dir := startSSH(t)
 	must(t, os.Symlink(binary(t), filepath.Join(dir, "rookery")))
 	inner, outer := startBehindTunnel(t), startBehindTunnel(t)
-	ports := strings.NewReplacer(":18080", ":"+freePort(t), ":18443", ":"+freePort(t), ":8080", ":"+addressPort(inner.url), ":8443", ":"+addressPort(outer.url))
+	ports := strings.NewReplacer(":18080", ":"+freePort(t), ":18443", ":"+freePort(t), ":8080", ":"+addressPort(inner.URL), ":8443", ":"+addressPort(outer.URL))
 	shell := func(script, cert string) *exec.Cmd {
 		cmd := exec.Command("sh", "-ec", ports.Replace(script))
 		cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "ROOKERY_CERT=" + cert}

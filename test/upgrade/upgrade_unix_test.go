@@ -198,9 +198,8 @@ func (u *upgradeCluster) raiseClusterVersion() {
 // attempts do no harm.
 func (u *upgradeCluster) wantOldBuildRefused(old string) {
 	u.t.Helper()
-	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())
-	defer stop()
-	u.wantRefused(nodeA, "PUT /admin/cluster/node?url="+match[1], "it runs an older build")
+	joiner := nodes.StartProcess(u.t, exec.Command(old, "serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir="+u.t.TempDir()))
+	u.wantRefused(nodeA, "PUT /admin/cluster/node?url="+joiner.URL, "it runs an older build")
 
 	u.Stop(nodeC)
 	match, stopOld := serveUntil(u.t, old, `.*(newer version|newer server|older build).*`, u.Settings(nodeC)...)
