@@ -12,9 +12,13 @@ import (
 // rookery check afterwards.
 func TestReleased_DataOpensIntact(t *testing.T) {
 	binary := binaryUnderTest(t)
-	for _, folder := range releaseDirs(t) {
+	for _, folder := range recordingDirs(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			responses, err := readRecords[recordedResponse](filepath.Join(folder, "answers.ndjson"))
+			answersFile := smallProfile.answersFile
+			if slices.Contains(releaseDirs(t), folder) {
+				answersFile = releaseProfile.answersFile
+			}
+			responses, err := readRecords[recordedResponse](filepath.Join(folder, answersFile))
 			must(t, err)
 			dir := t.TempDir()
 			must(t, unpack(filepath.Join(folder, "data.tar.gz"), dir))
@@ -75,7 +79,7 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 		t.Fatalf("listFormats() = %q, want at least 10 formats", current)
 	}
 	var recorded []string
-	for _, folder := range releaseDirs(t) {
+	for _, folder := range recordingDirs(t) {
 		lines, err := readLines(filepath.Join(folder, "formats.txt"))
 		must(t, err)
 		recorded = append(recorded, lines...)
@@ -84,6 +88,29 @@ func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 		t.Errorf("no recorded release has data of this format: %s\n"+
 			"Record one, and commit it: go run ./test/released/record NAME\n"+
 			"If only the constant or its package was renamed, change the name in test/released/testdata/*/formats.txt instead.", line)
+	}
+}
+
+// fullRecordings names the recordings that may exceed smallRecordingBytesMax. Add only releases.
+var fullRecordings = []string{
+	"3894add", "66bfbfb", "fffb9da", "entry5", "entry7", "entry8", "entry9",
+	"state4", "state5", "state6", "state7", "state8", "state9",
+}
+
+func TestReleased_DataBetweenReleasesIsSmall(t *testing.T) {
+	for _, folder := range recordingDirs(t) {
+		if slices.Contains(fullRecordings, filepath.Base(folder)) {
+			continue
+		}
+		if err := checkSmall(folder); err != nil {
+			t.Errorf("%v\nRecord it without -release, or add it to fullRecordings if it is a release.", err)
+		}
+	}
+}
+
+func TestCheckSmall_RejectsAFullRecording(t *testing.T) {
+	if checkSmall(filepath.Join(testdata, fullRecordings[0])) == nil {
+		t.Error("checkSmall() = nil, want an error")
 	}
 }
 

@@ -20,10 +20,11 @@
 // The inputs for recording the next release are data.txt, queries.txt, calls.txt and settings.txt.
 // To record a release, run
 //
-//	go run ./test/released/record NAME
+//	go run ./test/released/record -release NAME
 //
-// where NAME is the name of the release or its commit. Also record one whenever you raise the
-// version of a format (formats.go).
+// where NAME is the name of the release or its commit, and add NAME to fullRecordings. When you
+// raise the version of a format (formats.go) between releases, run the command without -release.
+// That recording has at most 500 KB: formats.txt, less data (profile.go), and compressed answers.
 //
 // testdata/backups contains small backups of each kind, with the expected contents of their
 // restores. When you change the backup format, add backups in the new format:

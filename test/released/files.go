@@ -34,14 +34,20 @@ func writeLines(name string, lines []string) error {
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")+"\n"), 0o644)
 }
 
-// readRecords reads a JSON Lines file.
+// readRecords reads a JSON Lines file, which is compressed if its name ends in ".gz".
 func readRecords[T any](name string) ([]T, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
+	var lines io.Reader = bytes.NewReader(text)
+	if filepath.Ext(name) == ".gz" {
+		if lines, err = gzip.NewReader(lines); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+	}
 	var records []T
-	for decoder := json.NewDecoder(bytes.NewReader(text)); ; {
+	for decoder := json.NewDecoder(lines); ; {
 		var record T
 		if err := decoder.Decode(&record); errors.Is(err, io.EOF) {
 			return records, nil
@@ -61,7 +67,13 @@ func writeRecords[T any](name string, records []T) error {
 			return err
 		}
 	}
-	return os.WriteFile(name, text.Bytes(), 0o644)
+	if filepath.Ext(name) != ".gz" {
+		return os.WriteFile(name, text.Bytes(), 0o644)
+	}
+	var compressed bytes.Buffer
+	writer := gzip.NewWriter(&compressed)
+	_, err := text.WriteTo(writer)
+	return errors.Join(err, writer.Close(), os.WriteFile(name, compressed.Bytes(), 0o644))
 }
 
 // pack writes the contents of dir to a compressed archive.

@@ -43,10 +43,22 @@ func binaryUnderTest(t *testing.T) string {
 	return program
 }
 
-// releaseDirs returns the directories of all recorded releases.
+// recordingDirs returns the directories of all recordings.
+func recordingDirs(t *testing.T) []string {
+	t.Helper()
+	return dirsWith(t, "data.tar.gz")
+}
+
+// releaseDirs returns the directories of the full recordings, which have more than data.
 func releaseDirs(t *testing.T) []string {
 	t.Helper()
-	folders, err := filepath.Glob(filepath.Join(testdata, "*", "answers.ndjson"))
+	return dirsWith(t, releaseProfile.answersFile)
+}
+
+// dirsWith returns the directories in testdata that have a file of the given name.
+func dirsWith(t *testing.T, name string) []string {
+	t.Helper()
+	folders, err := filepath.Glob(filepath.Join(testdata, "*", name))
 	if err != nil || len(folders) == 0 {
 		t.Fatalf("found no release in %s: %v", testdata, err)
 	}

@@ -9,13 +9,49 @@ import (
 	"slices"
 )
 
-// Record records a release for later releases to be compared with. It writes the directory
-// test/released/testdata/name in the checkout at root, and reports each step to progress.
-func Record(root, name string, progress io.Writer) (err error) {
+// Record makes a small recording between releases: data in the current formats, and the responses
+// for that data. It writes the directory test/released/testdata/name in the checkout at root, and
+// reports each step to progress. If binary is empty, it builds the checkout.
+func Record(root, name, binary string, progress io.Writer) error {
+	r := &recorder{root: root, binary: binary, profile: smallProfile}
+	return r.run(name, progress, []recordingStep{
+		{"binary", r.build},
+		{"formats", r.recordFormats},
+		{"data", r.recordData},
+		{"answers", r.recordResponses},
+		{"size", func() error { return checkSmall(r.folder) }},
+	})
+}
+
+// RecordRelease is like Record, but records more data, and everything else that later releases must
+// keep.
+func RecordRelease(root, name, binary string, progress io.Writer) error {
+	r := &recorder{root: root, binary: binary, profile: releaseProfile}
+	return r.run(name, progress, []recordingStep{
+		{"binary", r.build},
+		{"settings", r.recordSettings},
+		{"formats", r.recordFormats},
+		{"metrics", r.recordMetrics},
+		{"commands", r.recordCommands},
+		{"Go packages", r.recordAPI},
+		{"calls", r.recordCalls},
+		{"data", r.recordData},
+		{"answers", r.recordResponses},
+	})
+}
+
+type recordingStep struct {
+	name string
+	run  func() error
+}
+
+// run creates the directory of a recording, and runs the steps. It removes the directory if a step
+// fails.
+func (r *recorder) run(name string, progress io.Writer, steps []recordingStep) (err error) {
 	if name == "" || filepath.Base(name) != name {
 		return fmt.Errorf("invalid release name %q: want a file name without a directory", name)
 	}
-	testdata := filepath.Join(root, "test", "released", "testdata")
+	testdata := filepath.Join(r.root, "test", "released", "testdata")
 	folder := filepath.Join(testdata, name)
 	if err := os.Mkdir(folder, 0o755); err != nil {
 		return err // also if it exists, since a recording is never overwritten
@@ -30,21 +66,8 @@ func Record(root, name string, progress io.Writer) (err error) {
 			os.RemoveAll(folder)
 		}
 	}()
-	r := recorder{root: root, testdata: testdata, folder: folder, tempDir: tempDir}
-	for _, step := range []struct {
-		name string
-		run  func() error
-	}{
-		{"build the binary", r.build},
-		{"settings", r.recordSettings},
-		{"formats", r.recordFormats},
-		{"metrics", r.recordMetrics},
-		{"commands", r.recordCommands},
-		{"Go packages", r.recordAPI},
-		{"calls", r.recordCalls},
-		{"data", r.recordData},
-		{"answers", r.recordResponses},
-	} {
+	r.testdata, r.folder, r.tempDir = testdata, folder, tempDir
+	for _, step := range steps {
 		fmt.Fprintln(progress, step.name)
 		if err := step.run(); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
@@ -60,10 +83,15 @@ type recorder struct {
 	folder         string // directory of the release
 	tempDir        string
 	binary         string
+	profile        profile
 }
 
 func (r *recorder) build() (err error) {
-	r.binary, err = build(r.tempDir)
+	if r.binary == "" {
+		r.binary, err = build(r.tempDir)
+	} else {
+		r.binary, err = filepath.Abs(r.binary)
+	}
 	return err
 }
 
@@ -119,7 +147,7 @@ func (r *recorder) recordCalls() error {
 
 func (r *recorder) recordData() error {
 	dataDir := filepath.Join(r.tempDir, "written")
-	if err := writeData(r.binary, r.testdata, dataDir); err != nil {
+	if err := writeData(r.binary, r.testdata, dataDir, r.profile); err != nil {
 		return err
 	}
 	return pack(dataDir, filepath.Join(r.folder, "data.tar.gz"))
@@ -144,7 +172,7 @@ func (r *recorder) recordResponses() error {
 		}
 		responses = slices.Concat(responses, collected)
 	}
-	return writeRecords(filepath.Join(r.folder, "answers.ndjson"), responses)
+	return writeRecords(filepath.Join(r.folder, r.profile.answersFile), responses)
 }
 
 // collectResponses starts a server on the data directory dir, and returns its responses to the

@@ -47,6 +47,8 @@ var followUpRequests = map[string][]string{
 		"GET /databases/Shop/indexes/terms?name=Products/WithMaker&field=Cents",
 		`PUT /databases/Shop/cmpxchg?key=later&index=0 {"Object":"taken"}`,
 		"GET /databases/Shop/cmpxchg?key=later",
+		`PUT /databases/Shop/docs?id=notes/trimmed {"Version":6,"@metadata":{"@collection":"Notes"}}`,
+		"GET /databases/Shop/revisions?id=notes/trimmed&start=1", // without the new revision, whose time differs
 	},
 	"Secret": {
 		`PUT /databases/Secret/docs?id=users/3 {"Name":"Jimmy Olsen","@metadata":{"@collection":"Users"}}`,
@@ -139,7 +141,8 @@ func requestsForDocuments(s *server, database string) ([]string, error) {
 	}
 	if database == "Shop" { // data.txt deletes these documents, so the list above lacks them
 		requests = append(requests, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
-			"GET "+base+"/docs?id=products/gone")
+			"GET "+base+"/docs?id=products/gone", "GET "+base+"/revisions?id=accounts/closed",
+			"GET "+base+"/revisions?id=accounts/missing")
 	}
 	return requests, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // writeData creates the two data directories of a release under dir.
-func writeData(binary, testdata, dir string) error {
+func writeData(binary, testdata, dir string, p profile) error {
 	queries, err := readQueries(testdata)
 	if err != nil {
 		return err
@@ -21,33 +21,42 @@ func writeData(binary, testdata, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeStopped(binary, filepath.Join(dir, "stopped"), lines, queries); err != nil {
+	stopped, killed := p.split(lines)
+	stopped.requests = append(stopped.requests, generatedRequests(p.largeListItems)...)
+	if err := writeStopped(binary, filepath.Join(dir, "stopped"), stopped, queries); err != nil {
 		return err
 	}
-	return writeKilled(binary, filepath.Join(dir, "killed"), queries)
+	return writeKilled(binary, filepath.Join(dir, "killed"), killed, queries, p)
 }
 
-// writeStopped creates a data directory that uses every feature. It sends the given requests and
-// generatedRequests, each of the form "METHOD PATH BODY". It then waits until the time series have
-// been rolled up and the indexes are up to date, and stops the server cleanly.
-func writeStopped(binary, dir string, requests []string, queries []query) error {
-	s, err := start(binary, dir)
-	if err != nil {
-		return err
-	}
-	defer s.kill()
-	for _, line := range append(requests, generatedRequests()...) {
+// send sends the requests of c to a server.
+func (c content) send(s *server) error {
+	for _, line := range c.requests {
 		method, rest, _ := strings.Cut(line, " ")
 		path, body, _ := strings.Cut(rest, " ")
 		if _, err := s.requestOK(method, path, body); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// writeStopped creates a data directory with the given content. It waits until the time series have
+// been rolled up and the indexes are up to date, and stops the server cleanly.
+func writeStopped(binary, dir string, c content, queries []query) error {
+	s, err := start(binary, dir)
+	if err != nil {
+		return err
+	}
+	defer s.kill()
+	if err := c.send(s); err != nil {
+		return err
+	}
 	if err := errors.Join(
 		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`,
 			`"HeartRate@ByMonth","NumberOfEntries":2,`),
 		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/2", `"Steps@ByMonth"`, `"INC:Clicks@ByMonth"`),
-		runQueries(s, queries, "Shop", "Small", "Secret", "Sample"),
+		runQueries(s, queries, c.databases...),
 	); err != nil {
 		return err
 	}
@@ -60,9 +69,9 @@ func writeStopped(binary, dir string, requests []string, queries []query) error 
 // The large values are a string, an array, an object and an attachment. The object has eight
 // properties, whose names are made from the first words of text. The first seven hold 130,000 bytes
 // of text each, and the last holds 0.
-func generatedRequests() []string {
+func generatedRequests(largeListItems int) []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
-	list := make([]string, 40000)
+	list := make([]string, largeListItems)
 	for i := range list {
 		list[i] = fmt.Sprintf(`{"N":%d,"V":%d.50}`, i, i%100)
 	}
@@ -110,23 +119,19 @@ func runQueries(s *server, queries []query, databases ...string) error {
 }
 
 const (
-	writesBeforeKill    = 300                  // acknowledged writes to each database
 	writeInterval       = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
 	killedDocumentCount = 150                  // documents in each database, which are overwritten in turn
 )
 
-// writeKilled writes to two databases, one document at a time, and kills the server while the
-// writes are in progress.
-func writeKilled(binary, dir string, queries []query) error {
+// writeKilled creates a data directory with the given content. It then writes to the busy databases
+// of the profile, one document at a time, and kills the server while the writes are in progress.
+func writeKilled(binary, dir string, c content, queries []query, p profile) error {
 	s, err := start(binary, dir)
 	if err != nil {
 		return err
 	}
 	defer s.kill()
-	names := []string{"Killed", "KilledSecret"}
-	acknowledged := make([]atomic.Int64, len(names))
-	var writers sync.WaitGroup
-	for i, name := range names {
+	for _, name := range p.busy {
 		for _, r := range [][3]string{
 			{"PUT", "/admin/databases?name=" + name, fmt.Sprintf(`{"DatabaseName":%q,"Encrypted":%t}`, name, name == "KilledSecret")},
 			{
@@ -139,17 +144,26 @@ func writeKilled(binary, dir string, queries []query) error {
 				return err
 			}
 		}
+	}
+	if err := runQueries(s, queries, p.busy...); err != nil {
+		return err
+	}
+	if err := errors.Join(c.send(s), runQueries(s, queries, c.databases...)); err != nil {
+		return err
+	}
+	acknowledged := make([]atomic.Int64, len(p.busy))
+	var writers sync.WaitGroup
+	for i, name := range p.busy {
 		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // runs until the server is killed
 	}
-	enough := func() bool {
-		return acknowledged[0].Load() >= writesBeforeKill && acknowledged[1].Load() >= writesBeforeKill
-	}
-	if err := errors.Join(runQueries(s, queries, names...), pollUntil(enough)); err != nil {
-		return err
+	for i := range acknowledged {
+		if err := pollUntil(func() bool { return acknowledged[i].Load() >= p.writesBeforeKill }); err != nil {
+			return err
+		}
 	}
 	s.kill()
 	writers.Wait()
-	return checkAcknowledged(binary, dir, names, acknowledged)
+	return checkAcknowledged(binary, dir, p.busy, acknowledged)
 }
 
 // writeEntries writes documents and increments their counters until a request fails. It overwrites
