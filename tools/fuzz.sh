@@ -5,6 +5,10 @@
 #
 # The arguments are the directories of the packages to fuzz; the default is all packages. If
 # FUZZMINUTES is set, the targets share that time equally, and FUZZTIME is ignored.
+#
+# If FUZZSECONDS is set, the script begins at the target with the number FUZZFIRST, wraps around,
+# and starts no target after that many seconds. It then mutates inputs without coverage guidance,
+# because an instrumented build of the server alone takes minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,7 +20,12 @@ trap 'rm -f "$out"' EXIT
 # runs out during an input, go test may fail with "context deadline exceeded" although it found
 # nothing. That failure is ignored.
 fuzz() {
-	if go test -tags invariants -run '^$' -fuzz "^$2\$" -fuzztime "$time" -fuzzminimizetime 5s "./$1" 2>&1 | tee "$out"; then
+	local flags=(-test.fuzz "^$2\$" -test.fuzztime "$time" -test.fuzzminimizetime 5s)
+	if [ -n "${FUZZSECONDS:-}" ]; then
+		# After -args, the go command does not see the flags, and instruments nothing.
+		flags=(-v -args "${flags[@]}" -test.fuzzcachedir "$PWD/bin/fuzz/$1")
+	fi
+	if go test -vet=off -tags invariants -run '^$' "./$1" "${flags[@]}" 2>&1 | tee "$out"; then
 		return
 	fi
 	if grep -q 'context deadline exceeded' "$out" && ! grep -qE 'Failing input|panic|fatal error|build failed' "$out"; then
@@ -44,13 +53,21 @@ if [ -n "${FUZZMINUTES:-}" ]; then
 	time=$(((FUZZMINUTES * 60 + count - 1) / count))s
 fi
 
+first=$((${FUZZFIRST:-0} % count))
+targets=$(printf '%s\n' "$targets" "$targets" | sed -n "$((first + 1)),$((first + count))p")
+
+finished=0
 summary=$'inputs\ttarget'
 while IFS=: read -r file declaration; do
+	if [ -n "${FUZZSECONDS:-}" ] && ((SECONDS >= FUZZSECONDS)); then
+		break
+	fi
 	echo "fuzz ${file%/*} ${declaration#func } for $time"
 	fuzz "${file%/*}" "${declaration#func }"
 	inputs=$(sed -n 's/.* execs: \([0-9]*\).*/\1/p' "$out" | tail -n 1)
 	summary+=$'\n'"${inputs:-0}"$'\t'"${file%/*} ${declaration#func }"
+	finished=$((finished + 1))
 done <<<"$targets"
 
 echo "$summary"
-echo "$count fuzz targets, $time each, found nothing"
+echo "$finished of $count fuzz targets, $time each, found nothing"

@@ -30,9 +30,12 @@ ARM ?= arm64 arm
 ARM_PACKAGES ?= ./internal/storage/... ./internal/query/index/vector/kernel
 # The systems for which "make cross" builds, as GOOS/GOARCH.
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
-# The commits from which "make upgrade" upgrades: the first commit that replicates databases, and
-# one commit for each of the cluster versions 2 to 5.
-OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf
+# The commits from which "make upgrade" upgrades: the first commit that replicates databases, one
+# commit for each of the cluster versions 2 to 5, and the latest release, which comes last.
+OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf 433f6a8d9
+# A number that differs from commit to commit. It selects the share of the work that a brief variant
+# does.
+ROTATION ?= $(shell git log -1 --no-show-signature --format=%ct 2>/dev/null || echo 0)
 
 LONG_TEST := go test -count=1 -vet=off $(TAGS)
 UNIT_PACKAGES = $$(go list ./... | grep -vE '/test/(e2e|released)')
@@ -84,6 +87,10 @@ scorecard: ## plant each known fault of storage and documents, and report which 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZTIME
 	FUZZTIME=$(FUZZTIME) tools/fuzz.sh
+
+.PHONY: fuzz-brief
+fuzz-brief: ## run fuzz targets for two minutes in all; ROTATION selects the first one
+	FUZZTIME=2s FUZZSECONDS=120 FUZZFIRST=$(ROTATION) tools/fuzz.sh
 
 # The packages of the login, and of the decoders that read from the network.
 WIRE ?= client client/internal/login \
@@ -144,6 +151,12 @@ cross: ## build for the other systems
 		GOOS=$${target%/*} GOARCH=$${target#*/} go build ./...; \
 	done
 
+.PHONY: cross-brief
+cross-brief: ## build the programs for one of the other systems, which ROTATION selects
+	targets=($(CROSS)); target=$${targets[$(ROTATION) % $(words $(CROSS))]}; \
+	echo "build for $$target"; \
+	GOOS=$${target%/*} GOARCH=$${target#*/} go build $(NO_INLINING) ./cmd/...
+
 # The Node.js tests record their requests and responses in bin/traffic, and TestTraffic checks those
 # records against the OpenAPI document.
 .PHONY: e2e
@@ -166,7 +179,7 @@ released-data: $(BUILT) ## check that the data of earlier releases opens intact
 released: $(BUILT) $(NODE_CLIENTS) ## check that data, programs, commands and settings of earlier releases still work
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 15m ./test/released
 
-# The build tag examples adds tests that link a server, and would make "make test" too slow.
+# The build tag examples adds tests that link a server, and would make "make fast" too slow.
 .PHONY: examples
 examples: $(BUILT) ## the sample applications, including the blog on three nodes while one is killed
 	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants examples' -timeout 10m ./examples/...
@@ -218,6 +231,10 @@ histories: $(NODE_CLIENTS) ## check client histories of three nodes over HISTORY
 upgrade: ## upgrade three nodes under load from each commit in OLD, and roll back; prints the longest pauses
 	go build $(TAGS) -o bin/upgrade/ ./cmd/rookery
 	$(LONG_TEST) -timeout 20m -v ./test/upgrade -binary $(CURDIR)/bin/upgrade/rookery -old '$(OLD)' -out $(CURDIR)/bin/upgrade
+
+.PHONY: upgrade-brief
+upgrade-brief: ## upgrade three nodes under load from the latest release only, and roll back
+	$(MAKE) upgrade OLD=$(lastword $(OLD))
 
 .PHONY: chaos
 chaos: checked ## kill, pause and partition three nodes under load for MINUTES, then check the data; SEED repeats the faults

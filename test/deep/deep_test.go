@@ -87,12 +87,12 @@ func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
 	check("a change to an imported package 23 hours before the last commit", true)
 }
 
-// The changed part c always comes first. The expected orders are listed for the rotations 0 to 3.
-func TestPrioritize_RotatesUnchangedParts(t *testing.T) {
-	all := []part{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
-	for rotation, want := range []string{"cabd", "cbda", "cdab", "cabd"} {
+// The changed parts c and e always come first. The orders are those of the rotations 0 to 3.
+func TestPrioritize_RotatesChangedAndUnchangedParts(t *testing.T) {
+	all := []part{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}, {name: "e"}}
+	for rotation, want := range []string{"ceabd", "ecbda", "cedab", "ecabd"} {
 		got := ""
-		for _, p := range prioritize(all, map[string]bool{"c": true}, uint64(rotation)) {
+		for _, p := range prioritize(all, map[string]bool{"c": true, "e": true}, uint64(rotation)) {
 			got += p.name
 		}
 		if got != want {
@@ -113,6 +113,25 @@ func TestFitsBefore_LeavesAMargin(t *testing.T) {
 	check(part{duration: 4 * time.Minute}, now.Add(4*time.Minute), false)
 	check(part{duration: time.Minute, needsInstall: true}, now.Add(time.Hour), false)
 	check(part{duration: time.Hour, needsInstall: true}, time.Time{}, true)
+}
+
+func TestVariantBefore_FallsBackToTheBriefVariant(t *testing.T) {
+	now := time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
+	whole := part{targets: []string{"whole"}, briefTarget: "brief", duration: 10 * time.Minute}
+	check := func(deadline time.Time, want string) {
+		t.Helper()
+		got := "nothing"
+		if p, fits := whole.variantBefore(now, deadline); fits {
+			got = p.targets[0]
+		}
+		if got != want {
+			t.Errorf("variantBefore(%v) runs %s, want %s", deadline, got, want)
+		}
+	}
+	check(time.Time{}, "whole")
+	check(now.Add(time.Hour), "whole")
+	check(now.Add(3*time.Minute), "brief")
+	check(now.Add(2*time.Minute), "nothing")
 }
 
 func TestNightlyWorkflow_RunsEveryPart(t *testing.T) {

@@ -70,8 +70,8 @@ func selectParts(names []string) ([]part, error) {
 	}), nil
 }
 
-// prioritize returns the changed parts in their order, followed by the unchanged parts. The list of
-// unchanged parts starts at index (rotation % length), and wraps around.
+// prioritize returns the changed parts, followed by the unchanged parts. Both lists are rotated,
+// because most commits change more parts than fit into the time limit.
 func prioritize(all []part, changed map[string]bool, rotation uint64) []part {
 	var first, rest []part
 	for _, p := range all {
@@ -81,11 +81,16 @@ func prioritize(all []part, changed map[string]bool, rotation uint64) []part {
 			rest = append(rest, p)
 		}
 	}
-	if len(rest) == 0 {
-		return first
+	return slices.Concat(rotate(first, rotation), rotate(rest, rotation))
+}
+
+// rotate returns the parts from the index (rotation % length) on, followed by the earlier ones.
+func rotate(all []part, rotation uint64) []part {
+	if len(all) == 0 {
+		return nil
 	}
-	start := rotation % uint64(len(rest))
-	return slices.Concat(first, rest[start:], rest[:start])
+	start := rotation % uint64(len(all))
+	return slices.Concat(all[start:], all[:start])
 }
 
 func listParts(out io.Writer, all []part, changed map[string]bool) {
@@ -102,7 +107,8 @@ func listParts(out io.Writer, all []part, changed map[string]bool) {
 func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time) error {
 	var skipped []string
 	for _, p := range all {
-		if !p.fitsBefore(time.Now(), deadline) {
+		p, fits := p.variantBefore(time.Now(), deadline)
+		if !fits {
 			skipped = append(skipped, p.name)
 			continue
 		}
@@ -111,7 +117,7 @@ func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time
 		cmd := exec.CommandContext(ctx, "make", p.targets...)
 		cmd.Stdout, cmd.Stderr = out, os.Stderr
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("part %s failed (%w): run it alone with make deep PARTS=%[1]s", p.name, err)
+			return fmt.Errorf("part %s failed (%w): run it alone with make %s", p.name, err, strings.Join(p.targets, " "))
 		}
 		fmt.Fprintf(out, "deep: %s passed in %.0f s\n", p.name, time.Since(start).Seconds())
 	}
@@ -119,6 +125,17 @@ func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time
 		fmt.Fprintf(out, "deep: not run: make deep PARTS='%s'\n", strings.Join(skipped, " "))
 	}
 	return nil
+}
+
+// variantBefore returns p if it fits before the deadline, and otherwise its brief variant. It
+// reports whether the result fits.
+func (p part) variantBefore(now, deadline time.Time) (part, bool) {
+	if p.briefTarget != "" && !p.fitsBefore(now, deadline) {
+		p.description = "only the brief variant fits, make " + p.briefTarget
+		p.targets = []string{p.briefTarget}
+		p.duration = briefDuration
+	}
+	return p, p.fitsBefore(now, deadline)
 }
 
 // fitsBefore reports whether p, started at now, finishes before the deadline even if it takes a

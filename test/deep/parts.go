@@ -11,20 +11,26 @@ type part struct {
 	paths       []string // other files and directories that it covers
 	targets     []string // the arguments for make; the commands are in deep.mk
 
-	// duration is the usual time on two cores after "make test", including the builds that only
-	// this part needs.
+	// duration is the usual time on two cores after "make test-more", including the builds that
+	// only this part needs.
 	duration time.Duration
 	// needsInstall is set if the part downloads servers, or needs root or an idle machine. -within
 	// never selects such a part.
 	needsInstall bool
+	// briefTarget, if set, is the target that -within runs when the whole part does not fit.
+	briefTarget string
 }
+
+// briefDuration is the usual time of a brief variant. With the margin of fitsBefore, it is three
+// minutes.
+const briefDuration = 144 * time.Second
 
 // binaryPackage is the main package of the rookery binary. A part that tests the whole program
 // lists it, and so covers every package that the binary imports.
 const binaryPackage = "./cmd/rookery"
 
-// parts lists the parts in the order in which they run. The linter is first because every change
-// affects it. The parts that have found the most bugs follow.
+// parts lists the parts in the order in which they run without -within. The linter is first because
+// every change affects it. The parts that have found the most bugs follow.
 var parts = []part{
 	{
 		name:        "lint",
@@ -93,7 +99,8 @@ var parts = []part{
 		description: "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
 		packages:    []string{binaryPackage, "./test/upgrade"},
 		targets:     []string{"upgrade"},
-		duration:    10 * time.Minute,
+		briefTarget: "upgrade-brief",
+		duration:    12 * time.Minute,
 	},
 	{
 		name:        "chaos",
@@ -248,6 +255,7 @@ var parts = []part{
 		description: "decoders and parsers withstand 5 s of random input each",
 		packages:    []string{"./internal/...", "./client/..."},
 		targets:     []string{"fuzz", "FUZZTIME=5s"},
+		briefTarget: "fuzz-brief",
 		duration:    1000 * time.Second,
 	},
 	{
@@ -255,6 +263,7 @@ var parts = []part{
 		description: "the code builds for the other operating systems and architectures",
 		packages:    []string{"./cmd/..."},
 		targets:     []string{"cross"},
+		briefTarget: "cross-brief",
 		duration:    12 * time.Minute,
 	},
 	{

@@ -21,7 +21,7 @@ type repository struct {
 	root    string
 	files   []string        // tracked and untracked files, without the ignored ones
 	changed map[string]bool // files with recent or uncommitted changes
-	// the first digits of the commit hash, by which the order of unchanged parts is rotated
+	// the first digits of the commit hash, by which the order of the parts is rotated
 	rotation uint64
 }
 
