@@ -1,5 +1,5 @@
 # make          run before every commit: format, linters and the short tests
-# make test     the short and medium tests, and tests with the real binary; installs what they need
+# make test     the short tests of the server and the client, and the real binary; installs what they need
 # make demo     start a server with sample data on 127.0.0.1:8080
 # make help     list all targets
 
@@ -64,16 +64,23 @@ short: ## the short unit tests
 
 # Model tests use a fixed seed here, so that only a change can make them fail. "make" and "make sim"
 # try new seeds.
-test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
+test test-more: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 
 # Each of the two stages pairs work that computes with work that mostly waits.
 .PHONY: test
-test: ## the tests for every change, within ten minutes from empty caches; installs what they need
+test: ## the tests for every change, within eight minutes from empty caches; installs what they need
 	$(MAKE) -j2 --output-sync=line checked $(NODE_CLIENTS)
-	$(MAKE) -j2 --output-sync=line fast clients KILL_LOOPS=5 $(USE_CHECKED)
+	$(MAKE) -j2 --output-sync=line test-core clients KILL_LOOPS=5 $(USE_CHECKED)
 
+# The omitted packages take longer to compile and link than their short tests take to run.
+.PHONY: test-core
+test-core:
+	$(SHORT_TEST) $$(go list ./... | grep -vE '/(test|examples|bench|cmd|tasks/etl)/')
+
+# Go's test cache lets "fast" skip the packages that passed in "make test" and have no medium tests.
 .PHONY: test-more
-test-more: ## what CI runs after "make test": linters, the Studio in a browser, data of earlier releases
+test-more: ## what CI runs after "make test": make fast, linters, the Studio in a browser, data of earlier releases
+	$(MAKE) fast
 	$(LINT) version
 	$(MAKE) -j2 --output-sync=line lint test-studio-and-data fmt-check
 
