@@ -25,6 +25,7 @@ jobs:
           - backups
           - answers
           - simulation
+          - metamorphic
           - histories
           - nettools
           - external

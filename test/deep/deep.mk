@@ -296,6 +296,10 @@ bin/simulation.test:
 simulation: bin/simulation.test ## simulate whole clusters with faults in virtual time: SEEDS seeds from FIRST; PLANTED names a bug to find; STRICT=yes uses strict databases in all seeds
 	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST) $(if $(STRICT),-strict)
 
+.PHONY: metamorphic
+metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST; ROOKERY_REPORT_KNOWN=all also reports known differences
+	GOGC=off GOMEMLIMIT=768MiB go test -count=1 -vet=off $(TAGS) -timeout 2h ./test/metamorphic -seeds $(SEEDS) -first $(FIRST)
+
 .PHONY: subscription-failovers
 subscription-failovers: bin/simulation.test ## simulate FAILOVERS losses of a subscription's owner; prints the gaps
 	$< -test.v -test.timeout 1h -test.run 'TestFailovers$$' -failovers $(or $(FAILOVERS),2000) -first $(FIRST)

@@ -70,6 +70,13 @@ var parts = []part{
 		duration:    15 * time.Minute,
 	},
 	{
+		name:        "metamorphic",
+		description: "2,000 seeds give the same data in every configuration, on every replica and in a restored backup",
+		packages:    []string{"./test/metamorphic"},
+		targets:     []string{"metamorphic"},
+		duration:    15 * time.Minute,
+	},
+	{
 		name:        "histories",
 		description: "clients of three real nodes see no anomalies while the nodes are killed, paused and partitioned",
 		packages:    []string{binaryPackage, "./test/histories", "./test/isolation"},

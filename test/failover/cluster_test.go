@@ -2,7 +2,6 @@ package failover_test
 
 import (
 	"errors"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -19,10 +18,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+	"github.com/rookerydb/rookery/test/virtual"
 )
 
 // hosts lists the network addresses of the nodes. The tag of a node is its host in upper case.
@@ -99,27 +98,21 @@ func (c *testCluster) start(host string) *server.Server {
 		c.settings...),
 		nil, nil)
 	must(c.t, err)
-	port, log := c.network.Join(host), slog.New(slog.DiscardHandler)
 	n := c.nodes[host]
 	if n == nil {
 		n = &testNode{disk: memfs.New(memfs.WithoutCrashTracking())}
 		n.faultyFS, c.nodes[host] = errorfs.New(n.disk), n
 	}
 	n.starts++
-	s, err := server.Open(server.Options{
-		Config: cfg, FS: n.faultyFS, Now: time.Now, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))), Logger: log, Version: "test",
-		URL: "http://" + host, Network: port, Drivers: load.Drivers{load.Rookery: c.etlDestination.Driver},
+	started := virtual.Start(c.t, &c.network, host, server.Options{
+		Config: cfg, FS: n.faultyFS, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))),
+		Drivers: load.Drivers{load.Rookery: c.etlDestination.Driver},
 	})
-	must(c.t, err)
-	s.Membership().PublishAddress("http://"+host, host)
-	go func() { _ = s.Cluster().Serve(port) }() // returns when the port is closed
-	n.Server, n.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
-	c.t.Cleanup(n.stop)
-	handler := api.New(api.Options{Server: s, Now: time.Now, Logger: log})
+	n.Server, n.stop = started.Server, started.Stop
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.handlers[host] = handler
-	return s
+	c.handlers[host] = started.Handler
+	return started.Server
 }
 
 // handler returns the HTTP handler of a node's latest start.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/test/virtual"
 )
 
 const (
@@ -29,25 +30,7 @@ func (c *testCluster) send(host, request, body string, header ...string) (status
 	for pair := range slices.Chunk(header, 2) {
 		r.Header.Set(pair[0], pair[1])
 	}
-	w := httptest.NewRecorder()
-	c.handler(host).ServeHTTP(w, r)
-	var started struct{ OperationID int64 }
-	if json.Unmarshal(w.Body.Bytes(), &started) != nil || started.OperationID == 0 {
-		return w.Code, w.Body.String()
-	}
-	scope := ""
-	if parts := strings.Split(path, "/"); parts[1] == "databases" {
-		scope = "/databases/" + parts[2]
-	}
-	for ; ; <-time.After(100 * time.Millisecond) {
-		state := c.mustDo(host, "GET", fmt.Sprint(scope, "/operations/state?id=", started.OperationID), "")
-		switch {
-		case strings.HasPrefix(state, `{"Status":"Completed"`):
-			return http.StatusOK, state
-		case !strings.HasPrefix(state, `{"Status":"InProgress"`):
-			return http.StatusInternalServerError, state
-		}
-	}
+	return virtual.Send(c.handler(host), r, 100*time.Millisecond)
 }
 
 func (c *testCluster) wantAcknowledged(host, request, body string, header ...string) {
