@@ -72,7 +72,9 @@ func (m *attachmentMachine) open(t *rapid.T) {
 	m.db, err = database.Open(smallOptions(m.disk))
 	mustRapid(t, err)
 	keep := int64(revisionsKept)
-	m.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
+	m.db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}}
+	})
 }
 
 func mustRapid(t rapid.TB, err error) {
@@ -254,7 +256,7 @@ func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id stri
 	current.addRevision()
 	m.wantList(t, doc.Extensions.Attachments, current.revisions[0])
 	i := len(modelDoc.revisions)
-	for revision, err := range m.db.Store().Revisions(tx, id) {
+	for revision, err := range m.db.Store().Revisions().List(tx, id) {
 		mustRapid(t, err)
 		i--
 		m.wantList(t, revision.Extensions.Attachments, modelDoc.revisions[i])
@@ -290,7 +292,9 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttach
 // wantNothingLeft deletes all documents and revisions, and checks that no chunk remains. It puts
 // each document first, because only the delete of an existing document purges its revisions.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
-	m.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
+	m.db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}}
+	})
 	for _, id := range modelDocumentIDs {
 		mustRapid(t, m.db.Do(context.Background(), &database.Put{In: docstore.Put{ID: id, Data: mustDoc(t, `{}`)}}))
 		mustRapid(t, m.db.Do(context.Background(), &database.Delete{ID: id}))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -33,7 +32,7 @@ func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) erro
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			known, err = db.store.KnownVector(tx)
 			return err
-		}); err != nil || docstore.ContainsLocalWrites(known, position) {
+		}); err != nil || changevector.ContainsLocalWrites(known, position) {
 			return err
 		}
 		select {

@@ -84,7 +84,9 @@ func BenchmarkDo_Revisions(b *testing.B) {
 		b.Run(fmt.Sprintf("revisions=%v", revisions), func(b *testing.B) {
 			db := openOnDisk(b)
 			if revisions {
-				db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+				db.Store().Configure(func(cfg *docpolicy.Config) {
+					cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+				})
 			}
 			var next atomic.Int64
 			var wg sync.WaitGroup

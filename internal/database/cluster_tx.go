@@ -1,7 +1,8 @@
 package database
 
 import (
-	"errors"
+	"encoding/json"
+	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/mutation"
@@ -24,10 +25,11 @@ type ApplyClusterTx struct {
 // ClusterTxWrite is the put or delete of one document in a cluster-wide transaction.
 type ClusterTxWrite struct {
 	ID         string
-	Data       jsondoc.Doc // nil deletes the document
-	SaveBefore bool        // as in docstore.Put
-	Base       *string     // as in docstore.ClusterTx
-	Serial     bool        // as in docstore.ClusterTx
+	Data       jsondoc.Doc     // nil deletes the document
+	SaveBefore bool            // as in docstore.Put
+	Base       *string         // as in docstore.ClusterTx
+	Serial     bool            // as in docstore.ClusterTx
+	Version    json.RawMessage // a docstore.ClusterVersion, or nil
 }
 
 // Run implements Command. It does nothing if this replica has already applied the transaction. It
@@ -51,49 +53,32 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		c.written = false
 		return store.SetLastClusterTx(tx, clusterTx)
 	}
-	alreadyApplied := make([]bool, len(c.Writes))
-	for i, w := range c.Writes {
-		clusterTx.Base = w.Base
-		if alreadyApplied[i], err = store.HasClusterTx(tx, w.ID, clusterTx); err != nil {
-			return err
-		}
-	}
-	for i, w := range c.Writes {
-		if clusterTx.Ordinal = i; alreadyApplied[i] {
-			continue
-		}
-		if err := w.run(tx, store, clusterTx); err != nil {
+	for i := range c.Writes {
+		clusterTx.Ordinal = i
+		if err := c.Writes[i].run(tx, store, clusterTx); err != nil {
 			return err
 		}
 	}
 	return store.SetLastClusterTx(tx, clusterTx)
 }
 
-// run puts or deletes the document. A put must not fail, because the cluster has already committed
-// it. If an ordinary write has meanwhile stored a document with that ID in another collection, run
-// therefore deletes that document first.
 func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx) error {
 	clusterTx.Base = w.Base
 	clusterTx.Serial = w.Serial
-	if w.Data == nil {
-		_, _, err := store.DeleteInClusterTx(tx, w.ID, clusterTx)
-		return err
-	}
-	put := docstore.Put{ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore, ClusterTx: clusterTx, Separator: docstore.NoSeparator}
-	_, err := store.Put(tx, put)
-	if _, wrongCollection := errors.AsType[*docstore.CollectionMismatchError](err); wrongCollection {
-		if _, _, err = store.DeleteInClusterTx(tx, w.ID, clusterTx); err == nil {
-			_, err = store.Put(tx, put)
+	write := docstore.ClusterWrite{Tx: clusterTx, ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore}
+	if w.Version != nil {
+		if err := json.Unmarshal(w.Version, &write.Version); err != nil {
+			return fmt.Errorf("decode the version of %q in cluster-wide transaction %d: %w", w.ID, clusterTx.Index, err)
 		}
 	}
-	return err
+	return store.ApplyClusterWrite(tx, &write)
 }
 
 // SizeBytes implements Command.
 func (c *ApplyClusterTx) SizeBytes() int {
 	n := 0
 	for i := range c.Writes {
-		n += len(c.Writes[i].Data) + len(c.Writes[i].ID)
+		n += len(c.Writes[i].Data) + len(c.Writes[i].ID) + len(c.Writes[i].Version)
 	}
 	return n
 }

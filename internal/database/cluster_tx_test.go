@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -115,9 +116,9 @@ func TestApplyClusterTx_SerialWriteKeepsNewerArchivedFlag(t *testing.T) {
 	empty, err := jsondoc.Parse([]byte("{}"))
 	must(t, err)
 	var index int64
-	f := func(stored docstore.ArchiveChange, proposedFlags, base string, isSerial, want bool) {
+	f := func(stored version.ArchiveChange, proposedFlags, base string, isSerial, want bool) {
 		t.Helper()
-		must(t, db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "a", Data: empty, Archive: stored}}))
+		must(t, db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "a", Data: empty, Source: version.Metadata, Archive: stored}}))
 		index++
 		cmd := newClusterTx(t, index, `a={"@metadata":{"@flags":"`+proposedFlags+`"}}`)
 		cmd.Writes[0].Base = &base
@@ -127,8 +128,8 @@ func TestApplyClusterTx_SerialWriteKeepsNewerArchivedFlag(t *testing.T) {
 			t.Errorf("got %s, want archived = %t", got, want)
 		}
 	}
-	f(docstore.ClearArchived, "Archived", "A:99-"+databaseID, true, true) // the replica is behind the proposer
-	f(docstore.ClearArchived, "Archived", "", true, false)
-	f(docstore.SetArchived, "", "", true, true)
-	f(docstore.ClearArchived, "Archived", "", false, true)
+	f(version.ClearArchived, "Archived", "A:99-"+databaseID, true, true) // the replica is behind the proposer
+	f(version.ClearArchived, "Archived", "", true, false)
+	f(version.SetArchived, "", "", true, true)
+	f(version.ClearArchived, "Archived", "", false, true)
 }

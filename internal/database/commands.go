@@ -5,8 +5,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -50,7 +50,7 @@ func (c *Put) SizeBytes() int { return len(c.In.Data) }
 
 // Traits implements Command.
 func (c *Put) Traits() Traits {
-	if c.In.IndexOutput {
+	if c.In.Source == version.IndexOutput {
 		return Local
 	}
 	return Ordinary
@@ -70,12 +70,7 @@ func (c *Put) releaseCompressed() {
 type Delete struct {
 	ID       string
 	Expected docstore.Expected
-	// Automatic indicates that the server decided on the delete; see
-	// docstore.Store.DeleteAutomatically.
-	Automatic bool
-	// Imported indicates that the delete applies a tombstone of a dump; see
-	// docstore.Store.RestoreDelete.
-	Imported bool
+	Source   version.Source // selects the rules; the zero value is a user's delete
 	Out      DeleteResult
 
 	// output is set if a map-reduce index deletes a document that it has written from a reduce
@@ -103,12 +98,10 @@ func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tomb
 	switch {
 	case c.output != nil:
 		return store.DeleteIndexOutput(tx, c.ID, c.output.Collection)
-	case c.Automatic:
-		return store.DeleteAutomatically(tx, c.ID, c.Expected)
-	case c.Imported:
+	case c.Source == version.Import:
 		return store.RestoreDelete(tx, c.ID, c.Expected)
 	default:
-		return store.Delete(tx, c.ID, c.Expected)
+		return store.DeleteAs(tx, c.Source, c.ID, c.Expected)
 	}
 }
 

@@ -37,7 +37,7 @@ func loadOrders(b *testing.B, o database.Options, compress bool, n int) {
 	b.Helper()
 	db, err := database.Open(o)
 	must(b, err)
-	db.Store().SetCompressionPolicy(&docpolicy.Compression{All: compress})
+	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = &docpolicy.Compression{All: compress} })
 	orders := compressiontest.NewOrders(1)
 	for i := 0; i < n; {
 		var batch database.Batch

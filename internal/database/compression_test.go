@@ -31,7 +31,9 @@ func openCompressed(t *testing.T, o database.Options) *compressedDB {
 	o.TrainAfterDocuments = 64
 	db, err := database.Open(o)
 	must(t, err)
-	db.Store().SetCompressionPolicy(&docpolicy.Compression{All: true, Revisions: true})
+	db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Compression = &docpolicy.Compression{All: true, Revisions: true}
+	})
 	return &compressedDB{DB: db, orders: compressiontest.NewOrders(1), texts: map[string]string{}, states: []map[string]string{{}}}
 }
 

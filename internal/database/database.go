@@ -214,6 +214,12 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 	if err := env.View(func(tx *storage.ReadTx) error { return db.store.ResumeEpoch(tx) }); err != nil {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), compressor.Close(), env.Close())
 	}
+	// The database must open even on a full disk. Its histories then keep their stored order.
+	if !envOptions.ReadOnly {
+		if err := db.rebuildRevisionOrder(); err != nil {
+			o.Logger.Error("failed to build the order of revisions; the next start tries again", "db", o.Name, "err", err)
+		}
+	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
 	db.tracedCommits = trace.NewCommits(o.Tracer, o.Name)
 	db.indexes = index.Open(o.indexOptions(db))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
@@ -64,5 +65,5 @@ func outputCommand(d *index.OutputDocument) Command {
 	if d.Data == nil {
 		return &Delete{ID: d.ID, output: d}
 	}
-	return &Put{In: docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true}}
+	return &Put{In: docstore.Put{ID: d.ID, Data: d.Data, Source: version.IndexOutput, SkipUnchanged: true}}
 }

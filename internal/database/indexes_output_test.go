@@ -18,7 +18,7 @@ func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	db := openDB(t, memfs.New())
 	policies, err := docpolicy.ParseRevisionConfig([]byte(`{"Default":{}}`))
 	must(t, err)
-	db.Store().SetRevisionPolicies(policies)
+	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Revisions = policies })
 	watch := watchAll(t, db)
 	definition := func(name, collection, groupBy, output string) string {
 		return `"` + name + `":{"Name":"` + name + `","OutputReduceToCollection":"` + output + `",

@@ -121,3 +121,7 @@ const (
 	writePageBytes     = 128 << 10
 	writeAmplification = 4
 )
+
+// rebuildRevisionsMax limits the revisions that get their order keys in one transaction. Even if each
+// changes a page of its own, the transaction fits the smallest memory profile.
+const rebuildRevisionsMax = 1000

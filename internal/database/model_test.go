@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -256,7 +257,7 @@ func (m *model) nextHiLo(after *model) step {
 	const rangeSize = 32
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
 	after.hiLo += rangeSize
-	after.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, after.hiLo))
+	after.put("Raven/Hilo/users", docpolicy.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, after.hiLo))
 	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Out.Low != m.hiLo+1 || cmd.Out.High != after.hiLo {
 			return fmt.Errorf("the HiLo range is %+v, want the 32 numbers after %d", cmd.Out, m.hiLo)

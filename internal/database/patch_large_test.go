@@ -50,7 +50,9 @@ func TestPatch_LargeDocumentSurvivesPowerCut(t *testing.T) {
 		db := open(disk)
 		texts := []string{`{"n":1,"lines":[` + lines + `]}`}
 		must(t, db.Do(t.Context(), newPut("a", texts[0])))
-		db.Store().SetCompressionPolicy(&docpolicy.Compression{All: variant == "dictionary"})
+		db.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Compression = &docpolicy.Compression{All: variant == "dictionary"}
+		})
 		durableAt := []int{disk.OpCount()}
 		for _, step := range steps {
 			must(t, db.Env().Flush())
@@ -100,8 +102,10 @@ func TestPatch_JournalsOnlyChangedSegments(t *testing.T) {
 func TestPatch_LargeDocumentTwiceInBatch(t *testing.T) {
 	t.Parallel()
 	db := openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
-	db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
-	db.Store().SetCompressionPolicy(&docpolicy.Compression{})
+	db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		cfg.Compression = &docpolicy.Compression{}
+	})
 	rest := `,"lines":[` + largeLines(130<<10) + `]}`
 	must(t, db.Do(t.Context(), newPut("a", `{"n":8`+rest)))
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{newPatch("a", `this.n++`), newPatch("a", `this.n++`)}}))

@@ -38,7 +38,7 @@ func describeStore(t *testing.T, db *database.DB) (text []byte) {
 	must(t, db.View(func(tx *storage.ReadTx) error {
 		d, _, err := db.Store().Get(tx, "a")
 		text = fmt.Appendf(text, "%d %s %v %s", d.Etag, d.Collection, d.Flags, []byte(d.Data))
-		for r, err := range db.Store().Revisions(tx, "a") {
+		for r, err := range db.Store().Revisions().List(tx, "a") {
 			must(t, err)
 			text = fmt.Appendf(text, "%d %s", r.Etag, []byte(r.Data))
 			break
@@ -77,16 +77,20 @@ func TestPatch_OverwriteMatchesWholeDocument(t *testing.T) {
 		for i := range dbs {
 			dbs[i] = openScripted(t, memfs.New(memfs.WithoutCrashTracking()), script.Limits{})
 			if seed%4 == 1 {
-				dbs[i].Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+				dbs[i].Store().Configure(func(cfg *docpolicy.Config) {
+					cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+				})
 			}
 		}
 		for step := range steps {
 			var batches [2]database.Batch
 			if step%5 == 0 { // Most changes of a length or a type last until this put.
 				for _, db := range dbs {
-					db.Store().SetCompressionPolicy(&docpolicy.Compression{})
+					db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = &docpolicy.Compression{} })
 					must(t, db.Do(t.Context(), newPut("a", text)))
-					db.Store().SetCompressionPolicy(&docpolicy.Compression{All: seed%4 == 2 && step%2 == 0, Revisions: step%2 == 0})
+					db.Store().Configure(func(cfg *docpolicy.Config) {
+						cfg.Compression = &docpolicy.Compression{All: seed%4 == 2 && step%2 == 0, Revisions: step%2 == 0}
+					})
 				}
 			}
 			name := fmt.Sprintf("seed %d, step %d", seed, step)

@@ -9,8 +9,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -119,7 +121,7 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 // number that has been issued, does not exceed Max in the stored document. Such a document must be
 // skipped, so that no ID is issued twice.
 func (c *Restore) isOlderHiLo(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
-	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docstore.HiLoCollection {
+	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docpolicy.HiLoCollection {
 		return false, nil
 	}
 	existing, ok, err := store.Get(tx, c.In.Put.ID)
@@ -175,9 +177,23 @@ func (c *RestoreVersion) SizeBytes() int { return len(c.In.Data) }
 // Traits implements Command.
 func (c *RestoreVersion) Traits() Traits { return Ordinary }
 
+// restoredExtension is the part that the commands for imported counters and time series share.
+type restoredExtension struct{ isFromBackup bool }
+
+// SetFromBackup makes the document keep its change vector and flags too, as a restore requires.
+func (e *restoredExtension) SetFromBackup() { e.isFromBackup = true }
+
+func (e *restoredExtension) source() version.Source {
+	if e.isFromBackup {
+		return version.RestoredExtension
+	}
+	return version.ImportedExtension
+}
+
 // RestoreCounters sets counters to their imported values. The document keeps its last-modified
 // time.
 type RestoreCounters struct {
+	restoredExtension
 	ID         string
 	Ops        []counter.Op
 	InConflict bool // the document is in conflict, so nothing was written
@@ -185,10 +201,8 @@ type RestoreCounters struct {
 
 // Run implements Command.
 func (c *RestoreCounters) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error {
-		_, err := store.ChangeCounters(tx, c.ID, c.Ops)
-		return err
-	}))
+	_, err = store.ChangeCountersAs(tx, c.source(), c.ID, c.Ops)
+	c.InConflict, err = splitInConflict(err)
 	return err
 }
 
@@ -211,6 +225,7 @@ func (c *RestoreCounters) Traits() Traits { return Ordinary }
 // so in an incremental series they are merged instead of being added as increments. The document
 // keeps its last-modified time.
 type RestoreSeries struct {
+	restoredExtension
 	ID, Name   string
 	Entries    []timeseries.Entry
 	InConflict bool // the document is in conflict, so nothing was written
@@ -218,7 +233,7 @@ type RestoreSeries struct {
 
 // Run implements Command.
 func (c *RestoreSeries) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error { return store.RestoreSeries(tx, c.ID, c.Name, c.Entries) }))
+	c.InConflict, err = splitInConflict(store.RestoreSeries(tx, c.source(), c.ID, c.Name, c.Entries))
 	return err
 }
 
@@ -233,6 +248,7 @@ func (c *RestoreSeries) Traits() Traits { return Ordinary }
 // RestoreDeletedRange deletes a time series range that was deleted in the source of the import. The
 // document keeps its last-modified time.
 type RestoreDeletedRange struct {
+	restoredExtension
 	ID, Name   string
 	Range      bundle.SeriesRange
 	InConflict bool // the document is in conflict, so nothing was deleted
@@ -240,7 +256,7 @@ type RestoreDeletedRange struct {
 
 // Run implements Command.
 func (c *RestoreDeletedRange) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.InConflict, err = splitInConflict(store.WithRestoreMode(func() error { return store.RestoreDeletedRange(tx, c.ID, c.Name, c.Range) }))
+	c.InConflict, err = splitInConflict(store.RestoreDeletedRange(tx, c.source(), c.ID, c.Name, c.Range))
 	return err
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -18,7 +18,7 @@ type Revert struct {
 // Run reverts the document. It returns an error of kind fault.Invalid if the document has no such
 // revision.
 func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	revision, ok, err := store.RevisionByVector(tx, c.ChangeVector)
+	revision, ok, err := store.Revisions().ByVector(tx, c.ChangeVector)
 	if err != nil {
 		return err
 	}
@@ -68,8 +68,8 @@ func (c *RevertTo) Traits() Traits { return Ordinary }
 // revisions configuration does not keep.
 type RemoveRevisions struct {
 	IDs     []string
-	Enforce *docstore.EnforceOptions // if not nil, enforce the configuration and ignore Filter
-	Filter  docstore.RevisionFilter
+	Enforce *revision.EnforceOptions // if not nil, enforce the configuration and ignore Filter
+	Filter  revision.Filter
 	Limit   int
 	Removed int // the result; if it equals Limit, more may remain
 }
@@ -77,19 +77,20 @@ type RemoveRevisions struct {
 // Run implements Command.
 func (c *RemoveRevisions) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.Removed = 0
+	hasBackup, err := store.HasLogicalBackup(tx)
+	if err != nil {
+		return err
+	}
 	for _, id := range c.IDs {
-		remaining := c.Limit - c.Removed
-		if remaining == 0 {
+		opts := revision.RemoveOptions{Limit: c.Limit - c.Removed, ForBackup: hasBackup}
+		if opts.Limit == 0 {
 			return nil
 		}
 		var n int
-		var err error
 		if c.Enforce != nil {
-			e := *c.Enforce
-			e.Limit = remaining
-			n, err = store.EnforcePolicy(tx, id, e)
+			n, err = store.Revisions().Enforce(tx, id, *c.Enforce, opts)
 		} else {
-			n, err = store.DeleteRevisions(tx, id, c.Filter, remaining)
+			n, err = store.Revisions().Delete(tx, id, c.Filter, opts)
 		}
 		if err != nil {
 			return err
@@ -104,3 +105,27 @@ func (c *RemoveRevisions) SizeBytes() int { return 0 }
 
 // Traits implements Command.
 func (c *RemoveRevisions) Traits() Traits { return FreesSpace }
+
+// rebuildRevisionOrder gives order keys to the revisions that an earlier release has stored. It runs
+// before the database takes commands, and continues where it stopped after a crash.
+func (db *DB) rebuildRevisionOrder() error {
+	revisions := db.store.Revisions()
+	var isNeeded, isReplicated bool
+	err := db.env.View(func(tx *storage.ReadTx) (err error) {
+		if isNeeded, err = revisions.NeedsRebuild(tx); err == nil && isNeeded {
+			db.options.Logger.Info("building the order of revisions", "db", db.name, "revisions", revisions.Table().Count(tx))
+			isReplicated, err = db.store.HasHadPeers(tx)
+		}
+		return err
+	})
+	rebuilder := revisions.NewRebuilder(isReplicated)
+	for err == nil && isNeeded {
+		err = db.env.Update(func(tx *storage.WriteTx) (err error) {
+			if err = rebuilder.Step(tx, rebuildRevisionsMax); err == nil {
+				isNeeded, err = revisions.NeedsRebuild(tx)
+			}
+			return err
+		})
+	}
+	return err
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -36,7 +37,7 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.Processed, c.writes = len(ids), make([]Command, 0, len(ids))
 	for _, id := range ids {
 		if c.Schedule == docstore.Expiration {
-			if _, _, err := store.DeleteAutomatically(tx, id, docstore.Any()); err != nil {
+			if _, _, err := store.DeleteAs(tx, version.Job, id, docstore.Any()); err != nil {
 				return err
 			}
 			c.writes = append(c.writes, &Delete{ID: id})

@@ -162,11 +162,11 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	hasBase := docstore.ContainsLocalWrites(known, c.Base)
+	hasBase := changevector.ContainsLocalWrites(known, c.Base)
 	if !hasBase && !c.AllowGap {
 		return &IncompleteError{Required: c.Base, Known: known}
 	}
-	if !docstore.ContainsLocalWrites(known, c.Written) {
+	if !changevector.ContainsLocalWrites(known, c.Written) {
 		apply := writeset.Apply
 		if !hasBase {
 			apply = writeset.ApplyAfterGap

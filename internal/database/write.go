@@ -41,7 +41,7 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	} else if err := db.throttle(ctx); err != nil {
 		return err
 	}
-	if len(db.store.Schemas()) > 0 {
+	if len(db.store.Config().Schemas) > 0 {
 		prevalidate(db.store, cmd)
 	}
 	if p, ok := asPlanner(cmd); ok {
@@ -190,6 +190,7 @@ func (db *DB) runCommand(tx *storage.WriteTx, cmd Command) (err error) {
 		defer tx.RestoreLimits()
 	}
 	db.store.BeginCommand()
+	defer db.store.EndCommand()
 	return cmd.Run(tx, db.store)
 }
 

@@ -267,7 +267,7 @@ func (p *projector) collectRevisions(list []revisionInclude) error {
 			vectors = append(vectors, in.changeVector)
 		}
 		for _, vector := range vectors {
-			doc, ok, err := p.r.store.RevisionByVector(p.r.tx, vector)
+			doc, ok, err := p.r.store.Revisions().ByVector(p.r.tx, vector)
 			if err != nil {
 				return err
 			}
@@ -282,7 +282,7 @@ func (p *projector) addRevisionBefore(date string) error {
 	if err != nil || !p.row.IsDocument() {
 		return err
 	}
-	doc, ok, err := p.r.store.RevisionBefore(p.r.tx, p.row.Document.ID, at)
+	doc, ok, err := p.r.store.Revisions().Before(p.r.tx, p.row.Document.ID, at)
 	p.addRevision(IncludedRevision{date, doc}, ok && err == nil)
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -145,7 +146,7 @@ func (m *Matcher) Prefilter() *condition.Member {
 // @all_docs excludes the HiLo documents.
 func (m *Matcher) CoversCollection(collection string) bool {
 	if m.plan.allDocs {
-		return !strings.EqualFold(collection, docstore.HiLoCollection)
+		return !strings.EqualFold(collection, docpolicy.HiLoCollection)
 	}
 	return strings.EqualFold(collection, m.plan.collection) || fold(collection) == fold(m.plan.collection)
 }

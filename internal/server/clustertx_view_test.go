@@ -47,7 +47,7 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 	d, _ := s.Cluster().State().Database("db")
 	clusterTx := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
 	if body == nil {
-		_, _, err := db.Store().DeleteInClusterTx(tx, "x", clusterTx)
+		err := db.Store().ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "x"})
 		return err
 	}
 	data, err := jsondoc.Parse(body)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
@@ -89,37 +90,10 @@ func (r *localReplica) applyRecord(s *Server) {
 	if r.DB == nil {
 		return
 	}
-	record, store := r.LatestRecord(), r.DB.Store()
-	store.SetStoresOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
-	// An invalid property is only logged. The cluster stores records without validating them (see
-	// package dbrecord), so such a property may have been stored by another version of the server,
-	// or as part of a whole record that was not validated before it was proposed.
-	if policies, err := parseRevisionPolicies(record); err != nil {
-		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
-	} else {
-		store.SetRevisionPolicies(policies)
-	}
-	if policy, err := docpolicy.ParseConflictRevisions(record.Field("RevisionsForConflicts")); err != nil {
-		s.log.Error("failed to apply the revisions configuration for conflicts", "db", record.Name, "err", err)
-	} else {
-		store.SetConflictRevisionPolicy(policy)
-	}
-	if c, err := resolution.Parse(record.Field("ConflictSolverConfig")); err != nil {
-		s.log.Error("failed to apply the configuration of conflict resolution", "db", record.Name, "err", err)
-	} else {
-		store.SetKeptConflicts(c.KeptConflicts())
-	}
-	if policy, err := docpolicy.ParseCompression(record.Field("DocumentsCompression")); err != nil {
-		s.log.Error("failed to apply the compression configuration", "db", record.Name, "err", err)
-	} else {
-		store.SetCompressionPolicy(policy)
-	}
-	if schemas, err := validation.ParseConfiguration(record.ActiveField(state.SchemaValidationProperty), store.Schemas()); err != nil {
-		s.log.Error("failed to apply the schemas", "db", record.Name, "err", err)
-	} else {
-		store.SetSchemas(schemas)
-	}
-	store.SetHasArchival(record.ActiveField(state.DataArchivalProperty) != nil)
+	record := r.LatestRecord()
+	r.DB.Store().Configure(func(cfg *docpolicy.Config) {
+		configureWrites(cfg, record, s.cluster.State().ClusterVersion(), s.log)
+	})
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}
@@ -132,6 +106,42 @@ func (r *localReplica) applyRecord(s *Server) {
 	r.constraints.Update()
 	r.feedFollower.Wake()
 	r.Jobs.Reconcile(record)
+}
+
+// configureWrites sets the rules for writes that follow from a record and the cluster version.
+//
+// An invalid property is only logged. The cluster stores records without validating them (see package
+// dbrecord), so such a property may have been stored by another version of the server, or as part of
+// a whole record that was not validated before it was proposed.
+func configureWrites(cfg *docpolicy.Config, record *state.Database, clusterVersion int, log *slog.Logger) {
+	cfg.StoresOrigins = clusterVersion >= state.DurabilityVersion
+	cfg.ReplicatesRetention = clusterVersion >= state.WritePathVersion
+	cfg.HasArchival = record.ActiveField(state.DataArchivalProperty) != nil
+	if policies, err := parseRevisionPolicies(record); err != nil {
+		log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
+	} else {
+		cfg.Revisions = policies
+	}
+	if policy, err := docpolicy.ParseConflictRevisions(record.Field("RevisionsForConflicts")); err != nil {
+		log.Error("failed to apply the revisions configuration for conflicts", "db", record.Name, "err", err)
+	} else {
+		cfg.ConflictRevisions = policy
+	}
+	if c, err := resolution.Parse(record.Field("ConflictSolverConfig")); err != nil {
+		log.Error("failed to apply the configuration of conflict resolution", "db", record.Name, "err", err)
+	} else {
+		cfg.KeptConflicts = c.KeptConflicts()
+	}
+	if policy, err := docpolicy.ParseCompression(record.Field("DocumentsCompression")); err != nil {
+		log.Error("failed to apply the compression configuration", "db", record.Name, "err", err)
+	} else {
+		cfg.Compression = policy
+	}
+	if schemas, err := validation.ParseConfiguration(record.ActiveField(state.SchemaValidationProperty), cfg.Schemas); err != nil {
+		log.Error("failed to apply the schemas", "db", record.Name, "err", err)
+	} else {
+		cfg.Schemas = schemas
+	}
 }
 
 // parseRevisionPolicies parses the revisions configuration of a record. While a restored database

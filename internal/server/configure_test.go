@@ -36,7 +36,7 @@ func TestServer_AppliesRevisionsConfiguration(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := db.View(func(tx *storage.ReadTx) error {
-			if n, err := db.Store().RevisionCount(tx, "a"); n != count || err != nil {
+			if n, err := db.Store().Revisions().Count(tx, "a"); n != count || err != nil {
 				t.Errorf("%d revisions, %v, want %d", n, err, count)
 			}
 			return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
@@ -239,7 +240,7 @@ func (g *generator) hiLo() action {
 			return fmt.Errorf("the HiLo range is %+v, want a range that starts right after %d", cmd.Out, m.hiLoMax)
 		}
 		m.hiLoMax = cmd.Out.High
-		m.put("Raven/Hilo/users", docstore.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLoMax), false)
+		m.put("Raven/Hilo/users", docpolicy.HiLoCollection, fmt.Sprintf(`{"Max":%d,"@metadata":{"@collection":"@hilo"}}`, m.hiLoMax), false)
 		return nil
 	}}
 }

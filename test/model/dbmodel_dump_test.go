@@ -73,7 +73,7 @@ func (dump *dumper) document(id string) error {
 		return fmt.Errorf("Get: found = %v, want true; error: %w", ok, err)
 	}
 	saved := false
-	for r, err := range dump.store.Revisions(dump.tx, id) {
+	for r, err := range dump.store.Revisions().List(dump.tx, id) {
 		if err != nil {
 			return err
 		}
@@ -164,14 +164,14 @@ func (dump *dumper) series(id string) error {
 // revisions dumps the revisions of all documents, including deleted ones.
 func (dump *dumper) revisions() error {
 	ids := map[string]bool{}
-	for r, err := range dump.store.RevisionsSince(dump.tx, 0) {
+	for r, err := range dump.store.Revisions().Since(dump.tx, 0) {
 		if err != nil {
 			return err
 		}
 		ids[strings.ToLower(r.ID)] = true
 	}
 	for _, key := range sortedKeys(ids) {
-		for r, err := range dump.store.Revisions(dump.tx, key) {
+		for r, err := range dump.store.Revisions().List(dump.tx, key) {
 			if err != nil {
 				return err
 			}

@@ -51,7 +51,7 @@ func (h *harness) migrate() {
 	h.compression = docpolicy.Compression{All: !h.compression.All, Revisions: !h.compression.Revisions}
 	db, err := database.Open(h.options)
 	h.must("open a copy", err)
-	db.Store().SetCompressionPolicy(&h.compression)
+	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = &h.compression })
 	report, err := exportAndImport(old, db, h.gen.now)
 	h.must("copy", err)
 	if report.ProblemCount > 0 {

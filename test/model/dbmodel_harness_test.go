@@ -73,15 +73,19 @@ func (h *harness) open() {
 	db, err := database.Open(h.options)
 	h.must("open", err)
 	h.db, h.leases, h.gen.hasScriptEngine = db, nil, h.options.Scripts != nil
-	db.Store().SetCompressionPolicy(&h.compression)
+	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = &h.compression })
 	h.applyPolicies()
 }
 
 // applyPolicies sets the model's revision policies on the database.
 func (h *harness) applyPolicies() {
-	h.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: h.model.defaultRevisionPolicy})
-	if h.db.Store().SetConflictRevisionPolicy(nil); h.model.noConflictRevisions {
-		h.db.Store().SetConflictRevisionPolicy(&docpolicy.Revisions{Disabled: true})
+	h.db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: h.model.defaultRevisionPolicy}
+	})
+	if h.db.Store().Configure(func(cfg *docpolicy.Config) { cfg.ConflictRevisions = nil }); h.model.noConflictRevisions {
+		h.db.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.ConflictRevisions = &docpolicy.Revisions{Disabled: true}
+		})
 	}
 }
 
@@ -282,8 +286,10 @@ func (h *harness) check() {
 func (h *harness) deleteAll() {
 	h.t.Helper()
 	h.model.defaultRevisionPolicy = &docpolicy.Revisions{PurgeOnDelete: true}
-	h.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{
-		Default: h.model.defaultRevisionPolicy, Collections: map[string]docpolicy.Revisions{docstore.HiLoCollection: *h.model.defaultRevisionPolicy},
+	h.db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{
+			Default: h.model.defaultRevisionPolicy, Collections: map[string]docpolicy.Revisions{docpolicy.HiLoCollection: *h.model.defaultRevisionPolicy},
+		}
 	})
 	for _, key := range slices.Concat(sortedKeys(h.model.documents), sortedKeys(h.model.conflicts), sortedKeys(h.model.revisions)) {
 		if h.model.documents[key] == nil {

@@ -98,7 +98,7 @@ func (d *modelDocument) clone() *modelDocument {
 }
 
 func (m *dbModel) revisionPolicy(collection string) *docpolicy.Revisions {
-	if collection == docstore.HiLoCollection {
+	if collection == docpolicy.HiLoCollection {
 		return nil
 	}
 	return m.defaultRevisionPolicy
@@ -169,6 +169,7 @@ func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 	d := m.documents[key]
 	if d == nil {
 		d = newModelDocument(id, collection)
+		d.hasRevisions = len(m.revisions[key]) > 0
 		m.documents[key] = d
 		delete(m.tombstones, key)
 	} else if !resolved {

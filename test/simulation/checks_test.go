@@ -213,7 +213,7 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			// The revisions and conflicting versions are sorted below, because each node keeps them
 			// in arrival order.
 			var versions []string
-			for r, err := range store.Revisions(tx, d.ID) {
+			for r, err := range store.Revisions().List(tx, d.ID) {
 				if err != nil {
 					return err
 				}

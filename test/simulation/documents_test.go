@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -226,7 +227,7 @@ func cleanTombstones(c *client) error {
 // removeRevisions removes some of a shared document's revisions on the client's node.
 func removeRevisions(c *client) error {
 	id := fmt.Sprint(sharedPrefixes[c.rand.IntN(len(sharedPrefixes))], c.rand.IntN(sharedCount))
-	return c.runCommand(&database.RemoveRevisions{IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})
+	return c.runCommand(&database.RemoveRevisions{IDs: []string{id}, Filter: revision.Filter{To: time.Now()}, Limit: 1 + c.rand.IntN(2)})
 }
 
 // addConflict adds a conflicting version to a document, as an import from another database does.

@@ -12,7 +12,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -93,7 +92,7 @@ func (sim *simulation) checkLogHasOwnWrites(n *node) {
 		required, _ = changevector.Parse(log.Required)
 		return err
 	}))
-	if err != nil || len(written) == 0 || !docstore.ContainsLocalWrites(required, written) {
+	if err != nil || len(written) == 0 || !changevector.ContainsLocalWrites(required, written) {
 		sim.t.Errorf("the log has the writes %s, want %s %s too: %v", required, id, written, err)
 	}
 }

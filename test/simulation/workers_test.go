@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -191,7 +192,7 @@ func (c *consumer) confirm(versions []deliveredVersion) {
 	defer c.mu.Unlock()
 	for _, v := range versions {
 		d := c.documents[v.id]
-		if c.singleFailure || docstore.ContainsLocalWrites(common, v.vector) {
+		if c.singleFailure || changevector.ContainsLocalWrites(common, v.vector) {
 			d.confirmed[v.item], d.newestConfirmed = true, v.vector
 		}
 	}
@@ -246,7 +247,7 @@ func (c *consumer) describeMissed(proc *process, collection string) (problem str
 			if collection != "" && doc.Collection != collection {
 				continue
 			}
-			if doc.Collection == docstore.HiLoCollection || doc.Flags&docstore.FromIndex != 0 {
+			if doc.Collection == docpolicy.HiLoCollection || doc.Flags&docstore.FromIndex != 0 {
 				continue // HiLo documents are not delivered, and index outputs differ between replicas
 			}
 			vector, err := changevector.Parse(doc.ChangeVector)

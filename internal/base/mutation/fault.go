@@ -217,3 +217,13 @@ const (
 	// document, by naming the content's hash
 	TrustAttachmentHash Fault = "trust-hash"
 )
+
+// The faults that the metamorphic test must find.
+const (
+	// a cluster-wide delete of a missing document leaves no tombstone
+	SkipClusterTombstone Fault = "skip-cluster-tombstone"
+	// each replica applies the retention policy itself, to revisions in their order of arrival
+	RetainInArrivalOrder Fault = "retain-in-arrival-order"
+	// a revert stores a body that violates the collection's schema
+	RevertSkipsSchema Fault = "revert-skips-schema"
+)

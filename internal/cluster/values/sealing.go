@@ -103,6 +103,7 @@ type valueRole string
 const (
 	roleExchange valueRole = "compare-exchange "
 	roleDocument valueRole = "document "
+	roleVersion  valueRole = "version "
 	roleWriteSet valueRole = "write set "
 )
 
@@ -246,12 +247,20 @@ func (d DocumentWrite) seal(s *Sealer) (_ DocumentWrite, err error) {
 	if d.Document != nil {
 		d.Document, err = s.sealValue(roleDocument, sealed, d.ID, d.Document)
 	}
+	if err == nil && d.Version != nil {
+		d.Version, err = s.sealValue(roleVersion, sealed, d.ID, d.Version)
+	}
 	d.ID = sealed
 	return d, err
 }
 
 // open decrypts d in place. The ID of a deletion comes back in lower case.
 func (d *DocumentWrite) open(s *Sealer) (err error) {
+	if d.Version != nil {
+		if _, d.Version, err = s.openValue(roleVersion, d.ID, d.Version); err != nil {
+			return err
+		}
+	}
 	if d.Document != nil {
 		d.ID, d.Document, err = s.openValue(roleDocument, d.ID, d.Document)
 		return err

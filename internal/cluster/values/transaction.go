@@ -63,6 +63,8 @@ type DocumentWrite struct {
 	Base *string `json:",omitempty"`
 	// Serial is docstore.ClusterTx.Serial. It is false below state.VectorVersion.
 	Serial bool `json:",omitempty"`
+	// Version is a docstore.ClusterVersion. It is nil below state.WritePathVersion, and if Serial is set.
+	Version json.RawMessage `json:",omitempty"`
 }
 
 // ConfirmTransactions records that the replica on the node with the given Tag has applied all

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
@@ -55,7 +56,9 @@ func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
 	if err != nil || bytes.Equal(found.Counters, doc.Extensions.Counters) && bytes.Equal(found.TimeSeries, doc.Extensions.TimeSeries) {
 		return err
 	}
-	_, err = s.RewriteExtensions(tx, id, func(e *docstore.Extensions) { e.Counters, e.TimeSeries = found.Counters, found.TimeSeries })
+	_, err = s.UpdateExtensions(tx, id, docstore.ExtensionUpdate{Source: version.RestoredExtension}, func(e *docstore.Extensions) {
+		e.Counters, e.TimeSeries = found.Counters, found.TimeSeries
+	})
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -197,7 +198,7 @@ func (s *Store) updateAttachmentList(tx *storage.WriteTx, documentID string) (st
 	if err != nil {
 		return "", err
 	}
-	doc, err := s.UpdateExtensions(tx, documentID, func(e *docstore.Extensions) { e.Attachments = list })
+	doc, err := s.UpdateExtensions(tx, documentID, docstore.ExtensionUpdate{Source: version.Extension}, func(e *docstore.Extensions) { e.Attachments = list })
 	return doc.ChangeVector, err
 }
 
@@ -243,7 +244,7 @@ func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, 
 // change vector. The name is case-insensitive. The attachments of a revision have no change vectors
 // of their own, so the result has the revision's.
 func (s *Store) RevisionAttachment(tx storage.Tx, documentID, name, changeVector string) (Attachment, bool, error) {
-	revision, ok, err := s.RevisionByVector(tx, changeVector)
+	revision, ok, err := s.Revisions().ByVector(tx, changeVector)
 	if err != nil || !ok || !equalFolded(revision.ID, documentID) {
 		return Attachment{}, false, err
 	}

@@ -36,7 +36,9 @@ func newFixture(t *testing.T) *fixture {
 		t.Fatal(err)
 	}
 	f := &fixture{t: t, env: env, store: bundle.New(bundle.Options{NodeTag: "A", DatabaseID: databaseID, Now: now, Rand: rand.New(rand.NewPCG(3, 4))})}
-	f.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	f.store.Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	t.Cleanup(func() {
 		f.view(func(tx *storage.ReadTx) {
 			for problem := range f.store.Check(tx) {

@@ -3,7 +3,6 @@ package bundle
 import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -59,7 +58,7 @@ func (s *Store) dropSettledCounters(tx *storage.WriteTx, key []byte, settled cha
 			return err
 		}
 		vector, err := changevector.Parse(c.ChangeVector)
-		if err != nil || !docstore.ContainsLocalWrites(settled, vector) {
+		if err != nil || !changevector.ContainsLocalWrites(settled, vector) {
 			return err
 		}
 	}

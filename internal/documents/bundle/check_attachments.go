@@ -13,7 +13,7 @@ import (
 // revisionLists yields the attachment list of every revision.
 func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		for d, err := range s.RevisionsSince(tx, 0) {
+		for d, err := range s.Revisions().Since(tx, 0) {
 			if !yield(d.Extensions.Attachments, err) {
 				return
 			}

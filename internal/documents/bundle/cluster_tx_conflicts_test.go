@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -16,8 +17,10 @@ func newReplicasThatKeepConflicts(t *testing.T) []*replica {
 	t.Helper()
 	replicas := newReplicas(t)
 	for _, r := range replicas {
-		r.store.SetHasOtherReplicas(true)
-		r.store.SetKeptConflicts(&docstore.KeptConflicts{All: true})
+		r.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.HasOtherReplicas = true
+			cfg.KeptConflicts = &docpolicy.KeptConflicts{All: true}
+		})
 	}
 	return replicas
 }

@@ -1,7 +1,6 @@
 package bundle_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -26,30 +26,20 @@ func (r *replica) applyClusterTx(t testing.TB, n int64, collection string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.update(t, func(tx *storage.WriteTx) error {
-		if isApplied, err := r.store.HasClusterTx(tx, "a", clusterTx); isApplied || err != nil {
-			return err
-		}
-		if collection == "" {
-			_, _, err := r.store.DeleteInClusterTx(tx, "a", clusterTx)
-			return err
-		}
-		put := docstore.Put{ID: "a", Data: doc, ClusterTx: clusterTx}
-		_, err := r.store.Put(tx, put)
-		if errors.As(err, new(*docstore.CollectionMismatchError)) {
-			if _, _, err = r.store.DeleteInClusterTx(tx, "a", clusterTx); err == nil {
-				_, err = r.store.Put(tx, put)
-			}
-		}
-		return err
-	})
+	write := docstore.ClusterWrite{Tx: clusterTx, ID: "a", Data: doc}
+	if collection == "" {
+		write.Data = nil
+	}
+	r.update(t, func(tx *storage.WriteTx) error { return r.store.ApplyClusterWrite(tx, &write) })
 }
 
 // configureCollections enables revisions only for the given collections.
 func configureCollections(replicas []*replica, policies map[string]docpolicy.Revisions) {
 	for _, r := range replicas {
-		r.store.SetHasOtherReplicas(true)
-		r.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Collections: policies})
+		r.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.HasOtherReplicas = true
+			cfg.Revisions = &docpolicy.RevisionConfig{Collections: policies}
+		})
 	}
 }
 
@@ -69,7 +59,7 @@ func (r *replica) enforce(t *testing.T, batchSize int) {
 	t.Helper()
 	for removed := batchSize; removed == batchSize; {
 		r.update(t, func(tx *storage.WriteTx) (err error) {
-			removed, err = r.store.EnforcePolicy(tx, "a", docstore.EnforceOptions{Limit: batchSize})
+			removed, err = r.store.Revisions().Enforce(tx, "a", revision.EnforceOptions{}, revision.RemoveOptions{Limit: batchSize})
 			return err
 		})
 	}
@@ -134,7 +124,7 @@ func TestCollectionChange_ChangeVectorIdentifiesTheNewVersion(t *testing.T) {
 	r := newCollectionChange(t, map[string]docpolicy.Revisions{"old": {}, "new": {}})[0]
 	vector := r.history(t, "a")[0].ChangeVector
 	r.view(t, func(tx *storage.ReadTx) {
-		if d, _, err := r.store.RevisionByVector(tx, vector); err != nil || d.Collection != "New" {
+		if d, _, err := r.store.Revisions().ByVector(tx, vector); err != nil || d.Collection != "New" {
 			t.Errorf("the revision is in the collection %q, want New; %v", d.Collection, err)
 		}
 		for collection, wantDelete := range map[string]bool{"Old": true, "New": false, "": false} {
@@ -213,7 +203,7 @@ func TestCollectionChange_DeletesBothRevisionsFromAnotherGroup(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)
 	r := replicas[0]
-	r.store.SetHasExternalPeers(true)
+	r.store.Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true })
 	r.update(t, func(tx *storage.WriteTx) error {
 		for i, d := range slices.Backward(history) {
 			vector, err := changevector.Parse(d.ChangeVector)
@@ -222,7 +212,7 @@ func TestCollectionChange_DeletesBothRevisionsFromAnotherGroup(t *testing.T) {
 			}
 			vector = vector.Version().With(changevector.ReceivedTag, int64(len(history)-i), "0123456789012345678901")
 			in := docstore.RestoredRevision{
-				ID: d.ID, ChangeVector: vector.String(), At: d.LastModified, Flags: d.Flags, Data: d.Data, FromReplica: true,
+				ID: d.ID, ChangeVector: vector.String(), At: d.LastModified, Flags: d.Flags, Data: d.Data, From: docstore.FromReplica,
 			}
 			if _, _, err := r.store.RestoreRevision(tx, in, nil); err != nil {
 				return err
@@ -230,9 +220,9 @@ func TestCollectionChange_DeletesBothRevisionsFromAnotherGroup(t *testing.T) {
 		}
 		return nil
 	})
-	filter := docstore.RevisionFilter{To: time.Unix(1e11, 0), ChangeVectors: []string{r.history(t, "a")[0].ChangeVector}}
+	filter := revision.Filter{To: time.Unix(1e11, 0), ChangeVectors: []string{r.history(t, "a")[0].ChangeVector}}
 	r.update(t, func(tx *storage.WriteTx) error {
-		_, err := r.store.DeleteRevisions(tx, "a", filter, 10)
+		_, err := r.store.Revisions().Delete(tx, "a", filter, revision.RemoveOptions{Limit: 10})
 		return err
 	})
 	r.wantVersions(t, "a", 1)
@@ -275,7 +265,11 @@ func TestCollectionChange_LaggingReplicaKeepsTheHistoryOfADeletedDocument(t *tes
 }
 
 func TestCollectionChange_PurgedRevisionDoesNotReturnFromAnotherReplica(t *testing.T) {
-	replicas := newCollectionChange(t, map[string]docpolicy.Revisions{"old": {Keep: new(int64(1))}, "new": {}})
+	replicas := newReplicas(t)
+	useNewestFormat(replicas)
+	configureCollections(replicas, map[string]docpolicy.Revisions{"old": {Keep: new(int64(1))}, "new": {}})
+	replicas[0].applyClusterTx(t, 1, "Old")
+	replicas[0].applyClusterTx(t, 2, "New")
 	replicas[2].applyClusterTx(t, 1, "Old")
 	replicas[0].apply(t, replicas[2].feed(t, 0)...)
 	replicas[0].wantVersions(t, "a", 0, 2)
@@ -309,8 +303,10 @@ func BenchmarkClusterTxWithRevisions(b *testing.B) {
 			replicas := newReplicas(b)
 			enableRevisions(replicas)
 			r := replicas[0]
-			r.store.SetHasOtherReplicas(peers != "none")
-			r.store.SetHasExternalPeers(peers == "external")
+			r.store.Configure(func(cfg *docpolicy.Config) {
+				cfg.HasOtherReplicas = peers != "none"
+				cfg.HasExternalPeers = peers == "external"
+			})
 			b.ReportAllocs()
 			for n := int64(1); b.Loop(); n++ {
 				r.applyClusterTx(b, n, "Kept")

@@ -181,7 +181,9 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 		m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 		m.open(t)
 		if disabled {
-			m.store.SetConflictRevisionPolicy(&docpolicy.Revisions{Disabled: true})
+			m.store.Configure(func(cfg *docpolicy.Config) {
+				cfg.ConflictRevisions = &docpolicy.Revisions{Disabled: true}
+			})
 		}
 		m.update(t, func(tx *storage.WriteTx) error {
 			for i, text := range []string{`{"n":1}`, `{"n":2}`, `{"n":3}`} {
@@ -204,7 +206,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 		})
 		m.view(t, func(tx *storage.ReadTx) {
 			var got []string
-			for r, err := range m.store.Revisions(tx, "a") {
+			for r, err := range m.store.Revisions().List(tx, "a") {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -270,8 +272,9 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	m := &storeFixture{disk: memfs.New(memfs.WithoutCrashTracking()), now: time.Unix(1e9, 0)}
 	m.open(t)
+	at := m.now
 	version := func(text string) docstore.Version {
-		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: m.now}, Deleted: text == ""}
+		v := docstore.Version{Document: docstore.Document{ID: "a", LastModified: at}, Deleted: text == ""}
 		if text != "" {
 			body, err := jsondoc.Parse([]byte(text))
 			if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -45,6 +46,11 @@ func (r *CountersResult) addList(i int, counters iter.Seq2[counter.Counter, erro
 // counter.Store.Do. If an operation is refused after an earlier one has written, the caller must
 // roll back tx.
 func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op) (CountersResult, error) {
+	return s.ChangeCountersAs(tx, version.Extension, id, ops)
+}
+
+// ChangeCountersAs is like ChangeCounters, and writes the document by the rules of the given source.
+func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id string, ops []counter.Op) (CountersResult, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err != nil {
 		return CountersResult{}, err
@@ -52,7 +58,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 	if !ok {
 		return CountersResult{}, &docstore.MissingDocumentError{ID: id, Reason: "it cannot have counters"}
 	}
-	before, err := s.extensionSnapshot(tx, &doc)
+	update, err := s.prepareUpdate(tx, source, &doc)
 	if err != nil {
 		return CountersResult{}, err
 	}
@@ -73,7 +79,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 		namesChanged = namesChanged || out.Existed != out.Exists || out.Changed && op.Kind == counter.Merge
 	}
 	if namesChanged {
-		if doc, err = s.updateCounterList(tx, doc.ID, key, before); err != nil {
+		if doc, err = s.updateCounterList(tx, doc.ID, key, update); err != nil {
 			return CountersResult{}, err
 		}
 		if doc.ChangeVector != result.ChangeVector {
@@ -86,9 +92,8 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 }
 
 // updateCounterList writes the document with its current counter names, unless its list already
-// matches. before is the result of extensionSnapshot, taken before the counters were changed, so
-// that a revision of the previous version shows the earlier values.
-func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, before *docstore.Extensions) (docstore.Document, error) {
+// matches. update is the result of prepareUpdate.
+func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, update docstore.ExtensionUpdate) (docstore.Document, error) {
 	names, err := s.counterNames(tx, key)
 	if err != nil {
 		return docstore.Document{}, err
@@ -97,7 +102,7 @@ func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, be
 	if err != nil || bytes.Equal(names, doc.Extensions.Counters) {
 		return doc, err
 	}
-	return s.UpdateExtensionsFrom(tx, id, before, func(e *docstore.Extensions) { e.Counters = names })
+	return s.UpdateExtensions(tx, id, update, func(e *docstore.Extensions) { e.Counters = names })
 }
 
 // recordCounterChanges records one change event for each changed counter, however many operations

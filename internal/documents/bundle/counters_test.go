@@ -50,7 +50,9 @@ func (m *storeFixture) open(t rapid.TB) {
 		Now: func() time.Time { m.now = m.now.Add(time.Second); return m.now },
 	})
 	if m.withRevisions {
-		m.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		m.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 	}
 }
 
@@ -229,7 +231,7 @@ func (m *storeFixture) check(t *rapid.T) {
 		}
 		for id, want := range m.revisions {
 			i := len(want)
-			for r, err := range m.store.Revisions(tx, id) {
+			for r, err := range m.store.Revisions().List(tx, id) {
 				if err != nil || i == 0 {
 					t.Fatalf("revisions of %s: got error %v or an extra revision, with %d expected revisions left", id, err, i)
 				}

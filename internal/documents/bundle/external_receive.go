@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/mutation"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
@@ -27,7 +27,7 @@ type ExternalBatch struct {
 	// writes to arrive.
 	TrimUnknown bool
 	// DeliveredEtag applies if replication also runs in the opposite direction. It is the etag up
-	// to which the sender has received this replica's changes; see docstore.Sender.
+	// to which the sender has received this replica's changes; see version.Sender.
 	DeliveredEtag int64
 }
 
@@ -74,7 +74,7 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 // batch. A HiLo document is not stored as it is: it only raises the maximum in the local HiLo
 // document.
 func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, startEtag int64) error {
-	if docstore.IsHiLo(validated.DocumentID) {
+	if version.IsHiLo(validated.DocumentID) {
 		return s.HiLo().Raise(tx, validated.ID, validated.Data)
 	}
 	// An item with isCleanup deletes extensions to complete a tentative delete of the document in
@@ -91,7 +91,7 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 	}
 	writerID := s.WriterID()
 	item, vector := validated.Item, validated.vector
-	if !s.StoresOrigins() {
+	if !s.Config().StoresOrigins {
 		item.DropOrigin()
 	}
 	if !mutation.Is(mutation.ReceiveUnmarked) {

@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
@@ -60,14 +62,18 @@ func (c *Change) IsDelete() bool {
 }
 
 // StaysInCluster reports whether the change must not be sent to other groups, because it is the
-// output of an index or belongs to a collection in which this cluster's tasks keep their state (see
-// docstore.IsBookkeeping).
+// output of an index, comes from a retention policy, or belongs to a collection in which this
+// cluster's tasks keep their state (see docpolicy.IsBookkeeping).
 func (c *Change) StaysInCluster() bool {
 	if c.Kind.isExtensionRow() {
 		return false
 	}
-	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) ||
-		docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
+	return docpolicy.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) ||
+		docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex) || c.isRetentionRecord()
+}
+
+func (c *Change) isRetentionRecord() bool {
+	return c.Kind == RemovedRevisions && revision.IsRetentionRecord(&c.Row)
 }
 
 // ContentHashes returns the hashes of the contents attached to a document.
@@ -138,26 +144,28 @@ func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item
 	if err != nil {
 		return item, false, err
 	}
-	version := stored.Version()
-	fingerprint := versionFingerprint(version, c.Kind, &c.Row)
+	writes := stored.Version()
+	fingerprint := versionFingerprint(writes, c.Kind, &c.Row)
 	holders := matchingHolders(stored, fingerprint)
 	if c.Kind == Revisions && c.IsLate() || mutation.Is(mutation.EchoToSourceGroup) {
 		holders = nil // a group that holds a version may not have kept a revision of it
 	}
 	receiverHasIt := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })
-	if receiverHasIt || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
+	if receiverHasIt || c.isRetentionRecord() || len(writes) == 0 || version.IsHiLo(c.DocumentID()) && c.Kind != Documents {
 		return item, false, nil
 	}
-	if item, ok, err = s.MakeItem(tx, c); err != nil || !ok || !c.Kind.isExtensionRow() && docstore.IsBookkeeping(item.Collection) {
+	if item, ok, err = s.MakeItem(tx, c); err != nil || !ok || !c.Kind.isExtensionRow() && docpolicy.IsBookkeeping(item.Collection) {
 		return item, false, err
 	}
-	item.ChangeVector = changevector.Merge(version, holders).With(changevector.HolderTag, fingerprint, from).String()
+	item.ChangeVector = changevector.Merge(writes, holders).With(changevector.HolderTag, fingerprint, from).String()
 	if c.Kind.isExtensionRow() {
 		item.Row = replaceRowVector(c.Kind, &c.Row, item.ChangeVector)
 	} else if c.Kind == RemovedRevisions {
-		item.Row, err = docstore.ExternalRemovalScope(item.Row)
+		item.Row, err = revision.ExternalScope(item.Row)
 	}
-	item.Origin.Vector = versionText(item.Origin.Vector)
+	// Other groups reject an origin with writes that the version lacks, as a cluster-wide write can have.
+	origin, _ := changevector.Parse(item.Origin.Vector)
+	item.Origin.Vector = slices.DeleteFunc(origin.Version(), func(e changevector.Entry) bool { return !writes.Includes(e) }).String()
 	if err == nil {
 		err = s.markCleanup(tx, &c, &item)
 	}

@@ -13,9 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
@@ -47,7 +50,7 @@ var ticksMax = docrow.TimeToTicks(time.Date(9000, time.January, 1, 0, 0, 0, 0, t
 //
 // ok is false if nothing should be stored. Besides an invalid item, that applies to an item that
 // only deletes data while ignoreDeletes is true, to an item in a collection that is private to a
-// cluster (docstore.IsBookkeeping), and to any item with the ID of a HiLo document, other than that
+// cluster (docpolicy.IsBookkeeping), and to any item with the ID of a HiLo document, other than that
 // document itself.
 func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err error) {
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
@@ -66,7 +69,7 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 	if err == nil {
 		err = docstore.CheckID(vi.DocumentID)
 	}
-	return vi, ok && err == nil && (vi.Kind == Documents || !docstore.IsHiLo(vi.DocumentID)), err
+	return vi, ok && err == nil && (vi.Kind == Documents || !version.IsHiLo(vi.DocumentID)), err
 }
 
 // parseVector parses one of the item's change vectors and adds its writes to vi.writes. It rejects
@@ -133,14 +136,14 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 	}
 	if !hasBody {
 		vi.Collection = cmp.Or(vi.Collection, docrow.EmptyCollection)
-		return !ignoreDeletes && !docstore.IsBookkeeping(vi.Collection), nil
+		return !ignoreDeletes && !docpolicy.IsBookkeeping(vi.Collection), nil
 	}
 	if err := docstore.CheckPut(vi.ID, vi.Data); err != nil {
 		return false, err
 	}
 	metadata, _ := vi.Data.Root().Field("@metadata")
 	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String &&
-		docstore.IsBookkeeping(collection.Str()) {
+		docpolicy.IsBookkeeping(collection.Str()) {
 		return false, nil
 	}
 	if ignoreDeletes {
@@ -195,7 +198,7 @@ func (vi *ValidatedItem) validateAttachments() error {
 // validateRow checks Item.Row, whose content depends on the kind. For a revision, it also clears
 // the flags that another group may not set.
 //
-// For a removed revision, Row is docstore.RemovedRevision.Scope, which describes the revisions that
+// For a removed revision, Row is revision.Removal.Scope, which describes the revisions that
 // must stay removed, and validateRow converts it to its external form. Its first field is the
 // change vector of the removed revision, which ends at a zero byte and must not be empty.
 func (vi *ValidatedItem) validateRow() (err error) {
@@ -213,7 +216,7 @@ func (vi *ValidatedItem) validateRow() (err error) {
 		vi.Flags = docrow.AllFlags(vi.Row) & externalFlags &^ docrow.HasExtensions
 		vi.Row = docrow.AppendFlags(nil, vi.Flags, lists)
 	case RemovedRevisions:
-		if vi.Row, err = docstore.ExternalRemovalScope(vi.Row); err != nil || len(vi.Row) > 4*ExternalVectorBytesMax || vi.Row[0] == 0 {
+		if vi.Row, err = revision.ExternalScope(vi.Row); err != nil || len(vi.Row) > 4*ExternalVectorBytesMax || vi.Row[0] == 0 {
 			return InvalidItem("it does not identify the removed revision")
 		}
 	default:

@@ -25,7 +25,7 @@ const (
 	// series.
 	TimeSeries
 	DeletedRanges    // deleted ranges of time series
-	RemovedRevisions // revisions removed on request, not by a retention policy
+	RemovedRevisions // the removal records of revisions
 	Receipts         // receipts of retryable writes
 
 	kindCount = iota
@@ -70,7 +70,7 @@ var rowsByKind = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Se
 		return s.series.DeletedRangeRows(tx, after)
 	},
 	RemovedRevisions: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) {
-		return s.ChangeFeed().RemovedRevisionRows(tx, after)
+		return s.Revisions().RemovalRows(tx, after)
 	},
 	Receipts: func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
 }

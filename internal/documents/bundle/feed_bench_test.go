@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -34,7 +35,7 @@ func BenchmarkFeed(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			env, store := openEnv(b, memfs.New(memfs.WithoutCrashTracking())), newStore(b)
-			store.SetRevisionPolicies(nil)
+			store.Configure(func(cfg *docpolicy.Config) { cfg.Revisions = nil })
 			defer func() { must(b, env.Close()) }()
 			data, err := jsondoc.Parse([]byte(`{"Name":"Ada","@metadata":{"@collection":"Users"}}`))
 			must(b, err)

@@ -184,7 +184,7 @@ func liveRows(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bun
 	}
 	eachEtag(add, bundle.Documents, store.Since(tx, 0, 0), func(d docstore.Document) int64 { return d.Etag })
 	eachEtag(add, bundle.Tombstones, store.Tombstones(tx, 0), func(d docstore.Tombstone) int64 { return d.Etag })
-	eachEtag(add, bundle.Revisions, store.RevisionsSince(tx, 0), func(d docstore.Document) int64 { return d.Etag })
+	eachEtag(add, bundle.Revisions, store.Revisions().Since(tx, 0), func(d docstore.Document) int64 { return d.Etag })
 	eachEtag(add, bundle.Conflicts, store.VersionsSince(tx, 0), func(v docstore.Version) int64 { return v.Etag })
 	eachEtag(add, bundle.Counters, store.CountersSince(tx, 0), func(c counter.ChangedDocument) int64 { return c.Etag })
 	for s, err := range store.SegmentsSince(tx, 0) {

@@ -3,6 +3,7 @@ package bundle
 import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -77,8 +78,7 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 }
 
 // OnRevisionAdded returns the lists to store in a new revision of a document whose lists are e. It
-// takes a reference to each blob in the attachment list. It replaces the list of counters with
-// their current values, and the list of time series with their summaries (see seriesSnapshot). It
+// takes a reference to each blob in the attachment list, and a Snapshot of the other lists. It
 // also returns the number of etags that the revision's attachments take, which is one each.
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
@@ -86,13 +86,22 @@ func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Exte
 	if !mutation.Is(mutation.SkipAttachmentRefs) {
 		etags, err = s.attachments.RetainForRevision(tx, e.Attachments)
 	}
-	if err == nil && e.Counters != nil {
+	if err == nil {
+		e, err = s.Snapshot(tx, key, e)
+	}
+	return e, etags, err
+}
+
+// Snapshot replaces the list of counters with their current values, and the list of time series with
+// their summaries (see seriesSnapshot).
+func (s *Store) Snapshot(tx storage.Tx, key []byte, e docstore.Extensions) (_ docstore.Extensions, err error) {
+	if e.Counters != nil {
 		e.Counters, err = s.counterValues(tx, key)
 	}
 	if err == nil && e.TimeSeries != nil {
 		e.TimeSeries, err = s.seriesSnapshot(tx, key)
 	}
-	return e, etags, err
+	return e, err
 }
 
 // OnRevisionRemoved releases the attachment contents of a removed revision.
@@ -104,21 +113,16 @@ func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) er
 	return s.attachments.ReleaseForRevision(tx, e.Attachments)
 }
 
-// extensionSnapshot returns the current counter values and time series summaries of a document, if
-// its next write must first save the current version as a revision. Otherwise it returns nil. A
-// caller takes this snapshot before it changes counters or time series, and passes it to
-// UpdateExtensionsFrom afterwards, so that the revision shows the earlier state.
-func (s *Store) extensionSnapshot(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
-	needsRevision, err := s.NeedsRevision(tx, d)
+// prepareUpdate returns the argument for UpdateExtensions. A caller calls it before it changes counters
+// or time series, so that the revision of the replaced version, if it needs one, shows their earlier
+// state.
+func (s *Store) prepareUpdate(tx storage.Tx, source version.Source, d *docstore.Document) (docstore.ExtensionUpdate, error) {
+	update := docstore.ExtensionUpdate{Source: source}
+	needsRevision, err := s.NeedsRevision(tx, source, d)
 	if err != nil || !needsRevision {
-		return nil, err
+		return update, err
 	}
-	snapshot := &docstore.Extensions{}
-	if d.Extensions.Counters != nil {
-		snapshot.Counters, err = s.counterValues(tx, foldID(d.ID))
-	}
-	if err == nil && d.Extensions.TimeSeries != nil {
-		snapshot.TimeSeries, err = s.seriesSnapshot(tx, foldID(d.ID))
-	}
-	return snapshot, err
+	snapshot, err := s.Snapshot(tx, foldID(d.ID), d.Extensions)
+	update.Previous = &snapshot
+	return update, err
 }

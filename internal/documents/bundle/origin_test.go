@@ -13,8 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -98,9 +100,11 @@ func newOriginModel(t *testing.T, seed uint64) *originModel {
 		r := &modelReplica{history: history{map[int]bool{}, map[int]bool{}}}
 		r.now = time.Unix(1e9+m.rng.Int64N(600), 0) // the clocks differ by up to ten minutes
 		r.replica = newReplicaWithClock(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
-		r.store.SetHasOtherReplicas(true)
-		r.store.SetStoresOrigins(true)
-		r.store.SetKeptConflicts(&docstore.KeptConflicts{All: m.keepConflicts})
+		r.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.HasOtherReplicas = true
+			cfg.StoresOrigins = true
+			cfg.KeptConflicts = &docpolicy.KeptConflicts{All: m.keepConflicts}
+		})
 		r.put(t, "content")
 		r.update(t, func(tx *storage.WriteTx) error { return attachContent(tx, r.store, "content", "content") })
 		m.replicas = append(m.replicas, r)
@@ -203,7 +207,7 @@ func (m *originModel) writeDerived(tx *storage.WriteTx, r *modelReplica, kind, b
 	switch kind {
 	case 0:
 		r.expired[body] = true
-		_, _, err = r.store.DeleteAutomatically(tx, modelDocumentID, docstore.Any())
+		_, _, err = r.store.DeleteAs(tx, version.Job, modelDocumentID, docstore.Any())
 	case 1, 2:
 		_, _, err = r.store.RemoveScheduleDate(tx, modelDocumentID, docstore.Refresh)
 	case 3:

@@ -34,7 +34,7 @@ func (s *Store) HasPurgeable(tx storage.Tx, limits PurgeLimits) (bool, error) {
 	if has, err := s.series.HasPurgeableRanges(tx, limits.Ranges, canPurge); err != nil || has {
 		return has, err
 	}
-	if has, err := s.HasPurgeableRemovals(tx, limits.Ranges, canPurge); err != nil || has {
+	if has, err := s.Revisions().HasPurgeableRemovals(tx, limits.Ranges, canPurge); err != nil || has {
 		return has, err
 	}
 	return s.Store.HasPurgeable(tx, limits.Tombstones)
@@ -47,7 +47,7 @@ func (s *Store) CountDeletionMarkers(tx storage.Tx, after int64) (int64, error) 
 	if err != nil {
 		return 0, err
 	}
-	revisions, err := s.CountRemovedRevisions(tx, after)
+	revisions, err := s.Revisions().CountRemovals(tx, after)
 	if err != nil {
 		return 0, err
 	}
@@ -66,7 +66,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, limits PurgeLimits, batchMa
 		counts.DeletedRanges, err = s.series.PurgeRanges(tx, limits.Ranges, batchMax, canPurge)
 	}
 	if err == nil {
-		counts.RemovedRevisions, err = s.PurgeRemovals(tx, limits.Ranges, batchMax, canPurge)
+		counts.RemovedRevisions, err = s.Revisions().PurgeRemovals(tx, limits.Ranges, batchMax, canPurge)
 	}
 	return counts, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -107,7 +108,7 @@ func newReplicaWithDeletes(t testing.TB, count int) *replica {
 func (r *replica) deletedIDs(t testing.TB) (ids []string) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
-		for d, err := range r.store.DeletedDocuments(tx, math.MaxInt64) {
+		for d, err := range r.store.Revisions().Bin(tx, math.MaxInt64) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -159,7 +160,9 @@ func TestExternalRemovalScope_CoversOnlyTheRemovedRevisions(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)
 	source, archive := replicas[0], replicas[2]
-	archive.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	archive.store.Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	for n := 1; n <= 4; n++ {
 		source.putInCollection(t, "a", "Few", n)
 		archive.apply(t, source.feed(t, 0)...)
@@ -171,14 +174,14 @@ func TestExternalRemovalScope_CoversOnlyTheRemovedRevisions(t *testing.T) {
 				t.Fatal(err)
 			}
 			archive.update(t, func(tx *storage.WriteTx) error {
-				removal, err := docstore.DecodeRemovedRevision(&c.Row)
+				removal, err := revision.DecodeRemoval(&c.Row)
 				if err != nil {
 					return err
 				}
-				if removal.Scope, err = docstore.ExternalRemovalScope(removal.Scope); err != nil {
+				if removal.Scope, err = revision.ExternalScope(removal.Scope); err != nil {
 					return err
 				}
-				return archive.store.ApplyRemovedRevision(tx, removal)
+				return archive.store.Revisions().ApplyRemoval(tx, removal)
 			})
 		}
 	})
@@ -196,7 +199,7 @@ func TestReplicas_ImportRemovedRevisionsAtTheirFormerPosition(t *testing.T) {
 	dump := writer.history(t, "a")
 	for range 2 {
 		writer.update(t, func(tx *storage.WriteTx) error {
-			_, err := writer.store.DeleteRevisions(tx, "a", docstore.RevisionFilter{To: dump[2].LastModified}, 10)
+			_, err := writer.store.Revisions().Delete(tx, "a", revision.Filter{To: dump[2].LastModified}, revision.RemoveOptions{Limit: 10})
 			return err
 		})
 		converge(t, replicas)

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -24,7 +25,7 @@ import (
 func (r *replica) history(t rapid.TB, id string) (history []docstore.Document) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
-		for d, err := range r.store.Revisions(tx, id) {
+		for d, err := range r.store.Revisions().List(tx, id) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -35,14 +36,12 @@ func (r *replica) history(t rapid.TB, id string) (history []docstore.Document) {
 	return history
 }
 
-// revisions returns the change vector, flags and body of each revision of a document, sorted as
-// strings.
+// revisions returns the change vector, flags and body of each revision of a document, newest first.
 func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 	t.Helper()
 	for _, d := range r.history(t, id) {
 		list = append(list, fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text())))
 	}
-	slices.Sort(list)
 	return list
 }
 
@@ -50,9 +49,11 @@ func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 // when a document is deleted, Few keeps two, and all others keep every revision.
 func enableRevisions(replicas []*replica) {
 	for _, r := range replicas {
-		r.store.SetHasOtherReplicas(true)
-		r.store.SetRevisionPolicies(&docpolicy.RevisionConfig{
-			Default: &docpolicy.Revisions{}, Collections: map[string]docpolicy.Revisions{"purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))}},
+		r.store.Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = true })
+		r.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{
+				Default: &docpolicy.Revisions{}, Collections: map[string]docpolicy.Revisions{"purged": {PurgeOnDelete: true}, "few": {Keep: new(int64(2))}},
+			}
 		})
 	}
 }
@@ -61,7 +62,7 @@ func enableRevisions(replicas []*replica) {
 func (r *replica) removeRevisions(t rapid.TB, id string, limit int) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
-		_, err := r.store.DeleteRevisions(tx, id, docstore.RevisionFilter{To: time.Unix(1e11, 0)}, limit)
+		_, err := r.store.Revisions().Delete(tx, id, revision.Filter{To: time.Unix(1e11, 0)}, revision.RemoveOptions{Limit: limit})
 		return err
 	})
 }
@@ -85,6 +86,9 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
 		enableRevisions(replicas)
+		if rapid.Bool().Draw(rt, "newest format") {
+			useNewestFormat(replicas)
+		}
 		var inFlight []encodedItem
 		removed := map[string]bool{}
 		n := 0
@@ -200,18 +204,18 @@ func TestReplicas_ReorderHistoryThatArrivedInReverse(t *testing.T) {
 	reader.view(t, func(tx *storage.ReadTx) {
 		for _, want := range history {
 			for _, find := range []func(storage.Tx, string, time.Time) (docstore.Document, bool, error){
-				reader.store.RevisionBefore, reader.store.RevisionAsOf,
+				reader.store.Revisions().Before, reader.store.Revisions().AsOf,
 			} {
 				if got, _, err := find(tx, "a", want.LastModified); err != nil || got.ChangeVector != want.ChangeVector {
 					t.Errorf("the revision at %v is %q, want %q; %v", want.LastModified, got.ChangeVector, want.ChangeVector, err)
 				}
 			}
 		}
-		if _, found, err := reader.store.RevisionAsOf(tx, "a", time.Unix(1, 0)); found || err != nil {
+		if _, found, err := reader.store.Revisions().AsOf(tx, "a", time.Unix(1, 0)); found || err != nil {
 			t.Errorf("RevisionAsOf found a revision before the document was created; %v", err)
 		}
 		var deleted []string
-		for d, err := range reader.store.DeletedDocuments(tx, math.MaxInt64) {
+		for d, err := range reader.store.Revisions().Bin(tx, math.MaxInt64) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -326,7 +330,7 @@ func TestReplicas_EndHistoryWithTheWinner(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)
 	for _, r := range replicas {
-		r.store.SetStoresOrigins(true)
+		r.store.Configure(func(cfg *docpolicy.Config) { cfg.StoresOrigins = true })
 	}
 	writer, stale := replicas[0], replicas[2]
 	writer.putInCollection(t, "updated", "Kept", 1)
@@ -363,8 +367,10 @@ func TestReplicas_ImportOnAnotherReplicaDoesNotDoubleRevisions(t *testing.T) {
 func TestReplicas_KeepImportedRevisionsBeyondTheLimitForConflicts(t *testing.T) {
 	replicas := newReplicas(t)
 	for _, r := range replicas {
-		r.store.SetHasOtherReplicas(true)
-		r.store.SetConflictRevisionPolicy(&docpolicy.Revisions{Keep: new(int64(2))})
+		r.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.HasOtherReplicas = true
+			cfg.ConflictRevisions = &docpolicy.Revisions{Keep: new(int64(2))}
+		})
 	}
 	replicas[0].importVersions(t, "a", 4)
 	converge(t, replicas)

@@ -12,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -266,7 +268,7 @@ func TestIncrement_AddsToLegacyEntries(t *testing.T) {
 	r := newReplica(t, "A", "0123456789012345678901")
 	r.put(t, id)
 	r.update(t, func(tx *storage.WriteTx) error {
-		return r.store.RestoreSeries(tx, id, "INC:Steps", []timeseries.Entry{{At: 1000, Values: []float64{5}, Tag: "TC:INC-A"}})
+		return r.store.RestoreSeries(tx, version.Extension, id, "INC:Steps", []timeseries.Entry{{At: 1000, Values: []float64{5}, Tag: "TC:INC-A"}})
 	})
 	r.changeSeries(t, bundle.SeriesChange{ID: id, Name: "INC:Steps", Increments: []timeseries.Entry{{At: 1000, Values: []float64{2}}}})
 	r.view(t, func(tx *storage.ReadTx) {
@@ -334,7 +336,7 @@ func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 
 func (r *replica) setGrouped(grouped bool) {
 	r.grouped = grouped
-	r.store.SetHasOtherReplicas(grouped)
+	r.store.Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = grouped })
 }
 
 // Extensions that arrive while a document is in conflict become visible once the conflict is

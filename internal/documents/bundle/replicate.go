@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -13,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/receipt"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -35,16 +38,19 @@ type Item struct {
 	Collection   string
 	Data         jsondoc.Doc // nil for a tombstone
 	Attachments  []Attachment
+	// Key is the position of a revision in its history. It is encoded in place of Collection, which
+	// no release reads for a revision. It is zero if the sender has no keys.
+	Key revision.Key
 	// Row holds data that depends on the kind. For a document it is the JSON array of its time
 	// series names, because their rows store the names only in lower case. For a revision it is the
 	// flags field of the stored row, which includes the extension lists. For a removed revision it
-	// is docstore.RemovedRevision.Scope. For a receipt it is the client's sequence number for the
+	// is revision.Removal.Scope. For a receipt it is the client's sequence number for the
 	// write (receipt.ID.Number) and the response.
 	Row []byte
 
 	external bool // the item comes from outside the group; see Receive
 	// sender describes the group that an external item comes from. It is not encoded.
-	sender docstore.Sender
+	sender version.Sender
 }
 
 // DropOrigin converts the item for a database that stores no origins. Conflicts are decided by the
@@ -79,7 +85,7 @@ func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error
 		item.ID, item.ChangeVector, item.Row = r.Writer, r.Position, r.AppendOutcome(nil)
 		return item, err == nil, err
 	case RemovedRevisions:
-		r, err := docstore.DecodeRemovedRevision(&c.Row)
+		r, err := revision.DecodeRemoval(&c.Row)
 		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TimeToTicks(r.At), r.Collection, r.Scope
 		return item, err == nil, err
 	default:
@@ -97,8 +103,10 @@ func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error
 			return item, false, err
 		}
 		item.Row = append([]byte(nil), c.Row.Field(docrow.FieldFlags)...)
-		return item, true, nil
+		item.Key, err = s.Revisions().KeyOf(tx, &d)
+		return item, err == nil, err
 	}
+	item.Flags = docrow.VersionFlags(c.Row.Field(docrow.FieldFlags)).WithHistory(false)
 	item.Origin = docrow.ReadOrigin(c.Row.Field(docrow.FieldFlags))
 	for a, err := range s.attachments.All(tx, foldID(d.ID)) {
 		if err != nil {
@@ -128,6 +136,9 @@ type itemAttachment struct {
 	ChangeVector            string `json:",omitempty"`
 }
 
+// keyMarker precedes an encoded Item.Key. No collection name has a control character.
+const keyMarker = "\x01"
+
 // AppendItem appends the encoding of item.
 func AppendItem(dst []byte, item *Item) []byte {
 	var attachments []byte
@@ -140,9 +151,13 @@ func AppendItem(dst []byte, item *Item) []byte {
 	}
 	timeFlagsOrigin := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
 	timeFlagsOrigin = docrow.AppendOrigin(timeFlagsOrigin, item.Origin)
+	collection := item.Collection
+	if !item.Key.IsZero() {
+		collection = keyMarker + item.Key.String()
+	}
 	dst = append(dst, byte(item.Kind))
 	for _, field := range [...][]byte{
-		[]byte(item.ID), []byte(item.ChangeVector), timeFlagsOrigin, []byte(item.Collection), item.Data, attachments, item.Row,
+		[]byte(item.ID), []byte(item.ChangeVector), timeFlagsOrigin, []byte(collection), item.Data, attachments, item.Row,
 	} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 	}
@@ -181,6 +196,12 @@ func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	}
 	item.ID, item.ChangeVector, item.Collection = string(fields[0]), string(fields[1]), string(fields[3])
 	item.Ticks, item.Flags = int64(binary.BigEndian.Uint64(fields[2])), docstore.Flags(binary.BigEndian.Uint32(fields[2][8:]))
+	if text, hasKey := strings.CutPrefix(item.Collection, keyMarker); hasKey && item.Kind == Revisions {
+		item.Collection = ""
+		if item.Key, err = revision.ParseKey(text); err != nil {
+			return item, nil, InvalidItem("%v", err)
+		}
+	}
 	if len(fields[4]) > 0 {
 		if _, err := jsondoc.Check(fields[4]); err != nil {
 			return item, nil, InvalidItem("its body: %v", err)
@@ -270,9 +291,12 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 	case Receipts:
 		return s.applyReceipt(tx, item)
 	case Revisions:
-		return s.applyRevision(tx, item)
+		return s.applyRevision(tx, item, settled)
 	case RemovedRevisions:
-		return s.ApplyRemovedRevision(tx, docstore.RemovedRevision{
+		if err := docstore.CheckID(item.ID); err != nil {
+			return err
+		}
+		return s.Revisions().ApplyRemoval(tx, revision.Removal{
 			ID: item.ID, Collection: item.Collection, Scope: item.Row, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks),
 		})
 	default:
@@ -294,27 +318,32 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 		// Conflicted.
 		in.Flags &^= docstore.Conflicted
 	}
+	return s.applyVersion(tx, in, item.Attachments, settled)
+}
+
+// applyVersion applies a version that has the given attachments.
+func (s *Store) applyVersion(tx *storage.WriteTx, in docstore.IncomingVersion, attachments []Attachment, settled changevector.Vector) error {
 	local := attachmentSet{}
-	for a, err := range s.attachments.All(tx, foldID(item.ID)) {
+	for a, err := range s.attachments.All(tx, foldID(in.ID)) {
 		if err != nil {
 			return err
 		}
 		local.list = append(local.list, a)
 	}
-	if len(local.list)+len(item.Attachments) == 0 {
+	if len(local.list)+len(attachments) == 0 {
 		_, err := s.Store.Apply(tx, in, settled)
 		return err
 	}
 	plan, err := s.PlanApply(tx, in, settled)
-	if err != nil || plan.Result == docstore.ApplySkipped {
+	if err != nil || plan.Outcome == version.Skipped {
 		return err
 	}
-	if local.seen = plan.LocalVector; plan.AddsConflict || plan.MergesVersions {
-		if local.seen, err = s.liveVersionsVector(tx, item.ID); err != nil {
+	if local.seen = plan.LocalVector; plan.Outcome == version.MergedIntoConflict {
+		if local.seen, err = s.liveVersionsVector(tx, in.ID); err != nil {
 			return err
 		}
 	}
-	return s.applyWithAttachments(tx, item, in, settled, local, plan)
+	return s.applyWithAttachments(tx, in, attachments, settled, local, plan)
 }
 
 // applyWithAttachments applies a version of a document when that version or the local one has
@@ -322,10 +351,11 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 // because the losing version may be kept as a revision. It takes one more reference for each
 // attachment of the result, which the stored attachment then owns.
 func (s *Store) applyWithAttachments(
-	tx *storage.WriteTx, item *Item, in docstore.IncomingVersion, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
+	tx *storage.WriteTx, in docstore.IncomingVersion, attachments []Attachment,
+	settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
 	var remote attachmentSet
-	if remote.list, _, err = s.addAvailableContentRefs(tx, item.Attachments, nil); err != nil {
+	if remote.list, _, err = s.addAvailableContentRefs(tx, attachments, nil); err != nil {
 		return err
 	}
 	if err := s.addContentRefs(tx, local.list); err != nil {
@@ -333,11 +363,11 @@ func (s *Store) applyWithAttachments(
 	}
 	in.Attachments = attachment.AppendList(nil, remote.list)
 	merged := remote.list
-	if plan.Result == docstore.ApplyMerged {
-		if remote.seen, err = changevector.Parse(item.ChangeVector); err != nil {
+	if plan.Outcome != version.Stored {
+		if remote.seen, err = changevector.Parse(in.ChangeVector); err != nil {
 			return err
 		}
-		if (plan.AddsConflict || plan.MergesVersions) && item.Data == nil && !item.Origin.Tentative {
+		if plan.Outcome == version.MergedIntoConflict && in.Data == nil && !in.Origin.Tentative {
 			remote.seen = nil // a conflicting delete removes no attachments; see liveVersionsVector
 		}
 		merged = mergeAttachments(local, remote)
@@ -350,7 +380,7 @@ func (s *Store) applyWithAttachments(
 	if plan.AddsConflict {
 		in.MergedAttachments = attachment.AppendList(nil, merged)
 	} else if !plan.Deleted {
-		if in.MergedAttachments, err = s.putAttachments(tx, foldID(item.ID), merged, true); err != nil {
+		if in.MergedAttachments, err = s.putAttachments(tx, foldID(in.ID), merged, true); err != nil {
 			return err
 		}
 	}
@@ -360,7 +390,7 @@ func (s *Store) applyWithAttachments(
 	// Attachments that a delete has not seen are stored but hidden, because a concurrent version
 	// that has them may still win.
 	if plan.Deleted || plan.AddsConflict {
-		if _, err := s.putAttachments(tx, foldID(item.ID), merged, true); err != nil {
+		if _, err := s.putAttachments(tx, foldID(in.ID), merged, true); err != nil {
 			return err
 		}
 	}
@@ -378,9 +408,8 @@ func (s *Store) addContentRefs(tx *storage.WriteTx, list []Attachment) error {
 	return nil
 }
 
-// applyRevision stores a revision from another replica. If the revision is new here, it also marks
-// the document as having revisions.
-func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
+// applyRevision stores a revision from another replica.
+func (s *Store) applyRevision(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	_, lists, ok := docrow.DecodeFlags(item.Row)
 	if !ok || item.Data == nil {
 		return InvalidItem("a revision without its lists or its body")
@@ -389,13 +418,14 @@ func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 	if len(item.Attachments) == 0 {
 		lists.Attachments = nil
 	}
-	stored, _, err := s.RestoreRevision(tx, docstore.RestoredRevision{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks),
+	in := docstore.RestoredRevision{
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks), Key: item.Key,
 		Flags: docrow.AllFlags(item.Row) &^ (docrow.HasSchedule | docrow.BeginsCommand), Extensions: lists, Data: item.Data,
-		FromReplica: true,
-	}, nil)
-	if stored && err == nil {
-		err = s.MarkHasRevisions(tx, item.ID)
+		From: docstore.FromReplica, Settled: settled,
 	}
+	if item.external {
+		in.From = docstore.FromOtherGroup
+	}
+	_, _, err := s.RestoreRevision(tx, in, nil)
 	return err
 }

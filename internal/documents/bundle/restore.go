@@ -7,6 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -238,8 +239,8 @@ func (s *Store) RestoreRevision(
 // RestoreSeries writes entries in the form in which another database stores them. They replace
 // existing entries with the same timestamp. An incremental series has separate entries for each
 // replica, so there they replace only older entries from the same replica.
-func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []timeseries.Entry) error {
-	w, err := s.startSeries(tx, id, name)
+func (s *Store) RestoreSeries(tx *storage.WriteTx, source version.Source, id, name string, entries []timeseries.Entry) error {
+	w, err := s.startSeries(tx, source, id, name)
 	if err != nil {
 		return err
 	}
@@ -254,8 +255,8 @@ func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []ti
 
 // RestoreDeletedRange deletes a time series range that was deleted in another database. It does
 // nothing if the document does not exist.
-func (s *Store) RestoreDeletedRange(tx *storage.WriteTx, id, name string, r SeriesRange) error {
-	w, err := s.startSeries(tx, id, name)
+func (s *Store) RestoreDeletedRange(tx *storage.WriteTx, source version.Source, id, name string, r SeriesRange) error {
+	w, err := s.startSeries(tx, source, id, name)
 	if _, missing := errors.AsType[*docstore.MissingDocumentError](err); missing {
 		return nil
 	}

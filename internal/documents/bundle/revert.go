@@ -76,7 +76,7 @@ func (s *Store) writeReverted(tx *storage.WriteTx, revision *docstore.Document) 
 	if err != nil {
 		return err
 	}
-	doc, err := s.PutReverted(tx, revision.ID, revision.Data, func(e *docstore.Extensions) { e.Attachments, e.Counters = attachments, counters })
+	doc, err := s.PutReverted(tx, revision.ID, revision.Data, attachments, counters)
 	if err == nil {
 		s.recordCounterChanges(&doc, outcomes)
 	}
@@ -173,14 +173,14 @@ func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, er
 	if err != nil || exists && !doc.LastModified.After(at) {
 		return false, err
 	}
-	state, found, err := s.RevisionAsOf(tx, id, at)
+	state, found, err := s.Revisions().AsOf(tx, id, at)
 	if err != nil {
 		return false, err
 	}
 	if found {
 		return s.Revert(tx, state)
 	}
-	if n, err := s.RevisionCount(tx, id); err != nil || n == 0 {
+	if n, err := s.Revisions().Count(tx, id); err != nil || n == 0 {
 		return false, err
 	}
 	return s.deleteWithRevision(tx, id)

@@ -6,6 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -38,7 +39,12 @@ type SeriesResult struct {
 // After one of the last two, the caller must roll back tx, because the deletes may have been
 // applied.
 func (s *Store) ChangeSeries(tx *storage.WriteTx, in SeriesChange) (SeriesResult, error) {
-	w, err := s.startSeries(tx, in.ID, in.Name)
+	return s.ChangeSeriesAs(tx, version.Extension, in)
+}
+
+// ChangeSeriesAs is like ChangeSeries, and writes the document by the rules of the given source.
+func (s *Store) ChangeSeriesAs(tx *storage.WriteTx, source version.Source, in SeriesChange) (SeriesResult, error) {
+	w, err := s.startSeries(tx, source, in.ID, in.Name)
 	if err != nil {
 		return SeriesResult{}, err
 	}
@@ -64,7 +70,7 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 	if _, err := s.requireSeriesDocument(tx, in.ID); err != nil {
 		return SeriesResult{}, err
 	}
-	w, err := s.startSeries(tx, in.TargetID, in.TargetName)
+	w, err := s.startSeries(tx, version.Extension, in.TargetID, in.TargetName)
 	if err != nil {
 		return SeriesResult{}, err
 	}
@@ -112,7 +118,7 @@ type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
 	document docstore.Document
-	snapshot *docstore.Extensions // the result of Store.extensionSnapshot before the change
+	update   docstore.ExtensionUpdate // see Store.prepareUpdate
 	seriesID seriesstore.SeriesID
 	existed  bool // the series existed before the change
 	// exists reports whether the series exists after the steps so far.
@@ -123,7 +129,7 @@ type seriesWrite struct {
 }
 
 // startSeries validates the name, loads the document, and starts a change to the series.
-func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite, error) {
+func (s *Store) startSeries(tx *storage.WriteTx, source version.Source, id, name string) (*seriesWrite, error) {
 	if err := timeseries.CheckWritable(name); err != nil {
 		return nil, err
 	}
@@ -131,12 +137,12 @@ func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite,
 	if err != nil {
 		return nil, err
 	}
-	return s.newSeriesWrite(tx, doc, name)
+	return s.newSeriesWrite(tx, source, doc, name)
 }
 
 // newSeriesWrite starts a change to the named series of doc. If the series exists, the change uses
 // the stored casing of its name.
-func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
+func (s *Store) newSeriesWrite(tx *storage.WriteTx, source version.Source, doc docstore.Document, name string) (*seriesWrite, error) {
 	w := &seriesWrite{store: s, tx: tx, document: doc}
 	w.seriesID = seriesstore.SeriesID{Document: foldID(doc.ID), Collection: string(foldID(doc.Collection)), Name: name}
 	var r seriesstore.Record
@@ -144,7 +150,7 @@ func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name 
 		w.seriesID.Name = r.Name
 	}
 	if w.exists = w.existed; w.err == nil {
-		w.snapshot, w.err = s.extensionSnapshot(tx, &doc)
+		w.update, w.err = s.prepareUpdate(tx, source, &doc)
 	}
 	return w, w.err
 }
@@ -234,7 +240,7 @@ func (w *seriesWrite) finish() (SeriesResult, error) {
 	if err != nil {
 		return out, err
 	}
-	doc, err := w.store.UpdateExtensionsFrom(w.tx, w.document.ID, w.snapshot, func(e *docstore.Extensions) { e.TimeSeries = names })
+	doc, err := w.store.UpdateExtensions(w.tx, w.document.ID, w.update, func(e *docstore.Extensions) { e.TimeSeries = names })
 	out.DocumentChangeVector, out.Previous = doc.ChangeVector, w.document.ChangeVector
 	return out, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -49,7 +50,7 @@ func (s *Store) ApplySeriesPolicies(
 	if !ok {
 		return false, s.series.DropEmptyRecords(tx, foldID(id))
 	}
-	before, err := s.extensionSnapshot(tx, &doc)
+	update, err := s.prepareUpdate(tx, version.Extension, &doc)
 	policies, namesChanged := config.Collection(doc.Collection), false
 	for name != "" && !more && err == nil {
 		var result seriesstore.PolicyResult
@@ -72,7 +73,7 @@ func (s *Store) ApplySeriesPolicies(
 	}
 	names, err := s.seriesNames(tx, foldID(doc.ID))
 	if err == nil {
-		_, err = s.UpdateExtensionsFrom(tx, doc.ID, before, func(e *docstore.Extensions) { e.TimeSeries = names })
+		_, err = s.UpdateExtensions(tx, doc.ID, update, func(e *docstore.Extensions) { e.TimeSeries = names })
 	}
 	return more, err
 }

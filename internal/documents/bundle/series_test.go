@@ -39,7 +39,7 @@ func newStore(t rapid.TB) *bundle.Store {
 	})
 	policies, err := docpolicy.ParseRevisionConfig([]byte(`{"Default":{"MinimumRevisionsToKeep":5}}`))
 	must(t, err)
-	store.SetRevisionPolicies(policies)
+	store.Configure(func(cfg *docpolicy.Config) { cfg.Revisions = policies })
 	return store
 }
 
@@ -176,7 +176,7 @@ func (m *seriesModel) checkRevision(t *rapid.T, id, vector string) {
 		}
 	}
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
-		doc, ok, err := m.store.RevisionByVector(tx, vector)
+		doc, ok, err := m.store.Revisions().ByVector(tx, vector)
 		must(t, err)
 		text := "{" + strings.Join(want, ",") + "}"
 		if len(want) == 0 {

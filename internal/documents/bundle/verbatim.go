@@ -107,35 +107,13 @@ func subtractNames(list, other []byte) (names []string) {
 // represent logical backups.
 const BackupConsumerPrefix = "backups/"
 
-// DeleteRevisions wraps docstore.Store.DeleteRevisions, and records the removals for the next
-// logical backup.
-func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter docstore.RevisionFilter, limit int) (int, error) {
-	return s.removeAndRecord(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, filter, limit) })
-}
-
-// EnforcePolicy wraps docstore.Store.EnforcePolicy, and records the removals for the next logical
-// backup.
-func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.EnforceOptions) (int, error) {
-	return s.removeAndRecord(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
-}
-
-// removeAndRecord calls remove. If a logical backup is registered as a consumer, each removed
-// revision leaves a docstore.RemovedRevision in the change feed, from which the next backup learns
-// of the removal. Otherwise such records are written only if the database has other replicas.
-func (s *Store) removeAndRecord(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
+// HasLogicalBackup reports whether a logical backup is registered as a consumer of the change feed.
+func (s *Store) HasLogicalBackup(tx storage.Tx) (bool, error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {
-		return remove()
+		return false, nil
 	}
-	if c := tree.Cursor(); !c.Seek([]byte(BackupConsumerPrefix)) || !strings.HasPrefix(string(c.Key()), BackupConsumerPrefix) {
-		if err := c.Err(); err != nil {
-			return 0, err
-		}
-		return remove()
-	}
-	err = s.WithRemovalRecords(func() (err error) {
-		n, err = remove()
-		return err
-	})
-	return n, err
+	c := tree.Cursor()
+	found := c.Seek([]byte(BackupConsumerPrefix)) && strings.HasPrefix(string(c.Key()), BackupConsumerPrefix)
+	return found, c.Err()
 }

@@ -1,3 +1,4 @@
-// Package docpolicy defines the policies for keeping revisions and for compressing documents, and
-// parses them from the JSON that clients send. Package docstore applies them.
+// Package docpolicy defines the rules for a database's writes as one immutable value, Config. It also
+// parses the policies for revisions and compression from the JSON that clients send. Packages version
+// and revision apply them.
 package docpolicy

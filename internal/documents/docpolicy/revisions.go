@@ -26,7 +26,7 @@ type Revisions struct {
 
 // RevisionConfig holds the revision policies of a database. Default applies to collections
 // without their own policy; if it is nil, they keep no revisions. Default never applies to the
-// collections in which tasks store their state (docstore.IsBookkeeping) or their embeddings, or to
+// collections in which tasks store their state (IsBookkeeping) or their embeddings, or to
 // HiLo documents. These documents have no useful history.
 type RevisionConfig struct {
 	Default     *Revisions
@@ -37,6 +37,9 @@ type RevisionConfig struct {
 func (p *Revisions) KeepsAny() bool {
 	return p != nil && (p.Keep == nil || *p.Keep > 0 || p.KeepAge > 0)
 }
+
+// HasLimits reports whether p, which may be nil, ever removes a revision for its age or their number.
+func (p *Revisions) HasLimits() bool { return p != nil && (p.Keep != nil || p.KeepAge > 0) }
 
 // IfEnabled returns p, or nil if p is nil or disabled.
 func (p *Revisions) IfEnabled() *Revisions {

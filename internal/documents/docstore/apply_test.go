@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -41,7 +42,7 @@ func newReplicas(t *testing.T, n int) []*replica {
 		r.Store = docstore.New(docstore.Options{
 			NodeTag: string(rune('A' + i)), DatabaseID: r.id, Now: func() time.Time { return r.now }, Rand: rand.New(rand.NewPCG(1, uint64(i))),
 		})
-		r.SetHasOtherReplicas(true)
+		r.Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = true })
 		list[i] = r
 	}
 	return list
@@ -82,7 +83,7 @@ func (r *replica) readBatch(t *testing.T, receiver *replica, after int64, limit 
 		}
 		slices.SortFunc(rows, func(a, b row) int { return int(a.etag - b.etag) })
 		for _, x := range rows[:min(len(rows), limit)] {
-			if b.upto = x.etag; !docstore.ContainsLocalWrites(receiver.advertised, parseVector(t, x.in.ChangeVector)) {
+			if b.upto = x.etag; !changevector.ContainsLocalWrites(receiver.advertised, parseVector(t, x.in.ChangeVector)) {
 				b.rows = append(b.rows, x.in)
 			}
 		}
@@ -184,7 +185,7 @@ func wantStillDeleted(t *testing.T, r *replica, deleteVectors map[string][]chang
 				return err
 			}
 			for _, v := range deleteVectors[d.ID] {
-				if docstore.ContainsLocalWrites(v, parseVector(t, d.ChangeVector)) {
+				if changevector.ContainsLocalWrites(v, parseVector(t, d.ChangeVector)) {
 					t.Errorf("%s exists at version %s, want it to stay deleted by %s", d.ID, d.ChangeVector, v)
 				}
 			}

@@ -106,7 +106,9 @@ func BenchmarkPut(b *testing.B) {
 		f := newFixture(b)
 		defer f.MustClose(b)
 		keep := int64(3)
-		f.store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
+		f.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}}
+		})
 		data := document1KiB(b, "")
 		putMany(b, f, data, benchDocuments)
 		benchPut(b, f, func(i int) docstore.Put { return docstore.Put{ID: ids[i%len(ids)], Data: data} })

@@ -3,6 +3,7 @@ package docstore
 import (
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
@@ -101,8 +102,8 @@ func (s *Store) Precompress(data jsondoc.Doc) []byte {
 	if len(data) < zdict.SegmentedBytesMin || len(data) > precompressBytesMax {
 		return nil
 	}
-	input, err := parseInput("", data)
-	if err != nil || input.needsStrip || s.compressionPolicy.Load().Compresses(collectionKey(string(input.collectionName()))) {
+	input, err := version.ParseInput("", data)
+	if err != nil || input.NeedsStrip || s.Config().CompressesDocuments(collectionKey(string(input.CollectionName()))) {
 		return nil
 	}
 	return zdict.EncodeFast(bufpool.Get(len(data)/2), data)

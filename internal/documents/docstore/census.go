@@ -2,12 +2,12 @@ package docstore
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -96,10 +96,10 @@ func (s *Store) FindOutdated(
 		if err != nil {
 			return nil, err
 		}
-		ticks := int64(binary.BigEndian.Uint64(row.Field(fieldTime)))
-		origin := effectiveOrigin(docrow.ReadOrigin(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
-		deleted := !listed && ContainsLocalWrites(settled, localOrigin(origin, vector))
-		if deleted || listed && ContainsLocalWrites(settled, vector) && isRecreated(vector, vectors[i], known) {
+		stored := version.Version{Vector: row.Field(fieldVector), Ticks: docrow.Ticks(&row), Origin: docrow.ReadOrigin(row.Field(fieldFlags))}
+		origin := stored.EffectiveOrigin()
+		deleted := !listed && changevector.ContainsLocalWrites(settled, version.LocalOrigin(origin, vector))
+		if deleted || listed && changevector.ContainsLocalWrites(settled, vector) && isRecreated(vector, vectors[i], known) {
 			outdated = append(outdated, OutdatedDocument{
 				ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)),
 				LastModified: ticksToTime(origin.Ticks), Vector: vector, Recreated: listed,
@@ -115,7 +115,7 @@ func (s *Store) FindOutdated(
 // the other replica would then not send its document to replace the deleted local one.
 func isRecreated(localVector changevector.Vector, remoteVector string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(remoteVector)
-	if err != nil || ContainsLocalWrites(known, vector) {
+	if err != nil || changevector.ContainsLocalWrites(known, vector) {
 		return false
 	}
 	order, _ := changevector.CompareStates(vector, localVector)

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -72,7 +73,7 @@ func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 			return err
 		}
 		for _, id := range []string{"totals/concurrent", "totals/missing"} {
-			if _, err := f.store.Put(tx, docstore.Put{ID: id, Data: data, IndexOutput: true}); err != nil {
+			if _, err := f.store.Put(tx, docstore.Put{ID: id, Data: data, Source: version.IndexOutput}); err != nil {
 				return err
 			}
 		}

@@ -2,10 +2,12 @@ package docstore
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"iter"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/tally"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -25,7 +27,6 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 		c.checkRevisions()
 		c.checkSchedules()
 		c.checkConflicts()
-		c.checkRemovals()
 		c.checkDictionaries()
 	}
 }
@@ -50,7 +51,7 @@ func (c *checker) report(err error) {
 
 // checkTables checks that the rows and the indexes of each table agree.
 func (c *checker) checkTables() {
-	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removalRecords} {
+	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.conflicts} {
 		for err := range t.Check(c.tx) {
 			c.report(err)
 			if c.stopped {
@@ -73,7 +74,7 @@ func (c *checker) checkTombstones() {
 		*n = counts{tombstones: 1, tombstoneBytes: int64(row.FieldBytes())}
 		_, hasDocument, err := c.store.documents.Get(c.tx, row.Field(fieldKey))
 		if err == nil && hasDocument {
-			err = corruptRow(tombstonesTable, row, "a document with the same ID exists")
+			err = docrow.CorruptRow(tombstonesTable, row, "a document with the same ID exists")
 		}
 		return err
 	})
@@ -97,10 +98,10 @@ func (c *checker) checkRows(tableName string, t *table.Table, checkRow func(row 
 // checkCommonFields checks the fields that documents and tombstones share.
 func (c *checker) checkCommonFields(tableName string, row *table.Row) error {
 	if reason := docrow.Problem(row); reason != "" {
-		return corruptRow(tableName, row, reason)
+		return docrow.CorruptRow(tableName, row, reason)
 	}
 	if etag := docrow.Etag(row); etag > c.state.etag {
-		return corruptRow(tableName, row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag))
+		return docrow.CorruptRow(tableName, row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag))
 	}
 	return nil
 }
@@ -122,6 +123,45 @@ func (c *checker) checkCollections() {
 	}
 }
 
-func corruptRow(tableName string, row *table.Row, reason string) error {
-	return &CorruptDocumentError{Where: tableName, Key: string(row.Field(fieldKey)), Reason: reason}
+func (c *checker) checkRevisions() {
+	checkBody := func(row *table.Row) error {
+		_, err := c.checkBody(row)
+		return err
+	}
+	for err := range c.store.revisions.Check(c.tx, c.state.etag, checkBody) {
+		if c.report(err); c.stopped {
+			return
+		}
+	}
+}
+
+// checkConflicts checks the conflicting versions, and compares their number with the tree of
+// conflict counts.
+func (c *checker) checkConflicts() {
+	counted := tally.Expected{}
+	for row, err := range c.store.conflicts.Ascend(c.tx, "", nil) {
+		if err != nil || c.stopped {
+			return // the table's Check has reported the error
+		}
+		key := bytes.TrimSuffix(row.Field(fieldKey), []byte{0})
+		counted.Add(key, 1)
+		if reason := docrow.LengthProblem(&row); reason != "" {
+			c.report(docrow.CorruptRow(conflictsTable, &row, reason))
+			continue
+		}
+		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
+			c.report(docrow.CorruptRow(conflictsTable, &row, fmt.Sprintf("etag %d was never assigned; the last etag is %d", etag, c.state.etag)))
+		}
+		for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones} {
+			if _, exists, err := t.Get(c.tx, key); err == nil && exists {
+				c.report(docrow.CorruptRow(conflictsTable, &row, "a document or tombstone with the same ID exists"))
+			}
+		}
+	}
+	for key, n := range counted {
+		if binary.BigEndian.Uint64(n) < 2 {
+			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Reason: "the conflict has only one version"})
+		}
+	}
+	counted.Compare(c.tx, conflictCountsTree, c.report)
 }

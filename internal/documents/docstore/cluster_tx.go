@@ -1,25 +1,17 @@
 package docstore
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ClusterTx identifies the cluster-wide transaction that a write belongs to. The zero value means
-// an ordinary write.
-//
-// Every node applies such a write independently. The write adds no entry for the node to the change
-// vector, and has the time of the transaction. It is therefore identical on all replicas, and
-// causes no conflict when they replicate it. For the exceptions, see stampClusterTxVector.
+// ClusterTx identifies one write of a cluster-wide transaction. Every replica applies it from the
+// Raft log. The write adds no entry for the node to the change vector, and has the time of the
+// transaction, so it causes no conflict when the replicas also send it to each other.
 type ClusterTx struct {
 	Index   int64     // the transaction's index in the Raft log
 	ID      string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
@@ -53,74 +45,6 @@ func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 // lastOrderEtag returns the highest etag of OrderTag in the transaction with this Raft index.
 func lastOrderEtag(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
-// stampClusterTxVector sets the change vector of a write in a cluster-wide transaction.
-func (w *write) stampClusterTxVector() {
-	v, err := changevector.Parse(string(w.oldVector))
-	if err != nil {
-		w.err = fmt.Errorf("stored change vector %q: %w", w.oldVector, err)
-		return
-	}
-	if w.store.addsEntryToClusterTx() || w.clusterTx.replacesUnseenTransaction(v) {
-		v = v.With(w.store.tag, w.state.etag, w.store.WriterID())
-	}
-	w.vector = changevector.Merge(v, w.clusterTx.commonEntries()).AppendText(w.vector)
-}
-
-// addsEntryToClusterTx reports whether cluster-wide writes also get this replica's entry in their
-// change vectors. They do if it is the sole replica and replicates externally. Its Raft log may be
-// rolled back with its files, so that Raft indexes are reused. Only the epoch in that entry then
-// shows other databases that a write is new (docs/internals/adr/0106).
-func (s *Store) addsEntryToClusterTx() bool {
-	return s.hasExternalPeers.Load() && !s.hasOtherReplicas.Load()
-}
-
-// HasClusterTx reports whether the stored document or tombstone already includes clusterTx. That
-// happens when another replica applied the transaction first and replicated the result, possibly
-// through another group.
-//
-// If the document is in conflict, it reports whether a conflicting version has superseded the
-// result of clusterTx. The result itself does not count, so that the transaction still resolves the
-// conflict.
-func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (bool, error) {
-	w := s.startWrite(tx, "HasClusterTx", Any())
-	w.setID(id)
-	w.load()
-	if w.err == nil && w.conflicted {
-		isSuperseded := slices.ContainsFunc(w.candidates(), func(c candidate) bool {
-			included := s.lastIncludedClusterTx(c.vector, &clusterTx)
-			// An ordinary write on top of the result includes the same index, but has another time.
-			return included > clusterTx.Index || included == clusterTx.Index && timeToTicks(c.At) != timeToTicks(clusterTx.At)
-		})
-		return isSuperseded, w.finish()
-	}
-	if w.err != nil || !w.exists && !w.wasDeleted ||
-		!bytes.Contains(w.oldVector, []byte(ClusterTxTag+":")) && !changevector.IsReceived(w.oldVector) {
-		return false, w.finish()
-	}
-	previous, err := changevector.Parse(string(w.oldVector))
-	return err == nil && s.lastIncludedClusterTx(previous, &clusterTx) >= clusterTx.Index, errors.Join(err, w.finish())
-}
-
-// lastIncludedClusterTx returns the index of the last transaction that a version includes from the
-// Raft log of clusterTx, or 0.
-func (s *Store) lastIncludedClusterTx(version changevector.Vector, clusterTx *ClusterTx) int64 {
-	applied := version.Etag(ClusterTxTag, clusterTx.ID)
-	// A transaction of this cluster has ForeignRaftTag if it came back through another group. Such
-	// an entry may be from before a rollback of the Raft log, in which case the version lacks the
-	// timestamp of clusterTx. A sole replica always applies a transaction before it can come back.
-	if !s.addsEntryToClusterTx() && timestampOf(version) >= timestampOf(clusterTx.commonEntries()) {
-		applied = max(applied, version.Etag(changevector.ForeignRaftTag, clusterTx.ID))
-	}
-	return applied
-}
-
-// DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.
-func (s *Store) DeleteInClusterTx(tx *storage.WriteTx, id string, clusterTx ClusterTx) (Tombstone, bool, error) {
-	w := s.startDelete(tx, id, Any())
-	w.clusterTx = clusterTx
-	return w.delete()
-}
-
 // currentVector returns the change vector of a document or of its tombstone, for ClusterTx.Base. It
 // returns nil if there is neither.
 func (s *Store) currentVector(tx storage.Tx, id string) (changevector.Vector, error) {
@@ -133,35 +57,6 @@ func (s *Store) currentVector(tx storage.Tx, id string) (changevector.Vector, er
 		return nil, err
 	}
 	return changevector.Parse(string(row.Field(fieldVector)))
-}
-
-// saveOverwrittenVersion keeps the stored document as a conflict revision if a cluster-wide
-// transaction replaces an ordinary write that its proposer had not seen. The new change vector
-// contains that write, so replication would not notice the conflict.
-func (w *write) saveOverwrittenVersion() {
-	if w.err != nil || w.clusterTx.Base == nil || !w.exists || w.wasIndexOutput || !w.store.hasPeers() {
-		return
-	}
-	policy := w.store.conflictPolicy.Load()
-	if policy.Disabled || containsVectorText(*w.clusterTx.Base, ordinaryWrites(w.previousOrigin().Vector).String()) {
-		return
-	}
-	if w.readOldBody(); w.err != nil || bytes.Equal(w.oldBody, w.input.data) {
-		return
-	}
-	flags, lists, _ := docrow.DecodeFlags(w.oldFlagsField)
-	w.saveVersion(&Version{Document: Document{
-		ChangeVector: string(w.oldVector),
-		LastModified: ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
-		Flags:        flags,
-		Extensions:   Extensions{Attachments: lists.Attachments},
-		Data:         w.oldBody,
-	}})
-	w.newFlags |= HasRevisions
-	w.hadRevisions = true
-	if w.collectionPolicy() == nil {
-		w.purgeRevisions(policy)
-	}
 }
 
 // LastClusterTx returns the Raft index of the last cluster-wide transaction that the store has
@@ -196,22 +91,12 @@ func (s *Store) SetLastClusterTx(tx *storage.WriteTx, clusterTx ClusterTx) error
 
 func lastClusterTxKey() []byte { return []byte("decision") }
 
-// CheckPut validates a document and its complete ID without consulting the store, for example
-// before a cluster-wide transaction is proposed. It returns an *InvalidIDError or an
-// *InvalidDocumentError if every store would reject the document.
-func CheckPut(id string, data jsondoc.Doc) error {
-	if err := checkID(id); err != nil {
-		return err
+// origin returns the origin of the write. It names only the transaction, because the change vector
+// also contains the entries of the replaced version, which can differ between replicas.
+func (c *ClusterTx) origin() Origin {
+	vector := changevector.Vector{}.With(ClusterTxTag, c.Index, c.ID)
+	if timestamp := timestampOf(c.commonEntries()); timestamp != 0 {
+		vector = vector.With(changevector.ForeignRaftTag, timestamp, changevector.TimestampID)
 	}
-	_, err := parseInput(id, data)
-	return err
+	return Origin{Vector: vector.String(), Ticks: timeToTicks(c.At)}
 }
-
-// ReadCollection returns the collection in which Put would store a document, or "" for none.
-func ReadCollection(id string, data jsondoc.Doc) (string, error) {
-	input, err := parseInput(id, data)
-	return string(input.collection), err
-}
-
-// CheckID returns an *InvalidIDError if id is not a valid document ID.
-func CheckID(id string) error { return checkID(id) }

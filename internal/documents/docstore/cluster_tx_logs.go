@@ -16,29 +16,14 @@ import (
 // The proposing node adds a timestamp entry to ClusterTx.Base, and every replica copies it into the
 // change vector. The entry looks like a transaction of a foreign log whose indexes are Unix
 // microseconds. It therefore makes the write new to every other database, even if its Raft index
-// was used before, and it dominates the sum by which transactions are ranked (see clusterTxRanks).
+// was used before, and it dominates the sum by which transactions are ranked (see package version).
 // Like every foreign entry, it does not count for the progress of replication within the group.
-
-// timestampID is the database ID of the timestamp entry. All databases use the same ID, so a change
-// vector has at most one such entry.
-const timestampID = "ClusterTxTimestampAAAA"
 
 // timestampMax is the highest etag that external replication accepts.
 const timestampMax = 1<<52 - 1
 
-// IsTimestamp reports whether e is the timestamp of a cluster-wide transaction.
-func IsTimestamp(e changevector.Entry) bool {
-	return e.Tag == changevector.ForeignRaftTag && e.DatabaseID == timestampID
-}
-
-// IsClusterTxEntry reports whether e is of a kind that a cluster-wide transaction adds to change
-// vectors.
-func IsClusterTxEntry(e changevector.Entry) bool {
-	return e.Tag == ClusterTxTag || e.Tag == OrderTag || IsTimestamp(e)
-}
-
 func timestampOf(v changevector.Vector) int64 {
-	return v.Etag(changevector.ForeignRaftTag, timestampID)
+	return v.Etag(changevector.ForeignRaftTag, changevector.TimestampID)
 }
 
 // isFromOtherLog reports whether e is a timestamp, or a transaction that the log with the given
@@ -80,14 +65,14 @@ func (s *Store) ClusterTxBase(tx storage.Tx, p ClusterTxProposal) (changevector.
 		}
 	}
 	timestamp := min(max(p.At.UnixMicro(), timestampOf(stored)+1), timestampMax)
-	return base.With(changevector.ForeignRaftTag, timestamp, timestampID), nil
+	return base.With(changevector.ForeignRaftTag, timestamp, changevector.TimestampID), nil
 }
 
 // mayHaveOtherHistory reports whether another database may have transactions on these documents
 // that this log lacks. That is the case if the database replicates externally, if it was restored
 // from a backup, or if this replica has ever started an epoch, and so may have been rolled back.
 func (s *Store) mayHaveOtherHistory(tx storage.Tx, clusterTxID string) (bool, error) {
-	if s.hasExternalPeers.Load() || s.WriterID() != s.databaseID {
+	if s.Config().HasExternalPeers || s.WriterID() != s.databaseID {
 		return true, nil
 	}
 	st, err := readState(tx)
@@ -115,28 +100,4 @@ func (c *ClusterTx) commonEntries() changevector.Vector {
 		v = v.With(OrderTag, c.Index*ClusterTxWritesMax+int64(c.Ordinal), c.ID)
 	}
 	return v
-}
-
-// replacesUnseenTransaction reports whether previous, the change vector of the version that the
-// write replaces on this replica, contains an entry of another log that the proposer had not seen.
-//
-// A replica that receives that version after the transaction may rank it higher, and keep its body
-// under the merged change vector. This replica would store the transaction's body under the same
-// vector, and the two would never converge. It therefore adds its own entry, so that its result
-// replaces the other.
-//
-// An unseen timestamp counts only if the document has a transaction from outside the group.
-// Otherwise it comes from an earlier transaction of this log, which every replica applies first.
-func (c *ClusterTx) replacesUnseenTransaction(previous changevector.Vector) bool {
-	entries := otherLogEntries(previous, c.ID)
-	if !hasForeignClusterTx(previous) {
-		entries = slices.DeleteFunc(entries, IsTimestamp)
-	}
-	return c.Base != nil && !includesWrites(c.commonEntries(), entries)
-}
-
-// hasForeignClusterTx reports whether v contains a cluster-wide transaction that was received from
-// outside the group.
-func hasForeignClusterTx(v changevector.Vector) bool {
-	return slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag == changevector.ForeignRaftTag && !IsTimestamp(e) })
 }

@@ -27,8 +27,7 @@ func (r *replica) putInClusterTx(t *testing.T, index int64, base string) {
 			return err
 		}
 		clusterTx := docstore.ClusterTx{Index: index, ID: testLogID, At: r.now, Base: &base}
-		_, err = r.Put(tx, docstore.Put{ID: "x", Data: data, ClusterTx: clusterTx})
-		return err
+		return r.ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "x", Data: data}, nil)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +85,7 @@ func TestClusterTxBase_RestoredDatabaseAddsTimestamp(t *testing.T) {
 			base, err = r.ClusterTxBase(tx, docstore.ClusterTxProposal{DocumentID: "x", ClusterTxID: testLogID, At: r.now})
 			return err
 		})
-		if got := slices.ContainsFunc(base, docstore.IsTimestamp); err != nil || got != want {
+		if got := slices.ContainsFunc(base, changevector.IsTimestamp); err != nil || got != want {
 			t.Errorf("known vector %q: got base %q, %v; want a timestamp: %t", known, base, err, want)
 		}
 	}

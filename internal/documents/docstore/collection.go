@@ -52,7 +52,7 @@ func (s *Store) Collections(tx storage.Tx) ([]CollectionStats, error) {
 		if err != nil {
 			return nil, err
 		}
-		_, revisionBytes, err := s.RevisionStats(tx, string(name))
+		_, revisionBytes, err := s.revisions.Stats(tx, string(name))
 		if err != nil {
 			return nil, err
 		}
@@ -84,7 +84,7 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
 	for row, err := range takeWhileInCollection(s.documents.Descend(tx, collectionIndex, last), key) {
 		if err == nil {
-			err = checkLengths(documentsTable, &row)
+			err = docrow.CheckLengths(documentsTable, &row)
 		}
 		if err != nil {
 			return 0, 0, err
@@ -113,13 +113,12 @@ func appendCollectionName(dst []byte, tx storage.Tx, key, defaultName []byte) ([
 // addCollectionCounts adds delta to the counts of a collection, and marks it for
 // TakeTouchedCollections. When a collection becomes empty, its record is deleted, and with it the
 // casing of its name. key includes the trailing zero byte.
-func (w *write) addCollectionCounts(key []byte, delta counts) error {
+func (w *write) addCollectionCounts(key, name []byte, delta counts) error {
 	tree, err := w.tx.WriteTree(collectionsTree)
 	if err != nil {
 		return err
 	}
 	w.store.touched.add(key)
-	name := w.collection
 	key = key[:len(key)-1]
 	value, ok, err := tree.Get(key)
 	if err != nil {

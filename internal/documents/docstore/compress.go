@@ -3,6 +3,7 @@ package docstore
 import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
@@ -47,71 +48,75 @@ type storedBody struct {
 	savedBytes    int64
 }
 
-// compress returns the stored form of body.
-func (w *write) compress(body []byte, useDictionary bool) storedBody {
+// compress returns the stored form of a body in the given collection.
+func (w *write) compress(body, collection []byte, useDictionary bool) (stored storedBody, err error) {
 	useDictionary = useDictionary && w.store.compression != nil
-	stored := storedBody{bytes: body, useDictionary: useDictionary}
-	if w.err != nil || len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
-		return stored
+	stored = storedBody{bytes: body, useDictionary: useDictionary}
+	if len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
+		return stored, nil
 	}
 	if useDictionary {
-		w.compressed, w.err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(w.collection), body)
+		w.compressed, err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(collection), body)
 	} else {
 		w.compressed = zdict.EncodeFast(w.compressed[:0], body)
 	}
-	if w.err == nil && zdict.IsCompressed(w.compressed) {
+	if err == nil && zdict.IsCompressed(w.compressed) {
 		stored.bytes = w.compressed
-		stored.dictionary, stored.savedBytes, w.err = inspectBody(w.compressed)
+		stored.dictionary, stored.savedBytes, err = inspectBody(w.compressed)
 	}
-	return stored
+	return stored, err
 }
 
-// compressInput returns the stored form of the input document.
-func (w *write) compressInput(useDictionary bool) storedBody {
-	in := &w.input
-	if useDictionary && in.data == nil && in.compressed != nil {
-		in.data, w.err = w.store.appendBody(nil, w.tx, in.compressed)
+// compressChange returns the stored form of the new document.
+func (w *write) compressChange() (stored storedBody, err error) {
+	c := &w.change
+	useDictionary := c.Flags&Archived != 0 || w.cfg.CompressesDocuments(c.CollectionKey)
+	if useDictionary && c.Body == nil {
+		if c.Body, err = w.store.appendBody(nil, w.tx, c.Compressed); err != nil {
+			return stored, err
+		}
 	}
-	if useDictionary || in.compressed == nil {
-		return w.compress(in.data, useDictionary)
+	if useDictionary || c.Compressed == nil {
+		return w.compress(c.Body, c.Collection, useDictionary)
 	}
-	if !zdict.IsCompressed(in.compressed) { // The caller has found that compression does not pay.
-		return storedBody{bytes: in.data}
+	if !zdict.IsCompressed(c.Compressed) { // The caller has found that compression does not pay.
+		return storedBody{bytes: c.Body}, nil
 	}
 	if invariant.Enabled {
-		plain, err := zdict.DecodeFast(nil, in.compressed)
+		plain, err := zdict.DecodeFast(nil, c.Compressed)
 		if err == nil {
 			_, err = jsondoc.Check(plain)
 		}
 		invariant.Assert(err == nil, "the compressed input is not a document")
-		invariant.Assert(in.data == nil || string(plain) == string(in.data), "Put.Compressed differs from Put.Data")
+		invariant.Assert(c.Body == nil || string(plain) == string(c.Body), "Put.Compressed differs from Put.Data")
 	}
-	stored := storedBody{bytes: in.compressed}
-	_, stored.savedBytes, w.err = inspectBody(in.compressed)
-	return stored
+	stored.bytes = c.Compressed
+	_, stored.savedBytes, err = inspectBody(c.Compressed)
+	return stored, err
 }
 
-// reuseOrCompress returns the stored form of body for a second row, such as a revision. stored is
-// its form in the first row, and is reused if it was made with the same useDictionary.
-func (w *write) reuseOrCompress(stored storedBody, body []byte, useDictionary bool) storedBody {
-	if w.err != nil || stored.bytes == nil || stored.useDictionary != (useDictionary && w.store.compression != nil) {
-		return w.compress(body, useDictionary)
+// compressRevision returns the stored form of a revision's body. The only revision that a write adds
+// after its document has the same body, so it reuses that form if it was made in the same way.
+func (w *write) compressRevision(r *revision.Revision) (storedBody, error) {
+	useDictionary := w.cfg.CompressesRevisions() && w.store.compression != nil
+	if w.stored.bytes == nil || w.stored.useDictionary != useDictionary {
+		return w.compress(r.Body, r.Collection, useDictionary)
 	}
-	if stored.dictionary != 0 {
-		w.err = w.compressionSession().AddReference(stored.dictionary)
+	if w.stored.dictionary != 0 {
+		return w.stored, w.compressionSession().AddReference(w.stored.dictionary)
 	}
-	return stored
+	return w.stored, nil
 }
 
 // releaseDictionary records that a row whose body used the dictionary has been removed.
-func (w *write) releaseDictionary(dictionary uint32) {
+func (w *write) releaseDictionary(dictionary uint32) error {
 	switch {
-	case w.err != nil || dictionary == 0:
+	case dictionary == 0:
+		return nil
 	case w.store.compression == nil:
-		w.err = &zdict.UnknownDictionaryError{ID: dictionary}
-	default:
-		w.err = w.compressionSession().Release(dictionary)
+		return &zdict.UnknownDictionaryError{ID: dictionary}
 	}
+	return w.compressionSession().Release(dictionary)
 }
 
 // inspectBody returns the dictionary that a stored body needs, and the bytes saved by compression.

@@ -139,7 +139,9 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 	text := func(c string) string {
 		return fmt.Sprintf(`{"@metadata":{"@collection":%q},"n":1,"pad":"pppppppppppppppppppppp"}`, c)
 	}
-	f.store.SetCompressionPolicy(&docpolicy.Compression{Collections: map[string]bool{"users": true}})
+	f.store.Configure(func(cfg *docpolicy.Config) {
+		cfg.Compression = &docpolicy.Compression{Collections: map[string]bool{"users": true}}
+	})
 	f.mustPut("users/1", text("Users"))
 	f.mustPut("orders/1", text("Orders"))
 	if stored, saved := f.sizes("Users"); saved == 0 {
@@ -148,7 +150,7 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 	if _, saved := f.sizes("Orders"); saved != 0 {
 		t.Errorf("compression saved %d bytes in a collection that the policy omits, want 0", saved)
 	}
-	f.store.SetCompressionPolicy(nil)
+	f.store.Configure(func(cfg *docpolicy.Config) { cfg.Compression = nil })
 	f.wantBody("users/1", text("Users"))
 	f.mustPut("users/2", text("Users"))
 	f.mustPut("users/1", text("Users"))

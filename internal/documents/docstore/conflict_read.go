@@ -3,13 +3,14 @@ package docstore
 import (
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Versions yields the conflicting versions of a document in the order in which they were added. It
 // yields nothing if the document is not in conflict. The sequence ends at the first error.
 func (s *Store) Versions(tx storage.Tx, id string) iter.Seq2[Version, error] {
-	return s.decodeVersions(tx, s.conflicts.AscendPrefix(tx, "", rowKeyPrefix(id)))
+	return s.decodeVersions(tx, s.conflicts.AscendPrefix(tx, "", docrow.KeyPrefix(id)))
 }
 
 // VersionsSince yields all conflicting versions with etags above etag, oldest first. The sequence
@@ -21,7 +22,7 @@ func (s *Store) VersionsSince(tx storage.Tx, etag int64) iter.Seq2[Version, erro
 // DocumentsInConflict yields the versions of each document in conflict, in ID order, starting after
 // the given ID. The versions point into pages of tx. The sequence ends at the first error.
 func (s *Store) DocumentsInConflict(tx storage.Tx, after string) iter.Seq2[[]Version, error] {
-	from := append(rowKeyPrefix(after), 0xff) // sorts after all etags
+	from := append(docrow.KeyPrefix(after), 0xff) // sorts after all etags
 	if after == "" {
 		from = nil
 	}

@@ -1,14 +1,12 @@
 package docstore
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/binary"
 	"strconv"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -20,23 +18,23 @@ import (
 // It returns false and writes nothing if the same version is already stored, or if v is a delete
 // and the document does not exist.
 func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
-	v.Origin = Origin{} // the origin refers to change vectors of another database
-	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restore: RestoreOptions{At: v.LastModified}}
-	w := s.startVersion(tx, &v)
-	if w.err == nil && !w.exists && !w.conflicted && !v.Deleted {
-		_ = w.finish()
-		_, err := s.Put(tx, in)
+	v.Origin, v.ChangeVector = Origin{}, "" // Both refer to the writes of another database.
+	w, added, err := s.startVersion(tx, &v)
+	defer w.release()
+	switch {
+	case err != nil || findImported(&w.old, added) != nil || v.Deleted && !w.old.Exists():
+		return false, err
+	case !w.old.Exists():
+		options := RestoreOptions{At: v.LastModified}
+		_, err := s.Put(tx, Put{ID: v.ID, Data: v.Data, Source: version.Import, Separator: NoSeparator, Restore: options})
 		return err == nil, err
 	}
-	if !w.exists && !w.conflicted || w.hasVersion(&v) {
-		return false, w.finish()
-	}
 	for n := 1; ; n++ {
-		vector := changevector.Vector{}.With(s.tag, w.state.etag+1, syntheticID(s.databaseID, n))
-		rel := w.compareVersions(vector)
-		if w.err != nil || rel.addsConflict && rel.replacedEtags == nil {
-			v.ChangeVector = vector.String()
-			return w.addConflict(v, rel)
+		added.Vector = changevector.Vector{}.With(s.tag, w.state.etag+1, syntheticID(s.databaseID, n)).AppendText(nil)
+		version.Conflict(&w.change, &w.old, added)
+		if w.change.Action == version.AddConflict && w.change.ReplacedConflicts == nil {
+			err := w.apply()
+			return err == nil, err
 		}
 	}
 }
@@ -47,31 +45,4 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 func syntheticID(replicaID string, n int) string {
 	sum := sha256.Sum256([]byte(replicaID + "/" + strconv.Itoa(n)))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])
-}
-
-// hasVersion reports whether the stored document, or one of its conflicting versions, has the time
-// and the body of v.
-func (w *write) hasVersion(v *Version) bool {
-	if w.exists {
-		return w.err == nil && !v.Deleted && w.wasModifiedAt(v.LastModified) && w.isUnchanged()
-	}
-	_, found := w.findVersion(v.LastModified)
-	return found
-}
-
-// findVersion returns the change vector of the conflicting version that has the given time and the
-// body of the input document.
-func (w *write) findVersion(at time.Time) (vector []byte, ok bool) {
-	if w.err != nil || !w.conflicted {
-		return nil, false
-	}
-	for row, err := range w.versions() {
-		if w.err = err; err != nil {
-			return nil, false
-		}
-		if int64(binary.BigEndian.Uint64(row.Field(fieldTime))) == timeToTicks(at) && bytes.Equal(row.Field(fieldData), w.input.data) {
-			return bytes.Clone(row.Field(fieldVector)), true
-		}
-	}
-	return nil, false
 }

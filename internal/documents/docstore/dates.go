@@ -3,14 +3,14 @@ package docstore
 import (
 	"bytes"
 	"encoding/binary"
-	"fmt"
 	"iter"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/mutation"
-	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/tally"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -24,64 +24,18 @@ const (
 	Archival                   // @archive-at: the document is archived
 )
 
-// schedules holds each schedule's metadata property, and the tree that lists documents by that
-// time. trackedKey exists in the store tree if that tree covers all documents.
-var schedules = [...]struct{ key, tree, trackedKey string }{
-	Expiration: {"@expires", "expirations", "dates"},
-	Refresh:    {"@refresh", "refreshes", "dates"},
-	Archival:   {archiveAtProperty, "archivals", "archival dates"},
-}
-
-// dates holds a document's time for each schedule. A time is in ticks with the sign bit flipped, so
-// that the encoding sorts correctly. 0 means none; no valid date is that early.
-type dates [len(schedules)]uint64
-
-func encodeDate(at time.Time) uint64 { return uint64(timeToTicks(at)) ^ 1<<63 }
-
-// readDate parses value into d.dates if property belongs to a schedule. It treats null as absent.
-func (d *inputDocument) readDate(id string, property []byte, value jsondoc.Value) error {
-	for i := range schedules {
-		if string(property) != schedules[i].key || value.IsNull() {
-			continue
-		}
-		if value.Kind() == jsondoc.String {
-			if at, err := timestamp.ParseDate(value.Str()); err == nil {
-				d.dates[i] = encodeDate(at)
-				return nil
-			}
-		}
-		return &InvalidDocumentError{
-			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, not %.40s", property, value.Raw()),
-		}
-	}
-	return nil
-}
-
-// parseDates returns the schedule times of a stored document. It ignores invalid dates, which older
-// releases stored without validation.
-func parseDates(body jsondoc.Doc) (d dates) {
-	meta, _ := body.Root().Field(metadataProperty)
-	for i := range schedules {
-		if value, ok := meta.Field(schedules[i].key); ok && value.Kind() == jsondoc.String {
-			if at, err := timestamp.ParseDate(value.Str()); err == nil {
-				d[i] = encodeDate(at)
-			}
-		}
-	}
-	return d
+// schedules holds the tree that lists documents by the time of each schedule, in the order of
+// version.Dates. trackedKey exists in the store tree if that tree covers all documents.
+var schedules = [...]struct{ tree, trackedKey string }{
+	Expiration: {"expirations", "dates"},
+	Refresh:    {"refreshes", "dates"},
+	Archival:   {"archivals", "archival dates"},
 }
 
 // HasRefreshDate reports whether a document with the given body is scheduled for a refresh.
-func HasRefreshDate(body jsondoc.Doc) bool { return parseDates(body)[Refresh] != 0 }
+func HasRefreshDate(body jsondoc.Doc) bool { return version.ParseDates(body)[Refresh] != 0 }
 
-// updateSchedules updates the document's entries in the schedule trees. Few documents have any.
-func (w *write) updateSchedules() {
-	if w.err == nil && w.dates != w.oldDates {
-		w.err = moveDates(w.tx, w.key, w.oldDates, w.dates)
-	}
-}
-
-func moveDates(tx *storage.WriteTx, key []byte, from, to dates) error {
+func moveDates(tx *storage.WriteTx, key []byte, from, to version.Dates) error {
 	for i := range schedules {
 		if from[i] == to[i] {
 			continue
@@ -114,7 +68,7 @@ func (s *Store) Due(tx storage.Tx, schedule Schedule, now time.Time) iter.Seq2[s
 			return
 		}
 		c := tree.Cursor()
-		for ok := c.First(); ok && binary.BigEndian.Uint64(c.Key()) <= encodeDate(now); ok = c.Next() {
+		for ok := c.First(); ok && binary.BigEndian.Uint64(c.Key()) <= version.EncodeDate(now); ok = c.Next() {
 			if !yield(string(c.Key()[8:]), nil) {
 				return
 			}
@@ -132,7 +86,7 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 		return 0, first, nil
 	}
 	c := tree.Cursor()
-	for ok := c.First(); ok && count < limit && binary.BigEndian.Uint64(c.Key()) <= encodeDate(now); ok = c.Next() {
+	for ok := c.First(); ok && count < limit && binary.BigEndian.Uint64(c.Key()) <= version.EncodeDate(now); ok = c.Next() {
 		if count++; count == 1 {
 			first = ticksToTime(int64(binary.BigEndian.Uint64(c.Key()) ^ 1<<63))
 		}
@@ -141,22 +95,20 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 }
 
 // RemoveScheduleDate removes the property of a schedule from a document's metadata, as a write by
-// the server (Put.Automatic), and returns the stored document. The bool is false if the document or
+// the server, and returns the stored document. The bool is false if the document or
 // the property does not exist. For Archival, it also archives the document, without a revision.
 func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
 		return Document{}, false, err
 	}
-	body, err := jsondoc.Remove(d.Data, []string{metadataProperty, schedules[schedule].key})
+	body, err := jsondoc.Remove(d.Data, []string{docrow.MetadataName, version.DateProperty(int(schedule))})
 	if err != nil || len(body) == len(d.Data) {
 		return Document{}, false, err
 	}
-	put := Put{ID: d.ID, Data: body, Automatic: true, Separator: NoSeparator}
+	put := Put{ID: d.ID, Data: body, Source: version.Job, Separator: NoSeparator}
 	if schedule == Archival {
-		put.Archive = SetArchived
-		put.Restore.SkipRevision = true
-		put.IndexOutput = d.Flags&FromIndex != 0
+		put.Source = version.Archival
 	}
 	d, err = s.Put(tx, put)
 	return d, err == nil, err
@@ -195,14 +147,14 @@ func (s *Store) TrackDates(tx *storage.WriteTx, schedule Schedule, after int64, 
 	}
 	last, done = after, true
 	var untrackedRows [][documentFields][]byte
-	var untrackedDates []dates
+	var untrackedDates []version.Dates
 	for row, err := range s.documents.Ascend(tx, etagIndex, etagKey(nil, after+1)) {
 		if limit--; limit < 0 {
 			done = false
 			break
 		}
 		if err == nil {
-			err = checkLengths(documentsTable, &row)
+			err = docrow.CheckLengths(documentsTable, &row)
 		}
 		if err != nil {
 			return last, false, err
@@ -215,7 +167,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, schedule Schedule, after int64, 
 		if err != nil {
 			return last, false, err
 		}
-		if d := parseDates(jsondoc.Doc(body)); d != (dates{}) {
+		if d := version.ParseDates(jsondoc.Doc(body)); d != (version.Dates{}) {
 			var fields [documentFields][]byte
 			for i := range fields {
 				// the row points into a page, which the first write invalidates
@@ -229,7 +181,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, schedule Schedule, after int64, 
 		if err := s.documents.Put(tx, fields[:]); err != nil {
 			return last, false, err
 		}
-		if err := moveDates(tx, fields[fieldKey], dates{}, untrackedDates[i]); err != nil {
+		if err := moveDates(tx, fields[fieldKey], version.Dates{}, untrackedDates[i]); err != nil {
 			return last, false, err
 		}
 	}
@@ -241,9 +193,9 @@ func (s *Store) TrackDates(tx *storage.WriteTx, schedule Schedule, after int64, 
 
 // checkSchedules compares the schedule trees with the metadata of the documents.
 func (c *checker) checkSchedules() {
-	var want [len(schedules)]map[string]string
+	var want [len(schedules)]tally.Expected
 	for i := range want {
-		want[i] = map[string]string{}
+		want[i] = tally.Expected{}
 	}
 	for row, err := range c.store.documents.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
@@ -256,15 +208,15 @@ func (c *checker) checkSchedules() {
 		if err != nil {
 			continue // the check of the bodies has reported the error
 		}
-		for i, date := range parseDates(jsondoc.Doc(body)) {
+		for i, date := range version.ParseDates(jsondoc.Doc(body)) {
 			if date != 0 {
-				want[i][string(dateKey(date, row.Field(fieldKey)))] = ""
+				want[i][string(dateKey(date, row.Field(fieldKey)))] = nil
 			}
 		}
 	}
 	for i := range schedules {
 		if isTracked, _ := c.store.TracksAllDates(c.tx, Schedule(i)); isTracked || Schedule(i) != Archival {
-			c.compareTree(schedules[i].tree, want[i])
+			want[i].Compare(c.tx, schedules[i].tree, c.report)
 		}
 	}
 }

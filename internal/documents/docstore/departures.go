@@ -62,7 +62,7 @@ func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64)
 		for row, err := range rows {
 			var removed RemovedDocument
 			if err == nil {
-				err = checkLengths(tombstonesTable, &row)
+				err = docrow.CheckLengths(tombstonesTable, &row)
 			}
 			if err == nil {
 				removed = RemovedDocument{ID: string(row.Field(fieldKey)), Etag: docrow.Etag(&row)}
@@ -118,13 +118,6 @@ func (d *departureCursor) yieldBefore(etag int64, yield func(RemovedDocument, er
 		return false
 	}
 	return true
-}
-
-// recordDeparture records that the write's document has left a collection without a tombstone.
-func (w *write) recordDeparture(collectionKey []byte, etag int64) {
-	if w.err == nil {
-		w.err = putDeparture(w.tx, collectionKey, w.key, etag)
-	}
 }
 
 func putDeparture(tx *storage.WriteTx, collectionKey, id []byte, etag int64) error {

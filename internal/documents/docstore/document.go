@@ -20,6 +20,8 @@ type (
 	Flags = docrow.Flags
 	// Extensions holds a document's lists of attachments, counters and time series.
 	Extensions = docrow.Extensions
+	// Origin identifies the user's write that a version derives from.
+	Origin = docrow.Origin
 )
 
 // The flags. Their values are part of the on-disk format.
@@ -40,9 +42,8 @@ const (
 	Archived               = docrow.Archived
 )
 
-// inheritedFlags are the flags that a put of a new body preserves. They describe the document's
-// revisions and extensions.
-const inheritedFlags = HasRevisions | HasAttachments | HasCounters | HasTimeSeries
+// HasExtensions is the mask of the flags that indicate extension lists.
+const HasExtensions = docrow.HasExtensions
 
 // EmptyCollection is the collection of documents that do not name one.
 const EmptyCollection = docrow.EmptyCollection
@@ -74,7 +75,7 @@ func (s *Store) decodeDocumentInto(buf []byte, tx storage.Tx, row *table.Row, kn
 
 // decodeWithoutBody is like decodeDocumentInto, but leaves Data nil.
 func (s *Store) decodeWithoutBody(row *table.Row, knownID string) (Document, error) {
-	if err := checkLengths(documentsTable, row); err != nil {
+	if err := docrow.CheckLengths(documentsTable, row); err != nil {
 		return Document{}, err
 	}
 	flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
@@ -90,7 +91,7 @@ func (s *Store) decodeWithoutBody(row *table.Row, knownID string) (Document, err
 }
 
 func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
-	if err := checkLengths(tombstonesTable, row); err != nil {
+	if err := docrow.CheckLengths(tombstonesTable, row); err != nil {
 		return Tombstone{}, err
 	}
 	return Tombstone{
@@ -99,15 +100,8 @@ func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 		ChangeVector: string(row.Field(fieldVector)),
 		DeletedAt:    ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime)))),
 		Collection:   s.names.intern(row.Field(fieldCollection)),
+		IsRedundant:  docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Redundant),
 	}, nil
-}
-
-// checkLengths verifies that the fixed-length fields of a row can be read.
-func checkLengths(tableName string, row *table.Row) error {
-	if reason := docrow.LengthProblem(row); reason != "" {
-		return corruptRow(tableName, row, reason)
-	}
-	return nil
 }
 
 // reuseOrCopyString returns b as a string, reusing knownID to avoid an allocation if it equals b.

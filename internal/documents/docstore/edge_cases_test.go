@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -164,7 +165,7 @@ func TestPut_KeepsExtensionFlags(t *testing.T) {
 	f := newFixture(t)
 	f.mustPut("Users/1", userJSON)
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
-		_, err := f.store.UpdateExtensions(tx, "users/1", func(e *docstore.Extensions) { e.Counters = []byte(`["likes"]`) })
+		_, err := f.store.UpdateExtensions(tx, "users/1", docstore.ExtensionUpdate{Source: version.Extension}, func(e *docstore.Extensions) { e.Counters = []byte(`["likes"]`) })
 		return err
 	})
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {

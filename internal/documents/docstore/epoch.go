@@ -1,12 +1,12 @@
 package docstore
 
 import (
-	"encoding/binary"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -141,40 +141,44 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, nextEpoch Epoch) error {
 	s.epochs.forWrite() // Run the epoch policy now, so that it cannot replace nextEpoch later.
 	s.epochs.next.Store(&nextEpoch)
-	w := s.startWrite(tx, verbApply, Any())
-	written, err := changevector.Parse(string(w.state.vector))
-	if w.err == nil {
-		w.err = err
+	w, err := s.startWrite(tx)
+	defer w.release()
+	if err != nil {
+		return err
 	}
-	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(tx, Expiration)
+	if w.state.isNew() {
+		return w.putState()
+	}
+	written, err := changevector.Parse(string(w.state.vector))
+	if err != nil {
+		return err
 	}
 	w.state.vector = truncateVector(written, end).AppendText(nil)
-	w.putState()
-	return w.finish()
+	_, err = s.writeState(tx, nil, w.state)
+	return err
 }
 
 // Reissue stores a document or its tombstone again as a write of the current epoch. Its change
 // vector loses the writes that EndEpoch has cut off at end. Its time and content do not change.
 func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) error {
-	w := s.startWrite(tx, verbApply, Any())
-	w.setID(id)
-	w.needsOldBody = true
-	w.load()
-	if w.err != nil || w.conflicted || !w.exists && !w.wasDeleted {
-		return w.finish()
+	w, err := s.startWriteOf(tx, id, withBody)
+	defer w.release()
+	if err != nil || w.old.State == version.InConflict || w.old.State == version.Missing {
+		return err
 	}
-	previous, err := changevector.Parse(string(w.oldVector))
-	if w.err = err; err == nil {
-		w.vector, w.err = s.appendVector(w.vector[:0], truncateVector(previous, end).AppendText(nil), w.state.etag+1)
+	v := w.old.Version
+	v.IsLate = false
+	previous, err := changevector.Parse(string(v.Vector))
+	if err == nil {
+		v.Vector, err = w.NextVector(truncateVector(previous, end).AppendText(nil))
 	}
-	w.at = ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
-	w.origin = w.oldOrigin
-	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(truncateVector(origin, end), origin) != changevector.Equal {
-		w.origin.Vector = string(w.vector) // the origin is among the truncated writes, so it is reissued too
+	if err != nil {
+		return err
 	}
-	w.keepLocal(IncomingVersion{MergedAttachments: w.extensions.Attachments}, false)
-	return w.finishApply(w.wasDeleted)
+	if origin, _ := changevector.Parse(v.Origin.Vector); changevector.Compare(truncateVector(origin, end), origin) != changevector.Equal {
+		v.Origin.Vector = string(v.Vector) // the origin is among the truncated writes, so it is reissued too
+	}
+	return w.commitVerbatim(&v)
 }
 
 // truncateVector returns v without the writes that the epoch end.DatabaseID made after end.Etag.

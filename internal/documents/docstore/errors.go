@@ -4,6 +4,18 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
+)
+
+// The errors of lower packages that the store returns.
+type (
+	// CollectionMismatchError reports a put that would move a document to another collection.
+	CollectionMismatchError = version.CollectionMismatchError
+	// InvalidDocumentError reports valid JSON that cannot be stored as a document.
+	InvalidDocumentError = version.InvalidDocumentError
+	// CorruptDocumentError reports a stored row or count that the store cannot have written.
+	CorruptDocumentError = docrow.CorruptError
 )
 
 // ConflictError reports a write that was refused because the document does not have the expected
@@ -74,38 +86,6 @@ func (e *IdentityIDError) Error() string {
 		e.ID)
 }
 
-// CollectionMismatchError reports a put that would move an existing document to another collection.
-// Nothing was written. To move a document, delete it first, which may be done in the same
-// transaction.
-type CollectionMismatchError struct {
-	ID              string
-	Existing, Given string
-}
-
-func (e *CollectionMismatchError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *CollectionMismatchError) Error() string {
-	return fmt.Sprintf("document %s is in collection %q and cannot be moved to %q: delete it first, or use another ID",
-		e.ID, e.Existing, e.Given)
-}
-
-// InvalidDocumentError reports valid JSON that cannot be stored as a document. Nothing was written.
-type InvalidDocumentError struct {
-	ID     string // as given
-	Reason string
-	// TooLong is true if the document exceeds a limit, and false if it is malformed.
-	TooLong bool
-}
-
-func (e *InvalidDocumentError) Kind() fault.Kind {
-	if e.TooLong {
-		return fault.TooLarge
-	}
-	return fault.Invalid
-}
-
-func (e *InvalidDocumentError) Error() string { return fmt.Sprintf("document %q: %s", e.ID, e.Reason) }
-
 // MissingDocumentError reports a write to an extension of a document that does not exist. Nothing
 // was written.
 type MissingDocumentError struct {
@@ -143,16 +123,3 @@ type HiLoError struct {
 func (e *HiLoError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *HiLoError) Error() string { return fmt.Sprintf("hilo document %s: %s", e.ID, e.Reason) }
-
-// CorruptDocumentError reports a stored row or count that this package cannot have written.
-type CorruptDocumentError struct {
-	Where  string // the table or tree
-	Key    string // the key of the damaged entry
-	Reason string
-}
-
-func (e *CorruptDocumentError) Kind() fault.Kind { return fault.Corrupt }
-
-func (e *CorruptDocumentError) Error() string {
-	return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Reason)
-}

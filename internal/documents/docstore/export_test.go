@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -57,7 +58,7 @@ func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 		if err := s.documents.Put(tx, fields); err != nil {
 			return err
 		}
-		if err := moveDates(tx, fields[fieldKey], parseDates(jsondoc.Doc(fields[fieldData])), dates{}); err != nil {
+		if err := moveDates(tx, fields[fieldKey], version.ParseDates(jsondoc.Doc(fields[fieldData])), version.Dates{}); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,9 @@
 package docstore
 
-import "github.com/rookerydb/rookery/internal/storage"
+import (
+	"github.com/rookerydb/rookery/internal/documents/version"
+	"github.com/rookerydb/rookery/internal/storage"
+)
 
 // ExtensionStore stores the attachments, counters and time series of documents in its own tables.
 // The document store calls it in the middle of a write, so it must not call the store's writing
@@ -28,6 +31,9 @@ type ExtensionStore interface {
 	// OnTombstonePurged is called when a document's tombstone is purged. The records of its deleted
 	// extensions can be removed with it.
 	OnTombstonePurged(tx *storage.WriteTx, key []byte) error
+	// Snapshot returns the lists e as a revision stores them, with the current values of the counters
+	// and the summaries of the time series.
+	Snapshot(tx storage.Tx, key []byte, e Extensions) (Extensions, error)
 	// OnRevisionAdded is called when a revision is made of a document that has at least one
 	// extension list in e. It returns the lists to store in the revision's metadata, and how many
 	// etags, after the revision's own, to reserve for the extensions that the revision preserves.
@@ -50,46 +56,34 @@ func (w *write) NextStamp() (etag int64, vector []byte, err error) {
 	return w.state.etag, vector, err
 }
 
-// deleteExtensions notifies the extension store that the document is deleted.
-func (w *write) deleteExtensions() {
-	if w.err != nil || w.store.extensionStore == nil {
-		return
+// changeExtensions passes the effect of a change to the extension store.
+func (w *write) changeExtensions(effect version.ExtensionEffect) error {
+	extensions := w.store.extensionStore
+	if extensions == nil {
+		return nil
 	}
-	var stamps Stamper = w
-	if w.verb == verbApply { // deleting counters and series here would remove changes that the sender never saw
-		stamps = nil
-	}
-	w.err = w.store.extensionStore.OnDocumentDeleted(w.tx, w.key, w.extensions, stamps)
-}
-
-// loadExistingExtensions adds the counters and time series that are already stored to the lists of
-// a new document.
-func (w *write) loadExistingExtensions() {
-	if w.err != nil || w.exists || w.store.extensionStore == nil {
-		return
-	}
-	var found Extensions
-	if found, w.err = w.store.extensionStore.ExistingExtensions(w.tx, w.key); found.Flags() != 0 || w.conflicted {
-		w.extensions.Counters, w.extensions.TimeSeries = found.Counters, found.TimeSeries
-		w.newFlags = w.newFlags&^(HasCounters|HasTimeSeries) | w.extensions.Flags()
+	switch effect {
+	case version.DeleteExtensions:
+		return extensions.OnDocumentDeleted(w.tx, w.key, w.old.Lists, w)
+	case version.DeleteAttachments:
+		return extensions.OnDocumentDeleted(w.tx, w.key, w.old.Lists, nil)
+	case version.DeleteHiddenAttachments:
+		return extensions.OnDocumentRecreated(w.tx, w.key)
+	default:
+		return nil
 	}
 }
 
-// retainExtensions asks the extension store to preserve the extensions in e for a revision, such as
-// by keeping attachment contents stored. It returns the lists that the revision stores.
-func (w *write) retainExtensions(e Extensions) Extensions {
-	if w.err != nil || w.store.extensionStore == nil || e.Flags() == 0 {
-		return e
+// inheritLists gives the request the lists of the stored document. A new document gets the counters
+// and time series that are already stored, unless they go with the tentative delete that it replaces.
+func (d *draft) inheritLists(tx storage.Tx) error {
+	req := &d.request
+	req.Lists = d.old.Lists
+	completesDelete := d.old.IsTentative() && !req.KeepsHiddenExtensions
+	if d.old.State == version.Live || d.store.extensionStore == nil || completesDelete {
+		return nil
 	}
-	kept, etags, err := w.store.extensionStore.OnRevisionAdded(w.tx, w.key, e)
-	w.err = err
-	w.state.etag += etags
-	return kept
-}
-
-// releaseExtensions undoes retainExtensions for a revision that is removed.
-func (w *write) releaseExtensions(e Extensions) {
-	if w.err == nil && w.store.extensionStore != nil && e.Flags() != 0 {
-		w.err = w.store.extensionStore.OnRevisionRemoved(w.tx, e)
-	}
+	found, err := d.store.extensionStore.ExistingExtensions(tx, d.key)
+	req.Lists.Counters, req.Lists.TimeSeries = found.Counters, found.TimeSeries
+	return err
 }

@@ -1,90 +1,67 @@
 package docstore
 
-import "github.com/rookerydb/rookery/internal/storage"
+import (
+	"github.com/rookerydb/rookery/internal/documents/version"
+	"github.com/rookerydb/rookery/internal/storage"
+)
 
-// verbUpdateExtensions identifies a write by UpdateExtensions.
-const verbUpdateExtensions = "UpdateExtensions"
+// ExtensionUpdate describes a change to the lists of attachments, counters and time series in a
+// document's metadata.
+type ExtensionUpdate struct {
+	// Source is version.Extension, version.ImportedExtension or version.RestoredExtension. The last
+	// keeps the document's change vector, so each replica derives the same result and sends nothing.
+	Source version.Source
+	// Previous is for a caller that has already changed counters or time series. It holds their
+	// earlier state if the replaced version needs a revision (see NeedsRevision), and is nil otherwise.
+	Previous *Extensions
+}
 
-// UpdateExtensions changes the lists of attachments, counters and time series in a document's
-// metadata. It is a write of the document, which gets a new etag, change vector and time, and a
-// revision if the policy keeps them. It does not change the body, and loses to a concurrent change
-// of the body (origin.go).
+// UpdateExtensions writes a document with changed extension lists. It does not change the body, and
+// loses to a concurrent change of the body.
 //
 // The change callback receives the current lists. To change a list, it assigns a JSON array of its
 // own, or nil for none. The assigned arrays must not be modified until UpdateExtensions returns.
 // The current lists point into buffers that the next write reuses.
 //
-// If the document does not exist, it returns a *MissingDocumentError and writes nothing. After any
-// other error, the caller must roll back tx.
-func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
-	return s.UpdateExtensionsFrom(tx, id, nil, change)
+// After a *MissingDocumentError or an *InConflictError, nothing was written. After any other error,
+// the caller must roll back tx.
+func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, update ExtensionUpdate, change func(*Extensions)) (Document, error) {
+	w, err := s.startUpdate(tx, update.Source, id)
+	defer w.release()
+	if err != nil {
+		return Document{}, err
+	}
+	w.previousSnapshot = update.Previous
+	change(&w.request.Lists)
+	return w.commitDocument()
 }
 
-// UpdateExtensionsFrom is like UpdateExtensions, for a caller that has already changed counters or
-// time series. previousSnapshot holds their earlier state, for the revision of the version that is
-// replaced (see NeedsRevision). It is nil if no such revision is needed.
-func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, previousSnapshot *Extensions, change func(*Extensions)) (Document, error) {
-	if s.verbatim {
-		return s.RewriteExtensions(tx, id, change)
+// startUpdate starts a write that keeps the body of a document, which must be live.
+func (s *Store) startUpdate(tx *storage.WriteTx, source version.Source, id string) (*write, error) {
+	w, err := s.startWriteOf(tx, id, withBody)
+	switch {
+	case err != nil:
+		return w, err
+	case w.old.State == version.InConflict:
+		return w, s.checkConflict(tx, id)
+	case w.old.State != version.Live:
+		return w, &MissingDocumentError{ID: id}
 	}
-	w := s.startWrite(tx, verbUpdateExtensions, Any())
-	w.previousSnapshot = previousSnapshot
-	w.setID(id)
-	w.needsOldBody = true
-	w.load()
-	w.requireDocument("")
-	w.changeListsOnly(change)
-	w.planRevision()
-	w.savePreviousRevision(false)
-	w.stamp()
-	w.putRow()
-	w.updateCounts()
-	w.putRevision()
-	w.putState()
-	return w.finishPut()
+	w.request = version.Request{Source: source, Operation: version.KeepBody, ID: id, Lists: w.old.Lists}
+	return w, nil
 }
 
 // AllocateEtag allocates the next etag for a row of an extension, and returns it with the change
 // vector of that write. The vector is valid until the store's next write.
 func (s *Store) AllocateEtag(tx *storage.WriteTx) (etag int64, vector []byte, err error) {
-	w := s.startWrite(tx, "AllocateEtag", Any())
-	w.stamp()
-	w.putState()
-	etag, vector = w.state.etag, w.vector
-	return etag, vector, w.finish()
-}
-
-// requireDocument fails the write unless the document exists and is not in conflict.
-func (w *write) requireDocument(reason string) {
-	if w.err == nil && w.conflicted {
-		w.err = w.store.checkConflict(w.tx, w.id)
+	w, err := s.startWrite(tx)
+	defer w.release()
+	if err != nil {
+		return 0, nil, err
 	}
-	if w.err == nil && !w.exists {
-		w.err = &MissingDocumentError{ID: w.id, Reason: reason}
+	w.state.etag++
+	if w.vectorField, err = s.appendVector(w.vectorField[:0], nil, w.state.etag); err != nil {
+		return 0, nil, err
 	}
-}
-
-// requireRevisionSource fails the write if there is no document to make a revision of.
-func (w *write) requireRevisionSource() {
-	if w.err == nil && !w.exists && !w.conflicted {
-		w.err = &MissingRevisionSourceError{ID: w.id}
-	}
-}
-
-// changeLists applies change to the extension lists, and updates the flags to match.
-func (w *write) changeLists(change func(*Extensions)) {
-	if w.err == nil {
-		change(&w.extensions)
-		w.newFlags = w.newFlags&^(HasAttachments|HasCounters|HasTimeSeries) | w.extensions.Flags()
-	}
-}
-
-// changeListsOnly changes the extension lists, and carries over the document's body, collection and
-// dates.
-func (w *write) changeListsOnly(change func(*Extensions)) {
-	if w.changeLists(change); w.err != nil {
-		return
-	}
-	w.collectionKey = append(w.collectionKey, w.oldCollectionKey...)
-	w.input.data, w.dates = w.oldBody, w.oldDates
+	return w.state.etag, w.vectorField, w.putState()
 }

@@ -29,17 +29,12 @@ func (f ChangeFeed) TombstoneRows(tx storage.Tx, after int64) (table.Sequence, e
 
 // RevisionRows is like DocumentRows for revisions.
 func (f ChangeFeed) RevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return f.store.revisions.Sequence(tx, etagIndex, uint64(after)+1)
+	return f.store.revisions.Table().Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // ConflictRows is like DocumentRows for conflicting versions.
 func (f ChangeFeed) ConflictRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return f.store.conflicts.Sequence(tx, etagIndex, uint64(after)+1)
-}
-
-// RemovedRevisionRows is like DocumentRows for removal records.
-func (f ChangeFeed) RemovedRevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return f.store.removalRecords.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // DecodeRow decodes the row of a document, tombstone, revision or conflicting version. The body

@@ -9,15 +9,13 @@ import (
 //
 // Package docrow describes the fields of the rows in these tables.
 const (
-	documentsTable      = "documents"
-	tombstonesTable     = "tombstones"
-	revisionsTable      = "revisions"
-	conflictsTable      = "conflicts"
-	removalRecordsTable = "removed-revisions"
+	documentsTable  = "documents"
+	tombstonesTable = "tombstones"
+	revisionsTable  = "revisions"
+	conflictsTable  = "conflicts"
 
 	documentKind  = docrow.DocumentKind
 	tombstoneKind = docrow.TombstoneKind
-	revisionKind  = docrow.RevisionKind
 	conflictKind  = docrow.ConflictKind
 
 	fieldKey           = docrow.FieldKey
@@ -35,7 +33,6 @@ const (
 
 	etagIndex       = "etag"
 	collectionIndex = "collection"
-	vectorIndex     = "vector" // only in the revisions table
 )
 
 // The collections tree maps a lower-case collection name to this record:
@@ -87,17 +84,6 @@ var stateKeyBytes = [...]byte{'s', 't', 'a', 't', 'e'}
 
 // Each schedule has a tree that indexes documents by their due time; see dates.go.
 
-// The revisions table has three auxiliary trees. All numbers are big-endian and 8 bytes long.
-//   - revisionCountsTree maps a lower-case document ID to its number of revisions.
-//   - revisionCollectionsTree maps a lower-case collection name to the number and the total size of
-//     its revisions.
-//   - deleteRevisionsTree maps the etag of each delete revision to the rowKeyPrefix of its ID.
-const (
-	revisionCountsTree      = "revision-counts"
-	revisionCollectionsTree = "revision-collections"
-	deleteRevisionsTree     = "deleted-revisions"
-)
-
 // departuresTree records the documents that left a collection without a tombstone (departures.go).
 // lastDeparturesTree maps a collection key followed by a lower-case ID to that departure's etag.
 const (
@@ -105,8 +91,8 @@ const (
 	lastDeparturesTree = "departures-by-id"
 )
 
-// conflictCountsTree maps a lower-case document ID to its number of conflicting versions, in the
-// same format as revisionCountsTree.
+// conflictCountsTree maps a lower-case document ID to its number of conflicting versions; see
+// package tally.
 const conflictCountsTree = "conflict-counts"
 
 func newConflictsTable() *table.Table {
@@ -114,26 +100,6 @@ func newConflictsTable() *table.Table {
 		Name: conflictsTable, Kind: conflictKind, Fields: documentFields,
 		Primary: table.Index{Name: "id", Fields: []int{fieldKey, fieldEtag}},
 		Indexes: []table.Index{{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true}},
-	})
-}
-
-func newRemovalRecordsTable() *table.Table {
-	return table.New(table.Schema{
-		Name: removalRecordsTable, Kind: docrow.RemovalRecordKind, Fields: documentFields,
-		Primary: table.Index{Name: "id", Fields: []int{fieldKey}},
-		Indexes: []table.Index{{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true}},
-	})
-}
-
-func newRevisionsTable() *table.Table {
-	return table.New(table.Schema{
-		Name: revisionsTable, Kind: revisionKind, Fields: documentFields,
-		Primary: table.Index{Name: "id", Fields: []int{fieldKey, fieldEtag}},
-		Indexes: []table.Index{
-			{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true},
-			{Name: collectionIndex, Fields: []int{fieldCollectionKey, fieldEtag}, Unique: true},
-			{Name: vectorIndex, Fields: []int{fieldVector}, HashLongKeys: true},
-		},
 	})
 }
 

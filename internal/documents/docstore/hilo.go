@@ -11,17 +11,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
-
-// HiLoCollection is the collection of the HiLo documents, which record the numbers issued for IDs.
-const HiLoCollection = "@hilo"
-
-// hiLoPrefix precedes the HiLoRequest.Tag in the ID of a HiLo document.
-const hiLoPrefix = "Raven/Hilo/"
-
-// hiLoMaxProperty is the only property of a HiLo document that the store reads or changes.
-const hiLoMaxProperty = "Max"
 
 // A range that a client used up in less than hiLoGrowThreshold was too small: such frequent
 // requests cost more than unused numbers. A range that lasted longer than hiLoShrinkThreshold was
@@ -109,8 +102,8 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, lastUsed, rangeHi
 // makes an ordinary local write instead of storing that version: every group writes these
 // documents, so their change vectors would otherwise grow to name all groups.
 func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
-	h, err := a.load(tx, id[len(hiLoPrefix):])
-	if highest := hiLoMaxIssued(id, data); err == nil && highest > h.maxIssued {
+	h, err := a.load(tx, id[len(version.HiLoPrefix):])
+	if highest := version.HiLoMaxIssued(id, data); err == nil && highest > h.maxIssued {
 		return a.put(tx, h, highest)
 	}
 	if _, invalid := errors.AsType[*HiLoError](err); invalid {
@@ -133,7 +126,7 @@ func (a HiLoAllocator) lowerBound(tx storage.Tx, h hiLoDocument) (int64, error) 
 
 // isReplicated reports whether other nodes accept writes for this database, or have done so.
 func (a HiLoAllocator) isReplicated(tx storage.Tx) (bool, error) {
-	if a.store.hasPeers() {
+	if a.store.Config().HasPeers() {
 		return true, nil
 	}
 	known, err := loadVector(tx, knownKey)
@@ -223,7 +216,7 @@ type hiLoDocument struct {
 
 // load reads the HiLo document of tag. If the document does not exist, maxIssued is 0.
 func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
-	h := hiLoDocument{id: hiLoPrefix + tag}
+	h := hiLoDocument{id: version.HiLoPrefix + tag}
 	if tag == "" {
 		return h, &InvalidIDError{ID: h.id, Reason: "the tag is empty"}
 	}
@@ -232,7 +225,7 @@ func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
 		return h, err
 	}
 	h.exists, h.etag, h.data = true, d.Etag, d.Data
-	value, _ := d.Data.Root().Field(hiLoMaxProperty)
+	value, _ := d.Data.Root().Field(version.HiLoMaxProperty)
 	if h.maxIssued, ok = value.Int64(); !ok {
 		return h, &HiLoError{ID: h.id, Reason: "its property Max must be an integer; without it, IDs could be issued twice"}
 	}
@@ -245,9 +238,9 @@ func (a HiLoAllocator) put(tx *storage.WriteTx, h hiLoDocument, highest int64) e
 	var data jsondoc.Doc
 	var err error
 	if h.exists {
-		data, err = jsondoc.Set(h.data, []string{hiLoMaxProperty}, text)
+		data, err = jsondoc.Set(h.data, []string{version.HiLoMaxProperty}, text)
 	} else {
-		data, err = jsondoc.Parse([]byte(`{"Max":` + string(text) + `,"@metadata":{"@collection":"` + HiLoCollection + `"}}`))
+		data, err = jsondoc.Parse([]byte(`{"Max":` + string(text) + `,"@metadata":{"@collection":"` + docpolicy.HiLoCollection + `"}}`))
 	}
 	if err == nil {
 		_, err = a.store.Put(tx, Put{ID: h.id, Data: data, Separator: NoSeparator})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -173,8 +174,8 @@ func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 // another node ("former group").
 func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 	for name, replicate := range map[string]func(*fixture){
-		"group":    func(f *fixture) { f.store.SetHasOtherReplicas(true) },
-		"external": func(f *fixture) { f.store.SetHasExternalPeers(true) },
+		"group":    func(f *fixture) { f.store.Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = true }) },
+		"external": func(f *fixture) { f.store.Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true }) },
 		"former group": func(f *fixture) {
 			other := changevector.Vector{{Tag: "Z", Etag: 1, DatabaseID: strings.Repeat("z", 22)}}
 			f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.AdvanceKnown(tx, other) })

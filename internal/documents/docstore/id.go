@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/tally"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -111,7 +112,7 @@ func (s *Store) isKeyUsed(tx storage.Tx, key []byte) (bool, error) {
 	if _, ok, err := s.tombstones.Get(tx, key); err != nil || ok {
 		return ok, err
 	}
-	versions, err := loadInt64(tx, conflictCountsTree, key)
+	versions, err := tally.Load(tx, conflictCountsTree, key)
 	return versions > 0, err
 }
 

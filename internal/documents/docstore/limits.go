@@ -2,6 +2,7 @@ package docstore
 
 import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 )
 
 // Limits. Exceeding one of the first two is an error of kind TooLarge.
@@ -10,7 +11,7 @@ const (
 	IDBytesMax = docrow.IDBytesMax
 	// CollectionBytesMax limits the length of a collection name, which must fit into an index key
 	// together with an etag.
-	CollectionBytesMax = 512
+	CollectionBytesMax = version.CollectionBytesMax
 	// ClusterTxWritesMax limits the documents in one cluster-wide transaction. Stored change
 	// vectors depend on its value, so it must never change.
 	ClusterTxWritesMax = 1 << 16
@@ -42,22 +43,6 @@ const (
 	// are smaller, and compressing them would gain little.
 	autoCompressBytesMin = 2 << 10
 
-	// conflictRevisionsKept is the default number of conflict revisions that a document keeps.
-	// There is no minimum age, because a burst of conflicts could fill the disk within it.
-	conflictRevisionsKept = 1024
-
-	// olderRevisionsMax limits the revisions of earlier versions that findRecentRevision passes
-	// before it gives up. A revision that it misses for this reason may be stored twice.
-	olderRevisionsMax = 32
-
-	// aliasesMax limits the aliases that replaceRemovedVector tries. Each round of removing and
-	// importing a revision uses one. If a vector has no writes, a record covers all of its aliases.
-	aliasesMax = 16
-
-	// newestEtagsMax limits the documents for which DeletedDocuments caches the newest revision.
-	// The cache takes about 2 MB with typical IDs.
-	newestEtagsMax = 1 << 15
-
 	// namesMax limits the cached collection names. Further names are allocated each time a document
 	// is read.
 	namesMax = 1024
@@ -69,12 +54,3 @@ const (
 	// wakes the readers of all collections.
 	touchedMax = 32
 )
-
-// duplicateScanMax limits the stored revisions that an import compares with a revision, to
-// recognize it under another change vector. Beyond the limit, the revision is stored twice.
-const duplicateScanMax = 1000
-
-// olderDuplicateScanMax limits how many of those revisions may be older than the imported one. A
-// replica can receive a revision before older ones, so the first older one cannot end the scan. The
-// limit is low because every new revision of a long history reaches it.
-const olderDuplicateScanMax = 64

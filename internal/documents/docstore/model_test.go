@@ -17,6 +17,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -103,7 +104,7 @@ func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
 	listIndex := rapid.IntRange(0, 2).Draw(t, "list index")
 	set := func(e *docstore.Extensions) { *[]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}[listIndex] = list }
-	got, err := m.store.UpdateExtensions(tx, id, set)
+	got, err := m.store.UpdateExtensions(tx, id, docstore.ExtensionUpdate{Source: version.Extension}, set)
 	want, exists := m.documents[strings.ToLower(id)]
 	if !exists {
 		if !errors.As(err, new(*docstore.MissingDocumentError)) {

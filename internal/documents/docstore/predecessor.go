@@ -31,13 +31,11 @@ func (s *Store) skipPredecessorEtags(tx *storage.WriteTx, v changevector.Vector)
 	if highest == 0 {
 		return nil
 	}
-	w := s.startWrite(tx, verbApply, Any())
-	if w.err == nil && w.state.isNew() {
-		w.err = markDatesTracked(tx, Expiration)
+	w, err := s.startWrite(tx)
+	defer w.release()
+	if err != nil {
+		return err
 	}
-	if highest > w.state.etag {
-		w.state.etag = highest
-		w.putState()
-	}
-	return w.finish()
+	w.state.etag = max(w.state.etag, highest)
+	return w.saveEtags()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/tally"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -65,7 +66,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 	if tombstones, err = s.completeDeletes(tx, tombstones); err != nil {
 		return PurgeCounts{}, err
 	}
-	w := write{store: s, tx: tx}
+	w := write{draft: draft{store: s}, tx: tx}
 	for _, marker := range tombstones {
 		if _, err := s.tombstones.Delete(tx, marker.key); err != nil {
 			return PurgeCounts{}, err
@@ -75,7 +76,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 				return PurgeCounts{}, err
 			}
 		}
-		if err := w.addCollectionCounts(marker.collectionKey, counts{tombstones: -1, tombstoneBytes: -marker.rowBytes}); err != nil {
+		if err := w.addCollectionCounts(marker.collectionKey, nil, counts{tombstones: -1, tombstoneBytes: -marker.rowBytes}); err != nil {
 			return PurgeCounts{}, err
 		}
 	}
@@ -107,7 +108,7 @@ func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker
 // collection, or 0 if none is recorded. RemovedDocuments no longer yields it, so a reader at an
 // earlier etag can never learn of that removal.
 func (s *Store) CollectionPurgedEtag(tx storage.Tx, collection string) (int64, error) {
-	return loadInt64(tx, storeTree, collectionPurgedKey(collectionKey(collection)))
+	return tally.Load(tx, storeTree, collectionPurgedKey(collectionKey(collection)))
 }
 
 func collectionPurgedKey(collectionKey []byte) []byte {
@@ -134,12 +135,12 @@ func recordPurgedEtags(tx *storage.WriteTx, tombstones, departures []deletionMar
 
 // PurgedEtag returns the etag up to which tombstones and departures may have been purged, or 0 if
 // none were.
-func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return loadInt64(tx, storeTree, purgedKey) }
+func (s *Store) PurgedEtag(tx storage.Tx) (int64, error) { return tally.Load(tx, storeTree, purgedKey) }
 
 // raiseEtag sets the etag under a key of the store tree to upto, unless it is already higher. It
 // must never decrease, because departures that were purged earlier may be newer than upto.
 func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
-	current, err := loadInt64(tx, storeTree, key)
+	current, err := tally.Load(tx, storeTree, key)
 	if err != nil || upto <= current {
 		return err
 	}
@@ -153,13 +154,13 @@ func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
 // PurgeFilter returns a function that reports whether a tombstone, or another record of a deletion,
 // may be purged, given its change vector. With other replicas, the vector must be settled.
 func (s *Store) PurgeFilter(tx storage.Tx) (func(vector []byte) (bool, error), error) {
-	if !s.hasOtherReplicas.Load() {
+	if !s.Config().HasOtherReplicas {
 		return func([]byte) (bool, error) { return true, nil }, nil
 	}
 	settled, err := s.SettledVector(tx)
 	return func(text []byte) (bool, error) {
 		vector, err := changevector.Parse(string(text))
-		return err == nil && ContainsLocalWrites(settled, vector), err
+		return err == nil && changevector.ContainsLocalWrites(settled, vector), err
 	}, err
 }
 
@@ -177,7 +178,7 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 	}
 	for row, err := range s.tombstones.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err == nil {
-			err = checkLengths(tombstonesTable, &row)
+			err = docrow.CheckLengths(tombstonesTable, &row)
 		}
 		if err != nil {
 			return nil, err

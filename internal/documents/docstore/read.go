@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/tally"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -42,7 +43,7 @@ func (s *Store) DocumentEtag(tx storage.Tx, id string) (int64, error) {
 	if !ok {
 		return 0, err
 	}
-	if err := checkLengths(documentsTable, &row); err != nil {
+	if err := docrow.CheckLengths(documentsTable, &row); err != nil {
 		return 0, err
 	}
 	return docrow.Etag(&row), nil
@@ -55,7 +56,7 @@ func (s *Store) StoredID(tx storage.Tx, id string) (string, error) {
 	if err != nil || !ok {
 		return id, err
 	}
-	if err := checkLengths(documentsTable, &row); err != nil {
+	if err := docrow.CheckLengths(documentsTable, &row); err != nil {
 		return id, err
 	}
 	return reuseOrCopyString(id, row.Field(fieldID)), nil
@@ -142,7 +143,7 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	}
 	stats := Stats{
 		Documents: int64(s.documents.Count(tx)), Tombstones: int64(s.tombstones.Count(tx)),
-		Revisions: int64(s.revisions.Count(tx)), Versions: int64(s.conflicts.Count(tx)),
+		Revisions: int64(s.revisions.Table().Count(tx)), Versions: int64(s.conflicts.Count(tx)),
 		LastEtag: st.etag, ChangeVector: string(st.vector),
 	}
 	if tree, ok := tx.Tree(conflictCountsTree); ok {
@@ -150,7 +151,7 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	}
 	for row, err := range s.documents.Descend(tx, etagIndex, nil) {
 		if err == nil {
-			err = checkLengths(documentsTable, &row)
+			err = docrow.CheckLengths(documentsTable, &row)
 		}
 		if err == nil {
 			stats.LastDocumentEtag = docrow.Etag(&row)
@@ -209,9 +210,20 @@ func takeWhileInCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Se
 }
 
 // collectionKey returns the lower-case collection name, followed by a zero byte.
-func collectionKey(name string) []byte { return append(appendFolded(nil, name), 0) }
+func collectionKey(name string) []byte { return docrow.KeyPrefix(name) }
 
 // etagKey appends an etag in the encoding of table keys. It treats a negative etag as 0.
 func etagKey(dst []byte, etag int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(max(0, etag)))
+}
+
+// Exists reports whether a document with the given lower-case ID exists, in conflict or not. It
+// does not read the body.
+func (s *Store) Exists(tx storage.Tx, key []byte) (bool, error) {
+	_, ok, err := s.documents.Get(tx, key)
+	if err != nil || ok {
+		return ok, err
+	}
+	n, err := tally.Load(tx, conflictCountsTree, key)
+	return n > 0, err
 }

@@ -60,12 +60,6 @@ func loadVector(tx storage.Tx, key []byte) (changevector.Vector, error) {
 	return v, nil
 }
 
-// isKnown reports whether this replica has, or once had, all writes in v.
-func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
-	known, err := s.KnownVector(tx)
-	return err == nil && ContainsLocalWrites(known, v), err
-}
-
 // AdvanceKnown records that this replica has all writes in v. The known vector never decreases.
 func (s *Store) AdvanceKnown(tx *storage.WriteTx, v changevector.Vector) error {
 	known, err := loadVector(tx, knownKey)

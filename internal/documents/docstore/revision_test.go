@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -124,6 +125,9 @@ func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	if m.savePrevious(d, saveBefore); d.id != "" && saveBefore {
 		d.flags |= docstore.HasRevisions
 	}
+	if len(m.documentRevisions(id)) > 0 { // also those from before a delete
+		d.flags |= docstore.HasRevisions
+	}
 	m.recordWrite(modelVersion{id: id, text: text, flags: d.flags, counters: d.counters})
 }
 
@@ -160,7 +164,7 @@ func (m *revisionMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx, id s
 	}
 	m.savePrevious(d, false)
 	d.counters = rapid.SampledFrom([]string{"", `["a"]`, `["a","b"]`}).Draw(t, "list")
-	if _, err := m.store.UpdateExtensions(tx, id, func(e *docstore.Extensions) {
+	if _, err := m.store.UpdateExtensions(tx, id, docstore.ExtensionUpdate{Source: version.Extension}, func(e *docstore.Extensions) {
 		if e.Counters = nil; d.counters != "" {
 			e.Counters = []byte(d.counters)
 		}
@@ -220,7 +224,7 @@ func (m *revisionMachine) setPolicy(t *rapid.T) {
 	if m.policy != nil {
 		policies.Collections["users"] = *m.policy
 	}
-	m.store.SetRevisionPolicies(policies)
+	m.store.Configure(func(cfg *docpolicy.Config) { cfg.Revisions = policies })
 }
 
 // checkAgainstModel compares the results of all methods that read revisions with the model.
@@ -228,24 +232,24 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	for _, id := range []string{"users/1", "users/10", "users/2"} {
 		want := m.documentRevisions(id)
 		slices.Reverse(want)
-		wantRevisions(t, "revisions of "+id, m.store.Revisions(tx, strings.ToUpper(id)), want)
-		if n, err := m.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
+		wantRevisions(t, "revisions of "+id, m.store.Revisions().List(tx, strings.ToUpper(id)), want)
+		if n, err := m.store.Revisions().Count(tx, id); n != int64(len(want)) || err != nil {
 			t.Fatalf("RevisionCount = %d for %s, %v, want %d", n, id, err, len(want))
 		}
 		at := m.now.Add(-time.Duration(rapid.IntRange(0, 9).Draw(t, "ago")) * time.Second)
 		i := slices.IndexFunc(want, func(r modelVersion) bool { return !r.at.After(at) })
-		d, ok, err := m.store.RevisionBefore(tx, id, at)
+		d, ok, err := m.store.Revisions().Before(tx, id, at)
 		if err != nil || ok != (i >= 0) || ok && d.Etag != want[i].etag {
 			t.Fatalf("RevisionBefore(%s, %v) = %+v, %v, %v, want the model's revision", id, at, d, ok, err)
 		}
 	}
 	for _, r := range m.revisions {
-		if d, ok, err := m.store.RevisionByVector(tx, r.vector); !ok || err != nil || d.ID != r.id {
+		if d, ok, err := m.store.Revisions().ByVector(tx, r.vector); !ok || err != nil || d.ID != r.id {
 			t.Fatalf("RevisionAt(%s) = %+v, %v, %v, want the model's revision", r.vector, d, ok, err)
 		}
 	}
 	since := rapid.Int64Range(0, m.etag).Draw(t, "since")
-	wantRevisions(t, "revisions since", m.store.RevisionsSince(tx, since),
+	wantRevisions(t, "revisions since", m.store.Revisions().Since(tx, since),
 		slices.DeleteFunc(slices.Clone(m.revisions), func(r modelVersion) bool { return r.etag <= since }))
 	var deleted []modelVersion
 	for _, r := range slices.Backward(m.revisions) {
@@ -254,8 +258,8 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 			deleted = append(deleted, r)
 		}
 	}
-	wantRevisions(t, "deleted documents", m.store.DeletedDocuments(tx, m.etag), deleted)
-	if n, _, err := m.store.RevisionStats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
+	wantRevisions(t, "deleted documents", m.store.Revisions().Bin(tx, m.etag), deleted)
+	if n, _, err := m.store.Revisions().Stats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
 		t.Fatalf("RevisionStats = %d revisions, %v, want %d", n, err, len(m.revisions))
 	}
 	for _, d := range m.documents {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
@@ -115,7 +116,7 @@ func (b *SegmentedBody) Overwrite(excerpt jsondoc.Doc, paths ...[]string) (*Comp
 // metadata returns an excerpt with the document's metadata, if it has any. It returns nil if the
 // metadata is long.
 func (b *SegmentedBody) metadata() (jsondoc.Doc, error) {
-	path := []string{metadataProperty}
+	path := []string{docrow.MetadataName}
 	switch s, _, err := b.find(path); {
 	case err != nil:
 		return nil, err

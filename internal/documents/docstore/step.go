@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/revision"
+	"github.com/rookerydb/rookery/internal/documents/tally"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -70,7 +73,7 @@ func (s *Step) InSystemCollection() bool {
 }
 
 // IsBookkeeping reports whether the row is in a collection in which tasks store their state.
-func (s *Step) IsBookkeeping() bool { return isBookkeepingKey(s.field(fieldCollectionKey)) }
+func (s *Step) IsBookkeeping() bool { return docpolicy.IsBookkeepingKey(s.field(fieldCollectionKey)) }
 
 func (s *Step) field(i int) []byte {
 	if !s.hasRow {
@@ -81,7 +84,7 @@ func (s *Step) field(i int) []byte {
 
 // setRow makes s the step for row. tableName is used in errors.
 func (s *Step) setRow(kind StepKind, tableName string, row *table.Row) error {
-	if err := checkLengths(tableName, row); err != nil {
+	if err := docrow.CheckLengths(tableName, row); err != nil {
 		return err
 	}
 	s.Kind, s.Etag, s.row, s.hasRow = kind, docrow.Etag(row), *row, true
@@ -180,7 +183,7 @@ func (f ChangeFeed) DocumentStep(tx storage.Tx, collection, id string) (step Ste
 		return step, found && err == nil, err
 	}
 	step.Kind, step.id = StepMovedOut, id
-	if step.Etag, err = loadInt64(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
+	if step.Etag, err = tally.Load(tx, lastDeparturesTree, append(bytes.Clone(wantKey), key...)); err != nil || step.Etag == 0 || found {
 		return step, step.Etag != 0, err
 	}
 	ok = true
@@ -210,9 +213,9 @@ func (f ChangeFeed) ConflictStep(tx storage.Tx, collection, id string) (step Ste
 // RevisionSteps is like Steps for revisions. Every revision is a step.
 func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
-		rows := f.store.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
+		rows := f.store.revisions.Table().Ascend(tx, etagIndex, etagKey(nil, after+1))
 		if collection != "" {
-			rows = collectionRows(f.store.revisions, tx, collection, after)
+			rows = collectionRows(f.store.revisions.Table(), tx, collection, after)
 		}
 		var step Step
 		for row, err := range rows {
@@ -229,15 +232,15 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 // RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
 // positive, and by changeVector otherwise. If a delete revision and a put revision share the
 // vector, it returns the put revision, unless that is in none of the given collections. The empty
-// name stands for all collections.
+// name matches all collections.
 func (f ChangeFeed) RevisionStep(
 	tx storage.Tx, id string, etag int64, changeVector string, collections ...string,
 ) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
-		*row, ok, err = f.store.revisions.Get(tx, etagKey(rowKeyPrefix(id), etag))
+		*row, ok, err = f.store.revisions.Row(tx, docrow.KeyPrefix(id), etag)
 	} else {
-		row, ok, err = f.findRevisionIn(tx, collections, appendFolded(nil, id), []byte(changeVector))
+		row, ok, err = f.findRevisionIn(tx, collections, docrow.KeyPrefix(id), []byte(changeVector))
 	}
 	if err == nil && ok {
 		err = step.setRow(StepWritten, revisionsTable, row)
@@ -246,13 +249,13 @@ func (f ChangeFeed) RevisionStep(
 }
 
 // findRevisionIn implements the lookup by change vector of RevisionStep.
-func (f ChangeFeed) findRevisionIn(tx storage.Tx, collections []string, lowerID, vector []byte) (*table.Row, bool, error) {
-	row, found, err := f.store.findRevision(tx, lowerID, vector, allRevisions)
+func (f ChangeFeed) findRevisionIn(tx storage.Tx, collections []string, prefix, vector []byte) (*table.Row, bool, error) {
+	row, found, err := f.store.revisions.Find(tx, prefix, vector, revision.AllTypes)
 	if !found {
 		return nil, false, err
 	}
-	for _, types := range [...]revisionTypes{putRevisions, deleteRevisions} {
-		candidate, found, err := f.store.findRevision(tx, lowerID, vector, types)
+	for _, types := range [...]revision.Types{revision.Puts, revision.Deletes} {
+		candidate, found, err := f.store.revisions.Find(tx, prefix, vector, types)
 		containsCandidate := func(name string) bool {
 			return name == "" || bytes.Equal(collectionKey(name), candidate.Field(fieldCollectionKey))
 		}
@@ -279,40 +282,13 @@ func (f ChangeFeed) DecodeStep(tx storage.Tx, step *Step) (Document, error) {
 	}, nil
 }
 
-// concurrentRevisionsMax limits the concurrent revisions that PreviousRevision and
-// moveWinnerToFront skip.
-const concurrentRevisionsMax = 64
-
-// PreviousRevision returns the last revision stored before r whose version r descends from.
-func (f ChangeFeed) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, error) {
-	vector, err := changevector.Parse(r.ChangeVector)
-	if err != nil {
-		return Document{}, false, err
-	}
-	key, skipped := rowKeyPrefix(r.ID), 0
-	for row, err := range f.store.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
-		if skipped++; err != nil || skipped > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
-			return Document{}, false, err
-		}
-		candidate, err := changevector.Parse(string(row.Field(fieldVector)))
-		if err != nil {
-			return Document{}, false, err
-		}
-		if changevector.CompareVersions(candidate, vector) == changevector.Before {
-			d, err := f.store.decodeDocument(tx, &row, "")
-			return d, err == nil, err
-		}
-	}
-	return Document{}, false, nil
-}
-
 // CountChanges counts the documents after the given etag, and the tombstones too if withRemoved is
 // true. If revisions is true, it counts the revisions instead. It reads no rows, and may stop at
 // about limit.
 func (f ChangeFeed) CountChanges(tx storage.Tx, collection string, withRemoved, revisions bool, after, limit int64) (total int64, err error) {
 	tables := []*table.Table{f.store.documents}
 	if revisions {
-		tables[0] = f.store.revisions
+		tables[0] = f.store.revisions.Table()
 	} else if withRemoved {
 		tables = append(tables, f.store.tombstones)
 	}

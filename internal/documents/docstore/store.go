@@ -1,6 +1,7 @@
 package docstore
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"sync/atomic"
 	"time"
@@ -9,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
-	"github.com/rookerydb/rookery/internal/documents/validation"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -30,38 +31,28 @@ type Options struct {
 // Store stores the documents of one database. It holds only its configuration and scratch buffers.
 // The data is in the environment of the transaction that each method receives.
 type Store struct {
-	tag, databaseID  string
-	epochs           epochs
-	now              func() time.Time
-	rand             *rand.Rand
-	documents        *table.Table
-	tombstones       *table.Table
-	revisions        *table.Table
-	conflicts        *table.Table
-	removalRecords   *table.Table // records of explicitly removed revisions
-	revisionPolicies atomic.Pointer[docpolicy.RevisionConfig]
-	// conflictPolicy applies to the revisions that are saved from conflicts. It is never nil.
-	conflictPolicy      atomic.Pointer[docpolicy.Revisions]
-	keptConflicts       atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
-	names               nameCache
-	bodies              bodyCache
-	scratch             write             // reused by the writer
-	events              *[]changes.Change // where the writer records change events; may be nil
-	restoring           bool              // see WithRestoreMode
-	verbatim            bool              // see WithVerbatimWrites
-	forceRemovalRecords bool              // see WithRemovalRecords
-	extensionStore      ExtensionStore
-	compression         *compression.Service // nil if no dictionaries are used
-	compressionPolicy   atomic.Pointer[docpolicy.Compression]
-	schemas             atomic.Pointer[validation.Set]
-	hasArchival         atomic.Bool // see SetHasArchival
-	hasOtherReplicas    atomic.Bool // see SetHasOtherReplicas
-	hasExternalPeers    atomic.Bool // see SetHasExternalPeers
-	storesOrigins       atomic.Bool // see SetStoresOrigins
-	atCommandStart      bool        // see BeginCommand; used only by the writer
-	touched             touchedSet
-	session             *compression.Session // the writer's most recent compression session; may be nil
-	sessionTx           *storage.WriteTx     // the transaction of session
+	tag, databaseID string
+	epochs          epochs
+	now             func() time.Time
+	documents       *table.Table
+	tombstones      *table.Table
+	conflicts       *table.Table
+	revisions       *revision.Store
+	extensionStore  ExtensionStore
+	compression     *compression.Service // nil if no dictionaries are used
+	config          atomic.Pointer[docpolicy.Config]
+	names           nameCache
+	bodies          bodyCache
+
+	// Only the writer uses the remaining fields.
+	rand           *rand.Rand
+	scratch        write
+	events         *[]changes.Change // where change events are recorded; may be nil
+	commandConfig  *docpolicy.Config // the rules of the running command; nil outside of one
+	atCommandStart bool              // see BeginCommand
+	touched        touchedSet
+	session        *compression.Session // the most recent compression session; may be nil
+	sessionTx      *storage.WriteTx     // the transaction of session
 }
 
 // New returns a store. It panics if a required option is missing.
@@ -70,20 +61,47 @@ func New(o Options) *Store {
 	invariant.Assert(o.Now != nil && o.Rand != nil, "a store needs a clock and a random source")
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
-		documents: newDocumentsTable(), tombstones: newTombstonesTable(), revisions: newRevisionsTable(), conflicts: newConflictsTable(),
-		removalRecords: newRemovalRecordsTable(), extensionStore: o.Extensions,
-		compression: o.Compression,
+		documents: newDocumentsTable(), tombstones: newTombstonesTable(), conflicts: newConflictsTable(),
+		extensionStore: o.Extensions, compression: o.Compression,
 	}
+	s.revisions = revision.New(revisionHost{s}, o.Now)
 	s.epochs.resume(o.DatabaseID)
-	s.SetCompressionPolicy(nil)
-	s.SetSchemas(nil)
-	s.SetConflictRevisionPolicy(nil)
+	s.config.Store(&docpolicy.Config{})
 	return s
 }
 
+// Revisions returns the store of the documents' revisions.
+func (s *Store) Revisions() *revision.Store { return s.revisions }
+
+// Config returns the current rules, which the caller must not modify.
+func (s *Store) Config() *docpolicy.Config { return s.config.Load() }
+
+// Configure replaces the rules with a copy that change has modified, for the commands that start
+// afterwards. Any goroutine may call it. It calls change again if another call has intervened.
+func (s *Store) Configure(change func(*docpolicy.Config)) {
+	for {
+		old := s.config.Load()
+		next := *old
+		change(&next)
+		if s.config.CompareAndSwap(old, &next) {
+			return
+		}
+	}
+}
+
 // BeginCommand marks the start of a command: a series of writes, such as one client's batch, that
-// other replicas must apply atomically (docrow.BeginsCommand).
-func (s *Store) BeginCommand() { s.atCommandStart = s.hasPeers() }
+// other replicas must apply atomically (docrow.BeginsCommand). All writes until EndCommand follow
+// the same rules.
+func (s *Store) BeginCommand() {
+	s.commandConfig = s.Config()
+	s.atCommandStart = s.commandConfig.HasPeers()
+}
+
+// EndCommand marks the end of a command.
+func (s *Store) EndCommand() { s.commandConfig = nil }
+
+// writerConfig returns the rules for the next write.
+func (s *Store) writerConfig() *docpolicy.Config { return cmp.Or(s.commandConfig, s.Config()) }
 
 // takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for
 // later rows.
@@ -94,6 +112,3 @@ func (s *Store) takeBeginsFlag() Flags {
 	s.atCommandStart = false
 	return docrow.BeginsCommand
 }
-
-// SetHasOtherReplicas sets whether other replicas of the database also accept writes.
-func (s *Store) SetHasOtherReplicas(grouped bool) { s.hasOtherReplicas.Store(grouped) }

@@ -51,7 +51,9 @@ func (f *fixture) newStore(seed uint64) {
 		NodeTag: "A", DatabaseID: databaseID, Now: func() time.Time { return f.now }, Rand: rand.New(rand.NewPCG(seed, 2)), Compression: f.compressor,
 	})
 	if f.compressed {
-		f.store.SetCompressionPolicy(&docpolicy.Compression{All: true, Revisions: true})
+		f.store.Configure(func(cfg *docpolicy.Config) {
+			cfg.Compression = &docpolicy.Compression{All: true, Revisions: true}
+		})
 	}
 }
 

@@ -2,6 +2,7 @@ package docstore
 
 import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -11,14 +12,6 @@ import (
 // replica and win. So the delete is tentative: it writes the tombstone, which hides the document's
 // extensions, and leaves them stored. It is completed when every replica has the tombstone
 // (PurgeTombstones), or when the document is created again.
-
-// DeleteAutomatically is like Delete, for a delete that the server initiates: an expiration, or the
-// resolution of a conflict. It loses to a user's concurrent change of the body.
-func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
-	w := s.startDelete(tx, id, e)
-	w.automatic = true
-	return w.delete()
-}
 
 // TentativeDeleteEtag returns the etag of the document's tombstone if it is tentative, else 0.
 func (s *Store) TentativeDeleteEtag(tx storage.Tx, id string) (etag int64, err error) {
@@ -33,54 +26,22 @@ func (s *Store) TentativeDeleteEtag(tx storage.Tx, id string) (etag int64, err e
 // revisions if the policy has PurgeOnDelete. It does nothing for any other document. Attachments
 // are kept as long as the tombstone is.
 func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
-	w := s.startWrite(tx, "CompleteDelete", Any())
-	w.setID(id)
-	w.load()
-	before := w.state.etag
-	w.completeDelete()
-	if w.state.etag > before {
-		w.putState()
+	w, err := s.startWriteOf(tx, id, withoutBody)
+	defer w.release()
+	if err != nil || !w.old.IsTentative() {
+		return err
 	}
-	return w.finish()
+	if err := w.completeDelete(); err != nil {
+		return err
+	}
+	return w.saveEtags()
 }
 
-func (w *write) isTentativelyDeleted() bool {
-	return w.err == nil && w.wasDeleted && w.oldOrigin.Tentative
-}
-
-func (w *write) completeDelete() {
-	if !w.isTentativelyDeleted() {
-		return
+func (w *write) completeDelete() error {
+	if err := w.changeExtensions(version.DeleteExtensions); err != nil || !w.cfg.PurgesOnDelete(w.old.CollectionKey) {
+		return err
 	}
-	w.deleteExtensions()
-	if w.store.purgesOnDelete(w.oldCollectionKey) {
-		w.recordsRemovals = true
-		w.removeAllRevisions()
-		w.recordsRemovals = false
-	}
-}
-
-// endTentativeDelete prepares a put over a tentative delete. Normally it completes the delete, so
-// that the new document starts without the old extensions. But a cluster-wide transaction whose
-// proposer had the document, and not the delete, overrules the delete and keeps the extensions.
-func (w *write) endTentativeDelete() {
-	if !w.isTentativelyDeleted() {
-		return
-	}
-	base := w.clusterTx.Base
-	if base == nil || *base == "" || containsVectorText(*base, string(w.oldVector)) {
-		w.completeDelete()
-		return
-	}
-	if w.store.extensionStore != nil {
-		w.extensions.Attachments, w.err = w.store.extensionStore.AttachmentList(w.tx, w.key)
-		w.newFlags |= w.extensions.Flags()
-	}
-}
-
-func (s *Store) purgesOnDelete(collectionKey []byte) bool {
-	policy := s.revisionPolicy(collectionKey)
-	return policy != nil && policy.PurgeOnDelete
+	return w.history().Purge()
 }
 
 // Remains describes what is left of a tentatively deleted document besides its tombstone.
@@ -104,8 +65,8 @@ func (s *Store) inspectRemains(tx storage.Tx, tombstone *table.Row, isSettled Ro
 			return r, err
 		}
 	}
-	if s.purgesOnDelete(tombstone.Field(fieldCollectionKey)) {
-		n, err := s.RevisionCount(tx, string(key))
+	if s.Config().PurgesOnDelete(tombstone.Field(fieldCollectionKey)) {
+		n, err := s.revisions.Count(tx, string(key))
 		r.DeletePending = r.DeletePending || n > 0
 		return r, err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -16,7 +17,7 @@ import (
 //	{"<task>": {"@quantization": "Single", "<path>": ["<attachment name>", ...]}}
 
 // CollectionPrefix precedes the name of the source collection in the collection of such documents.
-const CollectionPrefix = docstore.EmbeddingsCollectionPrefix
+const CollectionPrefix = docpolicy.EmbeddingsCollectionPrefix
 
 // DocumentID returns the ID of the document that holds a task's vectors for a source document. If
 // that ID would be too long, a hash replaces the source's ID.

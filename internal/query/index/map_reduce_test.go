@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -44,7 +45,7 @@ func (db *testDatabase) WriteOutput(_ context.Context, docs []index.OutputDocume
 			if d.Data == nil {
 				_, _, err = db.store.Delete(tx, d.ID, docstore.Expected{})
 			} else {
-				_, err = db.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, IndexOutput: true, SkipUnchanged: true})
+				_, err = db.store.Put(tx, docstore.Put{ID: d.ID, Data: d.Data, Source: version.IndexOutput, SkipUnchanged: true})
 			}
 			if err != nil {
 				return err

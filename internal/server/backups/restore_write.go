@@ -315,7 +315,7 @@ func (r *restoration) withProgress(file io.ReadCloser, size int64) io.ReadCloser
 // ignored here, and logged when the database is loaded.
 func setCompression(db *database.DB, configuration []byte) {
 	if policy, err := docpolicy.ParseCompression(configuration); err == nil {
-		db.Store().SetCompressionPolicy(policy)
+		db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = policy })
 	}
 }
 

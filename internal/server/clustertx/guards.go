@@ -295,6 +295,6 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 // transactions.
 func (g *Guards) withoutClusterTx(v changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
-		return docstore.IsTimestamp(e) || docstore.IsClusterTxEntry(e) && e.DatabaseID == g.clusterTxID
+		return changevector.IsTimestamp(e) || changevector.IsClusterTxEntry(e) && e.DatabaseID == g.clusterTxID
 	})
 }

@@ -152,14 +152,14 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
 }
 
-// prepareDocuments validates the documents of cmd, and records which of them are archived.
+// prepareDocuments validates the documents of cmd, and decides what the replicas store.
 func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction) error {
 	record, ok := s.cluster.State().Database(cmd.Name)
 	if !ok || len(cmd.Documents) == 0 {
 		return nil
 	}
 	db, err := s.node.Database(ctx, cmd.Name)
-	if err == nil && record.Field(state.SchemaValidationProperty) != nil {
+	if err == nil && (record.Field(state.SchemaValidationProperty) != nil || record.Field("Revisions") != nil) {
 		err = s.node.AwaitRecord(ctx, record)
 	}
 	if err != nil {
@@ -167,6 +167,9 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 	}
 	isSerial := s.cluster.State().ClusterVersion() >= state.VectorVersion && (record.IsStrict() || len(record.Topology.Nodes()) == 1)
 	return db.View(func(tx *storage.ReadTx) error {
+		if !isSerial && s.cluster.State().ClusterVersion() >= state.WritePathVersion {
+			return planVersions(tx, db.Store().Documents(), cmd.Documents)
+		}
 		for i, write := range cmd.Documents {
 			if write.Document == nil {
 				continue
@@ -351,7 +354,7 @@ func newApplyCommand(t values.PendingTransaction, clusterTxID string) (*database
 		Writes: make([]database.ClusterTxWrite, len(t.Documents)),
 	}
 	for i, d := range t.Documents {
-		cmd.Writes[i] = database.ClusterTxWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base, Serial: d.Serial}
+		cmd.Writes[i] = database.ClusterTxWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base, Serial: d.Serial, Version: d.Version}
 		if d.Document == nil {
 			continue
 		}

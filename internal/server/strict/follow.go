@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
 // Update starts the replica's goroutine if the database is strict. That goroutine lasts until Close,
@@ -97,7 +97,7 @@ func (r *Replica) enter(ctx context.Context, d *state.Database) error {
 		return err
 	}
 	// Each replica applies cluster-wide transactions from the log, but may learn their entries late.
-	known = slices.DeleteFunc(known.Local(), docstore.IsClusterTxEntry)
+	known = slices.DeleteFunc(known.Local(), changevector.IsClusterTxEntry)
 	cmd := values.EnterStrictMode{StrictProposer: r.proposer(d), Known: known.String()}
 	_, err = r.cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 	return err

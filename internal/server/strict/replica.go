@@ -18,7 +18,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -209,7 +208,7 @@ func (r *Replica) checkKnown(required string) error {
 // checkContains returns a *database.IncompleteError unless known covers the required writes.
 func checkContains(known changevector.Vector, requiredText string) error {
 	required, err := changevector.Parse(requiredText)
-	if err == nil && !docstore.ContainsLocalWrites(known, required) {
+	if err == nil && !changevector.ContainsLocalWrites(known, required) {
 		return &database.IncompleteError{Required: required, Known: known}
 	}
 	return err

@@ -204,8 +204,10 @@ func onlyDocument(db *databasetest.DB) (id, text string) {
 // win each time.
 func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 	db, l := openList(t)
-	db.Store().Documents().SetKeptConflicts(&docstore.KeptConflicts{All: true})
-	db.Store().Documents().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	db.Store().Documents().Configure(func(cfg *docpolicy.Config) {
+		cfg.KeptConflicts = &docpolicy.KeptConflicts{All: true}
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	recordEntries(db, 7, deadEntry("a"))
 	id, text := onlyDocument(db)
 	data, err := jsondoc.Parse([]byte(strings.Replace(text, `"Tries":3`, `"Tries":4`, 1)))

@@ -12,7 +12,7 @@
 // An entry is itself a document, in the collection @failed-deliveries, so it is replicated, is
 // encrypted and survives a failover like any other document. If replicas write the same entry
 // concurrently, the later write wins regardless of the database's conflict resolution, and the
-// default revisions configuration does not apply (docstore.FailedDeliveriesCollection). Exports and
+// default revisions configuration does not apply (docpolicy.FailedDeliveriesCollection). Exports and
 // imports skip entries, because a task's ID is meaningless in another cluster. See
 // docs/internals/adr/0081-dead-letters-and-http-delivery.md.
 //

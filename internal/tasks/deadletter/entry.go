@@ -9,11 +9,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
 // Collection holds the entries of all tasks.
-const Collection = docstore.FailedDeliveriesCollection
+const Collection = docpolicy.FailedDeliveriesCollection
 
 // Entry describes one document that a task could not deliver. It is a dead letter if Dead is set,
 // and otherwise waits for a retry.

@@ -6,6 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -39,7 +40,7 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // preparePut returns the write for e. If the same version of the document fails again, the write
-// only updates its entry, and is marked with docstore.Put.Automatic. Such a write loses the
+// only updates its entry, and is marked with the source version.Job. Such a write loses the
 // conflict if a user has concurrently retried or discarded the entry on another replica. The
 // failure of a new version is not marked, because it must not be lost that way.
 func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
@@ -53,7 +54,9 @@ func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docst
 	}
 	if ok {
 		old, ok := decode(c.Task, &d)
-		in.Automatic = ok && old.ChangeVector == e.ChangeVector && old.Input == e.Input
+		if ok && old.ChangeVector == e.ChangeVector && old.Input == e.Input {
+			in.Source = version.Job
+		}
 	}
 	return in, err
 }

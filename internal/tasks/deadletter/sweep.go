@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // taskCollections are the collections whose document IDs start with a task ID. The records that
 // queue sinks keep of their messages are removed and renumbered together with their dead letters.
-var taskCollections = []string{Collection, docstore.QueueSinksCollection}
+var taskCollections = []string{Collection, docpolicy.QueueSinksCollection}
 
 func collectionTaskPrefix(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"

@@ -177,7 +177,9 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 	n := startNode(t)
 	defer n.MustClose()
-	n.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	n.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	n.put("users/1", `,"@expires":"2024-05-06T07:00:01Z","@refresh":"2024-05-06T07:00:01Z","own":1`)
 	n.SetNow(secondsLater(1))
 	n.apply(docstore.Refresh, 0)
@@ -193,7 +195,7 @@ func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 		if _, ok, err := n.Store().Tombstone(tx, "users/1"); !ok || err != nil {
 			t.Errorf("there is no tombstone: %v", err)
 		}
-		count, err := n.Store().RevisionCount(tx, "users/1")
+		count, err := n.Store().Revisions().Count(tx, "users/1")
 		if count != 3 {
 			t.Errorf("RevisionCount() = %d, want 3", count)
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -69,7 +68,7 @@ func (p *position) awaitListed(
 				received, err = p.catchUpProgress(tx, db.Store(), known)
 			}
 			return err
-		}); err != nil || docstore.ContainsLocalWrites(known, p.listedBound) {
+		}); err != nil || changevector.ContainsLocalWrites(known, p.listedBound) {
 			return nil, false, err
 		}
 		if received != progress {
@@ -102,7 +101,9 @@ func (p *position) catchUpProgress(tx storage.Tx, store *bundle.Store, known vec
 // replicas, so that the affected versions are delivered again. The cuts remain valid. known is this
 // replica's known vector, and selfID is its database ID.
 func (p *position) retract(known vector, selfID string) {
-	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.ContainsLocalWrites(known, restrictToReplicas(v, p.listedBound)) })
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool {
+		return !changevector.ContainsLocalWrites(known, restrictToReplicas(v, p.listedBound))
+	})
 	p.closedEtags = slices.DeleteFunc(p.closedEtags, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, selfID) })
 	p.listedBound = withoutZeros(changevector.Intersect(p.listedBound, known))
 }
@@ -123,7 +124,7 @@ func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 		return nil, err
 	}
 	authored, err := store.AuthoredVector(tx)
-	isReplicaEntry := func(e changevector.Entry) bool { return !docstore.IsClusterTxEntry(e) }
+	isReplicaEntry := func(e changevector.Entry) bool { return !changevector.IsClusterTxEntry(e) }
 	return changevector.Merge(known, slices.DeleteFunc(authored, isReplicaEntry)), err
 }
 
@@ -136,7 +137,7 @@ func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEta
 	if err != nil || pending && step.etag > closedEtag {
 		return false, err
 	}
-	return v.vector == nil || v.local || isCovered(p.cuts, v) || !docstore.ContainsLocalWrites(p.listedBound, v.vector), nil
+	return v.vector == nil || v.local || isCovered(p.cuts, v) || !changevector.ContainsLocalWrites(p.listedBound, v.vector), nil
 }
 
 // mergeInPlace returns the merge of two vectors. It updates the first in place if it already has an

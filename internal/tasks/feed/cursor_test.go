@@ -12,7 +12,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -26,8 +25,8 @@ func TestCursor_YieldsRowsOfItsSource(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "kept", "deleted", "moved", "back")
 	a.put("Others", "other")
-	a.put(docstore.HiLoCollection, "Raven/Hilo/items")
-	a.put(docstore.FailedDeliveriesCollection, "failed")
+	a.put(docpolicy.HiLoCollection, "Raven/Hilo/items")
+	a.put(docpolicy.FailedDeliveriesCollection, "failed")
 	for _, id := range []string{"deleted", "moved", "back"} {
 		a.delete(id)
 	}
@@ -38,14 +37,16 @@ func TestCursor_YieldsRowsOfItsSource(t *testing.T) {
 	a.openCursor(itemsWithDeletes, "").wantIDs("kept", "-deleted", "-moved", "back")
 	a.openCursor(feed.Source{}, "").wantIDs("kept", "other", "moved", "back")
 	a.openCursor(feed.Source{Deletes: true}, "").wantIDs("kept", "other", "-deleted", "moved", "back")
-	a.openCursor(feed.Source{Collection: docstore.FailedDeliveriesCollection}, "").wantIDs("failed")
+	a.openCursor(feed.Source{Collection: docpolicy.FailedDeliveriesCollection}, "").wantIDs("failed")
 }
 
 // Each expected string has a row's document ID, whether the row is a delete, and the index of the
 // row that its Previous refers to, or -1 if Previous is nil.
 func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
-	a.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	a.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	a.put("Items", "a", "b", "a")
 	a.delete("a")
 	a.put("Items", "a")

@@ -131,7 +131,7 @@ type extensionCheckpoint struct {
 // isBehind reports whether some yielded extension row has writes that p.handled does not contain
 // yet.
 func (p *extensionProgress) isBehind() bool {
-	return !docstore.ContainsLocalWrites(p.handled, p.yieldedBound)
+	return !changevector.ContainsLocalWrites(p.handled, p.yieldedBound)
 }
 
 // promote applies the checkpoints up to closedUpTo, the etag up to which no row is open, and
@@ -195,7 +195,7 @@ func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Sour
 	for i := range p.cuts {
 		p.cuts[i].bound = withoutZeros(changevector.Intersect(p.cuts[i].bound, known))
 	}
-	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !docstore.ContainsLocalWrites(known, v) })
+	p.listed = slices.DeleteFunc(p.listed, func(v vector) bool { return !changevector.ContainsLocalWrites(known, v) })
 	p.extensions, p.closedEtags, p.epoch = withoutZeros(changevector.Intersect(p.extensions, known)), nil, 0
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -24,7 +25,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
 		a, b := g.replicas[0], g.replicas[1]
-		b.Store().SetHasOtherReplicas(false) // so that replication does not retain the tombstones
+		b.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = false }) // so that replication does not retain the tombstones
 		var tasks atomic.Pointer[[]feed.Task]
 		tasks.Store(&[]feed.Task{})
 		start := func() *feed.Follower {

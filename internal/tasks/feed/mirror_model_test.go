@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -100,7 +101,7 @@ func (m *mirrorModel) run() {
 	m.savedPosition = m.cursor.position()
 	for _, r := range m.replicas {
 		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
-			if row.ExtensionChange != nil && !m.degraded && docstore.ContainsLocalWrites(r.knownVector(), m.cursor.r.knownVector()) {
+			if row.ExtensionChange != nil && !m.degraded && changevector.ContainsLocalWrites(r.knownVector(), m.cursor.r.knownVector()) {
 				m.t.Errorf("at the end, replica %s delivers %s %+v again, want no repeats", r.tag, row.ID, row.ExtensionChange)
 			}
 		}

@@ -151,7 +151,9 @@ func newModel(t *testing.T, seed uint64) *model {
 
 func (m *model) enableRevisionsIfNeeded(r *replica) {
 	if m.source.Revisions {
-		r.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		r.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 	}
 }
 
@@ -285,7 +287,9 @@ func (startEpochCommand) Traits() database.Traits { return database.Ordinary }
 // they arrive.
 func (m *model) chooseConflictPolicy() {
 	r, keeps := m.anyReplica(), m.rand.IntN(2) == 0
-	r.Store().SetKeptConflicts(&docstore.KeptConflicts{All: keeps})
+	r.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.KeptConflicts = &docpolicy.KeptConflicts{All: keeps}
+	})
 	m.logf("%s keeps conflicts: %t", r.tag, keeps)
 }
 
@@ -398,7 +402,7 @@ func (m *model) moveOwnership() {
 	// waited until the live replicas had them.
 	known := m.cursor.r.knownVector()
 	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool {
-		return !docstore.ContainsLocalWrites(known, parseVector(s.vector))
+		return !changevector.ContainsLocalWrites(known, parseVector(s.vector))
 	})
 }
 
@@ -444,7 +448,7 @@ func (m *model) finish() {
 	for _, r := range m.replicas {
 		for _, row := range r.openCursor(m.source, m.savedPosition).read(noLimit) {
 			isHandled := m.handled[rowVersion(row)] || m.omitted[rowVersion(row)]
-			if m.cursor.r = r; isHandled && !m.isDeparture(row) && docstore.ContainsLocalWrites(r.knownVector(), parseVector(row.ChangeVector)) {
+			if m.cursor.r = r; isHandled && !m.isDeparture(row) && changevector.ContainsLocalWrites(r.knownVector(), parseVector(row.ChangeVector)) {
 				m.t.Errorf("at the end, replica %s delivers %v again, want no repeats", r.tag, rowVersion(row))
 			}
 		}

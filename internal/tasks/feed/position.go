@@ -63,13 +63,13 @@ func stepVersion(step *docstore.Step, vectorParser *parser) (version, error) {
 }
 
 func (c *cut) covers(v version) bool {
-	return !v.local && (c.coversDepartures || !v.departure) && docstore.ContainsLocalWrites(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
+	return !v.local && (c.coversDepartures || !v.departure) && changevector.ContainsLocalWrites(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
 }
 
 // supersedes reports whether old can be discarded in favor of c, because c's bound contains old's.
 // At most the exceptions of c lose their coverage, which can only cause duplicates.
 func (c *cut) supersedes(old *cut) bool {
-	return (c.coversDepartures || !old.coversDepartures) && docstore.ContainsLocalWrites(c.bound, old.bound)
+	return (c.coversDepartures || !old.coversDepartures) && changevector.ContainsLocalWrites(c.bound, old.bound)
 }
 
 func isCovered(cuts []cut, v version) bool {
@@ -88,7 +88,7 @@ func (p *position) isPending(s Source, step *step, vectorParser *parser) (v vers
 	}
 	if step.extension != nil {
 		parsed, err := vectorParser.parse(step.extension.VectorText())
-		return version{vector: parsed, local: true, isExtension: true}, len(parsed) == 0 || !docstore.ContainsLocalWrites(p.extensions, parsed), err
+		return version{vector: parsed, local: true, isExtension: true}, len(parsed) == 0 || !changevector.ContainsLocalWrites(p.extensions, parsed), err
 	}
 	if !p.since.IsZero() && step.doc.Vector() != nil && step.doc.Time().Before(p.since) {
 		return v, false, nil

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
 // progress is the state from which a cursor builds its next position.
@@ -222,7 +221,7 @@ func (p *progress) prune(closedUpTo int64) {
 	now := time.Now()
 	kept := p.listed[:0]
 	for _, h := range p.listed {
-		isOld := p.known != nil && h.listedAt.Before(now.Add(-strayAfter)) && !docstore.ContainsLocalWrites(p.known, h.vector)
+		isOld := p.known != nil && h.listedAt.Before(now.Add(-strayAfter)) && !changevector.ContainsLocalWrites(p.known, h.vector)
 		if isCovered(p.cuts, h.version) || h.local && h.etag <= closedUpTo || isOld && h.isStray {
 			continue
 		}

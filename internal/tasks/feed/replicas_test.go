@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -75,7 +76,7 @@ func (r *replica) open(databaseID string) {
 	})
 	must(r.g.t, err)
 	must(r.g.t, r.Indexes().ApplyDefinitions(nil, nil))
-	r.Store().SetHasOtherReplicas(true)
+	r.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = true })
 }
 
 func (r *replica) Replicated() (etag int64, live bool, changed <-chan struct{}) {
@@ -173,7 +174,7 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 			return true
 		}
 		isMissingOwnWrite := func(_ bundle.Change, v changevector.Vector) bool {
-			return !docstore.ContainsLocalWrites(receiverKnown, v.ReplicaEntries(r.tag, r.ID()))
+			return !changevector.ContainsLocalWrites(receiverKnown, v.ReplicaEntries(r.tag, r.ID()))
 		}
 		if !collectChanges(&cmd.To.Own, isMissingOwnWrite) {
 			return
@@ -182,13 +183,13 @@ func (r *replica) send(to *replica, limit int, relay bool) bool {
 		cmd.Known, err = store.WrittenVector(tx)
 		must(t, err)
 		if relay && collectChanges(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
-			return c.IsLate() || !isMissingOwnWrite(c, v) && !docstore.ContainsLocalWrites(receiverKnown, v)
+			return c.IsLate() || !isMissingOwnWrite(c, v) && !changevector.ContainsLocalWrites(receiverKnown, v)
 		}) {
 			cmd.Known, err = store.KnownVector(tx)
 			must(t, err)
 		}
 	})
-	if cmd.To != cmd.From || !docstore.ContainsLocalWrites(receiverKnown, cmd.Known) {
+	if cmd.To != cmd.From || !changevector.ContainsLocalWrites(receiverKnown, cmd.Known) {
 		to.mustDo(cmd)
 	}
 	close(r.changed)

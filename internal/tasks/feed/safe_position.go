@@ -5,7 +5,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -248,7 +247,7 @@ func (c *cutConstraints) buildCut(known vector) cut {
 		bound = bound.CapAt(limit)
 	}
 	exceptions := slices.DeleteFunc(c.exceptions, func(v vector) bool {
-		return !docstore.ContainsLocalWrites(bound, v) || mutation.Is(mutation.OmitPending)
+		return !changevector.ContainsLocalWrites(bound, v) || mutation.Is(mutation.OmitPending)
 	})
 	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), coversDepartures: !c.hasPendingDeparture}
 }

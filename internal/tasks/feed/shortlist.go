@@ -3,8 +3,8 @@ package feed
 import (
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -63,7 +63,7 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 				return err
 			}
 			visitedBytes += len(row.Data)
-			visit(&row, v.local || docstore.ContainsLocalWrites(s.known, v.vector))
+			visit(&row, v.local || changevector.ContainsLocalWrites(s.known, v.vector))
 		}
 		s.upTo = step.etag
 		if visited++; visited == rowsMax || visitedBytes >= scannerBytesMax {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -104,7 +105,7 @@ func (s Source) includes(step *step) bool {
 // isInternal reports whether a step belongs to a collection that a source for all collections
 // always omits.
 func isInternal(doc *docstore.Step) bool {
-	return doc.InCollection(docstore.HiLoCollection) || doc.IsBookkeeping()
+	return doc.InCollection(docpolicy.HiLoCollection) || doc.IsBookkeeping()
 }
 
 // decode fills row from step. previous provides the memory for row.Previous.
@@ -126,7 +127,7 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 		row.Deleted, row.Data = true, nil
 	}
 	var ok bool
-	if *previous, ok, err = store.ChangeFeed().PreviousRevision(tx, &row.Document); ok && previous.Flags&docstore.DeleteRevision == 0 {
+	if *previous, ok, err = store.Revisions().Previous(tx, &row.Document); ok && previous.Flags&docstore.DeleteRevision == 0 {
 		row.Previous = previous
 	}
 	return err

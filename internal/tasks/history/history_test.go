@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/history"
 )
@@ -49,7 +50,9 @@ type machine struct {
 func newMachine(t rapid.TB) *machine {
 	t.Helper()
 	m := &machine{DB: databasetest.Open(t, baseTime), t: t, states: []map[string]docState{{}}}
-	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	m.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	return m
 }
 
@@ -218,7 +221,9 @@ func TestRevertTo_UsesOldestRemainingRevision(t *testing.T) {
 	m := newMachine(t)
 	defer m.MustClose()
 	two := int64(2)
-	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &two}})
+	m.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &two}}
+	})
 	text := func(n int, collection string) string {
 		return fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":%q}}`, n, collection)
 	}
@@ -238,9 +243,11 @@ func TestRevertTo_ScansPastOldRevisionsThatWereStoredLate(t *testing.T) {
 	m := newMachine(t)
 	defer m.MustClose()
 	const before, after = `{"n":1}`, `{"n":2}`
-	m.Store().SetRevisionPolicies(nil)
+	m.Store().Configure(func(cfg *docpolicy.Config) { cfg.Revisions = nil })
 	m.put("saved late", before)
-	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	m.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	m.SetNow(baseTime.Add(time.Hour))
 	m.put("imported", before)
 	m.put("other", before)
@@ -322,7 +329,7 @@ func TestRevertTo_KeepsConcurrentWritesAsRevisions(t *testing.T) {
 
 func (m *machine) revisionCount(id string) (n int64) {
 	m.MustView(func(tx *storage.ReadTx) (err error) {
-		n, err = m.Store().RevisionCount(tx, id)
+		n, err = m.Store().Revisions().Count(tx, id)
 		return err
 	})
 	return n
@@ -344,22 +351,24 @@ func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
 	for n := range 5 {
 		m.put("orders/1", fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Orders"}}`, n))
 	}
-	m.Store().SetRevisionPolicies(nil)
+	m.Store().Configure(func(cfg *docpolicy.Config) { cfg.Revisions = nil })
 	m.put("orders/1", `{"@metadata":{"@collection":"Orders"}}`)
 	m.MustDo(&database.SaveRevision{ID: "orders/1"})
 	two := int64(2)
-	m.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Collections: map[string]docpolicy.Revisions{"users": {Keep: &two, Disabled: true}}})
-	checkEnforce := func(e docstore.EnforceOptions, wantRemoved, wantUserRevisions, wantOrderRevisions int64) {
+	m.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Collections: map[string]docpolicy.Revisions{"users": {Keep: &two, Disabled: true}}}
+	})
+	checkEnforce := func(e revision.EnforceOptions, wantRemoved, wantUserRevisions, wantOrderRevisions int64) {
 		t.Helper()
 		progress, err := history.Enforce(context.Background(), m.DB.DB, e, func(history.RemoveProgress) {})
 		if err != nil || progress.Revisions != wantRemoved || m.revisionCount("users/1") != wantUserRevisions || m.revisionCount("orders/1") != wantOrderRevisions {
 			t.Errorf("Enforce() = %+v, %v, leaving %d user and %d order revisions; want the counts passed to checkEnforce", progress, err, m.revisionCount("users/1"), m.revisionCount("orders/1"))
 		}
 	}
-	checkEnforce(docstore.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
-	checkEnforce(docstore.EnforceOptions{Collections: []string{"uSErs"}}, 1498, 2, 6)
-	checkEnforce(docstore.EnforceOptions{}, 5, 2, 1)
-	checkEnforce(docstore.EnforceOptions{IncludeForced: true}, 1, 2, 0)
+	checkEnforce(revision.EnforceOptions{Collections: []string{"nobody", "user"}}, 0, 1500, 6)
+	checkEnforce(revision.EnforceOptions{Collections: []string{"uSErs"}}, 1498, 2, 6)
+	checkEnforce(revision.EnforceOptions{}, 5, 2, 1)
+	checkEnforce(revision.EnforceOptions{IncludeForced: true}, 1, 2, 0)
 }
 
 // Delete removes the revisions in a time range, using several transactions.
@@ -369,7 +378,7 @@ func TestDelete_RemovesRevisionsInTimeRange(t *testing.T) {
 	for n := range 2000 {
 		m.put("users/1", fmt.Sprintf(`{"n":%d}`, n))
 	}
-	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, docstore.RevisionFilter{
+	n, err := history.Delete(context.Background(), m.DB.DB, []string{"users/404", "Users/1"}, revision.Filter{
 		From: baseTime.Add(100 * time.Second), To: baseTime.Add(1899 * time.Second),
 	})
 	if n != 1800 || err != nil || m.revisionCount("users/1") != 200 {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -16,7 +16,7 @@ type RemoveProgress struct{ Documents, Revisions int64 }
 // removes the revisions of collections that have no configuration, except for explicitly created
 // revisions, which are removed only if options.IncludeForced is set. It ignores options.Limit, and
 // calls report after each batch of documents.
-func Enforce(ctx context.Context, db *database.DB, options docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
+func Enforce(ctx context.Context, db *database.DB, options revision.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
 	var progress RemoveProgress
 	for last := ""; ; {
 		ids, err := nextIDsWithRevisions(db, last)
@@ -37,7 +37,7 @@ func Enforce(ctx context.Context, db *database.DB, options docstore.EnforceOptio
 // nextIDsWithRevisions returns the IDs of the next batch of documents with revisions.
 func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
-		for id, err := range db.Store().IDsWithRevisions(tx, after) {
+		for id, err := range db.Store().Revisions().IDs(tx, after) {
 			if err != nil {
 				return err
 			}
@@ -52,7 +52,7 @@ func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err erro
 
 // Delete removes the revisions that match filter from the documents with the given IDs, and returns
 // the number of revisions removed.
-func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.RevisionFilter) (int64, error) {
+func Delete(ctx context.Context, db *database.DB, ids []string, filter revision.Filter) (int64, error) {
 	return removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }
 

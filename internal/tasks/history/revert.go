@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -74,7 +74,7 @@ func (s *revertScan) revert(ctx context.Context, ids []string) error {
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0
-		for header, err := range s.db.Store().RevisionHeaders(tx, s.nextEtag) {
+		for header, err := range s.db.Store().Revisions().Headers(tx, s.nextEtag) {
 			if err != nil {
 				return err
 			}
@@ -90,7 +90,7 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 			if !header.LastModified.After(s.To) || !s.includesCollectionOf(header) {
 				continue
 			}
-			isLast, err := s.db.Store().IsLastRevisionAfter(tx, header, s.To, s.newestEtag)
+			isLast, err := s.db.Store().Revisions().IsLastAfter(tx, header, s.To, s.newestEtag)
 			if err != nil {
 				return err
 			}
@@ -105,6 +105,6 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 	return ids, err
 }
 
-func (s *revertScan) includesCollectionOf(header docstore.RevisionHeader) bool {
+func (s *revertScan) includesCollectionOf(header revision.Header) bool {
 	return len(s.Collections) == 0 || slices.ContainsFunc(s.Collections, func(c string) bool { return strings.EqualFold(c, header.Collection) })
 }

@@ -13,7 +13,7 @@ import (
 
 // conflictResolution resolves open conflicts according to the database's conflict resolution
 // configuration. The store keeps a conflict open only if that configuration requires it (see
-// docstore.KeptConflicts). The store resolves all other conflicts itself, as soon as the second
+// docpolicy.KeptConflicts). The store resolves all other conflicts itself, as soon as the second
 // version arrives.
 //
 // The task's position identifies the last conflicting version that the task examined, as in

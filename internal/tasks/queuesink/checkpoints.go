@@ -10,13 +10,14 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
 // Collection holds the checkpoints of all sinks.
-const Collection = docstore.QueueSinksCollection
+const Collection = docpolicy.QueueSinksCollection
 
 // checkpointStore accesses the documents in which one sink records what it has stored: topic
 // offsets and message receipts. The string is the prefix of these documents' IDs:

@@ -91,7 +91,9 @@ func TestSet_DropsAttachmentAddedConcurrentlyWithDelete(t *testing.T) {
 func TestSet_KeepsContentSharedWithPurgedRevisionInSameBatch(t *testing.T) {
 	keep := int64(1)
 	configure := func(s *docstore.Store) {
-		s.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
+		s.Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}}
+		})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
 		t, a := g.t, g.replicas[0]

@@ -10,7 +10,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -37,7 +36,7 @@ func readVectors(tx *storage.ReadTx, store *bundle.Store) (v replicaVectors, err
 // seen. That is the case if peerSettled, another replica's settled vector, covers writes that this
 // replica neither has nor already regards as settled. An empty replica never needs a census.
 func (v *replicaVectors) needsCensus(peerSettled changevector.Vector) bool {
-	return len(v.known) > 0 && !docstore.ContainsLocalWrites(changevector.Merge(v.known, v.settled), peerSettled)
+	return len(v.known) > 0 && !changevector.ContainsLocalWrites(changevector.Merge(v.known, v.settled), peerSettled)
 }
 
 // errNeedsCensus ends a session in which this replica would send or accept changes before it has

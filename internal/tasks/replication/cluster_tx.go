@@ -5,7 +5,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
 // A tombstone is removed when the known vector of every replica covers all entries of its change
@@ -58,7 +57,7 @@ func (s *Set) learnTransactions(ctx context.Context, replica, vectorText string,
 		sent = changevector.Intersect(sent, s.peerTransactions[l.member.ReplicaID])
 	}
 	s.mu.Unlock()
-	if docstore.ContainsLocalWrites(known, sent) {
+	if changevector.ContainsLocalWrites(known, sent) {
 		return nil
 	}
 	if err := s.opts.DB.Do(ctx, &database.AdvanceKnown{Vector: sent}); err != nil {

@@ -249,7 +249,7 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 	from := response.Position
 	received := max(from.Own, from.Relayed)
 	known := peerKnown.Latest(g.set.opts.Tag, db.ID()).Etag
-	lacksRows := !docstore.ContainsLocalWrites(peerKnown, g.knownAtOpen)
+	lacksRows := !changevector.ContainsLocalWrites(peerKnown, g.knownAtOpen)
 	// A session of other files may have advanced the position, and ended before its known vector.
 	var isSkipped bool
 	if lacksRows && known < received && received <= g.etagAtOpen {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -91,7 +92,7 @@ type TransferStats struct {
 // from the other replicas.
 func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
-		s.opts.DB.Store().SetHasExternalPeers(true)
+		s.opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true })
 	}
 	state := &s.external
 	state.mu.Lock()

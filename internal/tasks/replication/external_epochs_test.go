@@ -37,10 +37,10 @@ func TestExchange_SurvivesRollingRestartsOfAllWriters(t *testing.T) {
 
 		db, longest := x.replicas[0].db, 0
 		must(t, db.View(func(tx *storage.ReadTx) error {
-			for revision, err := range db.Store().Revisions(tx, "docs/1") {
+			for revision, err := range db.Store().Revisions().List(tx, "docs/1") {
 				must(t, err)
 				longest = max(longest, len(revision.ChangeVector))
-				if _, ok, err := db.Store().RevisionByVector(tx, revision.ChangeVector); !ok {
+				if _, ok, err := db.Store().Revisions().ByVector(tx, revision.ChangeVector); !ok {
 					t.Errorf("the revision with a change vector of %d bytes is not found: %v", len(revision.ChangeVector), err)
 				}
 			}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -45,7 +44,7 @@ func TestExchange_ReceivedChangesReachFeedConsumersOnce(t *testing.T) {
 			}
 			doc, _ := replica.document(t, "docs/199")
 			positionVector, _ := changevector.Parse(feed.ChangeVector(position))
-			if v, _ := changevector.Parse(doc.ChangeVector); !docstore.ContainsLocalWrites(positionVector, v) {
+			if v, _ := changevector.Parse(doc.ChangeVector); !changevector.ContainsLocalWrites(positionVector, v) {
 				t.Errorf("the change vector of the position is %s, want it to contain %s", positionVector, v)
 			}
 		}

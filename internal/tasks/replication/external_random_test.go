@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
@@ -46,11 +47,15 @@ func runExternalHistory(env *testEnv, seed uint64) {
 	for range 2 + min(topology/2, 1) {
 		env.addGroup(1+h.rng.IntN(3), func(g *group) {
 			g.configure = func(store *docstore.Store) {
-				store.SetStoresOrigins(usesOrigins(seed))
+				store.Configure(func(cfg *docpolicy.Config) { cfg.StoresOrigins = usesOrigins(seed) })
 				if keepsRevisions {
-					store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+					store.Configure(func(cfg *docpolicy.Config) {
+						cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+					})
 				}
-				store.SetKeptConflicts(&docstore.KeptConflicts{All: keepsConflicts})
+				store.Configure(func(cfg *docpolicy.Config) {
+					cfg.KeptConflicts = &docpolicy.KeptConflicts{All: keepsConflicts}
+				})
 			}
 		})
 	}
@@ -145,7 +150,7 @@ func (h *externalHistory) step() {
 		h.shared.logf(replica.tag, "remove the revisions of %s in %d", id, g.idBase)
 		h.shared.group = g
 		h.shared.checkWriteError(replica.db.Do(h.t.Context(), &database.RemoveRevisions{
-			IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3),
+			IDs: []string{id}, Filter: revision.Filter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3),
 		}))
 	default:
 		h.shared.group = g

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -108,7 +109,7 @@ func (e *externalState) tryRegisterSession() bool {
 // startSession records the start of a session, and returns its peer, which it creates if necessary.
 // It also checks the hello for a rollback of the peer.
 func (e *externalState) startSession(x *exchange) (*peer, error) {
-	e.set.opts.DB.Store().SetHasExternalPeers(true)
+	e.set.opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true })
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err := e.loadLocked(); err != nil {

@@ -22,13 +22,17 @@ import (
 // keepRevisions is an option for testEnv.addGroup that enables revisions.
 func keepRevisions(g *group) {
 	g.configure = func(store *docstore.Store) {
-		store.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		store.Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 	}
 }
 
 // keepConflicts is an option for testEnv.addGroup that disables automatic conflict resolution.
 func keepConflicts(g *group) {
-	g.configure = func(store *docstore.Store) { store.SetKeptConflicts(&docstore.KeptConflicts{All: true}) }
+	g.configure = func(store *docstore.Store) {
+		store.Configure(func(cfg *docpolicy.Config) { cfg.KeptConflicts = &docpolicy.KeptConflicts{All: true} })
+	}
 }
 
 // increment returns a command that adds 1 to the counter "likes" of a document.
@@ -63,7 +67,7 @@ func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 }
 
 // The documents letters/1 and offsets/1 are in collections in which the cluster's tasks keep their
-// state (see docstore.IsBookkeeping), so they must not leave the cluster. The content that both
+// state (see docpolicy.IsBookkeeping), so they must not leave the cluster. The content that both
 // attachments share must be transferred once.
 func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {

@@ -125,7 +125,7 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 // The sink then tries to obtain the content of an attachment of secret/1, first by requesting its
 // hash, after the empty acknowledgement with which a receiver begins, and then by attaching that
 // hash to a document of its own. The last batch is accepted, but the hub must drop the attachment
-// and the document in a bookkeeping collection (see docstore.IsBookkeeping), and must not adopt the
+// and the document in a bookkeeping collection (see docpolicy.IsBookkeeping), and must not adopt the
 // sink's huge etag.
 func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
@@ -242,8 +242,10 @@ func FuzzHello(f *testing.F) {
 func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)
-	source.Store().SetHasExternalPeers(true)
-	source.Store().Documents().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
+	source.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true })
+	source.Store().Documents().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}}
+	})
 	for _, id := range []string{"docs/1", "docs/2"} {
 		source.MustPut(id, `{"@metadata":{"@collection":"Docs","@expires":"2050-01-01T00:00:00.0000000Z"}}`)
 		source.MustDo(increment(id))

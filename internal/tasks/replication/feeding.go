@@ -67,7 +67,9 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, peerKnown 
 		b.rowsMax, b.items = b.itemsMax*skippedRowsPerItem, r.buffer[:0]
 		defer func() { r.buffer = b.items }()
 	}
-	ended, err = r.collect(tx, b, &r.readPos.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.ContainsLocalWrites(peerKnown, v) })
+	ended, err = r.collect(tx, b, &r.readPos.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool {
+		return !changevector.ContainsLocalWrites(peerKnown, v)
+	})
 	r.readPos.Own = max(r.readPos.Own, r.readPos.Relayed)
 	return ended && upto == last, err
 }
@@ -123,7 +125,7 @@ func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int6
 			if err != nil {
 				return err
 			}
-			if !docstore.ContainsLocalWrites(peerKnown, v) && !c.IsLate() {
+			if !changevector.ContainsLocalWrites(peerKnown, v) && !c.IsLate() {
 				o.IDs, o.Vectors, etags = append(o.IDs, c.DocumentID()), append(o.Vectors, string(c.VectorText())), append(etags, c.Etag)
 			}
 			if rows++; rows == offerMax {

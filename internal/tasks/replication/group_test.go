@@ -309,12 +309,12 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 // writeRevisions writes the revisions of each document, in an order that is the same on all
 // replicas.
 func writeRevisions(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store) error {
-	for id, err := range store.IDsWithRevisions(tx, "") {
+	for id, err := range store.Revisions().IDs(tx, "") {
 		if err != nil {
 			return err
 		}
 		var lines []string
-		for r, err := range store.Revisions(tx, id) {
+		for r, err := range store.Revisions().List(tx, id) {
 			if err != nil {
 				return err
 			}

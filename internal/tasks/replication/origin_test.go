@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -23,7 +24,9 @@ const (
 	freshBody = `{"n":"fresh","@metadata":{"@collection":"Docs"}}`
 )
 
-func enableOrigins(s *docstore.Store) { s.SetStoresOrigins(true) }
+func enableOrigins(s *docstore.Store) {
+	s.Configure(func(cfg *docpolicy.Config) { cfg.StoresOrigins = true })
+}
 
 // enableGroupOrigins is an option for testEnv.addGroup that makes the replicas store origins.
 func enableGroupOrigins(g *group) { g.configure = enableOrigins }
@@ -87,8 +90,10 @@ func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 					t := env.t
 					configure := func(g *group) {
 						g.configure = func(s *docstore.Store) {
-							s.SetStoresOrigins(true)
-							s.SetKeptConflicts(&docstore.KeptConflicts{All: keepsConflicts})
+							s.Configure(func(cfg *docpolicy.Config) {
+								cfg.StoresOrigins = true
+								cfg.KeptConflicts = &docpolicy.KeptConflicts{All: keepsConflicts}
+							})
 						}
 					}
 					x, y := env.addGroup(2, configure), env.addGroup(1, configure)
@@ -231,8 +236,10 @@ func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 
 func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 	configure := func(s *docstore.Store) {
-		s.SetStoresOrigins(true)
-		s.SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}})
+		s.Configure(func(cfg *docpolicy.Config) {
+			cfg.StoresOrigins = true
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{PurgeOnDelete: true}}
+		})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
@@ -255,8 +262,10 @@ func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 // in the meantime, and that update must win although the resolution is later.
 func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 	configure := func(s *docstore.Store) {
-		s.SetStoresOrigins(true)
-		s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
+		s.Configure(func(cfg *docpolicy.Config) {
+			cfg.StoresOrigins = true
+			cfg.KeptConflicts = &docpolicy.KeptConflicts{All: true}
+		})
 	}
 	withConfiguredGroup(t, 2, configure, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
@@ -306,7 +315,7 @@ func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
 		a.put(t, "docs/2", freshBody)
 		advanceTime(time.Second)
 		for _, id := range []string{"docs/1", "docs/2"} {
-			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`), IndexOutput: true}})
+			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`), Source: version.IndexOutput}})
 		}
 		b.do(t, deleteOutputCommand{"docs/2"})
 		g.network.Heal("B")

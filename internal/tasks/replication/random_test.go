@@ -189,11 +189,13 @@ func runHistory(t *testing.T, seed uint64) {
 		policies.Default = &docpolicy.Revisions{Keep: &keep}
 	}
 	configure := func(s *docstore.Store) {
-		s.SetStoresOrigins(usesOrigins(seed))
-		s.SetRevisionPolicies(policies)
-		s.SetCompressionPolicy(&docpolicy.Compression{All: seed%2 == 0, Revisions: true})
+		s.Configure(func(cfg *docpolicy.Config) {
+			cfg.StoresOrigins = usesOrigins(seed)
+			cfg.Revisions = policies
+			cfg.Compression = &docpolicy.Compression{All: seed%2 == 0, Revisions: true}
+		})
 		if keepsConflicts {
-			s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
+			s.Configure(func(cfg *docpolicy.Config) { cfg.KeptConflicts = &docpolicy.KeptConflicts{All: true} })
 		}
 	}
 	withConfiguredGroup(t, 2+rng.IntN(2), configure, func(g *group) {

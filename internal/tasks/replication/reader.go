@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -125,7 +125,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		directDone, err := r.collect(tx, &b, &r.readPos.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
 			isDirect := r.mustSendDirectly(v, peerKnown)
 			b.hasLocalWrites = b.hasLocalWrites || isDirect && !isClusterTxOnly(v)
-			return isDirect || isHiLo(c) && !docstore.ContainsLocalWrites(peerKnown, v)
+			return isDirect || isHiLo(c) && !changevector.ContainsLocalWrites(peerKnown, v)
 		})
 		if err != nil {
 			return err
@@ -136,7 +136,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		relayDone := false
 		if directDone && !r.now().Before(r.relayPausedUntil) {
 			relayDone, err = r.collect(tx, &b, &r.readPos.Relayed, r.relayUpTo, func(_ *bundle.Change, v changevector.Vector) bool {
-				return !r.mustSendDirectly(v, peerKnown) && !docstore.ContainsLocalWrites(peerKnown, v)
+				return !r.mustSendDirectly(v, peerKnown) && !changevector.ContainsLocalWrites(peerKnown, v)
 			})
 			if err != nil {
 				return err
@@ -186,7 +186,7 @@ func (r *reader) receiverHasHeldBackChanges(tx *storage.ReadTx, peerKnown change
 			return false, err
 		}
 		v, err := changevector.Parse(string(c.VectorText()))
-		if err != nil || !r.mustSendDirectly(v, peerKnown) && !docstore.ContainsLocalWrites(peerKnown, v) {
+		if err != nil || !r.mustSendDirectly(v, peerKnown) && !changevector.ContainsLocalWrites(peerKnown, v) {
 			return false, err
 		}
 	}
@@ -213,7 +213,7 @@ func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
 // transaction (see cluster_tx.go).
 func (r *reader) mustSendDirectly(v, peerKnown changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isLocalEntry(e) && !peerKnown.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v.Local()) && !docstore.ContainsLocalWrites(peerKnown, v)
+	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v.Local()) && !changevector.ContainsLocalWrites(peerKnown, v)
 }
 
 // isLocalEntry reports whether e counts what this replica has written or received from outside the
@@ -225,7 +225,7 @@ func (r *reader) isLocalEntry(e changevector.Entry) bool {
 
 // isClusterTxOnly reports whether v has only entries of cluster-wide transactions.
 func isClusterTxOnly(v changevector.Vector) bool {
-	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return !docstore.IsClusterTxEntry(e) })
+	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return !changevector.IsClusterTxEntry(e) })
 }
 
 // isHiLo reports whether a change is a HiLo document, which records the ranges of IDs that were
@@ -234,7 +234,7 @@ func isClusterTxOnly(v changevector.Vector) bool {
 // has caught up, it adds random letters to the node tag in the IDs that it issues, and afterwards
 // it assumes that it knows all earlier ranges (see server.Server.HiLoTag).
 func isHiLo(c *bundle.Change) bool {
-	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
+	return c.Kind == bundle.Documents && version.IsHiLo(c.DocumentID())
 }
 
 // collect adds to b the changes in (*at, upto] accepted by the predicate, and advances *at. It

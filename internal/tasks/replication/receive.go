@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -199,7 +200,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	}
 	r.set.countTraffic(cmd)
 	if cmd.Out.HasExternalTag() {
-		r.set.opts.DB.Store().SetHasExternalPeers(true)
+		r.set.opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = true })
 	}
 	r.set.mentorTurn.recordBatch(r, h.Complete)
 	if h.Complete && h.Refill == Intact && r.set.opts.OnSourceState != nil {

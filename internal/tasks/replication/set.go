@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
@@ -136,7 +137,7 @@ func New(opts Options) *Set {
 		for range opts.DB.Store().Destinations(tx) {
 			external = true
 		}
-		opts.DB.Store().SetHasExternalPeers(external)
+		opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasExternalPeers = external })
 		return err
 	})
 	return s
@@ -183,7 +184,7 @@ func (s *Set) SetMembers(members []Member, leaving ...Member) {
 		s.knowsMembers = true
 		s.removeStaleConsumersLocked(all)
 	}
-	s.opts.DB.Store().SetHasOtherReplicas(len(all) > 0)
+	s.opts.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = len(all) > 0 })
 	for tag, l := range s.links {
 		if isStillListed := slices.Contains(all, l.member); !isStillListed || l.isLeaving != slices.Contains(leaving, l.member) {
 			l.stop()

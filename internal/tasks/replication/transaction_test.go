@@ -134,7 +134,7 @@ func (r *testReplica) watchRevisions(t *testing.T, transactions, size int) {
 		etag, err = r.db.Await(ctx, etag)
 		must(t, err)
 		must(t, r.db.View(func(tx *storage.ReadTx) error {
-			revisions, _, err = r.db.Store().RevisionStats(tx, docstore.EmptyCollection)
+			revisions, _, err = r.db.Store().Revisions().Stats(tx, docstore.EmptyCollection)
 			return err
 		}))
 		// Each document and each revision takes one etag.

@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -117,7 +118,7 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 		v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
 		// Use the time of the user's write that the version derives from. A new counter or a
 		// refresh changes LastModified, but does not make the body newer.
-		v.LastModified = docstore.RankTime(&v)
+		v.LastModified = version.RankTime(&v)
 		c.versions = append(c.versions, v)
 	}
 	c.vector = merged.String()
@@ -126,12 +127,12 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 }
 
 // dropObsolete removes each version whose body a user has since replaced, in a write that is among
-// the other versions (see docstore.IsObsolete). Replicas eliminate most obsolete versions when they
+// the other versions (see version.IsObsolete). Replicas eliminate most obsolete versions when they
 // arrive. They keep one if an earlier conflict resolution wrote it and it counts as newer than the
 // user's write.
 func (c *conflict) dropObsolete() {
 	for i := len(c.versions) - 1; i >= 0; i-- {
-		replaces := func(other docstore.Version) bool { return docstore.IsObsolete(&c.versions[i], &other) }
+		replaces := func(other docstore.Version) bool { return version.IsObsolete(&c.versions[i], &other) }
 		if slices.ContainsFunc(c.versions, replaces) {
 			c.versions = slices.Delete(c.versions, i, i+1)
 		}
@@ -196,10 +197,10 @@ func setDefaultCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, err
 // does nothing and returns nil.
 func (r *Resolver) write(ctx context.Context, c *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{
-		In: docstore.Put{ID: c.id, Expected: docstore.At(c.vector), Data: data, Automatic: true},
+		In: docstore.Put{ID: c.id, Expected: docstore.At(c.vector), Data: data, Source: version.Resolution},
 	}
 	if len(data) == 0 {
-		cmd = &database.Delete{ID: c.id, Expected: docstore.At(c.vector), Automatic: true}
+		cmd = &database.Delete{ID: c.id, Expected: docstore.At(c.vector), Source: version.Resolution}
 	}
 	err := r.DB.Do(ctx, cmd)
 	if _, changed := errors.AsType[*docstore.ConflictError](err); changed {

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -45,7 +46,7 @@ func TestPass_ComparesModificationTimesOfBodies(t *testing.T) {
 	const newest = `const at = d => d['@metadata']['@last-modified']; return at(docs[0]) > at(docs[1]) ? docs[0] : docs[1];`
 	for _, scripts := range []map[string]resolution.Script{nil, {"Carts": {Script: newest}}} {
 		db := databasetest.OpenWith(t, time.Unix(1e9, 0), engine)
-		db.Store().SetStoresOrigins(true)
+		db.Store().Configure(func(cfg *docpolicy.Config) { cfg.StoresOrigins = true })
 		db.MustPut("carts/1", `{"items":["new"],"@metadata":{"@collection":"Carts"}}`)
 		data, err := jsondoc.Parse([]byte(`{"items":["old"],"@metadata":{"@collection":"Carts"}}`))
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -50,11 +51,11 @@ func (c *Configuration) Check(engine *script.Engine) error {
 // KeptConflicts returns which conflicts a replica must keep, instead of resolving them when it
 // receives a concurrent version: those in collections with a script, or all of them if
 // ResolveToLatest is false. If c is nil, it returns nil, and no conflicts are kept.
-func (c *Configuration) KeptConflicts() *docstore.KeptConflicts {
+func (c *Configuration) KeptConflicts() *docpolicy.KeptConflicts {
 	if c == nil {
 		return nil
 	}
-	kept := &docstore.KeptConflicts{All: !c.resolvesToLatest()}
+	kept := &docpolicy.KeptConflicts{All: !c.resolvesToLatest()}
 	for name := range c.ResolveByCollection {
 		kept.Collections = append(kept.Collections, name)
 	}

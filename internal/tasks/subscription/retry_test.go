@@ -268,7 +268,9 @@ func TestVisibilityTimeout_RedeliversBatchToAnotherWorker(t *testing.T) {
 func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
-		n.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		n.db.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 		n.put("a", "a:x", "b")
 		task := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()
 		w := task.connect(workerOptions{}).wantBatch("a a b")

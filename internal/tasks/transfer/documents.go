@@ -1,8 +1,11 @@
 package transfer
 
 import (
+	"fmt"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -15,7 +18,7 @@ import (
 type documentWalker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
 
 // eachDocument calls visit for every document that passes the filter, except for those in
-// bookkeeping collections (see docstore.IsBookkeeping). kind is the kind of item that visit adds to
+// bookkeeping collections (see docpolicy.IsBookkeeping). kind is the kind of item that visit adds to
 // the batch. A document in conflict is represented by one of its versions (see
 // docstore.MainVersion). The documents come in ID order, so each is visited once even if it is
 // written concurrently.
@@ -52,7 +55,7 @@ func (e *exporter) eachDocument(kind dump.Kind, visit func(tx *storage.ReadTx, d
 // it is remembered, so that its revisions are left out too.
 func (e *exporter) selectDocument(d *docstore.Document) bool {
 	reason := e.ownerFilter.ExclusionReason(dump.Documents, d.Data)
-	if reason == dump.ExcludedCollection || docstore.IsBookkeeping(d.Collection) {
+	if reason == dump.ExcludedCollection || docpolicy.IsBookkeeping(d.Collection) {
 		return false
 	}
 	// The filter cannot see the flags, which are stored outside of d.Data.
@@ -82,14 +85,14 @@ func (e *exporter) mayHaveKind(tx storage.Tx, kind dump.Kind) (bool, error) {
 func (e *exporter) exportDocuments(walk documentWalker) error {
 	return walk(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
 		e.tally.counts[dump.Documents].ReadCount++
-		e.addDocument(d)
+		e.addDocument(d, nil)
 		return true, nil
 	})
 }
 
 // addDocument adds a document or revision to the batch, without the metadata of extensions that are
-// not exported.
-func (e *exporter) addDocument(d *docstore.Document) {
+// not exported. extra is as in docrow.Document.AppendJSONWith.
+func (e *exporter) addDocument(d *docstore.Document, extra []byte) {
 	if !e.filter.Kinds.Has(dump.Attachments) {
 		d.Extensions.Attachments, d.Flags = nil, d.Flags&^docstore.HasAttachments
 	}
@@ -102,7 +105,7 @@ func (e *exporter) addDocument(d *docstore.Document) {
 	if !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		d.Flags &^= docstore.HasRevisions
 	}
-	e.batch.add(d.AppendJSON)
+	e.batch.add(func(dst []byte) []byte { return d.AppendJSONWith(dst, extra) })
 }
 
 // eachRevision is like eachDocument, for the revisions that existed when the export began, oldest
@@ -113,7 +116,7 @@ func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d
 		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
-		for d, err := range e.db.Store().RevisionsSince(tx, after) {
+		for d, err := range e.db.Store().Revisions().Since(tx, after) {
 			if err != nil {
 				return false, err
 			}
@@ -136,10 +139,25 @@ func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d
 	})
 }
 
+// orderProperty is the metadata property that holds the order key of a revision in a dump.
+const orderProperty = "@revision-order"
+
 func (e *exporter) exportRevisions() error {
-	return e.eachRevision(dump.RevisionDocuments, func(_ *storage.ReadTx, d *docstore.Document) error {
+	loadKey := e.db.Store().Revisions().PortableKey
+	if e.backup != nil {
+		loadKey = e.db.Store().Revisions().KeyOf
+	}
+	return e.eachRevision(dump.RevisionDocuments, func(tx *storage.ReadTx, d *docstore.Document) error {
+		key, err := loadKey(tx, d)
+		if err != nil {
+			return err
+		}
+		var extra []byte
+		if !key.IsZero() {
+			extra = fmt.Appendf(nil, ",%q:%q", orderProperty, key)
+		}
 		e.tally.counts[dump.RevisionDocuments].ReadCount++
-		e.addDocument(d)
+		e.addDocument(d, extra)
 		return nil
 	})
 }
@@ -155,7 +173,8 @@ func (e *exporter) exportTombstones() error {
 				return false, nil
 			}
 			e.batch.scanned++
-			if text := appendTombstone(nil, &t); !docstore.IsBookkeeping(t.Collection) && e.countAndFilter(dump.Tombstones, text) {
+			hadNoDocument := t.IsRedundant && t.Collection == docstore.EmptyCollection
+			if text := appendTombstone(nil, &t); !hadNoDocument && !docpolicy.IsBookkeeping(t.Collection) && e.countAndFilter(dump.Tombstones, text) {
 				e.batch.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
 			if after = t.Etag; e.batch.isFull() {

@@ -177,7 +177,9 @@ func sampleDump(t testing.TB, emptyCluster *cluster.Cluster) []byte {
 	t.Helper()
 	source := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
 	defer func() { must(t, source.Close()) }()
-	source.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	source.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	for i := range 4 {
 		id := fmt.Sprintf("users/%d", i)
 		put(t, source.DB, id, fmt.Sprintf(`{"n":%d,"@metadata":{"@collection":"Users"}}`, i))

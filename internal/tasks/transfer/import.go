@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/documents/version"
 )
 
 // ImportOptions configures Import.
@@ -168,7 +168,7 @@ type importer struct {
 	report    func(Report)
 	// stripper removes the metadata that the server maintains from each document, so that this work
 	// is not done within the write transaction.
-	stripper docstore.Stripper
+	stripper version.Stripper
 	restore  *restoreState // nil unless this is a restore
 
 	hasListedExtensions bool // omitListedExtensions has reported a document

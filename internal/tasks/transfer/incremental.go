@@ -333,7 +333,7 @@ func (e *exporter) exportKeptRevisions() error {
 			return true, nil
 		}
 		var kept []byte
-		for ref, err := range store.RevisionRefs(tx, id, e.sinceEtag()) {
+		for ref, err := range store.Revisions().Refs(tx, id, e.sinceEtag()) {
 			if err != nil {
 				return false, err
 			}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -29,7 +29,7 @@ func computeFingerprint(text string) revisionFingerprint {
 	return revisionFingerprint(sum[:])
 }
 
-func appendKeptRevision(dst []byte, ref docstore.RevisionRef) []byte {
+func appendKeptRevision(dst []byte, ref revision.Ref) []byte {
 	fingerprint := computeFingerprint(ref.ChangeVector)
 	dst = append(dst, fingerprint[:]...)
 	if ref.IsDelete {
@@ -54,16 +54,16 @@ func parseKeptRevisions(text string) (keptRevisions, bool) {
 
 // removeOthers removes the revisions of a document that k does not list.
 func (k keptRevisions) removeOthers(tx *storage.WriteTx, store *bundle.Store, id string) error {
-	stored := map[docstore.RevisionRef]bool{}
-	for ref, err := range store.RevisionRefs(tx, id, math.MaxInt64) {
+	stored := map[revision.Ref]bool{}
+	for ref, err := range store.Revisions().Refs(tx, id, math.MaxInt64) {
 		if err != nil {
 			return err
 		}
 		stored[ref] = true
 	}
-	return store.KeepRevisions(tx, id, func(ref docstore.RevisionRef) bool {
+	return store.Revisions().Keep(tx, id, func(ref revision.Ref) bool {
 		count := k[computeFingerprint(ref.ChangeVector)]
-		isPaired := stored[docstore.RevisionRef{ChangeVector: ref.ChangeVector, IsDelete: !ref.IsDelete}]
+		isPaired := stored[revision.Ref{ChangeVector: ref.ChangeVector, IsDelete: !ref.IsDelete}]
 		if count != 1 || !isPaired {
 			return count > 0
 		}

@@ -16,9 +16,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -58,7 +61,10 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 		}
 		return imp.prepareDocument(ctx, item, e)
 	case dump.RevisionDocuments:
-		cmd := imp.newRevisionCommand(item.Doc, e)
+		cmd, err := imp.newRevisionCommand(item.Doc, e)
+		if err != nil {
+			return err
+		}
 		e.command = cmd
 		return cmd.In.Check()
 	case dump.Conflicts:
@@ -146,7 +152,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
-	if docstore.IsBookkeeping(stringField(meta, "@collection")) {
+	if docpolicy.IsBookkeeping(stringField(meta, "@collection")) {
 		imp.batch.exclude(dump.Documents, excludedBookkeeping)
 		return nil
 	}
@@ -156,7 +162,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 	flags := docstore.ParseFlags(stringField(meta, "@flags"))
 	cmd := &database.Restore{In: bundle.RestoredDocument{
 		Put: docstore.Put{
-			ID: e.id, Data: imp.stripper.Strip(doc), Separator: docstore.NoSeparator,
+			ID: e.id, Data: imp.stripper.Strip(doc), Source: version.Import, Separator: docstore.NoSeparator,
 			Restore: docstore.RestoreOptions{
 				At: parseTimeField(meta, "@last-modified"), SkipRevision: imp.options.SkipRevisionCreation,
 				HasRevisions: flags&docstore.HasRevisions != 0 && imp.file.Format() == dump.Dump &&
@@ -167,7 +173,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		Contents:        imp.contents.find,
 	}}
 	if imp.file.Format() == dump.Dump {
-		cmd.In.Put.Archive = docstore.ArchiveChangeTo(flags)
+		cmd.In.Put.Archive = version.ArchiveChangeTo(flags)
 		cmd.In.MayOmitAttachments = imp.restore == nil && !imp.file.HasMember(dump.Attachments)
 	}
 	if err = imp.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
@@ -198,7 +204,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 // prepareTombstone prepares a delete, unless the options exclude the collection of the stored document.
 func (imp *importer) prepareTombstone(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
-	e.command = &database.Delete{ID: e.id, Imported: true}
+	e.command = &database.Delete{ID: e.id, Source: version.Import}
 	if err := docstore.CheckID(e.id); err != nil || len(imp.filter.Collections) == 0 || imp.db == nil || imp.restore != nil {
 		return err
 	}
@@ -216,19 +222,29 @@ func (imp *importer) prepareTombstone(item jsondoc.Value, e *entry) error {
 }
 
 // newRevisionCommand returns the command that restores a revision, given in the client format.
-func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
+func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) (*database.RestoreRevision, error) {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringField(meta, "@id")
 	in := docstore.RestoredRevision{
 		ID: e.id, ChangeVector: stringField(meta, "@change-vector"), At: parseTimeField(meta, "@last-modified"),
-		Flags: docstore.ParseFlags(stringField(meta, "@flags")), Data: imp.stripper.Strip(doc),
+		Flags: docstore.ParseFlags(stringField(meta, "@flags")),
 	}
+	if key, hasKey := meta.Field(orderProperty); hasKey {
+		var err error
+		if in.Key, err = revision.ParseKey(key.Str()); err != nil {
+			return nil, &dump.ShapeError{Msg: orderProperty + ": " + err.Error()}
+		}
+		if doc, err = jsondoc.Remove(doc, []string{"@metadata", orderProperty}); err != nil {
+			return nil, err
+		}
+	}
+	in.Data = imp.stripper.Strip(doc)
 	if imp.filter.Kinds.Has(dump.Attachments) {
 		in.Extensions.Attachments = imp.contents.translateHashesInJSON(cloneRawField(meta, "@attachments", jsondoc.Array))
 	}
 	in.Extensions.Counters = cloneRawField(meta, "@counters-snapshot", jsondoc.Object)
 	in.Extensions.TimeSeries = cloneRawField(meta, "@timeseries-snapshot", jsondoc.Object)
-	return &database.RestoreRevision{In: in, Contents: imp.contents.find}
+	return &database.RestoreRevision{In: in, Contents: imp.contents.find}, nil
 }
 
 // prepareConflictVersion prepares the import of a conflicting version of a document.

@@ -87,7 +87,9 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	check := func(first, firstParams, second, secondParams string, wantDocuments int64, want transfer.Outcomes) {
 		t.Helper()
 		tg := newTargetWithoutCluster(t)
-		tg.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		tg.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 		tg.importWithParams(firstParams, first)
 		dryRun := tg.importWithParams(secondParams+"&dryRun=true", second)
 		report, stats := tg.importWithParams(secondParams, second), tg.stats()
@@ -136,7 +138,9 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	file := sampleDump(t, emptyCluster)
 	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
 		tg := newTarget(t, memfs.New(memfs.WithoutCrashTracking()), emptyCluster)
-		tg.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+		tg.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
 		importDump := func(query string) []string {
 			o := parseOptions(t, query)
 			o.OperateOnTypes = kinds

@@ -149,8 +149,7 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 		}
 		return true, nil
 	case dump.RevisionDocuments:
-		imp.prepareVerbatimRevision(item.Doc, e)
-		return true, nil
+		return true, imp.prepareVerbatimRevision(item.Doc, e)
 	case dump.RevisionsKept:
 		return true, prepareKeptRevisions(root, e)
 	case dump.Conflicts:
@@ -164,22 +163,21 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 	default:
 		return false, nil
 	}
-	if err == nil {
+	if cmd, ok := e.command.(interface{ SetFromBackup() }); ok && err == nil {
+		cmd.SetFromBackup()
 		e.command = &verbatimCommand{run: e.command.Run, sizeBytes: e.command.SizeBytes()}
 	}
 	return true, err
 }
 
-// verbatimCommand is a database.Command that runs a function with the store in verbatim mode. In
-// that mode, a document keeps its change vector, modification time and flags when its extensions
-// change, as a restore requires.
+// verbatimCommand is a database.Command that runs one step of a restore.
 type verbatimCommand struct {
 	run       func(*storage.WriteTx, *bundle.Store) error
 	sizeBytes int
 }
 
 func (c *verbatimCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return store.WithVerbatimWrites(func() error { return c.run(tx, store) })
+	return c.run(tx, store)
 }
 
 func (c *verbatimCommand) SizeBytes() int { return c.sizeBytes }
@@ -223,15 +221,19 @@ func (imp *importer) prepareVerbatimDocument(doc jsondoc.Doc, e *entry) {
 
 // prepareVerbatimRevision prepares the restore of a revision. Unlike in an import, a missing
 // attachment content is an error.
-func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
-	cmd := imp.newRevisionCommand(doc, e)
-	cmd.In.Verbatim = true
+func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) error {
+	cmd, err := imp.newRevisionCommand(doc, e)
+	if err != nil {
+		return err
+	}
+	cmd.In.From = docstore.FromBackup
 	e.command = &verbatimCommand{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
 		if err := cmd.Run(tx, store); err != nil || len(cmd.Missing) == 0 {
 			return err
 		}
 		return &blob.MissingError{Hash: cmd.Missing[0].Hash}
 	}}
+	return nil
 }
 
 // prepareKeptRevisions prepares the restore of an item that lists the remaining revisions of one

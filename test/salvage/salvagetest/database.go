@@ -183,7 +183,9 @@ func (d *Database) open(t testing.TB, shape Shape) {
 		NodeTag: "A", DatabaseID: "2ZYfAzcv8Ee+U/12oFmTJQ", Now: func() time.Time { return d.now }, Rand: d.random,
 		Compression: d.compressor,
 	})
-	d.store.SetCompressionPolicy(&docpolicy.Compression{All: shape.Compress})
+	d.store.Configure(func(cfg *docpolicy.Config) {
+		cfg.Compression = &docpolicy.Compression{All: shape.Compress}
+	})
 }
 
 // commit performs n puts and deletes in one transaction.

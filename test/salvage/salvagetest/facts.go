@@ -52,7 +52,7 @@ func CollectFacts(t testing.TB, db *database.DB) Facts {
 			f.addVersions(versions)
 		}
 		newest := map[string]time.Time{}
-		for r, err := range db.Store().RevisionsSince(tx, 0) {
+		for r, err := range db.Store().Revisions().Since(tx, 0) {
 			must(t, err)
 			f.addRevision(&r)
 			if before := newest[lowerID(r.ID)]; before.After(r.LastModified) {
@@ -82,7 +82,7 @@ func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 			must(t, err)
 			f.addDocument(t, db, tx, &d)
 		}
-		for r, err := range db.Store().Revisions(tx, id) {
+		for r, err := range db.Store().Revisions().List(tx, id) {
 			must(t, err)
 			f.addRevision(&r)
 		}

@@ -76,8 +76,10 @@ func BuildFixture(t testing.TB, shape FixtureShape) *Fixture {
 	f.db, err = database.Open(o)
 	must(t, err)
 	keep := int64(4)
-	f.db.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}})
-	f.db.Store().SetCompressionPolicy(&docpolicy.Compression{All: shape.Compress, Revisions: shape.Compress})
+	f.db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: &keep}}
+		cfg.Compression = &docpolicy.Compression{All: shape.Compress, Revisions: shape.Compress}
+	})
 	for range shape.Ops {
 		id := fmt.Sprintf("Docs/%d-É", f.random.IntN(12))
 		f.randomWrite(t, id)

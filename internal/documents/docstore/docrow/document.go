@@ -29,6 +29,7 @@ type Tombstone struct {
 	ChangeVector string
 	DeletedAt    time.Time // UTC, with a precision of 100 ns
 	Collection   string
+	IsRedundant  bool // see Redundant
 }
 
 // Decode decodes a document row that has passed Problem. Data is the body as stored, and is not
@@ -49,3 +50,14 @@ func Decode(r *row.Row) Document {
 
 // Etag returns the etag of a document or tombstone row that has passed Problem.
 func Etag(r *row.Row) int64 { return int64(binary.BigEndian.Uint64(r.Field(FieldEtag))) }
+
+// Ticks returns the time of a row that has passed Problem.
+func Ticks(r *row.Row) int64 { return int64(binary.BigEndian.Uint64(r.Field(FieldTime))) }
+
+// FieldBytes returns the size of a row with the given fields, without its header.
+func FieldBytes(fields [][]byte) (n int64) {
+	for _, f := range fields {
+		n += int64(len(f))
+	}
+	return n
+}

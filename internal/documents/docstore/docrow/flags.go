@@ -67,8 +67,27 @@ const (
 	// the change.
 	Cleanup Flags = 1 << 25
 
-	internalFlags = HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup
+	// InferredRevisions is set on a document that has the flag HasRevisions only because this replica
+	// has revisions of it. That flag is then not part of the version; see Flags.WithHistory.
+	InferredRevisions Flags = 1 << 24
+
+	// Redundant is set on the tombstone of a cluster-wide delete that found no document.
+	Redundant Flags = 1 << 23
+
+	internalFlags = InferredRevisions | Redundant | HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup
 )
+
+// WithHistory returns the flags of a document on a replica that has revisions of it, or has none.
+// Without a history, they are the flags that the writer of the version gave it.
+func (f Flags) WithHistory(hasHistory bool) Flags {
+	if f&InferredRevisions != 0 {
+		f &^= HasRevisions | InferredRevisions
+	}
+	if hasHistory && f&HasRevisions == 0 {
+		f |= HasRevisions | InferredRevisions
+	}
+	return f
+}
 
 // AllFlags returns the flags of an encoded flags field, including the internal ones.
 func AllFlags(field []byte) Flags {
@@ -76,6 +95,11 @@ func AllFlags(field []byte) Flags {
 		return 0
 	}
 	return Flags(binary.BigEndian.Uint32(field))
+}
+
+// VersionFlags returns the flags that clients see, and the internal ones that decide how versions merge.
+func VersionFlags(field []byte) Flags {
+	return AllFlags(field) &^ (internalFlags &^ (InferredRevisions | Redundant))
 }
 
 // flagNames holds the names used in @flags, indexed by bit.

@@ -30,3 +30,9 @@ func appendFoldedRunes(dst []byte, s string) []byte {
 	}
 	return dst
 }
+
+// KeyPrefix returns an ID or a collection name in lower case, followed by a zero byte. The keys of
+// its rows start with these bytes.
+func KeyPrefix(name string) []byte {
+	return append(AppendFolded(make([]byte, 0, len(name)+1), name), 0)
+}

@@ -21,7 +21,7 @@ package docrow
 // because the etag follows it in the primary key.
 //
 // A row of RemovalRecordKind records that a revision was explicitly removed, so that the other
-// replicas remove it too (see removal_record.go in package docstore). In its first field, the zero
+// replicas remove it too (see package revision, also for retention records). In its first field, the zero
 // byte is followed by 16 bytes of the SHA-256 hash of the revision's change vector. Its body holds
 // that vector, a zero byte, an 8-byte time and a second change vector. The time belongs to the
 // document's oldest revision on the removing replica, and the second vector merges all versions of

@@ -205,7 +205,7 @@ func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	}
 	b.addDocument(values.DocumentWrite{ID: id}, originalVector, func(o *clusterOutcome) error {
 		tombstone, deleted, err := o.store.Tombstone(o.tx, id)
-		deleted = deleted && o.includesTransaction(tombstone.ChangeVector)
+		deleted = deleted && !tombstone.IsRedundant && o.includesTransaction(tombstone.ChangeVector)
 		if !deleted {
 			tombstone.ChangeVector = ""
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -49,7 +49,7 @@ func (h *handler) getConflicts(r *web.Request) error {
 			// Instead of the version's own modification time, report the time that conflict
 			// resolution compares: the time at which the document's body was written. The user
 			// needs that time to compare the versions.
-			v.LastModified = docstore.RankTime(&v)
+			v.LastModified = version.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}
 		r.IntField(`],"LargestEtag":`, largestEtag)

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/history"
 )
@@ -95,7 +95,7 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var opts docstore.EnforceOptions
+	var opts revision.EnforceOptions
 	if opts.Collections, err = web.StringsField(body, "Collections"); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var filter docstore.RevisionFilter
+	var filter revision.Filter
 	if filter.ChangeVectors, err = web.StringsField(body, "RevisionsChangeVectors"); err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func includeRevisions(
 				}
 				seen[v.Str()] = true
 				var revision render.IncludedRevision
-				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.RevisionByVector(tx, v.Str()); revision.Revision.Found {
+				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.Revisions().ByVector(tx, v.Str()); revision.Revision.Found {
 					list = append(list, revision)
 				}
 				return loadErr == nil
@@ -66,7 +66,7 @@ func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, loaded []render.L
 			continue
 		}
 		revision := render.IncludedRevision{Before: date}
-		if revision.Revision.Doc, revision.Revision.Found, err = store.RevisionBefore(tx, loaded[i].Doc.ID, at); err != nil {
+		if revision.Revision.Doc, revision.Revision.Found, err = store.Revisions().Before(tx, loaded[i].Doc.ID, at); err != nil {
 			return nil, err
 		}
 		if revision.Revision.Found {

@@ -47,7 +47,7 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 		anyFound := false
 		for i, v := range vectors {
 			var err error
-			if loaded[i].Doc, loaded[i].Found, err = store.RevisionByVector(tx, v); err != nil {
+			if loaded[i].Doc, loaded[i].Found, err = store.Revisions().ByVector(tx, v); err != nil {
 				return err
 			}
 			anyFound = anyFound || loaded[i].Found
@@ -71,7 +71,7 @@ func loadRevisionBefore(r *web.Request, id, before string, metadataOnly bool) er
 		return &web.InvalidError{What: "parameter before", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		doc, ok, err := r.DB.Store().RevisionBefore(tx, id, at)
+		doc, ok, err := r.DB.Store().Revisions().Before(tx, id, at)
 		if err != nil {
 			return err
 		}
@@ -94,11 +94,11 @@ func listRevisions(r *web.Request, id string, metadataOnly bool) error {
 	}
 	return r.View(func(tx *storage.ReadTx) error {
 		store := r.DB.Store()
-		total, err := store.RevisionCount(tx, id)
+		total, err := store.Revisions().Count(tx, id)
 		if err != nil {
 			return err
 		}
-		loaded, err := collectDocuments(render.SkipTake(store.Revisions(tx, id), start, size))
+		loaded, err := collectDocuments(render.SkipTake(store.Revisions().List(tx, id), start, size))
 		if err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 		etag = math.MaxInt64
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		loaded, err := collectDocuments(render.SkipTake(r.DB.Store().DeletedDocuments(tx, etag), start, size))
+		loaded, err := collectDocuments(render.SkipTake(r.DB.Store().Revisions().Bin(tx, etag), start, size))
 		if err != nil || r.NotModified(combinedEtag(loaded, nil)) {
 			return err
 		}
@@ -138,7 +138,7 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 		return err
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		n, err := r.DB.Store().RevisionCount(tx, id)
+		n, err := r.DB.Store().Revisions().Count(tx, id)
 		r.IntField(`{"RevisionsCount":`, n)
 		r.Str(`}`)
 		return err

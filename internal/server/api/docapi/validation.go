@@ -29,7 +29,7 @@ func (h *handler) postSchemaValidation(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := validation.ParseConfiguration(text, r.DB.Store().Schemas()); err != nil {
+	if _, err := validation.ParseConfiguration(text, r.DB.Store().Config().Schemas); err != nil {
 		return err
 	}
 	return h.env.WithRecordEtag(r, func(expected uint64) error {

@@ -82,7 +82,7 @@ func (h *handler) getStorageReport(r *web.Request) error {
 		HeldTombstones    []heldTombstones                   `json:",omitempty"`
 	}{Results: []environmentReport{}}
 	if err := r.View(func(tx *storage.ReadTx) (err error) {
-		resp.ConflictRevisions.Count, resp.ConflictRevisions.SizeInBytes, err = r.DB.Store().ConflictRevisionStats(tx, r.HTTP.Context().Err)
+		resp.ConflictRevisions.Count, resp.ConflictRevisions.SizeInBytes, err = r.DB.Store().Revisions().ConflictStats(tx, r.HTTP.Context().Err)
 		return err
 	}); err != nil {
 		return err

@@ -78,13 +78,13 @@ func describeDatabase(n *apitest.Node, name string) []string {
 					add("entry %s %q %v %v", e.At, e.Tag, e.Values, err)
 				}
 			}
-			for r, err := range store.Revisions(tx, d.ID) {
+			for r, err := range store.Revisions().List(tx, d.ID) {
 				current := r.ChangeVector == vector
 				r.ChangeVector = ""
 				add("revision %s current=%v %v", r.AppendJSON(nil), current, err)
 			}
 		}
-		for r, err := range store.DeletedDocuments(tx, 1<<60) {
+		for r, err := range store.Revisions().Bin(tx, 1<<60) {
 			r.ChangeVector = ""
 			add("deleted %s %v", r.AppendJSON(nil), err)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
@@ -36,8 +37,10 @@ func Configure(t testing.TB, db *database.DB) {
 	must(t, err)
 	compression, err := docpolicy.ParseCompression([]byte(Compression))
 	must(t, err)
-	db.Store().SetRevisionPolicies(revisions)
-	db.Store().SetCompressionPolicy(compression)
+	db.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = revisions
+		cfg.Compression = compression
+	})
 }
 
 // Fill configures a database, and fills it with about twenty documents that have every kind of
@@ -131,7 +134,7 @@ func (g *generator) command(ctx context.Context) (database.Command, error) {
 		return &database.SaveRevision{ID: id}, nil
 	default:
 		return &database.RemoveRevisions{
-			IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + g.IntN(3),
+			IDs: []string{id}, Filter: revision.Filter{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Limit: 1 + g.IntN(3),
 		}, nil
 	}
 }

@@ -128,7 +128,7 @@ func (di *digester) describe(d *docstore.Document) string {
 
 func (di *digester) addRevisions() {
 	counts := map[string]int{}
-	for d, err := range di.store.RevisionsSince(di.tx, 0) {
+	for d, err := range di.store.Revisions().Since(di.tx, 0) {
 		must(di.t, err)
 		id := strings.ToLower(d.ID)
 		if counts[id]++; !di.exact {

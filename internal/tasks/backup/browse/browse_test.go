@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -144,7 +145,7 @@ func recoverableContents(t *testing.T, db *database.DB, include func(id string) 
 		for d, err := range store.Since(tx, 0, 0) {
 			must(t, err)
 			id := strings.ToLower(d.ID)
-			if !include(id) || d.Collection == docstore.HiLoCollection {
+			if !include(id) || d.Collection == docpolicy.HiLoCollection {
 				continue
 			}
 			c[id] = string(d.Data.Text())

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -58,7 +59,7 @@ func (c *recoverCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
 	put := docstore.Put{
 		ID: c.ID, Expected: docstore.Any(), Data: c.Data, Separator: docstore.NoSeparator,
-		Archive: docstore.ArchiveChangeTo(c.Flags), SkipValidation: true,
+		Archive: version.ArchiveChangeTo(c.Flags), Source: version.Recovery,
 	}
 	missing, err := store.Restore(tx, bundle.RestoredDocument{Put: put, Attachments: c.attachments, Contents: c.contents})
 	if err != nil {
@@ -136,15 +137,14 @@ func (c *putEntriesCommand) Run(tx *storage.WriteTx, store *bundle.Store) error 
 		return err
 	}
 	c.document.changed = true
-	err = store.WithRestoreMode(func() error {
-		if timeseries.KindOf(c.name) != timeseries.Incremental {
-			return store.RestoreSeries(tx, c.document.ID, c.name, entries)
-		}
+	if timeseries.KindOf(c.name) != timeseries.Incremental {
+		err = store.RestoreSeries(tx, version.ImportedExtension, c.document.ID, c.name, entries)
+	} else {
 		// Write the entries as new increments of this replica. If the series was deleted after the
 		// backup, the original entries would be older than that deletion, and would be discarded.
-		_, err := store.ChangeSeries(tx, bundle.SeriesChange{ID: c.document.ID, Name: c.name, Increments: entries})
-		return err
-	})
+		change := bundle.SeriesChange{ID: c.document.ID, Name: c.name, Increments: entries}
+		_, err = store.ChangeSeriesAs(tx, version.ImportedExtension, change)
+	}
 	if err != nil {
 		return fmt.Errorf("restore time series %q of document %q: %w", c.name, c.document.ID, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -107,7 +108,7 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 		r.result.Skipped++
 		return nil
 	}
-	cmd := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.lookUpContent}
+	cmd := &recoverCommand{backupDocument: d, onlyMissing: r.OnlyMissing || d.Collection == docpolicy.HiLoCollection, contents: r.lookUpContent}
 	exists, attached, err := r.readLiveDocument(d.ID)
 	if err != nil {
 		return err

@@ -120,7 +120,7 @@ func (a *applier) restoreTransactions(ctx context.Context) error {
 		}
 		cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(t.Index), ID: a.head.DecisionID, At: t.At}}
 		for _, w := range t.Documents {
-			write := database.ClusterTxWrite{ID: w.ID, SaveBefore: w.SaveBefore, Base: w.Base, Serial: w.Serial}
+			write := database.ClusterTxWrite{ID: w.ID, SaveBefore: w.SaveBefore, Base: w.Base, Serial: w.Serial, Version: w.Version}
 			if w.Document != nil {
 				if write.Data, err = jsondoc.Parse(w.Document); err != nil {
 					return err

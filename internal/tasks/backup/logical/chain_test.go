@@ -91,7 +91,9 @@ func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 func newChainWithCollectionChange(t *testing.T) *chain {
 	t.Helper()
 	c := newChain(t)
-	c.src.DB.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: new(int64(3))}})
+	c.src.DB.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{Keep: new(int64(3))}}
+	})
 	c.apply(newPut("users/1", `{"@metadata":{"@collection":"Guests"}}`))
 	doc, err := jsondoc.Parse([]byte(userJSON))
 	must(t, err)
@@ -108,7 +110,7 @@ func newChainWithCollectionChange(t *testing.T) *chain {
 type markConflictedCommand struct{ id string }
 
 func (c markConflictedCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	d, _, err := store.RevisionBefore(tx, c.id, time.Unix(1e11, 0))
+	d, _, err := store.Revisions().Before(tx, c.id, time.Unix(1e11, 0))
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
@@ -125,7 +126,7 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 		t.Helper()
 		c := newChain(t)
 		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
-		c.src.DB.Store().SetHasOtherReplicas(r.IntN(4) == 0)
+		c.src.DB.Store().Configure(func(cfg *docpolicy.Config) { cfg.HasOtherReplicas = r.IntN(4) == 0 })
 		if r.IntN(10) == 0 {
 			c.backUp() // a backup of the empty database
 		}

@@ -159,10 +159,10 @@ func (it *item) computeHash(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, e
 	case bundle.TimeSeries:
 		return it.hashEntries(s, tx)
 	case bundle.Revisions:
-		if doc, ok, err := s.RevisionByVector(tx, it.name); err != nil || ok && hashDocument(it.kind, &doc) == it.sum {
+		if doc, ok, err := s.Revisions().ByVector(tx, it.name); err != nil || ok && hashDocument(it.kind, &doc) == it.sum {
 			return it.sum, err
 		}
-		for doc, err := range s.Revisions(tx, it.id) { // several revisions can have the same change vector
+		for doc, err := range s.Revisions().List(tx, it.id) { // several revisions can have the same change vector
 			if err != nil || hashDocument(it.kind, &doc) == it.sum {
 				return it.sum, err
 			}

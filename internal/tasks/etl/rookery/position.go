@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
@@ -31,7 +31,7 @@ type positionDocument struct {
 	} `json:"@metadata"`
 }
 
-func (d *destination) positionID() string { return docstore.EtlCollection + "/" + d.options.Task }
+func (d *destination) positionID() string { return docpolicy.EtlCollection + "/" + d.options.Task }
 
 // readPosition reads the position document from node. It returns the zero position if there is
 // none.
@@ -52,7 +52,7 @@ func (d *destination) readPosition(ctx context.Context, node string) (positionDo
 // vector requires that the document does not exist, and nil matches any.
 func (d *destination) batchPrefix(checkpoint load.Checkpoint, expected *string) []byte {
 	p := positionDocument{Source: d.options.Source, Transform: d.options.Transform.Name, Term: checkpoint.Term, Batch: checkpoint.Number, Position: checkpoint.Position}
-	p.Metadata.Collection = docstore.EtlCollection
+	p.Metadata.Collection = docpolicy.EtlCollection
 	text, _ := json.Marshal(struct { // cannot fail for strings and numbers
 		Type         string
 		ID           string `json:"Id"`

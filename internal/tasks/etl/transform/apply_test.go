@@ -86,7 +86,9 @@ func TestApply_BehaviorFunctionsSelectDeletes(t *testing.T) {
 // Raven replaces the document with each revision in turn, and then deletes it.
 func TestApply_SendsEachRevision(t *testing.T) {
 	s := newSourceDB(t)
-	s.Store().SetRevisionPolicies(&docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}})
+	s.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+	})
 	s.put("o", "Orders", `"a":1`)
 	s.put("o", "Orders", `"a":2`)
 	s.mustDo(&database.Delete{ID: "o"})
