@@ -124,11 +124,9 @@ func (s *Set) reconcileLocked() error {
 
 // matchesSpec reports whether x was built from sp, and by a server with the current entry.Version,
 // which is part of the fingerprint.
-func (x *Index) matchesSpec(sp spec) bool { return x.hasFingerprint(sp.fingerprint()) }
-
-func (x *Index) hasFingerprint(fingerprint string) bool {
+func (x *Index) matchesSpec(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
-	return ok && d.fingerprintHash == shortHash(fingerprint)
+	return ok && d.fingerprintHash == shortHash(sp.fingerprint())
 }
 
 // ensureIndex makes sure that indexes contains an index for sp, and returns the new list. name is
@@ -312,11 +310,6 @@ func (s *Set) replaceLocked(indexes []*Index, x *Index) []*Index {
 		}
 		return other == old && old != nil
 	})
-	// The statistic covers the documents that were written since the index was opened. The rebuild
-	// for an upgrade from entry.Version 4 must not change what that version reports for the data.
-	if old != nil && old.hasFingerprint(x.spec.Load().fingerprintAt(4)) {
-		x.maxEntriesPerItem.Store(old.maxEntriesPerItem.Load())
-	}
 	x.isReplacement.Store(false)
 	x.wake() // a replacement writes no output documents, so x may have some pending
 	s.publishList(indexes)

@@ -33,9 +33,7 @@ func (s spec) name() string {
 }
 
 // fingerprint returns a string that is equal for specs whose indexes have the same contents.
-func (s spec) fingerprint() string { return s.fingerprintAt(entry.Version) }
-
-func (s spec) fingerprintAt(version int) string { return strconv.Itoa(version) + " " + s.contentKey() }
+func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.contentKey() }
 
 // contentKey returns the part of the fingerprint that comes from the definition. The prefix "parts"
 // marks an index on counters or time series. Changing any of these strings rebuilds the indexes.
