@@ -105,6 +105,7 @@ type Cluster struct {
 	published       atomic.Pointer[publishedState]
 	leadership      atomic.Pointer[leaderState]
 	elections       electionTracker
+	guarantees      guaranteeHistory
 	machine         *stateMachine // owned by the Raft loop
 	log             *raft.Log     // owned by the Raft loop
 	// endEpoch makes the Raft loop stop running the current log and open the next one, when this

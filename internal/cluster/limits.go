@@ -47,6 +47,10 @@ const (
 	// pingTimeout is how long Ping waits for a node to respond. The checks before a promotion and
 	// before an upgrade wait as long, and a quorumCheck waits at least as long.
 	pingTimeout = 2 * time.Second
+
+	// guaranteeStatesMax bounds the states that wait for TakeGuaranteeStates. Each change adds two,
+	// and the server takes them within a fraction of a second.
+	guaranteeStatesMax = 1024
 	// loopCallTimeout is how long Cluster.Peers waits for the Raft loop, which is blocked while the
 	// disk is stalled.
 	loopCallTimeout = time.Second

@@ -40,7 +40,9 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	}
 	identity, _ := c.store.Identity()
 	c.identity.Store(&identity)
-	c.machine = &stateMachine{valueStore: c.valueStore, state: st, publish: c.publish, onApplied: c.options.OnApplied}
+	c.machine = &stateMachine{
+		valueStore: c.valueStore, state: st, publish: c.publish, onApplied: c.options.OnApplied, guarantees: &c.guarantees,
+	}
 	current := &publishedState{state: st, term: term, changed: make(chan struct{})}
 	if previous := c.published.Load(); previous != nil {
 		current.epoch = previous.epoch + 1

@@ -21,6 +21,7 @@ type stateMachine struct {
 	pending    []*pendingProposal // this node's proposals that the log has accepted, in order of acceptance
 	publishErr error              // an error in Publish, which the next Apply returns
 	onApplied  func(AppliedCommand)
+	guarantees *guaranteeHistory
 }
 
 // AppliedCommand is a command from the log, with the result of applying it.
@@ -61,6 +62,7 @@ func (m *stateMachine) Publish() {
 	}
 	batch := m.applied
 	m.state, m.applied = batch.state, nil
+	m.guarantees.add(batch.guaranteeStates)
 	m.publish(batch.state, batch.term)
 	for _, result := range batch.results {
 		m.deliver(result)
@@ -178,6 +180,8 @@ type applyBatch struct {
 
 	collectCommands bool // whether to fill commands, for Options.OnApplied
 	commands        []AppliedCommand
+
+	guaranteeStates []*state.State // see guaranteeHistory
 }
 
 // run applies entries and commits the changes to the value store. After an error, nothing has
@@ -253,6 +257,9 @@ func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
 	}
 	next, res := state.Apply(before, e)
 	b.state, b.logOnly = next, b.logOnly || e.Command != nil
+	if changesGuarantees(before, next, res.Outcomes) {
+		b.guaranteeStates = append(b.guaranteeStates, before, next)
+	}
 	result := Result{Index: res.Index, Outcomes: res.Outcomes, Err: res.Err}
 	if !b.updatesValues(e.Index) {
 		return result, nil

@@ -29,7 +29,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &stateMachine{valueStore: valueStore, state: initial, publish: func(*state.State, uint64) {}}
+	m := &stateMachine{valueStore: valueStore, state: initial, publish: func(*state.State, uint64) {}, guarantees: &guaranteeHistory{}}
 	const proposals = 50
 	results := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)

@@ -215,12 +215,6 @@ func (s *Server) SetLockMode(ctx context.Context, requestID string, cmd state.Se
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutSettings replaces the settings of a database. They take effect the next time that the database
-// is opened, except for the write concern, which applies immediately.
-func (s *Server) PutSettings(ctx context.Context, requestID string, cmd state.PutSettings) (cluster.Result, error) {
-	return s.Propose(ctx, requestID, cmd)
-}
-
 // PutRecordFields replaces properties of a database record, such as the revisions configuration.
 // When it returns, they are in effect on this node.
 func (s *Server) PutRecordFields(ctx context.Context, requestID string, cmd state.PutRecordFields) (cluster.Result, error) {

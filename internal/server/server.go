@@ -25,6 +25,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/dbsettings"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
@@ -147,6 +148,7 @@ type Server struct {
 	clusterTx     *clustertx.Service
 	subscriptions *subscriptions.Service
 	membership    *membership.Service
+	dbSettings    *dbsettings.Service
 	advisor       *advisor.Service
 	readiness     *readiness.Checker
 	backups       *backups.Service

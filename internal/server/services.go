@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/constraint"
+	"github.com/rookerydb/rookery/internal/server/dbsettings"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
@@ -57,6 +58,9 @@ func (s *Server) Subscriptions() *subscriptions.Service { return s.subscriptions
 
 // Membership returns the service that adds, drains and removes nodes.
 func (s *Server) Membership() *membership.Service { return s.membership }
+
+// DatabaseSettings returns the service that changes the settings of databases.
+func (s *Server) DatabaseSettings() *dbsettings.Service { return s.dbSettings }
 
 // Advisor returns the service that finds indexes to delete.
 func (s *Server) Advisor() *advisor.Service { return s.advisor }
@@ -107,6 +111,7 @@ func (s *Server) newServices(o Options) {
 		Events:               s.events,
 		HeartbeatIdleTimeout: heartbeatIdleElections * s.config.Cluster.ElectionTimeout,
 	})
+	s.dbSettings = dbsettings.New(node, s.cluster, s.config.Cluster.OperationTimeout)
 	s.readiness = readiness.New(readinessNode{Server: s, caughtUp: map[string]bool{}}, s.now)
 	s.backups = backups.New(backups.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
@@ -229,6 +234,10 @@ func (n serviceNode) CatchUps() []gossip.CatchUp { return n.catchUpStatuses() }
 func (n serviceNode) AlertReport() []gossip.Alert { return n.alerts.Report() }
 
 func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.databaseKey(d) }
+
+func (n serviceNode) GroupQuorum(d *state.Database) replication.Quorum {
+	return writeQuorum(n.config, d, "")
+}
 
 func (n serviceNode) DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error) {
 	return n.databaseOptions(ctx, record)

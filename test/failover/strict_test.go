@@ -133,14 +133,14 @@ func TestStrict_SwitchWaitsForEveryReplica(t *testing.T) {
 		c.isolate("c")
 		c.mustDo("c", "PUT", "/databases/shop/docs?id=items/1", itemDoc)
 		<-time.After(5 * time.Second)
-		c.mustDo("a", "PUT", shopSettings, strictSettings)
+		c.mustDo("a", "PUT", shopSettings+"?force=true", strictSettings)
 		c.wantError("a", "GET /databases/shop/docs?id=items/1", "", http.StatusServiceUnavailable, "waits for node C")
 		c.wantError("a", "PUT /databases/shop/docs?id=items/2", itemDoc, http.StatusServiceUnavailable, "waits for node C")
 
 		c.healAndSettle()
 		c.wantContains("a", "/databases/shop/docs?id=items/1", `"N":1,`)
 
-		c.mustDo("a", "PUT", shopSettings, `{}`)
+		c.mustDo("a", "PUT", shopSettings, `{"Consistency.Mode":null}`)
 		c.isolate("a")
 		c.wantAcknowledged("a", "PATCH /databases/shop/docs?id=items/1", increment)
 	})

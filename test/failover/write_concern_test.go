@@ -238,7 +238,7 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 		c.wantAcknowledged("a", "PUT /databases/broken/cmpxchg?key=k&index=0", `{"Object":1}`)
 		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N++"}}`)
 		c.wantAcknowledged("a", "POST /databases/broken/smuggler/import?format=lines&dryRun=true", itemDoc)
-		c.wantAcknowledged("a", "PUT /databases/broken/admin/configuration/settings", `{}`)
+		c.wantAcknowledged("a", "PUT /databases/broken/admin/configuration/settings", `{"Consistency.WriteConcern":null}`)
 		c.wantAcknowledged("a", "PUT /databases/broken/docs?id=local", itemDoc)
 	})
 }

@@ -5,14 +5,23 @@ import (
 	"strings"
 )
 
-// The setting of a database that selects strict consistency, and its value for that mode.
+// The setting of a database that selects its consistency mode, and its values.
 const (
 	ConsistencyModeSetting = "Consistency.Mode"
 	StrictMode             = "Strict"
+	AvailableMode          = "Available"
 )
 
 // IsStrict reports whether the writes of the database are ordered by the log.
 func (d *Database) IsStrict() bool { return d.StrictSince > 0 }
+
+// ConsistencyMode returns StrictMode or AvailableMode.
+func (d *Database) ConsistencyMode() string {
+	if d.IsStrict() {
+		return StrictMode
+	}
+	return AvailableMode
+}
 
 // selectsStrictMode reports whether settings select strict consistency. Keys and values are
 // case-insensitive.

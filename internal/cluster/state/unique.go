@@ -162,10 +162,17 @@ func (d *Database) CheckNewUniqueConstraint(u UniqueDefinition) error {
 	if err := u.Check(); err != nil {
 		return err
 	}
-	switch existing, exists := d.UniqueConstraint(u.Name); {
-	case !d.IsStrict():
+	if !d.IsStrict() {
 		return fault.Errorf(fault.Invalid, "unique constraints need a strict database: set %s of database %q to %s",
 			ConsistencyModeSetting, d.Name, StrictMode)
+	}
+	return d.CheckUniqueName(u)
+}
+
+// CheckUniqueName returns an error if another constraint has the name of u, or if u would exceed the
+// limit of constraints.
+func (d *Database) CheckUniqueName(u UniqueDefinition) error {
+	switch existing, exists := d.UniqueConstraint(u.Name); {
 	case exists && !existing.Equal(u):
 		return fault.Errorf(fault.Invalid, "unique constraint %q exists with another definition: remove it, or choose another name",
 			existing.Name)

@@ -82,6 +82,7 @@ func definitionFiles() map[string]openapi.File {
 		"schema-validation":   {Type: "SchemaValidation"},
 		"time-series":         {Type: "TimeSeriesConfiguration", Properties: timeSeriesFileProperties},
 		"compression":         {Type: "CompressionConfiguration"},
+		"consistency":         {Type: "ConsistencySettings", RequiredAny: []string{"Mode", "WriteConcern", "WriteTimeoutInSec"}},
 	}
 }
 

@@ -92,6 +92,8 @@ func statusFor(err error) web.ErrorStatus {
 		status.Type = exceptionPrefix + "Cluster.NoLeaderException"
 	case cluster.IsUnsafeChange(err):
 		status.Type = exceptionPrefix + "Cluster.UnsafeMembershipChangeException"
+	case web.IsError[*state.UnsafeSwitchError](err):
+		status.Type = exceptionPrefix + "Cluster.UnsafeConsistencyChangeException"
 	case web.IsError[*cluster.ExcludedError](err):
 		status.Type = exceptionPrefix + "Cluster.NodeIsPassiveException"
 	case web.IsError[*replica.DisabledError](err):

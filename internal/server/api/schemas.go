@@ -145,6 +145,10 @@ func sharedTypes() []openapi.Type {
 			Name:       "CompressionConfiguration",
 			Definition: `{Collections?: string[] | null, CompressRevisions?: bool, CompressAllCollections?: bool}`,
 		},
+		{
+			Name: "ConsistencySettings", Description: "The definition file `settings/consistency.json`. An omitted setting keeps its value.",
+			Definition: `{Mode?: string, WriteConcern?: string, WriteTimeoutInSec?: int}`,
+		},
 		{Name: "CompareExchange", Definition: `{Key: string, Index: int, ChangeVector?: string | null, Value: Held | null}`},
 		{Name: "Held", Description: "A compare-exchange value.", Definition: `{Object?: any, @metadata?: object | null}`},
 		{Name: "Exchanged", Definition: `{Index: int, Value: Held | null, Successful: bool}`},

@@ -19,6 +19,8 @@ type Request struct {
 	Record json.RawMessage // a JSON object, or empty
 	// ReplicationFactor is the HTTP request's parameter of that name, or 0 if it is absent.
 	ReplicationFactor int
+	// NodeCount is the number of nodes in the cluster.
+	NodeCount int
 	// Stored is the database whose record is being replaced. ClientView is the same database as
 	// clients read it, with its tasks included in the record. Both are nil for a new database.
 	Stored, ClientView *state.Database
@@ -41,7 +43,7 @@ type Result struct {
 	// ReplicationFactor comes from the request if it has one, and otherwise from the record's
 	// topology.
 	ReplicationFactor int
-	// Record, if not nil, must be stored in place of the record in the request.
+	// Record must be stored in place of the record in the request.
 	Record json.RawMessage
 }
 
@@ -66,18 +68,20 @@ func (e *UnsupportedError) Error() string {
 // The error is an *UnsupportedError, a *state.InvalidCommandError or a *config.InvalidSettingError,
 // or it comes from CheckPolicy. Malformed records are not rejected here, but by the cluster.
 func Check(r Request) (Result, error) {
-	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor}}
+	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor, Record: r.Record}}
 	var properties map[string]json.RawMessage
 	_ = json.Unmarshal(r.Record, &properties) // an empty record has no properties
 	if r.ClientView != nil {
 		c.clientView, _ = decode(r.ClientView.AppendRecord(nil, r.ClientIndexes)).(map[string]any)
 	}
+	isRewritten := c.normalizeNames(properties)
+	isRewritten = c.normalizeDefinitions(properties) || isRewritten
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		if err := c.checkProperty(name, properties[name]); err != nil {
 			return Result{}, err
 		}
 	}
-	if len(c.activated) > 0 {
+	if isRewritten || len(c.activated) > 0 {
 		for _, name := range c.activated {
 			properties[name] = state.Activate(name, properties[name])
 		}
@@ -98,22 +102,27 @@ func (c *checker) warnf(format string, args ...any) {
 	c.result.Warnings = append(c.result.Warnings, fmt.Sprintf(format, args...))
 }
 
-// checkProperty checks one top-level property of the record, under the name that the client has
-// sent. Most properties take effect only in their canonical spelling, so a name that differs from
-// it in case is an error, unless the value is empty or the stored record already has that name.
+// checkProperty checks one top-level property of the record, after normalizeNames.
 func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	value := decode(text)
 	if value == nil {
 		return nil
 	}
-	// Look up the name case-insensitively, because RavenDB's Node.js clients change the case of the
-	// first letter when they send and receive a record.
+	// Earlier releases stored a property under the name that the client had sent, in any case.
 	stored := lookup(c.clientView, name)
 	canonical, known := canonicalName(name)
 	if feature, ok := unsupportedFeatures[canonical]; ok {
 		return c.checkUnsupported(canonical, feature, value, stored)
 	}
 	switch {
+	case known && name != canonical:
+		c.warnf("property %s of the database record has no effect, because an earlier release stored it: use %s", name, canonical)
+		return nil
+	case advisoryFeatures[name] != "":
+		if isActive(name, value) {
+			c.warnf(noEffectFormat, name, advisoryFeatures[name])
+		}
+		return nil
 	case !known:
 		c.warnUnknown("", name, value, knownProperties())
 		return nil
@@ -129,11 +138,6 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		return nil
 	case canonical == state.UniqueProperty:
 		return checkUniqueConstraints(value, stored)
-	case name != canonical:
-		if isEmptyOrDisabled(value) || c.clientView[name] != nil {
-			return nil
-		}
-		return &state.InvalidCommandError{Field: "Record." + name, Reason: "would be ignored: spell it " + canonical}
 	case name == "Settings":
 		return c.checkSettings(text)
 	case name == "Topology":
@@ -160,7 +164,11 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	} else if isUnchanged {
 		return nil
 	}
-	if err := c.CheckPolicy(name, text); err != nil {
+	switch err := c.CheckPolicy(name, text); {
+	case err == nil:
+	case isEmptyOrDisabled(value) && !state.NeedsActivation(name):
+		c.warnf("property %s of the database record is ignored: %v", name, err)
+	default:
 		return &state.InvalidCommandError{Field: "Record." + name, Reason: "is not valid: " + err.Error()}
 	}
 	return nil
@@ -214,6 +222,8 @@ func (c *checker) checkSeparator(text json.RawMessage) {
 	}
 }
 
+const noEffectFormat = "property %s of the database record has no effect: this version does not support %s"
+
 // checkUnsupported rejects a property that enables an unsupported feature. If the stored record
 // already enables the feature in the same way, it only warns.
 func (c *checker) checkUnsupported(name, feature string, value, stored any) error {
@@ -221,7 +231,7 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	case !isActive(name, value):
 		return nil
 	case isActive(name, stored) && isSubset(value, stored):
-		c.warnf("property %s of the database record has no effect: this version does not support %s", name, feature)
+		c.warnf(noEffectFormat, name, feature)
 		return nil
 	}
 	return &UnsupportedError{Property: name, Feature: feature}
@@ -311,6 +321,11 @@ func (c *checker) checkTopology(text json.RawMessage) {
 		c.warnf("Promotables, Rehabs, PriorityOrder and PredefinedMentors in Topology are ignored: a new database only has members")
 	}
 	c.result.ReplicationFactor = cmp.Or(c.ReplicationFactor, max(0, sent.ReplicationFactor))
+	if c.ReplicationFactor == 0 && len(sent.Members) == 0 && sent.ReplicationFactor > c.NodeCount {
+		c.result.ReplicationFactor = c.NodeCount
+		c.warnf("the replication factor is %d, not %d: the cluster has no more nodes", c.NodeCount, sent.ReplicationFactor)
+		return
+	}
 	replicas := cmp.Or(len(sent.Members), c.result.ReplicationFactor)
 	if requested := max(c.ReplicationFactor, sent.ReplicationFactor); requested > replicas {
 		c.warnf("the replication factor is %d, not %d: Topology.Members takes precedence, then the parameter replicationFactor",

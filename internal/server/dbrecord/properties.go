@@ -9,15 +9,20 @@ import (
 // unsupportedFeatures maps each property that clients know but this version does not implement to
 // the name of its feature.
 var unsupportedFeatures = map[string]string{
-	"Sharding":                   "sharding",
-	"RemoteAttachments":          "remote attachments",
-	"Integrations":               "the PostgreSQL protocol",
+	"Sharding":          "sharding",
+	"RemoteAttachments": "remote attachments",
+	"Integrations":      "the PostgreSQL protocol",
+	"AiAgents":          "AI agents",
+	"GenAis":            "generative AI tasks",
+	"SnowflakeEtls":     "Snowflake ETL",
+}
+
+// advisoryFeatures is like unsupportedFeatures, for properties without which an application works
+// just the same. They are stored, and only cause a warning.
+var advisoryFeatures = map[string]string{
 	"Studio":                     "the configuration of RavenDB's Studio",
 	"UnusedDatabaseIds":          "removing database IDs from change vectors",
-	"AiAgents":                   "AI agents",
-	"GenAis":                     "generative AI tasks",
 	"SnowflakeConnectionStrings": "Snowflake ETL",
-	"SnowflakeEtls":              "Snowflake ETL",
 }
 
 // taskRoutes maps each property that lists tasks to the route that creates such a task.
@@ -56,7 +61,8 @@ var otherProperties = []string{
 // knownProperties returns the names of all properties that this version knows.
 func knownProperties() []string {
 	features, tasks := slices.Sorted(maps.Keys(unsupportedFeatures)), slices.Sorted(maps.Keys(taskRoutes))
-	return slices.Concat(otherProperties, definitionProperties, statusProperties, features, tasks)
+	advisory := slices.Sorted(maps.Keys(advisoryFeatures))
+	return slices.Concat(otherProperties, definitionProperties, statusProperties, features, advisory, tasks)
 }
 
 // canonicalName returns the canonical spelling of a property name, and whether the property is

@@ -71,6 +71,7 @@ func (w *watcher) checkState() {
 		for _, e := range stateEvents(previous, current.State) {
 			w.record(e)
 		}
+		w.recordGuarantees(previous, current.State)
 	}
 	w.previous = current
 }

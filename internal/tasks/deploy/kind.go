@@ -31,6 +31,9 @@ type Kind struct {
 	// NamedByFile is set if a definition takes its name from the file name rather than from a
 	// property.
 	NamedByFile bool
+	// Optional lists the names of the definitions that only a file can change. A missing file is not a
+	// difference, so pruning never deletes them.
+	Optional []string
 
 	// List returns the database's definitions, with secrets masked.
 	List func() ([]Stored, error)

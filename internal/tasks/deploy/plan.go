@@ -133,7 +133,7 @@ func (k *Kind) compareFiles(files []File) (changes, withoutFile Plan, err error)
 		}
 	}
 	for i, s := range list {
-		if seen[strings.ToLower(s.Name)] == "" {
+		if seen[strings.ToLower(s.Name)] == "" && !slices.Contains(k.Optional, s.Name) {
 			old, _ := k.portablePart(s.Text) // a definition that is not a JSON object can still be deleted
 			withoutFile = append(withoutFile, &Change{
 				Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k,

@@ -38,9 +38,9 @@ type ImportOptions struct {
 	Subscriptions Subscriptions  // if nil, the file's subscriptions are skipped
 	Workbooks     *WorkbookQueue // if nil, a workbook is loaded without waiting
 
-	// CheckSetting returns an error if a database setting is invalid or would have no effect. If it
-	// is nil, the file's settings are skipped.
-	CheckSetting func(key, value string) error
+	// Admin is nil in a restore, which skips the file's unique constraints, and all settings except
+	// the guarantees.
+	Admin Admin
 	// ByOperator allows the file to configure conflict resolution, which the administrator of a
 	// database may not do.
 	ByOperator bool
@@ -174,11 +174,15 @@ type importer struct {
 	hasListedExtensions bool // omitListedExtensions has reported a document
 
 	deferredRecord map[string][]byte // the values of the deferredParts in the file, by name
+	guarantees     fileGuarantees
 }
 
 // run reads the file to its end. Each full batch is committed while the next one is read.
 func (imp *importer) run(ctx context.Context) error {
 	if err := imp.resume(ctx); err != nil {
+		return err
+	}
+	if err := imp.detectOwnDocuments(); err != nil {
 		return err
 	}
 	for imp.options.Limit == 0 || imp.file.Mark().Items < imp.options.Limit {

@@ -42,8 +42,10 @@ func (imp *importer) importRecordPart(ctx context.Context, name string, value js
 		return imp.importOngoing(ctx, kind, value, log)
 	}
 	switch {
-	case name == "Settings" && slices.Contains(selected, name) && imp.options.CheckSetting != nil:
+	case name == settingsPart && slices.Contains(selected, name):
 		return imp.importSettings(ctx, value, log)
+	case name == state.UniqueProperty && slices.Contains(selected, settingsPart):
+		return imp.guarantees.parseConstraints(value)
 	case name == conflictSolverPart && slices.Contains(selected, name):
 		return imp.importConflictSolver(ctx, value)
 	case !slices.Contains(recordParts, name) || !slices.Contains(selected, name):
@@ -79,7 +81,7 @@ func (imp *importer) finishRecord(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return imp.importGuarantees(ctx, &t.messageLog)
 }
 
 // skipInvalidPart logs err as an omission if the named part of the record has caused it. It returns
@@ -101,13 +103,12 @@ func (imp *importer) noteSkippedPart(name string, value jsondoc.Value, log *mess
 	}
 	defaults := dump.DefaultOptions().OperateOnDatabaseRecordType
 	_, isOngoing := selectedOngoingKind(name, defaults)
+	isDeselected := slices.Contains(defaults, name) && !slices.Contains(imp.options.OperateOnDatabaseRecordType, name)
 	switch {
-	case isOngoing || slices.Contains(defaults, name) && !slices.Contains(imp.options.OperateOnDatabaseRecordType, name):
+	case isOngoing || isDeselected || name == state.UniqueProperty:
 		log.note(skippedPartFormat, name, "the options exclude it")
 	case name == "UnusedDatabaseIds" || name == "IndexesHistory":
 		log.note(skippedPartFormat, name, "it describes the past of the source database")
-	case name == "Settings":
-		log.omit(skippedPartFormat, name, "a restore takes no settings from a dump; set those that you need: "+listNames(value))
 	case strings.HasSuffix(name, "ConnectionStrings"):
 		log.omit(skippedPartFormat, name, "an import copies no credentials; create those that you need: "+listNames(value))
 	default:

@@ -12,40 +12,43 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
+// settingsPart is the part of the record with the settings. Its option also selects the unique
+// constraints, for which clients have no name.
+const settingsPart = "Settings"
+
 // importSettings adds the usable settings in value to the database's settings, and logs the others
-// as omissions.
+// as omissions. It saves the guarantees for importGuarantees.
 func (imp *importer) importSettings(ctx context.Context, value jsondoc.Value, log *messageLog) error {
 	settings, err := parseSettings(value)
 	if err != nil {
 		return err
 	}
-	record, err := imp.cluster.Record()
-	if err != nil {
-		return err
-	}
-	merged := map[string]string{}
-	maps.Copy(merged, record.Settings)
-	var imported []string
-	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		if settings[key] == "" { // An empty value sets nothing.
-			continue
-		}
-		if err := imp.options.CheckSetting(key, settings[key]); err != nil {
-			log.omit(skippedPartFormat, "a setting", err)
-			continue
-		}
-		maps.DeleteFunc(merged, func(other, _ string) bool { return strings.EqualFold(other, key) })
-		merged[key] = settings[key]
-		imported = append(imported, key)
-	}
-	if maps.Equal(merged, record.Settings) {
+	imp.guarantees.settings = state.Guarantees(settings)
+	// An empty value sets nothing.
+	maps.DeleteFunc(settings, func(key, value string) bool { return value == "" || state.IsGuaranteeSetting(key) })
+	if len(settings) == 0 {
 		return nil
 	}
-	cmd := state.PutSettings{Name: imp.db.Name(), Settings: state.MustMarshal(merged)}
-	if err := imp.cluster.Propose(ctx, cmd); err != nil {
+	if imp.options.Admin == nil {
+		log.omit(skippedPartFormat, settingsPart, "a restore takes only the consistency settings from a dump; "+
+			"set the others that you need: "+listNames(value))
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		if err := imp.options.Admin.CheckSetting(key, settings[key]); err != nil {
+			log.omit(skippedPartFormat, "a setting", err)
+			delete(settings, key)
+		}
+	}
+	record, err := imp.cluster.Record()
+	if err != nil || maps.Equal(record.SettingsWith(settings), record.Settings) {
 		return err
 	}
-	log.note("settings imported: %s; disable and enable the database to apply them", strings.Join(imported, ", "))
+	if err := imp.options.Admin.MergeSettings(ctx, settings); err != nil {
+		return err
+	}
+	keys := slices.Sorted(maps.Keys(settings))
+	log.note("settings imported: %s; disable and enable the database to apply them", strings.Join(keys, ", "))
 	return nil
 }
 

@@ -121,6 +121,9 @@ func (e *exporter) exportRecord() error {
 			text = append(append(text, `,"`+part+`":`...), value...)
 		}
 	}
+	if slices.Contains(e.options.OperateOnDatabaseRecordType, settingsPart) {
+		text = appendGuarantees(text, record)
+	}
 	text = appendOngoing(text, record, e.options.OperateOnDatabaseRecordType)
 	e.tally.counts[dump.DatabaseRecord].ReadCount++
 	e.tally.counts[dump.DatabaseRecord].WrittenCount++

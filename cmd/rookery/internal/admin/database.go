@@ -96,6 +96,7 @@ func newDatabaseActionCommand(verb, short, outcome string, action func(context.C
 // promotables. DemotionReasons says why each rehab is no longer a member.
 type databaseInfo struct {
 	Name, LockMode        string
+	ConsistencyMode       string // empty if the server is too old to report it
 	Disabled, IsEncrypted bool
 	Backup                struct{ LastProven time.Time }
 	NodesTopology         struct {
@@ -119,9 +120,10 @@ func (d *databaseInfo) row() any {
 		SurvivesNodeLoss   bool
 		Encrypted, Locked  bool
 		LastProvenBackup   string
+		Consistency        string
 	}{
 		d.Name, state, strings.Join(d.nodes(), ","), len(d.NodesTopology.Members) > 1,
-		d.IsEncrypted, d.LockMode != "Unlock", cli.FormatTime(d.Backup.LastProven),
+		d.IsEncrypted, d.LockMode != "Unlock", cli.FormatTime(d.Backup.LastProven), d.ConsistencyMode,
 	}
 }
 
@@ -199,7 +201,7 @@ func newDatabaseCreateCommand() *cobra.Command {
 	cmd.Flags().StringVar(&keyFile, "database-key", "",
 		"encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
 	cmd.Flags().StringVar(&consistency, "consistency", "available",
-		"`mode`: available lets each replica write on its own; strict orders all reads and writes through a majority")
+		"`mode`: available works on any one node, but can lose recent or concurrent writes; strict loses none, but needs a majority")
 	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
 	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
 	cmd.Example = `  rookery database create http://127.0.0.1:8080/Shop --if-not-exists

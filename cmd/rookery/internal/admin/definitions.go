@@ -37,6 +37,7 @@ Files hold no secrets: tasks name their connection strings, which each environme
 		`All files are checked first: if one is refused, nothing changes. Changed indexes are built side by side, and locked ones stay.
 Positions, secrets, preferred nodes and whether a task is paused are kept. New backup tasks and webhooks start disabled.`)
 	apply.Flags().Bool("prune", false, "delete the definitions that have no file")
+	apply.Flags().Bool("force", false, forceSwitchUsage)
 	cmd.AddCommand(
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/definitions", export),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/definitions", diff),
@@ -119,7 +120,7 @@ func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune 
 		return nil, plan, fmt.Errorf("%s has no JSON files, so --prune would delete all definitions", folder)
 	}
 	err = db.SendJSON(cmd.Context(), http.MethodPost, "/admin/definitions",
-		cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
+		withForce(cmd, cli.Params("dryRun", "true", "prune", strconv.FormatBool(prune))), definitionList{files}, &plan)
 	plan.writeTo(cli.TerminalSafe(cmd.OutOrStdout()))
 	cli.PrintWarnings(cli.TerminalSafe(cmd.ErrOrStderr()), plan.Warnings)
 	return files, plan, err
@@ -157,7 +158,7 @@ func applyDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 		return err
 	}
 	err = db.SendJSON(cmd.Context(), http.MethodPost, "/admin/definitions",
-		cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune)), definitionList{files}, nil)
+		withForce(cmd, cli.Params("plan", plan.Plan, "prune", strconv.FormatBool(prune))), definitionList{files}, nil)
 	return cli.PrintIfOK(cmd, err, "Applied: %s.",
 		strings.NewReplacer("to create", "created", "to update", "updated", "to delete", "deleted").Replace(plan.summary()))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,16 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 )
+
+const forceSwitchUsage = "change the consistency mode or write concern even if the database then waits for nodes that are down"
+
+// withForce adds the parameter force to params if cmd has the flag --force, and it is set.
+func withForce(cmd *cobra.Command, params url.Values) url.Values {
+	if force, _ := cmd.Flags().GetBool("force"); force {
+		params.Set("force", "true")
+	}
+	return params
+}
 
 func newSettingsCommand() *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{
@@ -29,7 +40,9 @@ func newSettingsCommand() *cobra.Command {
 		cli.NonEmptyArgs(2, 2), changeSetting)
 	for _, c := range []*cobra.Command{set, unset} {
 		c.Flags().Bool("reload", false, "reload the database, so that the change takes effect now; requests fail meanwhile")
-		cli.WithLongHelp(c, "The change takes effect when the database reloads. Without DATABASE, the command says how to change the server's setting.")
+		c.Flags().Bool("force", false, forceSwitchUsage)
+		cli.WithLongHelp(c, `The change takes effect when the database reloads, or at once for Consistency.*. Without DATABASE, the command says how to
+change the server's setting.`)
 	}
 	cmd.AddCommand(
 		newSettingsListCommand(),
@@ -122,22 +135,15 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		}
 		return cli.Usagef("%s", advice)
 	}
-	isUnchanged := false
-	err = updateRecord(cmd.Context(), target, func(record recordSnapshot) error {
-		overrides := cli.Object{}
-		maps.Copy(overrides, record.Settings)
-		if existed := overrides.Remove(setting.Key); len(args) == 2 {
-			overrides[setting.Key] = args[1]
-		} else if !existed {
-			isUnchanged = true
-			return nil
-		}
-		return target.SendJSON(cmd.Context(), http.MethodPut, "/admin/configuration/settings", record.precondition(), overrides, nil)
-	})
+	var value *string
+	if len(args) == 2 {
+		value = &args[1]
+	}
+	isChanged, err := putSetting(cmd, target, setting.Key, value)
 	if err != nil {
 		return err
 	}
-	if isUnchanged {
+	if !isChanged {
 		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
@@ -150,4 +156,21 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		return fmt.Errorf("the setting was saved, but the reload failed: %w", err)
 	}
 	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", setting.Key, target.Name)
+}
+
+// putSetting overrides one setting of db, or removes the override if value is nil. It reports false if
+// there was no override to remove.
+func putSetting(cmd *cobra.Command, db cli.Remote, key string, value *string) (isChanged bool, err error) {
+	err = updateRecord(cmd.Context(), db, func(record recordSnapshot) error {
+		overrides := cli.Object{}
+		maps.Copy(overrides, record.Settings)
+		isChanged = overrides.Remove(key) || value != nil
+		if !isChanged {
+			return nil
+		}
+		overrides[key] = value // The server keeps a consistency setting that is omitted instead of null.
+		params := withForce(cmd, record.precondition())
+		return db.SendJSON(cmd.Context(), http.MethodPut, "/admin/configuration/settings", params, overrides, nil)
+	})
+	return isChanged, err
 }

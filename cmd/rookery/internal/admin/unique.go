@@ -3,6 +3,7 @@ package admin
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -46,24 +47,39 @@ func newUniqueCommand() *cobra.Command {
 }
 
 func newUniqueAddCommand() *cobra.Command {
-	var c uniqueConstraint
-	var isDryRun bool
+	var c, added uniqueConstraint
+	var isDryRun, makeStrict bool
 	cmd := cli.DatabaseCommand("add URL/DATABASE COLLECTION FIELD...", "Make a field, or several together, unique", cobra.MinimumNArgs(3),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			c.Collection = args[0]
 			c.Fields = args[1:]
-			params := cli.Params("dryRun", strconv.FormatBool(isDryRun))
-			err := db.SendJSON(cmd.Context(), http.MethodPut, "/admin/unique-constraints", params, c, &c)
+			put := func(dryRun bool) error {
+				params := cli.Params("dryRun", strconv.FormatBool(dryRun))
+				return db.SendJSON(cmd.Context(), http.MethodPut, "/admin/unique-constraints", params, c, &added)
+			}
+			var err error
+			if makeStrict && !isDryRun { // Duplicates must not leave the database in another mode.
+				if err = put(true); err == nil {
+					_, err = putSetting(cmd, db, "Consistency.Mode", new("Strict"))
+				}
+			}
+			if err == nil {
+				err = put(isDryRun)
+			}
+			if err != nil && strings.Contains(err.Error(), "need a strict database") {
+				return fmt.Errorf("%w, or add --make-strict to do that now", err)
+			}
 			if remote, ok := errors.AsType[*cli.RemoteError](err); ok && len(remote.Duplicates) > 0 {
 				return errors.Join(err, showDuplicates(cmd, remote.Duplicates))
 			}
 			if isDryRun {
 				return cli.PrintIfOK(cmd, err, "No duplicates found. Nothing was changed.")
 			}
-			return cli.PrintIfOK(cmd, err, "Unique constraint %q added.", c.Name)
+			return cli.PrintIfOK(cmd, err, "Unique constraint %q added.", added.Name)
 		})
 	cmd.Flags().StringVar(&c.Name, "name", "", "name of the constraint (default: COLLECTION/FIELD+FIELD)")
 	cmd.Flags().BoolVar(&c.CaseSensitive, "case-sensitive", false, "treat strings that differ only in case as different")
+	cmd.Flags().BoolVar(&makeStrict, "make-strict", false, "first switch the database to strict consistency, which constraints need")
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only look for duplicates")
 	return cli.WithLongHelp(cli.WithOutput(cmd),
 		`If existing documents have duplicates, the command lists up to 100 of them, and adds nothing.

@@ -68,6 +68,7 @@ type clusterDatabase struct {
 	ReplicationFactor        int
 	DynamicNodesDistribution bool
 	SurvivesNodeLoss         bool
+	ConsistencyMode          string
 	CatchingUp               []catchUpStatus
 	Replicas                 []clusterReplica
 	Links                    []clusterLink
@@ -160,7 +161,7 @@ func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) cluste
 		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, overview.State.DeletingNodes(d.Name)...),
 		CatchingUp:        catchUpStatuses(overview, d),
 		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
-		SurvivesNodeLoss: survivesNodeLoss(d),
+		SurvivesNodeLoss: survivesNodeLoss(d), ConsistencyMode: d.ConsistencyMode(),
 	}
 	for _, tag := range d.Topology.Nodes() {
 		n, _ := overview.Node(tag)

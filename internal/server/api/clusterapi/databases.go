@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
+	"github.com/rookerydb/rookery/internal/server/dbsettings"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
@@ -74,6 +75,8 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backupSummaryJSON [
 	r.Bool(db.Encrypted)
 	r.Str(`,"LockMode":`)
 	r.Quote(string(db.LockMode))
+	r.Str(`,"ConsistencyMode":`)
+	r.Quote(db.ConsistencyMode())
 	r.Str(`,"SurvivesNodeLoss":`)
 	r.Bool(survivesNodeLoss(db))
 	r.Str(`,"Backup":`)
@@ -155,18 +158,38 @@ func (h *handler) putDatabase(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	checked, err := h.checkRecord(r, dbrecord.Request{Name: name, Record: record, ReplicationFactor: factor})
+	force, err := r.BoolParam("force")
 	if err != nil {
 		return err
 	}
-	if checked.Record != nil {
+	etag, isUpdate := recordEtag(r.Header)
+	var stored *state.Database
+	if isUpdate {
+		if stored, err = h.recordWithEtag(r.HTTP.Context(), name, etag); err != nil {
+			return err
+		}
+	}
+	// If the etag is stale or the database is gone, there is nothing to validate against. The
+	// cluster will reject the update, unless it is a retry of an update that was already applied.
+	var checked dbrecord.Result
+	if !isUpdate || stored != nil {
+		checked, err = h.checkRecord(r, dbrecord.Request{Name: name, Record: record, ReplicationFactor: factor, Stored: stored})
+		if err != nil {
+			return err
+		}
 		record = checked.Record
 	}
-	var result cluster.Result
-	if etag, ok := recordEtag(r.Header); ok {
-		if stored, exists := h.server.Cluster().State().Database(name); exists && r.FromOfficialClient() {
+	if stored != nil {
+		if r.FromOfficialClient() {
 			record = restoreIndexingModes(record, stored)
 		}
+		req := dbsettings.Request{Database: name, Force: force}
+		if record, err = h.server.DatabaseSettings().PrepareRecord(r.HTTP.Context(), req, stored, record); err != nil {
+			return err
+		}
+	}
+	var result cluster.Result
+	if isUpdate {
 		result, err = h.server.UpdateDatabase(r.HTTP.Context(), r.RaftRequestID(), state.UpdateDatabase{
 			Name: name, Record: record, Expected: etag,
 		})
@@ -182,29 +205,31 @@ func (h *handler) putDatabase(r *web.Request) error {
 	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
-// checkRecord validates a database record with dbrecord.Check. It first completes req with the
-// server's settings, the validation callbacks and, for an update, the stored record.
-func (h *handler) checkRecord(r *web.Request, req dbrecord.Request) (dbrecord.Result, error) {
-	if etag, isUpdate := recordEtag(r.Header); isUpdate {
-		stored, ok := h.server.Cluster().State().Database(req.Name)
-		// The client may have read the record from a node that is ahead of this one.
-		if !ok || stored.Etag != etag {
-			ctx, cancel := context.WithTimeout(r.HTTP.Context(), h.server.Config().Cluster.OperationTimeout)
-			defer cancel()
-			if err := h.server.Cluster().Barrier(ctx); err != nil {
-				return dbrecord.Result{}, err
-			}
-			stored, ok = h.server.Cluster().State().Database(req.Name)
-		}
-		if !ok || stored.Etag != etag {
-			// The etag is stale or the database is gone, so there is nothing to validate against.
-			// The cluster will reject the update, unless it is a retry of an update that was
-			// already applied.
-			return dbrecord.Result{}, nil
-		}
-		req.Stored, req.ClientView = stored, server.WithRedactedTasks(stored)
-		req.ClientIndexes = index.ClientDefinitionsJSON(stored.Field("Indexes"))
+// recordWithEtag returns the record of the named database if it has the given etag, and otherwise
+// nil.
+func (h *handler) recordWithEtag(ctx context.Context, name string, etag uint64) (*state.Database, error) {
+	c := h.server.Cluster()
+	if stored, ok := c.State().Database(name); ok && stored.Etag == etag {
+		return stored, nil
 	}
+	// The client may have read the record from a node that is ahead of this one.
+	ctx, cancel := context.WithTimeout(ctx, h.server.Config().Cluster.OperationTimeout)
+	defer cancel()
+	err := c.Barrier(ctx)
+	if stored, ok := c.State().Database(name); ok && stored.Etag == etag {
+		return stored, nil
+	}
+	return nil, err
+}
+
+// checkRecord validates a database record with dbrecord.Check. It first completes req with the
+// server's settings, the validation callbacks and, for an update, the clients' view of req.Stored.
+func (h *handler) checkRecord(r *web.Request, req dbrecord.Request) (dbrecord.Result, error) {
+	if req.Stored != nil {
+		req.ClientView = server.WithRedactedTasks(req.Stored)
+		req.ClientIndexes = index.ClientDefinitionsJSON(req.Stored.Field("Indexes"))
+	}
+	req.NodeCount = len(h.server.Cluster().State().Nodes)
 	req.Config = h.server.Config()
 	req.CheckPolicy = func(property string, value []byte) error {
 		for policyName, policyProperty := range dbdef.PolicyFields {
@@ -474,8 +499,7 @@ func (h *handler) setDatabaseLock(r *web.Request) error {
 	return nil
 }
 
-// putSettings replaces the settings of a database. They take effect the next time the database is
-// loaded, except for the write concern, which applies immediately.
+// putSettings replaces the settings of a database; see dbsettings.Service.Put.
 func (h *handler) putSettings(r *web.Request) error {
 	settings, err := r.ReadRawObject()
 	if err != nil {
@@ -488,10 +512,13 @@ func (h *handler) putSettings(r *web.Request) error {
 	if _, err := h.server.Config().ForDatabase(parsed); err != nil {
 		return err
 	}
-	err = h.env.WithRecordEtag(r, func(expected uint64) error {
-		cmd := state.PutSettings{Name: r.DBName, Settings: settings, Expected: expected}
-		_, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(), cmd)
+	force, err := r.BoolParam("force")
+	if err != nil {
 		return err
+	}
+	err = h.env.WithRecordEtag(r, func(expected uint64) error {
+		req := dbsettings.Request{Database: r.DBName, ID: r.RaftRequestID(), Expected: expected, Force: force}
+		return h.server.DatabaseSettings().Put(r.HTTP.Context(), req, settings)
 	})
 	if err != nil {
 		return err

@@ -106,7 +106,7 @@ func (h *handler) nodeRoutes() []web.Route {
 				AwaySince: time | null, Draining: bool, Started: time | null, Version: string, Problems: {Kind: string, Database?: string, Text: string}[],
 				Unreached: string[], Load: {Cpu: number | null, MachineCpu: number | null, Memory: int, AvailableMemory: int, RequestsPerSecond: number, PendingWrites: int}}[],
 				Databases: {Name: string, Disabled: bool, Members: string[], Promotables: string[], Replicas: {Node: string, LastEtag: int, Documents: int}[],
-				Rehabs: string[], Leaving: string[], ReplicationFactor: int, DynamicNodesDistribution: bool, SurvivesNodeLoss: bool,
+				Rehabs: string[], Leaving: string[], ReplicationFactor: int, DynamicNodesDistribution: bool, SurvivesNodeLoss: bool, ConsistencyMode: string,
 				CatchingUp: {Node: string, Role: 'Promotable' | 'Rehab', Mentor: string | null, Replaces: string | null, Status: ReplicaStatus, Reason: string | null}[],
 				Links: {From: string, To: string, Connected: bool, Pending: int, PendingBytes: int, LagInMs: int, Reason: string | null}[]}[],
 				Events: ` + eventSchema + `[]}`},

@@ -24,23 +24,20 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	wantRejected(`{"SchemaValidation":{"ValidatorsPerCollection":{"Users":{"Schema":"{"}}}}`, http.StatusBadRequest, "not JSON")
 	wantRejected(`{"DataArchival":{"ArchiveFrequencyInSec":"x"}}`, http.StatusBadRequest, "DataArchival")
 	wantRejected(`{"AiAgents":[{"Name":"a"}]}`, http.StatusNotImplemented, "AI agents")
-	wantRejected(`{"Studio":{"Environment":"None","DisableAutoIndexCreation":true}}`, http.StatusNotImplemented, "Studio")
 	wantRejected(`{"PeriodicBackups":[{"FullBackupFrequency":"0 2 * * *"}]}`, http.StatusNotImplemented, "admin/periodic-backup")
 	for _, kind := range state.OngoingKinds {
 		wantRejected(fmt.Sprintf(`{%q:[{"Name":"task"}]}`, kind.RecordProperty), http.StatusNotImplemented, "create the task with")
 	}
-	wantRejected(`{"encrypted":true}`, http.StatusBadRequest, "spell it Encrypted")
+	wantRejected(`{"settings":{"Patching.MaxStepsForScript":"many"}}`, http.StatusBadRequest, "Patching.MaxStepsForScript")
 	wantRejected(`{"Revisions":{"Default":{"MinimumRevisionsToKeep":"many"}}}`, http.StatusBadRequest, "Revisions")
 	wantRejected(`{"Settings":{"Patching.MaxStepsForScript":"many"}}`, http.StatusBadRequest, "Patching.MaxStepsForScript")
 	wantRejected(`{"SqlConnectionStrings":{"dw":"text"}}`, http.StatusBadRequest, "dw")
 	wantRejected(`{"Indexes":{"I":{"Name":"I","Maps":["garbage"]}}}`, http.StatusBadRequest, "Indexes.I")
-	wantRejected(`{"Indexes":{"J":{"Name":"K","Maps":["from d in docs.A select new { d.x }"]}}}`, http.StatusBadRequest, "Indexes.J")
 	wantRejected(`{"Indexes":{"I":{"Name":"I","Maps":["from d in docs.A select new { d.x }"],"Fields":{"x":{"Analyzer":"None"}}}}}`,
 		http.StatusBadRequest, "Cannot find analyzer")
 	wantRejected(`{"Indexes":[{"Name":"I"}]}`, http.StatusBadRequest, "Indexes")
 	wantRejected(`{"Analyzers":{"a":{"Name":"a","Code":"class X {}"}}}`, http.StatusBadRequest, "Analyzers.a")
 	wantRejected(`{"Sorters":{"s":{"Name":"s","Code":"s =>"}}}`, http.StatusBadRequest, "Sorters.s")
-	wantRejected(`{"Topology":{"ReplicationFactor":3}}`, http.StatusBadRequest, "the cluster has 1")
 	n.Want(http.StatusNotFound, "GET", "/admin/databases?name=refused", "")
 }
 
@@ -96,6 +93,11 @@ func TestPutDatabase_WarnsAboutIgnoredProperties(t *testing.T) {
 			t.Errorf("%s: got %s, want a warning with %q", property, got, want)
 		}
 	}
+	wantWarning(`"Studio":{"Environment":"Production"}`, "property Studio")
+	wantWarning(`"unusedDatabaseIds":["RnnEpQGkj8U3HInhyWq14Q"]`, "property UnusedDatabaseIds")
+	wantWarning(`"Topology":{"ReplicationFactor":3}`, "the replication factor is 1, not 3")
+	wantWarning(`"Revisions":{"Collections":[]}`, "property Revisions")
+	wantWarning(`"LockMode":"Unlock","lockMode":"PreventDeletesError"`, "also has LockMode")
 	wantWarning(`"Revisons":{"Default":{}}`, "did you mean Revisions?")
 	wantWarning(`"Revisions":{"DefaultConfig":{"Disabled":false}}`, "name it Default")
 	wantWarning(`"Revisions":{"Defaulz":{}}`, "did you mean Default?")
@@ -124,6 +126,7 @@ func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 		"SchemaValidation":{"Disabled":true,"ValidatorsPerCollection":{"Users":{"Schema":"{}"}}},
 		"Indexes":{"Bad":{"Name":"Bad","Maps":["garbage"]},"Good":{"Name":"Good","Maps":["from d in docs.A select new { d.x }"]}},
 		"Analyzers":{"a":{"Name":"a","Code":"class A {}"}},"Sorters":{"s":{"Name":"s","Code":"1"}},"EtagForBackup":7,
+		"encrypted":true,"lockMode":"odd",
 		"SqlEtls":[{"Name":"old"}],"QueueSinks":[{"Name":"off","Disabled":true}],"SqlConnectionStrings":{"a":"text"},
 		"Revisions":{"Default":{"MinimumRevisionsToKeep":"many"}},"Settings":{"Patching.MaxStepsForScript":"many"}}`
 	if _, err := n.Server.Propose(t.Context(), "", state.CreateDatabase{Name: "old", Record: []byte(legacyRecord)}); err != nil {
@@ -152,4 +155,23 @@ func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 	replaceAndPut(`{ d.x }`, `{ d.y }`, http.StatusCreated)
 	replaceAndPut(`"Name":"off","Disabled":true`, `"Name":"off"`, http.StatusNotImplemented)
 	replaceAndPut(`{"Name":"old"}`, `{"Name":"old"},{"Name":"new"}`, http.StatusNotImplemented)
+}
+
+func TestPutDatabase_AppliesPropertiesInAnyCase(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const sent = `{"databaseName":"lower","Settings":{},"settings":{"Consistency.Mode":"Strict"},"topology":[],
+		"LOCKMODE":"PreventDeletesError","revisions":{"default":{"minimumRevisionsToKeep":2}},
+		"client":{"identityPartsSeparator":"-"},"analyzers":{"Own":{"code":"{\"Tokenizer\":\"Standard\"}"}},
+		"indexes":{"Key":{"name":"I","maps":["from d in docs.A select new { d.x }"],"fields":{"x":{"analyzer":"Own"}}}}}`
+	if got := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=lower", sent).Body; strings.Contains(got, "Warnings") {
+		t.Errorf("got %s, want no warnings", got)
+	}
+	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=lower", "")
+	record.WantField(t, "PreventDeletesError", "LockMode")
+	record.WantField(t, "Own", "Analyzers", "Own", "Name")
+	record.WantField(t, "Own", "Indexes", "I", "Fields", "x", "Analyzer")
+	n.Want(http.StatusOK, "GET", "/databases", "").WantField(t, "Strict", "Databases", 1, "ConsistencyMode")
+	n.Want(http.StatusCreated, "PUT", "/databases/lower/docs?id=a%7C", `{"x":1,"@metadata":{"@collection":"A"}}`)
+	n.Want(http.StatusOK, "GET", "/databases/lower/revisions?id=a-1", "").WantField(t, "a-1", "Results", 0, "@metadata", "@id")
 }

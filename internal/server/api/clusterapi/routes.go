@@ -74,9 +74,11 @@ func (h *handler) serverWideDatabaseRoutes() []web.Route {
 		},
 		{
 			Method: "PUT", Path: "/admin/databases", Permission: access.Operate,
-			Handler:   h.putDatabase,
-			Summary:   "Creates a database or updates its record.",
-			Query:     []openapi.Param{web.DatabaseNameParam, {"replicationFactor", "int = 1", "the number of replicas"}, web.RequestIDParam},
+			Handler: h.putDatabase,
+			Summary: "Creates a database or updates its record.",
+			Query: []openapi.Param{
+				web.DatabaseNameParam, {"replicationFactor", "int = 1", "the number of replicas"}, web.RequestIDParam, web.ForceSwitchParam,
+			},
 			Bodies:    []string{"DatabaseRecord"},
 			Responses: []string{"201 DatabaseChanged"},
 		},
@@ -249,8 +251,8 @@ func (h *handler) perDatabaseRoutes() []web.Route {
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/configuration/settings", Permission: access.AdminDatabase,
 			Handler:   h.putSettings,
-			Summary:   "Replaces the settings of a database. They take effect when the database reloads.",
-			Query:     []openapi.Param{web.RequestIDParam, web.RecordEtagParam},
+			Summary:   "Replaces the settings of a database, but keeps the consistency settings that the request does not name.",
+			Query:     []openapi.Param{web.RequestIDParam, web.RecordEtagParam, web.ForceSwitchParam},
 			Bodies:    []string{"{[key]: string | null}"},
 			Responses: []string{"204"},
 		},

@@ -27,6 +27,10 @@ var PolicyFields = map[string]string{
 	"schema-validation": state.SchemaValidationProperty, "data-archival": state.DataArchivalProperty,
 }
 
+// ConsistencyFile is the name of the file with the consistency settings, which shares its folder with
+// the policies.
+const ConsistencyFile = "consistency"
+
 // CheckPolicy validates the JSON text of a policy, and returns the text to store. That is text
 // itself, except for the time series policy, which is encoded again in normalized form. name is a
 // key of PolicyFields.
@@ -59,7 +63,8 @@ func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 		}
 		return json.Marshal(c)
 	default:
-		err = fmt.Errorf("there is no such setting: the files are %s.json", strings.Join(slices.Sorted(maps.Keys(PolicyFields)), ".json, "))
+		names := append(slices.Sorted(maps.Keys(PolicyFields)), ConsistencyFile)
+		err = fmt.Errorf("there is no such setting: the files are %s.json", strings.Join(names, ".json, "))
 	}
 	return text, err
 }

@@ -68,7 +68,7 @@ func TestUnique_DeclarationReportsDuplicates(t *testing.T) {
 	n.Want(200, "PATCH", "/databases/db1/docs?id=users/3", `{"Patch":{"Script":"this.Email = Array(1025).fill('z')"}}`)
 	n.Want(400, "PUT", constraintsPath, uniqueEmail).WantError(t, "BadRequestException", "more than 1024 values")
 	n.Want(404, "DELETE", constraintsPath+"?name=Users/Email", "")
-	n.Want(204, "PUT", "/databases/db1/admin/configuration/settings", `{}`)
+	n.Want(204, "PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":null}`)
 	n.Want(400, "PUT", constraintsPath, uniqueEmail).WantError(t, "BadRequestException", "need a strict database")
 }
 
@@ -85,7 +85,7 @@ func TestUnique_RefusesWhatWouldBeIgnoredOrBypassIt(t *testing.T) {
 	f("PUT", constraintsPath, `{"Collection":"@all_docs","Fields":["A"]}`, "system collection")
 	f("PUT", constraintsPath, `{"Collection":"Users","Fields":["A"],"Sparse":true}`, "only these properties")
 	f("PUT", constraintsPath, `{"Collection":"Users","Fields":["Email"],"CaseSensitive":true}`, "another definition")
-	f("PUT", "/databases/db1/admin/configuration/settings", `{}`, "has unique constraints")
+	f("PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":"Available"}`, "has unique constraints")
 
 	transaction := `{"TransactionMode":"ClusterWide","Commands":[` + emailPut("x", "c") + `]}`
 	f("POST", "/databases/db1/bulk_docs", transaction, "use an ordinary session")

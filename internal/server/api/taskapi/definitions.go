@@ -63,8 +63,9 @@ func (h *handler) getDefinitions(r *web.Request) error {
 func (h *handler) postDefinitions(r *web.Request) error {
 	dryRun, dryErr := r.BoolParam("dryRun")
 	prune, pruneErr := r.BoolParam("prune")
+	_, forceErr := r.BoolParam("force")
 	text, err := r.ReadBody()
-	if err = cmp.Or(err, dryErr, pruneErr); err != nil {
+	if err = cmp.Or(err, dryErr, pruneErr, forceErr); err != nil {
 		return err
 	}
 	var request struct{ Definitions []deploy.File }

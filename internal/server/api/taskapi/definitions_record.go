@@ -16,26 +16,36 @@ import (
 
 // policyKind returns the deploy.Kind for policies: the settings that are fields of the database
 // record, such as expiration and revisions. A field counts as set only if it holds a JSON object.
-// Changing the conflict resolution needs access.Operate, as it does on its own route.
+// Changing the conflict resolution needs access.Operate, as it does on its own route. The kind also
+// covers the file with the consistency settings.
 func (d deployment) policyKind() *deploy.Kind {
 	return &deploy.Kind{
-		Name: "Setting", Folder: "settings", NamedByFile: true,
+		Name: "Setting", Folder: "settings", NamedByFile: true, Optional: []string{dbdef.ConsistencyFile},
 		List: func() (list []deploy.Stored, _ error) {
 			for name, field := range dbdef.PolicyFields {
 				if text := d.record.ActiveField(field); len(text) > 0 && text[0] == '{' {
 					list = append(list, deploy.Stored{Name: name, Text: text})
 				}
 			}
+			if file := newConsistencyFile(d.record.Settings); file != (consistencyFile{}) {
+				list = append(list, deploy.Stored{Name: dbdef.ConsistencyFile, Text: state.MustMarshal(file)})
+			}
 			return list, nil
 		},
 		Normalize: d.normalizePolicy,
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			if c.Name == dbdef.ConsistencyFile {
+				return d.prepareConsistency(c)
+			}
 			if dbdef.PolicyFields[c.Name] == "ConflictSolverConfig" {
 				return d.r.Caller.Check(access.Operate, "")
 			}
 			return nil
 		},
 		Apply: func(c *deploy.Change) (err error) {
+			if c.Name == dbdef.ConsistencyFile {
+				return d.applyConsistency(c)
+			}
 			text := []byte("null")
 			if c.Action != deploy.Delete {
 				if text, err = d.normalizePolicy(c.Name, c.Text(), nil); err != nil {
@@ -51,6 +61,9 @@ func (d deployment) policyKind() *deploy.Kind {
 }
 
 func (d deployment) normalizePolicy(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
+	if name == dbdef.ConsistencyFile {
+		return d.normalizeConsistency(text)
+	}
 	return dbdef.CheckPolicy(d.env, name, text)
 }
 

@@ -1,6 +1,7 @@
 package taskapi
 
 import (
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/constraint"
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
@@ -24,11 +25,17 @@ func (d deployment) uniqueConstraintKind() *deploy.Kind {
 			}
 			return state.MustMarshal(definition), err
 		},
-		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+		Prepare: func(c *deploy.Change, all []*deploy.Change) error {
 			if c.Action == deploy.Delete {
 				return nil
 			}
 			definition, _ := constraint.ParseDefinition(c.Text()) // Normalize has already parsed this text.
+			switch plannedMode(all) {
+			case state.StrictMode:
+				return d.record.CheckUniqueName(definition)
+			case state.AvailableMode:
+				return fault.Errorf(fault.Invalid, "unique constraints need a strict database: set Mode in settings/consistency.json to Strict")
+			}
 			return d.record.CheckNewUniqueConstraint(definition)
 		},
 		Apply: func(c *deploy.Change) error {

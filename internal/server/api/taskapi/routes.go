@@ -182,6 +182,7 @@ func (h *handler) definitionRoutes() []web.Route {
 				{"dryRun", "bool", "only compare"},
 				{"prune", "bool", "delete the definitions that have no file"},
 				{"plan", "string", "the Plan of a dry run: apply nothing if the differences have changed since"},
+				web.ForceSwitchParam,
 			},
 			Bodies: []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},
 			Responses: []string{

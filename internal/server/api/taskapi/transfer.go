@@ -15,7 +15,6 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
-	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
@@ -45,6 +44,7 @@ func (h *handler) getExport(r *web.Request) error {
 var readableRecordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters",
 	state.SchemaValidationProperty, state.DataArchivalProperty,
+	"Settings", // A dump has only the consistency settings and the unique constraints.
 }
 
 // export streams the database as a file in the response.
@@ -228,21 +228,10 @@ func (h *handler) importOptions(r *web.Request, text []byte) (opts transfer.Impo
 		return opts, err
 	}
 	opts.Workbooks = h.workbooks
-	opts.CheckSetting = h.checkImportedSetting
+	opts.Admin = importAdmin{server: h.server, database: r.DBName}
 	opts.ByOperator = r.Caller.May(access.Operate, "")
 	err = opts.SetParameters(r.Params.All)
 	return opts, err
-}
-
-// checkImportedSetting returns an error if a database setting is invalid or would have no effect.
-// Changing settings needs the same permission as an import.
-func (h *handler) checkImportedSetting(key, value string) error {
-	setting := map[string]string{key: value}
-	if warnings := config.IgnoredSettingWarnings(setting); len(warnings) > 0 {
-		return errors.New(warnings[0])
-	}
-	_, err := h.server.Config().ForDatabase(setting)
-	return err
 }
 
 // transferOptions parses the options of an export or import. URL parameters override the

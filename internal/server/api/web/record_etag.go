@@ -9,6 +9,9 @@ import (
 // RecordEtagParam describes the parameter that WithRecordEtag reads.
 var RecordEtagParam = openapi.Param{"recordEtag", "int", "fail with 409 unless the database record has this Etag"}
 
+// ForceSwitchParam describes the parameter of the routes that can change a database's guarantees.
+var ForceSwitchParam = openapi.Param{"force", "bool", "change the consistency mode or write concern even if the database then waits for nodes that are down"}
+
 // WithRecordEtag calls propose with the etag that r requires of its database's record, or 0 for
 // any. propose must put that etag into its command. If the cluster version ignores it there,
 // WithRecordEtag checks it under a lock, which orders only the requests to this node.

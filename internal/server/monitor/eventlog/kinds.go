@@ -18,7 +18,8 @@ const (
 	// ReplicaEvent is a change in the state of a database's replica on a node.
 	ReplicaEvent Kind = "Replica"
 	TaskEvent    Kind = "Task"
-	// SettingsEvent reports that a setting differs between nodes, or is the same again.
+	// SettingsEvent reports that a setting differs between nodes or is the same again, or that a
+	// guarantee of a database has changed.
 	SettingsEvent Kind = "Settings"
 	// VersionEvent is about the cluster version and its upgrade.
 	VersionEvent Kind = "Version"
