@@ -18,6 +18,7 @@ type Options struct {
 	Now       func() time.Time
 	SlowAfter time.Duration // an execution that takes at least this long is slow; with 0, all are
 	// OnSlow, if not nil, is called for each slow execution, on its goroutine and without locks.
+	// The time to create and build an auto-index does not count here, because it is spent only once.
 	OnSlow func(SlowQuery)
 }
 
@@ -102,7 +103,8 @@ func (t *Table) Find(kind Kind, text string, q *rql.Query) *Shape {
 // Record counts an execution. It does not retain x or x.Query.
 func (t *Table) Record(x *Execution) {
 	slow := t.record(x)
-	if slow != nil && t.opts.OnSlow != nil {
+	buildTime := min(x.IndexTime-x.StaleWait, x.Duration)
+	if slow != nil && t.opts.OnSlow != nil && x.Duration-buildTime >= t.opts.SlowAfter {
 		t.opts.OnSlow(*slow)
 	}
 }

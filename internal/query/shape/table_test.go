@@ -205,3 +205,16 @@ func BenchmarkTable_RepeatedQuery(b *testing.B) {
 		run()
 	}
 }
+
+func TestTable_DoesNotReportIndexBuildAsSlow(t *testing.T) {
+	var reported []string
+	table := shape.NewTable(shape.Options{
+		Now: time.Now, SlowAfter: time.Second,
+		OnSlow: func(q shape.SlowQuery) { reported = append(reported, q.TraceID) },
+	})
+	table.Record(&shape.Execution{TraceID: "build", Duration: time.Minute, IndexTime: time.Minute})
+	table.Record(&shape.Execution{TraceID: "stale", Duration: time.Minute, IndexTime: time.Minute, StaleWait: time.Minute})
+	if logged := len(table.SlowQueries()); fmt.Sprint(reported) != "[stale]" || logged != 2 {
+		t.Errorf("reported %v and logged %d, want [stale] and 2", reported, logged)
+	}
+}

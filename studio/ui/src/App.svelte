@@ -154,7 +154,9 @@
   };
 </script>
 
-<a class="skip-link" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
+<nav aria-label="Skip links">
+  <a class="skip-link" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
+</nav>
 
 <div class="app-shell">
   {#if !narrowScreen.current}
@@ -171,7 +173,7 @@
       <h1>{view?.title ?? "Not found"}</h1>
       {#if narrowScreen.current && currentRoute.database}<p class="muted small">{currentRoute.database}</p>{/if}
     </div>
-    <button class="search" aria-label="Search" onclick={() => (searchMode = "everything")}>
+    <button class="search" title="Search" onclick={() => (searchMode = "everything")}>
       <Search size={14} /> <span>Search</span> <kbd>{formatShortcut("mod+k")}</kbd>
     </button>
     <a class="button ghost icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={setHelpTarget}>

@@ -38,7 +38,7 @@ suite("cluster", () => {
     await createDialog.getByText("won't survive the loss of its node").waitFor();
     await assertAccessible(page);
     await createDialog.getByLabel("Replicas").fill("2");
-    await createDialog.getByLabel("Strict consistency").check();
+    await createDialog.getByRole("radio", { name: "Strict" }).check();
     await createDialog.getByRole("button", { name: "Create" }).click();
     await page.waitForURL(/Shop/);
     assert.deepEqual((await studio.call("GET", "/admin/databases?name=Shop")).Settings, { "Consistency.Mode": "Strict" });

@@ -22,6 +22,8 @@ suite("the notification center", () => {
     await breakIndex(studio);
     const card = alertCard(page, "IndexErrors");
     assert.match(await card.innerText(), /Warning.*Northwind.*Broken.*Cure: \S/s);
+    await card.getByText(`rookery index errors ${studio.url}/Northwind`).waitFor();
+    assert.equal(await card.getByRole("link", { name: "Open Indexing errors" }).getAttribute("href"), "#/db/Northwind/index-errors");
     assert.equal(await card.locator("i").count(), 0);
     const warningBadge = bell(page).locator('[data-severity="warning"]');
     await warningBadge.waitFor();

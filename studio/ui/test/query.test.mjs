@@ -162,6 +162,23 @@ suite("queries", () => {
     await page.getByRole("link", { name: "parcels/2" }).waitFor();
   });
 
+  test("show whole IDs, and the scores of a vector search", skipInMainRun, async (t) => {
+    const studio = await Studio.open(t);
+    await studio.call("PUT", "/admin/databases?name=Shop", {});
+    const { Id } = await studio.call("PUT", "/databases/Shop/docs?id=comments/", { V: [1, 0], "@metadata": { "@collection": "Comments" } });
+    const page = await studio.page("#/db/Shop/documents?collection=Comments");
+    const isWhole = () => page.getByRole("link", { name: Id }).evaluate((a) => a.scrollWidth <= a.clientWidth);
+    assert.ok(await isWhole());
+
+    await page.goto(`${studio.url}/studio/#/db/Shop/query`);
+    await page.getByRole("button", { name: "Parameters" }).click();
+    await setEditorText(page, "Parameters as JSON", '{"v": [1, 0]}');
+    await setEditorText(page, "Query", "from Comments where vector.search(V, $v)");
+    await page.keyboard.press("Control+Enter");
+    await page.getByRole("gridcell", { name: "1.0000" }).waitFor();
+    assert.ok(await isWhole());
+  });
+
   test("draw time series", skipInMainRun, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const startTime = Date.UTC(2026, 0, 5, 8);

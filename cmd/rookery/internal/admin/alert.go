@@ -89,7 +89,11 @@ func printAlert(w io.Writer, a alert.Alert) {
 	fmt.Fprintf(w, "%s%s\n", indent, cli.OneLine(heading))
 	fmt.Fprintf(w, "%s  %s\n", indent, cli.OneLine(a.Text))
 	for _, e := range a.Examples {
-		fmt.Fprintf(w, "%s  Example: %s\n", indent, cli.OneLine(e.Key))
+		example := e.Key
+		if a.Name == alert.SlowQuery { // The key is only a hash of the shape.
+			example = e.Text
+		}
+		fmt.Fprintf(w, "%s  Example: %s\n", indent, cli.OneLine(example))
 	}
 	fmt.Fprintf(w, "%s  Cure: %s\n", indent, cli.OneLine(a.Cure))
 }

@@ -63,8 +63,23 @@ func (s *Service) ListDatabase(database string) alert.List {
 	}
 	all = slices.DeleteFunc(all, func(a alert.Alert) bool { return !inScope(database, a.Database) })
 	list.Results = alert.Merge(all)
+	nameMissingReplicas(list.Results, s.opts.Cluster.State())
 	applySilences(list.Results, s.opts.Cluster.State().Silences(), now)
 	return list
+}
+
+// nameMissingReplicas sets the node of each ReplicaMissing alert to the first one whose replica is not
+// a member, if there is one. The metrics behind the alert only count the members.
+func nameMissingReplicas(alerts []alert.Alert, st *state.State) {
+	for i, a := range alerts {
+		d, ok := st.Database(a.Database)
+		if a.Name != alert.ReplicaMissing || !ok {
+			continue
+		}
+		if missing := slices.Concat(d.Topology.Rehabs, d.Topology.Promotables); len(missing) > 0 {
+			alerts[i].Node = missing[0]
+		}
+	}
 }
 
 // inScope reports whether a request about scope, a database or "" for the cluster, covers database.

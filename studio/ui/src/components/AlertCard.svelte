@@ -1,6 +1,8 @@
 <!-- An alert in the notification center, with its cause, its cure and its actions. -->
 <script lang="ts">
+  import { alertView, needsOtherNode } from "../lib/alert-views";
   import { alerts, dismissAlert, dismissAlertForever, maySilence, postponeAlert, restoreAlert, type Alert } from "../lib/alerts.svelte";
+  import { apiUrl } from "../lib/api";
   import { formatTime, pluralize } from "../lib/format";
   import { manualLink } from "../lib/manual";
   import MoreMenu from "./MoreMenu.svelte";
@@ -15,6 +17,8 @@
   ];
 
   const cause = $derived(alert.CausedBy ? alerts.all.find((other) => other.Id === alert.CausedBy) : undefined);
+  const view = $derived(alertView(alert));
+  const serverUrl = $derived(needsOtherNode(alert) ? `<address of node ${alert.Node}>` : apiUrl("").href.replace(/\/$/, ""));
   const origin = $derived([alert.Node && `Node ${alert.Node}`, alert.Database, `since ${formatTime(alert.Since)}`].filter(Boolean));
 </script>
 
@@ -30,13 +34,17 @@
   {#if alert.Examples?.length}
     <details>
       <summary>{pluralize(alert.Examples.length, "example")}</summary>
-      {#each alert.Examples as example, i (i)}<p class="small"><code>{example.Key}</code> {example.Text}</p>{/each}
+      {#each alert.Examples as example, i (i)}<p class="small">
+          {#if alert.Name !== "SlowQuery"}<code>{example.Key}</code>{/if}
+          {example.Text}
+        </p>{/each}
     </details>
   {/if}
   <p>
     <b>Cure:</b>
-    {#each alert.Cure.split("`") as part, i (i)}{#if i % 2}<code>{part}</code>{:else}{part}{/if}{/each}
+    {#each alert.Cure.split("`") as part, i (i)}{#if i % 2}<code>{part.replace(/\bURL\b/, serverUrl)}</code>{:else}{part}{/if}{/each}
   </p>
+  {#if view}<p><a class="button" href={view.href} onclick={onNavigate}>Open {view.title}</a></p>{/if}
   <div class="actions">
     {#if alert.Dismissed || alert.PostponedUntil}
       <p class="muted small">{alert.PostponedUntil ? `Postponed until ${formatTime(alert.PostponedUntil)}` : "Dismissed"}</p>
@@ -74,7 +82,7 @@
     margin: 0;
   }
   .tag,
-  a {
+  .actions a {
     margin-left: auto;
   }
   .actions p {

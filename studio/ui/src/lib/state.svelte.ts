@@ -12,6 +12,7 @@ export interface Database {
   Name: string;
   Disabled: boolean;
   IsEncrypted: boolean;
+  ConsistencyMode: "Available" | "Strict";
   LockMode: string;
   SurvivesNodeLoss: boolean; // a complete replica is left after the loss of any one node
   // tags of the nodes that hold a replica

@@ -12,6 +12,7 @@
   import { isOpen, isRestoring, refreshDatabases, server, type Database, type DatabaseStats } from "../../lib/state.svelte";
   import BackupStatusLink from "../backups/BackupStatusLink.svelte";
   import RemainingReplicas from "./RemainingReplicas.svelte";
+  import ConsistencyTag from "./ConsistencyTag.svelte";
   import NewDatabase from "./NewDatabase.svelte";
   import SingleReplicaTag from "./SingleReplicaTag.svelte";
   import { countNodes, defaultReplicas } from "./replicas";
@@ -138,7 +139,7 @@
       <table class="data-table">
         <thead>
           <tr>
-            <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">
+            <th>Name</th><th>Consistency</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">
               On disk
             </th>{#if !isPlayground()}<th>Backup</th>{/if}<th>
               <span class="visually-hidden">Actions</span>
@@ -160,6 +161,7 @@
                     />{/if}
                 </div>
               </td>
+              <td><ConsistencyTag mode={database.ConsistencyMode} /></td>
               {#if isRestoring(database)}
                 <td><span class="tag warning">Restoring</span></td>
                 <td colspan="3">
@@ -215,7 +217,7 @@
               </td>
             </tr>
           {:else}
-            <tr><td colspan="7" class="muted">No databases match “{filter}”.</td></tr>
+            <tr><td colspan="8" class="muted">No databases match “{filter}”.</td></tr>
           {/each}
         </tbody>
       </table>

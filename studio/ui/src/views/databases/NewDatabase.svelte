@@ -9,6 +9,7 @@
   import { navigate, link } from "../../lib/router.svelte";
   import { isPlayground } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
+  import { MODE_DESCRIPTIONS } from "./consistency";
   import { countNodes, defaultReplicas } from "./replicas";
   import ReplicasField from "./ReplicasField.svelte";
 
@@ -17,7 +18,7 @@
   let nameInput = $state("");
   const name = $derived(nameInput.trim());
   let replicas = $state<number>();
-  let isStrict = $state(false);
+  let mode = $state("Available");
   let key = $state(""); // set if the database will be encrypted
   let keySaved = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
@@ -43,7 +44,7 @@
     try {
       const replicationFactor = replicas ?? defaultReplicas(await countNodes());
       if (key) await post("admin/secrets", { query: { name }, body: key });
-      const settings = isStrict ? { Settings: { "Consistency.Mode": "Strict" } } : {};
+      const settings = mode === "Strict" ? { Settings: { "Consistency.Mode": "Strict" } } : {};
       await put("admin/databases", {
         query: { name, replicationFactor },
         body: { DatabaseName: name, Encrypted: key !== "", ...settings },
@@ -65,9 +66,16 @@
   </label>
   {#if !isPlayground()}
     <ReplicasField bind:value={replicas} />
-    <label class="checkbox-label">
-      <input type="checkbox" bind:checked={isStrict} /> Strict consistency: reads and writes need a majority
-    </label>
+    <div class="field" role="radiogroup" aria-label="Consistency">
+      <span>Consistency</span>
+      {#each Object.entries(MODE_DESCRIPTIONS) as [value, description] (value)}
+        <label class="checkbox-label">
+          <input type="radio" name="mode" {value} bind:group={mode} aria-describedby="mode-{value}" />
+          {value}
+        </label>
+        <p class="muted" id="mode-{value}">{description}</p>
+      {/each}
+    </div>
     <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
   {/if}
   {#if key}

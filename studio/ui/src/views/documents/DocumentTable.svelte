@@ -33,6 +33,7 @@
   import { Search } from "./search.svelte";
   import { createColumn, isField, loadPreview, documentsQuery, defaultColumns, cellText, type Row } from "./table";
   import CellValue from "./CellValue.svelte";
+  import DocumentLink from "./DocumentLink.svelte";
 
   const RANGE_SELECT_MAX = 10_000; // the most documents that one Shift-click can select
   const STALE_POLL_MS = 1000; // polling interval while the index is stale
@@ -292,7 +293,7 @@
 {#snippet cell(row: Row, column: Column, _: number, active: boolean)}
   {#if column.key === "@id"}
     <span class="id">
-      <a href={link("document", { id: row.id })} tabindex="-1" title={row.id}>{row.id}</a>
+      <DocumentLink id={row.id} />
       <button tabindex="-1" aria-label="Preview {row.id}" onclick={() => (previewId = row.id)}><Eye size={14} /></button>
     </span>
   {:else if column.key === "@contents"}
@@ -348,10 +349,6 @@
     display: flex;
     justify-content: space-between;
     gap: 6px;
-  }
-  .id a {
-    overflow: hidden;
-    text-overflow: ellipsis;
   }
   .id button {
     display: flex;

@@ -67,8 +67,18 @@ export const BUILT_IN_COLUMNS: Record<string, Column> = {
 // special characters, as in 'v1.2'.Name. If the path is a single name, the title omits the quotes.
 const columnTitle = (path: string) => (parsePath(path).length === 1 && parsePath(path)[0]) || path;
 
-export const createColumn = (path: string, sample?: Row): Column =>
-  isField(path) ? { key: path, title: columnTitle(path), width: 150, number: isNumber(sample?.values.get(path)) } : BUILT_IN_COLUMNS[path]!;
+export const CHAR_WIDTH = 8.2; // the estimated width of a character in pixels, to size the columns
+const ID_WIDTH_MAX = 400;
+const ID_PADDING = 64; // the padding of the cell, and room for the preview button
+
+// idWidth returns the width of a column that fits id.
+export const idWidth = (id: string) => Math.min(ID_WIDTH_MAX, Math.round(id.length * CHAR_WIDTH + ID_PADDING));
+
+export function createColumn(path: string, sample?: Row): Column {
+  if (isField(path)) return { key: path, title: columnTitle(path), width: 150, number: isNumber(sample?.values.get(path)) };
+  const column = BUILT_IN_COLUMNS[path]!;
+  return path === "@id" && sample ? { ...column, width: Math.max(column.width, idWidth(sample.id)) } : column;
+}
 
 // defaultColumns returns the columns to show until the user chooses some. For a collection, they
 // include the first fields that are neither objects nor arrays in the sample row.

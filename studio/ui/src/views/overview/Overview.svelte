@@ -22,6 +22,7 @@
   import { isPlayground, may } from "../../lib/session.svelte";
   import { currentDatabase, findDatabase } from "../../lib/state.svelte";
   import TasksOffNotice from "../backups/TasksOffNotice.svelte";
+  import ConsistencyTag from "../databases/ConsistencyTag.svelte";
   import { ratesPerSecond, appendSamples, loadHistory, type Sample } from "./samples";
 
   interface Index {
@@ -153,6 +154,7 @@
       : [],
   );
   const backup = $derived(findDatabase(currentRoute.database)?.Backup);
+  const mode = $derived(findDatabase(currentRoute.database)?.ConsistencyMode);
   const failedIndexes = $derived((progress?.Indexes ?? []).filter((i) => i.Failure || i.Errors));
 </script>
 
@@ -172,6 +174,7 @@
         <a href={link("index-errors", { name: index.Name })}>View errors</a>
       </p>
     {/each}
+    {#if mode}<p class="mode"><span class="muted">Consistency</span> <ConsistencyTag {mode} /></p>{/if}
     {#if metrics.length > 0}
       <KeyMetrics {metrics} />
     {/if}
@@ -180,7 +183,8 @@
 </div>
 
 <style>
-  .hint {
+  .hint,
+  .mode {
     margin-bottom: 10px;
   }
 </style>

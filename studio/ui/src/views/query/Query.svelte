@@ -207,6 +207,7 @@
       {#if tab!.key === "rows"}
         {#if run!.count}{#key run}<ResultTable
               sampleRows={response!.rows}
+              isRanked={/\b(search|score)\s*\(/i.test(run!.text)}
               count={run!.count}
               row={run!.row}
               onVisibleRange={run!.setVisibleRange}

@@ -11,6 +11,8 @@
   import { navigate, link, currentRoute } from "../../lib/router.svelte";
   import { References } from "../documents/references.svelte";
   import CellValue from "../documents/CellValue.svelte";
+  import DocumentLink from "../documents/DocumentLink.svelte";
+  import { CHAR_WIDTH, idWidth } from "../documents/table";
   import type { Row } from "./run.svelte";
 
   let {
@@ -19,16 +21,17 @@
     row,
     onVisibleRange,
     columnFilter = "",
+    isRanked = false,
   }: {
     sampleRows: Row[]; // some rows, from which the columns are derived
     count: number;
     row: (i: number) => Row | undefined;
     onVisibleRange?: (from: number, to: number) => void; // see Grid
     columnFilter?: string; // comma-separated substrings of the column names to show
+    isRanked?: boolean; // the query ranks its results, so their scores get a column
   } = $props();
 
   const SAMPLE_ROWS = 100; // how many rows determine the columns
-  const CHAR_WIDTH = 8.2; // the estimated width of a character in pixels, to size the columns
 
   // The widths of the columns that the user has resized.
   let widths = $state<Record<string, number>>({});
@@ -58,8 +61,11 @@
       width: widths[key] ?? Math.round(Math.min(300, Math.max(70, length * CHAR_WIDTH + 24))),
       number: rows.every(({ values }) => (values.get(key) ?? "null") === "null" || isNumber(values.get(key))),
     }));
+    if (isRanked && rows.some((row) => row.score !== undefined)) {
+      list.unshift({ key: "@index-score", title: "Score", width: widths["@index-score"] ?? 90, number: true });
+    }
     if (!rows.some((row) => row.id)) return list;
-    return [{ key: "@id", title: "ID", width: widths["@id"] ?? 150 }, ...list];
+    return [{ key: "@id", title: "ID", width: widths["@id"] ?? Math.max(150, ...rows.map((row) => idWidth(row.id))) }, ...list];
   });
 
   function open(i: number) {
@@ -72,7 +78,9 @@
 <Grid label="Results" {columns} {count} {row} {onVisibleRange} {open} resize={(column, width) => (widths[column.key] = width)}>
   {#snippet cell(row: Row, column, _, active)}
     {#if column.key === "@id"}
-      <a href={link("document", { id: row.id })} tabindex="-1">{row.id}</a>
+      <DocumentLink id={row.id} />
+    {:else if column.key === "@index-score"}
+      {row.score?.toFixed(4)}
     {:else}
       <CellValue value={row.values.get(column.key)} rowId={row.id} {references} {active} />
     {/if}

@@ -10,6 +10,7 @@ const PAGE_SIZE = 100; // in rows
 export interface Row {
   id: string; // the document ID, or "" if the result has none
   isDocument: boolean; // true for a whole document, false for a projection
+  score?: number; // the relevance or similarity, if an index has found the result
   text: string; // raw JSON
   values: Map<string, string>; // raw JSON values, by field name
 }
@@ -39,7 +40,7 @@ export function parseRow(text: string): Row {
   const values = rawProperties(text);
   const metadata = JSON.parse(values.get("@metadata") ?? "{}");
   const id: string = metadata["@id"] ?? "";
-  return { id, isDocument: id !== "" && !metadata["@projection"], text, values };
+  return { id, isDocument: id !== "" && !metadata["@projection"], score: metadata["@index-score"], text, values };
 }
 
 // isIndex reports whether the IndexName of a response names a real index. For a query that reads

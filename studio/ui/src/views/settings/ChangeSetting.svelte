@@ -1,15 +1,18 @@
 <!-- A dialog that overrides a setting for one database, or removes the override. -->
 <script lang="ts">
   import Dialog from "../../components/Dialog.svelte";
-  import { get, errorMessage, databasePath, put } from "../../lib/api";
+  import { ApiError, errorMessage } from "../../lib/api";
   import { currentRoute } from "../../lib/router.svelte";
   import Description from "./Description.svelte";
+  import { putSetting } from "./put-setting";
   import type { Setting } from "./settings";
 
   let { setting, onChange, close }: { setting: Setting; onChange: () => void; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
   let value = $state(setting.Source === "DatabaseRecord" ? setting.Value : "");
+  let isUnsafe = $state(false); // the server has refused the change because nodes are down
+  let force = $state(false);
   let busy = $state(false);
   let failure = $state("");
 
@@ -18,18 +21,12 @@
     busy = true;
     failure = "";
     try {
-      // The request replaces all overrides of the database, so it must include the others. They are
-      // read from the database record, because the values that the settings view shows mask
-      // secrets.
-      const { Settings } = await get<{ Settings?: Record<string, string | null> }>(databasePath(currentRoute.database, "admin/record"));
-      const others = Object.entries(Settings ?? {}).filter(([key]) => key.toLowerCase() !== setting.Key.toLowerCase());
-      await put(databasePath(currentRoute.database, "admin/configuration/settings"), {
-        body: Object.fromEntries(text ? [...others, [setting.Key, text]] : others),
-      });
+      await putSetting(currentRoute.database, setting.Key, text || null, { force });
       onChange();
       close();
     } catch (e) {
       failure = errorMessage(e);
+      isUnsafe ||= e instanceof ApiError && e.type === "UnsafeConsistencyChangeException";
     }
     busy = false;
   }
@@ -47,6 +44,9 @@
     />
   </label>
   {#if failure}<p class="error" role="alert">{failure}</p>{/if}
+  {#if isUnsafe}
+    <label class="checkbox-label"><input type="checkbox" bind:checked={force} /> Force the change, and wait for those nodes</label>
+  {/if}
   {#snippet actions()}
     {#if setting.Source === "DatabaseRecord"}
       <button type="button" class="button" disabled={busy} onclick={() => save("")}>Use server value</button>

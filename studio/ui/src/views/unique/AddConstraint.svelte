@@ -5,16 +5,27 @@
   import { ApiError, databasePath, put } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { currentRoute, link } from "../../lib/router.svelte";
+  import { findDatabase } from "../../lib/state.svelte";
+  import { putSetting } from "../settings/put-setting";
 
   let { onAdded, close }: { onAdded: () => Promise<unknown>; close: () => void } = $props();
 
   const definition = $state({ Name: "", Collection: "", Fields: [] as string[], CaseSensitive: false });
   let duplicates = $state<{ Values: unknown[]; Ids: string[]; HasMoreIds: boolean }[]>([]);
+  const needsSwitch = $derived(findDatabase(currentRoute.database)?.ConsistencyMode === "Available");
+  let agreesToSwitch = $state(false);
 
   async function add() {
     duplicates = [];
     try {
-      const added = await put(databasePath(currentRoute.database, "admin/unique-constraints"), { body: definition });
+      const database = currentRoute.database;
+      const path = databasePath(database, "admin/unique-constraints");
+      if (needsSwitch) {
+        // Duplicates must not leave the database in another mode.
+        await put(path, { query: { dryRun: true }, body: definition });
+        await putSetting(database, "Consistency.Mode", "Strict");
+      }
+      const added = await put(path, { body: definition });
       notifySuccess(`Constraint ${added.Name} added.`);
     } catch (e) {
       if (e instanceof ApiError) duplicates = e.body?.Duplicates ?? [];
@@ -28,7 +39,7 @@
 <FormDialog
   title="New unique constraint"
   submitLabel="Add constraint"
-  ready={definition.Collection !== "" && definition.Fields.length > 0}
+  ready={definition.Collection !== "" && definition.Fields.length > 0 && (!needsSwitch || agreesToSwitch)}
   onSubmit={add}
   {close}
 >
@@ -40,6 +51,15 @@
   </label>
   <label class="field"><span>Name (optional)</span><input class="input" bind:value={definition.Name} autocomplete="off" /></label>
   <label class="checkbox-label"><input type="checkbox" bind:checked={definition.CaseSensitive} /> Case-sensitive</label>
+  {#if needsSwitch}
+    <p class="hint warning">
+      Unique constraints need strict consistency. Writes are then slower, and in a cluster, reads and writes stop without a majority of the
+      nodes.
+    </p>
+    <label class="checkbox-label">
+      <input type="checkbox" bind:checked={agreesToSwitch} /> Switch {currentRoute.database} to strict consistency
+    </label>
+  {/if}
   {#if duplicates.length}
     <ul aria-label="Duplicates">
       {#each duplicates as { Values, Ids, HasMoreIds }, position (position)}
