@@ -136,8 +136,12 @@ func TestOperation_CancelsOperationAndKillsQuery(t *testing.T) {
 	expect(0, "Elm", "query", "from index Names", "--wait", "10m")
 	expect(0, "Elm", "query", "from index Names2", "--wait", "10m")
 	expect(0, "CoveredIndex,Names2,rookery index delete", "operation advice", "-o", "csv")
+}
 
-	expect(1, "--make-strict", "unique add", "Nests", "Number")
+func TestUnique_SwitchesTheModeOnRequest(t *testing.T) {
+	t.Parallel()
+	expect := program.ExpectAt(t, clitest.StartSample(t))
+	expect(2, "--make-strict", "unique add", "Nests", "Number")
 	expect(0, "added", "unique add", "Nests", "Number", "--make-strict")
 	expect(0, "removed", "unique remove", "Nests/Number")
 	expect(0, "saved", "settings unset", "Consistency.Mode", "--force")

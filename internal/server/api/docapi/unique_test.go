@@ -99,7 +99,7 @@ func TestUnique_RefusesWhatWouldBeIgnoredOrBypassIt(t *testing.T) {
 	n.Want(501, "PUT", "/admin/databases?name=other", `{"UniqueConstraints":[`+uniqueEmail+`]}`)
 	record := n.Want(200, "GET", "/admin/databases?name=db1", "")
 	etag := record.DatabaseRecordETag(t)
-	n.Want(400, "PUT", "/admin/databases?name=db1", `{}`, "ETag", etag)
+	n.Want(400, "PUT", "/admin/databases?name=db1", `{"Settings":{"Consistency.Mode":null}}`, "ETag", etag)
 	n.Want(501, "PUT", "/admin/databases?name=db1", `{"UniqueConstraints":[]}`, "ETag", etag)
 	n.Want(201, "PUT", "/admin/databases?name=db1", record.Body, "ETag", etag)
 	n.Want(409, "PUT", "/databases/db1/docs?id=y", emailDoc("a"))
