@@ -14,15 +14,17 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// The code blocks in docs/develop/go-client.md parse as Go, and the names that they use from this
-// package exist. The blocks are not type-checked: a variable named store is taken to be a *Store,
-// and a variable named s to be a *Session.
+// The code blocks in the client's guide and reference parse as Go, and the names that they use from
+// this package exist. The blocks are not type-checked: a variable named store is taken to be a
+// *Store, and a variable named s to be a *Session.
 func TestDocs_ReferToExistingNames(t *testing.T) {
-	text, err := os.ReadFile("../docs/develop/go-client.md")
+	guide, err := os.ReadFile("../docs/develop/go-client.md")
+	must(t, err)
+	reference, err := os.ReadFile("../docs/reference/go-client.md")
 	must(t, err)
 	declared := topLevelNames(t)
 	typeOfVariable := map[string]reflect.Type{"store": reflect.TypeFor[*client.Store](), "s": reflect.TypeFor[*client.Session]()}
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(text), -1)
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(string(guide)+string(reference), -1)
 	if len(blocks) < 10 {
 		t.Fatalf("found %d code blocks, want at least 10", len(blocks))
 	}
@@ -43,7 +45,7 @@ func TestDocs_ReferToExistingNames(t *testing.T) {
 				return true
 			}
 			if qualifier.Name == "client" && !declared[selector.Sel.Name] {
-				t.Errorf("docs/develop/go-client.md refers to client.%s, which does not exist", selector.Sel.Name)
+				t.Errorf("go-client.md refers to client.%s, which does not exist", selector.Sel.Name)
 			}
 			if typ, ok := typeOfVariable[qualifier.Name]; ok {
 				if _, ok := typ.MethodByName(selector.Sel.Name); !ok {

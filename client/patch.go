@@ -55,7 +55,7 @@ type patchCommand struct {
 // document on the server, so the document does not need to be loaded.
 //
 // In the script, the keyword "this" refers to the document, and a parameter such as Param("n", 5)
-// is available as args.n. See docs/develop/patching.md for the full script API. If the document
+// is available as args.n. See docs/reference/scripts.md for the full script API. If the document
 // does not exist, the patch does nothing unless [IfMissing] is given.
 //
 // If the session tracks the document, SaveChanges updates the tracked value with the result of the

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// translateCondition translates an RQL condition into an index query. docs/develop/queries.md
-// defines what each condition matches.
+// translateCondition translates an RQL condition into an index query.
+// docs/reference/query-semantics.md defines what each condition matches.
 func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Constant:

@@ -244,7 +244,7 @@ var parts = []part{
 		description: "with one core, 512 MB and a slow disk, twelve nodes form a cluster and three meet their " +
 			"latency limits; the official client works on that disk",
 		packages:     []string{binaryPackage, "./test/small", "./test/nodes", "./internal/base/vfs/slowfs"},
-		paths:        []string{"docs/operate/small-machines.md"},
+		paths:        []string{"docs/reference/tested.md"},
 		targets:      []string{"small-cluster", "small-clients"},
 		needsInstall: true,
 		duration:     12 * time.Minute,

@@ -22,9 +22,10 @@ var update = flag.Bool("update", false, "rewrite the output in README.md and doc
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:```text\n(.*?)```\n)?")
 
 // volatileOutput matches output that differs between runs: database IDs in change vectors,
-// timestamps, durations and Raft indexes. It captures the etag of a change vector, which is the
-// same in every run.
-var volatileOutput = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|"RaftCommandIndex":\d+`)
+// timestamps, durations, Raft indexes and the etags of query results. It captures the etag of a
+// change vector, which is the same in every run.
+var volatileOutput = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|` +
+	`"(?:RaftCommandIndex|DurationInMs|ResultEtag)":-?\d+`)
 
 // blockTimeout is far longer than the commands of one block take.
 const blockTimeout = 3 * time.Minute
@@ -55,7 +56,10 @@ func TestManual_CommandsPrintDocumentedOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(string(text), testedMarker) {
-			t.Run(filepath.Base(path), func(t *testing.T) { runPage(t, path, string(text)) })
+			t.Run(filepath.Base(path), func(t *testing.T) {
+				t.Parallel()
+				runPage(t, path, string(text))
+			})
 		}
 	}
 }
@@ -91,6 +95,9 @@ func runPage(t *testing.T, path, text string) {
 	t.Helper()
 	if !shellBlock.MatchString(text) {
 		t.Fatalf("%s has no commands", path)
+	}
+	if _, err := exec.LookPath("jq"); err != nil && strings.Contains(text, " jq ") {
+		t.Skip("the commands of this page need jq")
 	}
 	binary := binaryCommand(t).Path
 	dir := t.TempDir() // created first, so that it outlives the server, which may write backups there

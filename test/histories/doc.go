@@ -1,5 +1,5 @@
 // Package histories checks what the clients of a cluster observed against the guarantees in
-// docs/develop/isolation.md.
+// docs/reference/isolation.md.
 //
 // A history is a list of operations (Op, in history.go). A workload is a pattern of operations,
 // modeled on Jepsen's, and each kind has a checker:

@@ -6,7 +6,7 @@
 // the list-append method of K. Kingsbury and P. Alvaro, "Elle: Inferring Isolation Anomalies from
 // Experimental Observations", PVLDB 14(3), 2020.
 //
-// The tests run the checker over HTTP in each mode that docs/develop/isolation.md describes, and
+// The tests run the checker over HTTP in each mode that docs/reference/isolation.md describes, and
 // compare the results with the tables on that page. The tests with clients on different nodes
 // (nodes_*_test.go) partition a cluster, and inspect the documents directly. For a strict
 // database, they expect the results of the table for one node.

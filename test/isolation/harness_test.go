@@ -29,7 +29,7 @@ type harness struct {
 	history []isolation.Txn
 }
 
-// mode is a way to use the database, named as in docs/develop/isolation.md.
+// mode is a way to use the database, named as in docs/reference/isolation.md.
 type mode string
 
 const (

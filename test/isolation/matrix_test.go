@@ -123,11 +123,11 @@ func (h *harness) readAllAndCheck() []isolation.Anomaly {
 	return isolation.Check(h.history)
 }
 
-// readMatrix parses the table under a heading of docs/develop/isolation.md. The result holds, for
+// readMatrix parses the table under a heading of docs/reference/isolation.md. The result holds, for
 // each mode and anomaly, whether the anomaly is possible.
 func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/develop/isolation.md")
+	text, err := os.ReadFile("../../docs/reference/isolation.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,9 +166,9 @@ func readMatrix(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	return table
 }
 
-// This test checks every cell of the single-node table in docs/develop/isolation.md. If an anomaly
-// is listed as possible, its scenario must cause it. No scenario may cause an anomaly that is
-// listed as prevented.
+// This test checks every cell of the single-node table in docs/reference/isolation.md. If an
+// anomaly is listed as possible, its scenario must cause it. No scenario may cause an anomaly that
+// is listed as prevented.
 func TestMatrix_SingleNodeMatchesDocs(t *testing.T) {
 	table := readMatrix(t, "One node")
 	for m, possibleByKind := range table {
@@ -178,7 +178,7 @@ func TestMatrix_SingleNodeMatchesDocs(t *testing.T) {
 				scenarios[kind](h)
 				found := h.readAllAndCheck()
 				if possible && !slices.Contains(anomalyKinds(found), kind) {
-					t.Errorf("the anomaly did not happen, although docs/develop/isolation.md lists it as possible; found %v", found)
+					t.Errorf("the anomaly did not happen, although docs/reference/isolation.md lists it as possible; found %v", found)
 				}
 				wantOnlyPossible(t, found, possibleByKind)
 			})
@@ -190,7 +190,7 @@ func wantOnlyPossible(t *testing.T, found []isolation.Anomaly, possible map[isol
 	t.Helper()
 	for _, a := range found {
 		if !possible[a.Kind] {
-			t.Errorf("found an anomaly that docs/develop/isolation.md lists as prevented: %v", a)
+			t.Errorf("found an anomaly that docs/reference/isolation.md lists as prevented: %v", a)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 const nodeA, nodeB, nodeC = 0, 1, 2
 
-// cell is the fixture for one cell of the multi-node table in docs/develop/isolation.md: one
+// cell is the fixture for one cell of the multi-node table in docs/reference/isolation.md: one
 // anomaly in one mode. It has its own documents x and y, which start at 0. All cells share one
 // cluster, so each has its own collection, whose name is also the prefix of the cell's document
 // IDs.

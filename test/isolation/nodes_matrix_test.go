@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// This test checks every cell of the multi-node table in docs/develop/isolation.md. The attempt to
-// cause an anomaly must succeed if and only if the page lists it as possible.
+// This test checks every cell of the multi-node table in docs/reference/isolation.md. The attempt
+// to cause an anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 	checkMatrixOnNodes(t, readMatrix(t, "Several nodes"), nodes.Options{})
 }
@@ -47,7 +47,7 @@ func checkMatrixOnNodes(t *testing.T, table map[mode]map[isolation.Kind]bool, op
 				}
 				c.reset()
 				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
-					t.Errorf("anomaly happened = %t, but docs/develop/isolation.md says possible = %t", happened, possible)
+					t.Errorf("anomaly happened = %t, but docs/reference/isolation.md says possible = %t", happened, possible)
 				}
 			})
 		}

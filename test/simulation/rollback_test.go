@@ -130,7 +130,7 @@ func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
 	sim, folder := n.sim, path.Join(dataDir, "Databases")
 	sim.tracef("%s comes back with %s", n.address, mode)
 	n.rollbacks++
-	n.skew = n.highestSkew // docs/operate/cluster.md requires that the clock is not set earlier than the lost writes
+	n.skew = n.highestSkew // docs/reference/cluster.md requires that the clock is not set earlier than the lost writes
 	if mode == oldDisk {
 		n.disk = snapshot
 		return

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	limitsPage  = "../../docs/operate/small-machines.md"
+	limitsPage  = "../../docs/reference/tested.md"
 	historyFile = "../../bench/small_history.tsv"
 )
 

@@ -1,5 +1,5 @@
 // Package batchstream parses the stream on which a subscription's worker receives its batches. The
-// stream has one JSON object per line; docs/develop/subscriptions.md describes the lines.
+// stream has one JSON object per line; docs/reference/subscription-workers.md describes the lines.
 //
 // A [LineReader] splits the stream into lines, and a [Parser] assembles them into batches. The
 // package only locates each document and its metadata, and leaves decoding to the caller, which can

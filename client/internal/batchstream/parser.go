@@ -17,8 +17,9 @@ type Batch struct {
 	Includes, Counters, TimeSeries []byte
 }
 
-// A Parser assembles batches from the lines of a stream; see docs/develop/subscriptions.md. It
-// ignores unknown properties. The zero value is ready to use.
+// A Parser assembles batches from the lines of a stream; see
+// docs/reference/subscription-workers.md. It ignores unknown properties. The zero value is ready to
+// use.
 type Parser struct {
 	batch Batch
 }

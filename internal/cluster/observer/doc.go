@@ -16,6 +16,6 @@
 // the group's topology and the Raft term that the change is based on. Package state ignores the
 // change if either is out of date, so a decision based on stale information has no effect.
 //
-// docs/operate/cluster.md has a table of the rules, and docs/internals/adr/0072 gives the reasons
+// docs/reference/cluster.md has a table of the rules, and docs/internals/adr/0072 gives the reasons
 // for them.
 package observer

@@ -27,7 +27,7 @@ type Subscription struct {
 }
 
 // SubscriptionOptions holds the options that make a subscription work like a queue; see
-// docs/develop/subscriptions.md. The zero value turns an option off, except that RetryAfter and
+// docs/reference/subscriptions.md. The zero value turns an option off, except that RetryAfter and
 // RetryAfterMax have defaults (see Backoff).
 type SubscriptionOptions struct {
 	// Deletes makes the subscription also deliver the deletions of documents.

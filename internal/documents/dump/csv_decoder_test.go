@@ -24,7 +24,7 @@ func withColumnType(header string, typ dump.ColumnType) options {
 
 // readTable returns the documents of a file joined by spaces, followed by the error if there is
 // one, and the report. In these tests, a table is a CSV file whose layout and column types the
-// reader must infer, as docs/integrate/import.md describes.
+// reader must infer, as docs/reference/import-formats.md describes.
 func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	t.Helper()
 	r := open(t, strings.NewReader(file), opts)

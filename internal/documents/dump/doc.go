@@ -4,7 +4,7 @@
 //
 // For reading, start at Open (open.go) and Reader.Next (reader.go). For writing, start at
 // Writer.Add (writer.go). docs/internals/format/dump.md specifies dumps and exported CSV.
-// docs/integrate/import.md and csvDecoder explain how CSV from other programs is read.
+// docs/reference/import-formats.md and csvDecoder explain how CSV from other programs is read.
 //
 // A file is a stream of items, each of which has a kind and a JSON object. A Reader holds one item
 // at a time, so its memory use depends on the largest item, or on the first rows of a CSV file, and

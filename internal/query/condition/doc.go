@@ -4,9 +4,9 @@
 // be evaluated on a single document, and at Condition.Holds. value.go and number.go define how
 // values compare. A Set (set.go) tests one document against many conditions.
 //
-// docs/develop/queries.md specifies the semantics of conditions, and this package is its reference
-// implementation. The filter clause uses it, and all indexes are tested against it, so the code
-// favors clarity over speed.
+// docs/reference/query-semantics.md specifies the semantics of conditions, and this package is its
+// reference implementation. The filter clause uses it, and all indexes are tested against it, so
+// the code favors clarity over speed.
 //
 // The package knows nothing about indexes, or about documents other than the one being tested. A
 // Condition is immutable and safe for concurrent use.

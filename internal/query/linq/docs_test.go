@@ -11,13 +11,13 @@ import (
 // The manual page on index definitions must mention every function and method that is called
 // without a class name.
 func TestDocs_MentionAllFunctions(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/develop/index-definitions.md")
+	page, err := os.ReadFile("../../../docs/reference/index-definitions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range linq.BuiltinNames() {
 		if !strings.Contains(string(page), "`"+name+"`") && !strings.Contains(string(page), "`."+name+"`") {
-			t.Errorf("docs/develop/index-definitions.md does not mention %s", name)
+			t.Errorf("docs/reference/index-definitions.md does not mention %s", name)
 		}
 	}
 }

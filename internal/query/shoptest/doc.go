@@ -10,6 +10,6 @@
 //
 // The same few lines generate both the text of a query and its results, from the same drawn parts.
 // The package has no parser, planner or index, and imports nothing else from this module, so it is
-// an independent oracle. Values and their comparison are specified in docs/develop/queries.md and
-// reimplemented in value.go. Only tests import this package.
+// an independent oracle. Values and their comparison are specified in
+// docs/reference/query-semantics.md and reimplemented in value.go. Only tests import this package.
 package shoptest

@@ -63,7 +63,7 @@ The class of a setting says what happens if it is wrong on one node of a cluster
 
 - **local**: it only concerns that node. Nodes may differ.
 - **loud**: it affects other nodes or clients, and a wrong value causes errors that you see.
-- **silent**: a difference causes no error, only surprises. Nodes compare these settings and [report differences](../operate/cluster.md#settings-that-differ).
+- **silent**: a difference causes no error, only surprises. Nodes compare these settings and [report differences](cluster.md#settings-that-differ).
 `
 
 func (s *Setting) markdownValue() string {

@@ -21,7 +21,7 @@ func etlSettings() []Setting {
 	return []Setting{
 		{
 			Key: "Etl.MaxNumberOfExtractedDocuments", IfMisconfigured: Local, Type: Int, Default: "8192", Min: 1, Max: 1 << 20, lenient: true,
-			Doc:   "Maximum number of documents in a batch of an [ETL task](../integrate/etl.md#batches).",
+			Doc:   "Maximum number of documents in a batch of an [ETL task](etl.md#batches).",
 			store: func(c *Config, v value) { c.ETL.DocumentsMax = int(v.number) },
 		},
 		{

@@ -1,6 +1,6 @@
 // Package job runs the background jobs of a database: work that is repeated automatically while the
 // database is open. One execution of a job is a pass. A job that one node runs for all replicas is
-// a task. docs/operate/tasks.md describes tasks for operators. The package uses these terms for
+// a task. docs/reference/tasks.md describes tasks for operators. The package uses these terms for
 // them:
 //
 //   - The owner is the node that should run the task. It claims the task with a Raft command, and

@@ -1,6 +1,6 @@
 // Package subscription delivers the documents of subscriptions to workers, and records what they
 // have acknowledged. It is independent of the protocol: TCP, HTTP and webhooks all use a Worker.
-// The user documentation is docs/develop/subscriptions.md.
+// The user documentation is docs/reference/subscriptions.md.
 //
 // Start at Hub (hub.go), which holds all subscriptions of one open database. Hub.Run serves one
 // subscription while this node owns its task; the state of that call is a run (run.go). Hub.Connect

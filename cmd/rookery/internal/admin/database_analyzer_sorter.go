@@ -14,7 +14,7 @@ import (
 
 func newAnalyzerCommand() *cobra.Command {
 	cmd := codeKind("Analyzer").command("Manage the analyzers for full-text search",
-		"FILE contains a recipe: a tokenizer and filters, as JSON. See docs/develop/index-definitions.md.")
+		"FILE contains a recipe: a tokenizer and filters, as JSON. See docs/reference/index-definitions.md.")
 	cmd.Example = `  echo '{"Tokenizer": "Standard", "Filters": ["LowerCase", "AsciiFolding"]}' | rookery database analyzer put http://127.0.0.1:8080/Northwind Folded -
   rookery database analyzer list http://127.0.0.1:8080/Northwind
   rookery database analyzer delete http://127.0.0.1:8080/Northwind Folded`
@@ -23,7 +23,7 @@ func newAnalyzerCommand() *cobra.Command {
 
 func newSorterCommand() *cobra.Command {
 	cmd := codeKind("Sorter").command("Manage the sorters for custom sort orders",
-		"FILE contains a JavaScript function that returns a sort key. See docs/develop/index-definitions.md.")
+		"FILE contains a JavaScript function that returns a sort key. See docs/reference/index-definitions.md.")
 	cmd.Example = `  echo "size => ['s', 'm', 'l'].indexOf(size)" | rookery database sorter put http://127.0.0.1:8080/Northwind Sizes -
   rookery database sorter list http://127.0.0.1:8080/Northwind
   rookery database sorter delete http://127.0.0.1:8080/Northwind Sizes`

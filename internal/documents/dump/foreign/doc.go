@@ -6,7 +6,7 @@
 // its primary key in the other database, such as MongoDB's _id. raven*.go convert the items of
 // RavenDB dumps, and shape.go detects a document that is probably a list of documents. Everything
 // that is changed or skipped is counted in a Log (log.go), whose messages are shown to users. The
-// conversions are tabulated in docs/integrate/import.md and, for RavenDB, in
+// conversions are tabulated in docs/reference/import-formats.md and, for RavenDB, in
 // docs/internals/format/dump.md.
 //
 // A conversion depends only on the value and the options, so a resumed import produces the same

@@ -13,7 +13,7 @@
 // in blocks (block.go). Meta terms have posting lists for facts about a whole field, such as which
 // rows have it (format.go). Each row also has a record (record.go) with all of its terms. This
 // forward index lets an update remove exactly the old postings, and provides the values for
-// sorting. docs/develop/queries.md defines how values compare and sort.
+// sorting. docs/reference/query-semantics.md defines how values compare and sort.
 //
 // The first byte of a term is its marker, which gives the kind of its value (format.go). The text
 // of a term is its string, or its number written in decimal. A long term has more than termBytesMax

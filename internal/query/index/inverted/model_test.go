@@ -14,7 +14,7 @@ import (
 )
 
 // model is a naive index that scans every row. It is a literal implementation of
-// docs/develop/queries.md.
+// docs/reference/query-semantics.md.
 type model map[string][]jsondoc.Doc // by lowercase ID; each row is an object of its fields
 
 type modelRow struct {

@@ -9,7 +9,7 @@ import (
 const FieldID = "id()"
 
 // Query is a condition on rows. Fields are named as in the index, and values compare as
-// docs/develop/queries.md specifies.
+// docs/reference/query-semantics.md specifies.
 //
 // The types in this file are the only queries that a Reader can evaluate. Their struct fields named
 // Term and Terms hold the operands of a compound query, not terms of the index.

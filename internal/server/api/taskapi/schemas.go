@@ -39,7 +39,7 @@ func BackupTypes() []openapi.Type {
 // ConnectionTypes returns the schemas of the connection string routes.
 func ConnectionTypes() []openapi.Type {
 	return []openapi.Type{{
-		Name: "ConnectionString", Description: "The other properties depend on `Type`: see docs/integrate/etl.md.",
+		Name: "ConnectionString", Description: "The other properties depend on `Type`: see docs/reference/connection-strings.md.",
 		Definition: `{Name?: string | null, Type: string, ...}`,
 	}}
 }

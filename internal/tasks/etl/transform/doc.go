@@ -12,7 +12,7 @@
 // Start at Compile (compile.go) and Transformer.Apply (apply.go). scan.go finds the names that a
 // script uses, and check.go rejects scripts that cannot work. wrap.go wraps the script in the
 // functions of functions.js, which call back into host.go and emit.go. fast_path.go runs the
-// simplest scripts without the JavaScript engine. docs/integrate/etl.md is the reference for users,
+// simplest scripts without the JavaScript engine. docs/reference/etl.md is the reference for users,
 // and docs/internals/adr/0097-etl-sources-and-scripts.md explains the design.
 //
 // The package does not deal with batches or connections. A Transformer is safe for concurrent use.

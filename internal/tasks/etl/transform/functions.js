@@ -1,4 +1,4 @@
-// The functions that ETL scripts can call; docs/integrate/etl.md describes them. Names that start
+// The functions that ETL scripts can call; docs/reference/etl.md describes them. Names that start
 // with $ are internal.
 //
 // wrap.go joins the lines of this file into one, and drops the lines that start with //. Each
