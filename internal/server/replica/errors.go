@@ -51,7 +51,8 @@ func (e *FilesMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *FilesMissingError) Error() string {
 	return fmt.Sprintf("its files are missing from %s, and no other replica can refill it: put them back and reload "+
-		"the database, or restore a backup; to start empty, delete %s and reload", e.Dir, e.IDFile)
+		"the database, or restore a backup; to start empty, copy the backups that you need, "+
+		"delete %s and reload, and do not put the files back afterwards", e.Dir, e.IDFile)
 }
 
 // RecoveryHint returns a suffix for the message of err, naming the setting that lets a damaged

@@ -89,5 +89,6 @@ func (r *Refill) Err() error {
 		return nil
 	}
 	return fault.Errorf(fault.Unavailable, "files of this database were lost, and this replica has not been refilled yet: "+
-		"start an intact replica, or, if none is left, delete %s and reload the database", r.marker)
+		"start an intact replica, or, if none is left, delete %s and reload the database, "+
+		"and do not put the lost files back afterwards", r.marker)
 }
