@@ -60,8 +60,11 @@ func (s *Store) applySeries(
 			return false, err
 		}
 	}
-	if exists {
-		s.MarkCollectionTouched(doc.Collection)
+	if !exists {
+		return true, nil
+	}
+	s.MarkCollectionTouched(doc.Collection)
+	if !isExpiredRange(r) { // Retention causes no event on the replica that applies the policy either.
 		s.RecordChange(seriesEvent(&doc, out, event, timeRange))
 	}
 	return true, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
 // The methods in this file read changes of the kinds Counters, TimeSeries and DeletedRanges.
@@ -21,6 +22,15 @@ func (c *Change) DocumentAndSeries() (id, series string) {
 	}
 	id, series, _ = seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 	return id, series
+}
+
+// IsExpiredRange reports whether the change is a range that a retention policy has removed from a
+// time series. Such a change concerns only the replicas of this database, because other databases
+// have their own policies.
+func (c *Change) IsExpiredRange() bool { return c.Kind == DeletedRanges && isExpiredRange(&c.Row) }
+
+func isExpiredRange(r *row.Row) bool {
+	return r.Kind() == seriesrow.DeletedRangeKind && seriesrow.IsExpired(r.Field(seriesrow.FieldTo))
 }
 
 // Span returns the first and the last timestamp of a segment or a deleted range.

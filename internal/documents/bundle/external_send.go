@@ -66,7 +66,7 @@ func (c *Change) IsDelete() bool {
 // cluster's tasks keep their state (see docpolicy.IsBookkeeping).
 func (c *Change) StaysInCluster() bool {
 	if c.Kind.isExtensionRow() {
-		return false
+		return c.IsExpiredRange()
 	}
 	return docpolicy.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) ||
 		docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.FromIndex) || c.isRetentionRecord()
@@ -141,7 +141,7 @@ func replaceRowVector(kind Kind, r *row.Row, vector string) []byte {
 // tombstone, revisions or other rows.
 func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
-	if err != nil {
+	if err != nil || c.IsExpiredRange() {
 		return item, false, err
 	}
 	writes := stored.Version()

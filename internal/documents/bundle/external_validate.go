@@ -255,6 +255,9 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	if err != nil {
 		return false, InvalidItem("%v", err)
 	}
+	if isExpiredRange(&r) {
+		return false, InvalidItem("a retention policy applies only to its own database")
+	}
 	vi.DocumentID, vi.Attachments, vi.Data = rowDocumentID(vi.Kind, &r), nil, nil
 	if !bytes.Equal(foldID(vi.DocumentID), []byte(vi.DocumentID)) {
 		return false, InvalidItem("its document ID is not lowercase")

@@ -55,7 +55,10 @@ func (s *Store) ApplySeriesPolicies(
 	for name != "" && !more && err == nil {
 		var result seriesstore.PolicyResult
 		seriesID := seriesstore.SeriesID{Document: foldID(doc.ID), Name: name}
-		result, err = s.series.ApplyPolicy(tx, seriesID, policies, now)
+		result, err = s.series.ApplyPolicy(tx, seriesID, seriesstore.Policy{
+			Config: policies, Now: now,
+			RecordsRemovals: s.Config().ReplicatesRetention, HasOtherReplicas: s.Config().HasOtherReplicas,
+		})
 		if result.Rollup.Changed || result.Retention.Changed {
 			s.MarkCollectionTouched(doc.Collection)
 		}

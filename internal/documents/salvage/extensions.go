@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/dump/item"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
@@ -111,7 +112,7 @@ func (e *extensionWriter) writeDeletedRange(ref *rowRef) error {
 	}
 	e.last = *ref
 	r, err := e.finder.readRow(ref)
-	if err != nil {
+	if err != nil || seriesrow.IsExpired(r.Field(seriesrow.FieldTo)) { // An export omits expired ranges too.
 		return err
 	}
 	document, deleted, _ := decodeDeletedRange(r)

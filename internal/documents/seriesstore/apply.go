@@ -31,7 +31,7 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	if err != nil {
 		return WriteResult{}, err
 	}
-	incoming, err := timeseries.OpenIncoming(kind, key, r.Field(seriesrow.FieldData), newDeletionFilter(tombstones))
+	incoming, err := openIncoming(kind, key, r.Field(seriesrow.FieldData), tombstones)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -73,6 +73,28 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	return result, err
 }
 
+// openIncoming opens a segment from another replica. Its entries in deleted ranges become dead, and
+// its entries in expired ranges are removed.
+func openIncoming(
+	kind timeseries.Kind, key timeseries.Key, data []byte, tombstones []rangeTombstone,
+) (timeseries.IncomingSegment, error) {
+	var deleted, expired []rangeTombstone
+	for _, t := range tombstones {
+		switch {
+		case t.to < key.At: // The range precedes the segment, so it is no reason to decode it.
+		case t.isExpired:
+			expired = append(expired, t)
+		default:
+			deleted = append(deleted, t)
+		}
+	}
+	incoming, err := timeseries.OpenIncoming(kind, key, data, newDeletionFilter(deleted))
+	if err == nil && len(expired) > 0 {
+		err = incoming.RemoveFunc(newDeletionFilter(expired))
+	}
+	return incoming, err
+}
+
 // newDeletionFilter returns a function that reports whether one of the tombstones deletes an entry.
 // It returns nil if there are no tombstones.
 func newDeletionFilter(tombstones []rangeTombstone) func(timeseries.Entry) bool {
@@ -81,7 +103,7 @@ func newDeletionFilter(tombstones []rangeTombstone) func(timeseries.Entry) bool 
 	}
 	return func(e timeseries.Entry) bool {
 		for i := range tombstones {
-			if tombstone := &tombstones[i]; e.At >= tombstone.from && e.At <= tombstone.to && e.Round <= tombstone.round {
+			if tombstones[i].deletes(e) {
 				return true
 			}
 		}
@@ -127,11 +149,8 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last times
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
-	tombstone := rangeTombstone{
-		round: seriesrow.DecodeRound(r.Field(seriesrow.FieldTo)), vector: bytes.Clone(r.Field(seriesrow.FieldDeletedVector)),
-	}
-	var err error
-	if tombstone.span, err = decodeDeletedSpan(r); err != nil {
+	tombstone, err := decodeTombstone(r)
+	if err != nil {
 		return WriteResult{}, err
 	}
 	tombstones, err := s.listTombstones(tx, seriesKey, 0)
@@ -144,24 +163,19 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 			if err != nil || bytes.Equal(merged, stored.vector) || changevector.IsReceived(tombstone.vector) {
 				return WriteResult{Name: name}, err
 			}
-			tombstone = rangeTombstone{span: stored.span, round: stored.round, vector: merged}
+			tombstone = *stored
+			tombstone.vector = merged
 			break
 		}
 	}
-	result := WriteResult{Name: name}
-	id := SeriesID{Document: []byte(document), Collection: collection, Name: name}
-	record, exists, err := s.Record(tx, id.Document, name)
-	if err != nil {
-		return WriteResult{}, err
-	}
-	if touched := (span{from: max(tombstone.from, record.Start), to: min(tombstone.to, record.End)}); exists && !touched.empty() {
-		result, err = s.applyChange(tx, id, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
-			s.writer.remoteVector = tombstone.vector
-			return series.DeleteUpToRound(touched.from, touched.to, tombstone.round)
-		})
-		if err != nil {
-			return result, err
+	if tombstone.isExpired {
+		if err := raiseLastExpired(tx, seriesKey, tombstone.to); err != nil {
+			return WriteResult{}, err
 		}
+	}
+	result, err := s.applyTombstone(tx, SeriesID{Document: []byte(document), Collection: collection, Name: name}, &tombstone)
+	if err != nil {
+		return result, err
 	}
 	etag, localVector, err := s.stamp(tx)
 	if err != nil {
@@ -175,6 +189,27 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 	}
 	result.Changed = true
 	return result, s.putTombstone(tx, seriesKey, &tombstone, tombstones)
+}
+
+// applyTombstone deletes the stored entries that a tombstone from another replica applies to.
+func (s *Store) applyTombstone(tx *storage.WriteTx, id SeriesID, t *rangeTombstone) (WriteResult, error) {
+	record, exists, err := s.Record(tx, id.Document, id.Name)
+	if err != nil || !exists {
+		return WriteResult{Name: id.Name}, err
+	}
+	if t.isExpired {
+		return s.removeAsOnOtherReplica(tx, id, t.span, func(series *timeseries.Series) (timeseries.Change, error) {
+			return series.RemoveFunc(t.from, t.to, t.deletes)
+		})
+	}
+	touched := span{from: max(t.from, record.Start), to: min(t.to, record.End)}
+	if touched.empty() {
+		return WriteResult{Name: id.Name}, nil
+	}
+	return s.applyChange(tx, id, touched, modeReplicate, func(series *timeseries.Series) (timeseries.Change, error) {
+		s.writer.remoteVector = t.vector
+		return series.DeleteUpToRound(touched.from, touched.to, t.round)
+	})
 }
 
 // MergeName records the casing of a series' name on another replica, since segment rows hold only

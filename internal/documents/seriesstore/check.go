@@ -25,6 +25,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 		c.checkSegments()
 		c.checkRecords()
 		c.checkDeletedRanges()
+		c.checkLastExpired()
 	}
 }
 
@@ -110,4 +111,17 @@ func (c *checker) checkDeletedRanges() {
 			})
 		}
 	}
+}
+
+func (c *checker) checkLastExpired() {
+	tree, ok := c.tx.Tree(expiredTree)
+	if !ok {
+		return
+	}
+	cursor := tree.Cursor()
+	for ok := cursor.Seek(nil); ok && !c.stopped; ok = cursor.Next() {
+		_, err := loadLastExpired(c.tx, cursor.Key())
+		c.report(err)
+	}
+	c.report(cursor.Err())
 }

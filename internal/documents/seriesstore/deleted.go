@@ -18,22 +18,30 @@ type rangeTombstone struct {
 	round  uint32
 	etag   []byte // encoded as in the row
 	vector []byte
+	// isExpired is set if retention removed the range; see retention.go.
+	isExpired bool
 }
 
-// covers reports whether t deletes everything that o deletes.
+// deletes reports whether t applies to the entry e.
+func (t *rangeTombstone) deletes(e timeseries.Entry) bool {
+	return e.At >= t.from && e.At <= t.to && e.Round <= t.round
+}
+
+// covers reports whether t deletes everything that o deletes, with the same effect on rollups.
 func (t *rangeTombstone) covers(o *rangeTombstone) bool {
-	return t.from <= o.from && t.to >= o.to && t.round >= o.round
+	return t.from <= o.from && t.to >= o.to && t.round >= o.round && t.isExpired == o.isExpired
 }
 
 // addTombstone stores a range that was deleted on this replica. The new range replaces any
 // tombstones that it covers among the series' newest rangesMergedMax. The range does not affect
 // entries that are written afterwards, because they have a later round.
-func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp StampFunc) error {
+func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone rangeTombstone, stamp StampFunc) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
 		return err
 	}
-	tombstone := rangeTombstone{span: deleted, round: round, etag: encodeEtag(etag), vector: bytes.Clone(vector)}
+	tombstone.etag = encodeEtag(etag)
+	tombstone.vector = bytes.Clone(vector)
 	tombstones, err := s.listTombstones(tx, seriesKey, rangesMergedMax)
 	if err != nil {
 		return err
@@ -55,8 +63,13 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *r
 			return err
 		}
 	}
+	appendEnd := seriesrow.AppendRangeEnd
+	if tombstone.isExpired {
+		appendEnd = seriesrow.AppendExpiredRangeEnd
+	}
 	err = s.deletedRanges.Put(tx, [][]byte{
-		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}), seriesrow.AppendRangeEnd(nil, tombstone.to, tombstone.round),
+		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}),
+		appendEnd(nil, tombstone.to, tombstone.round),
 	})
 	if err != nil {
 		return err
@@ -75,16 +88,25 @@ func (s *Store) listTombstones(tx storage.Tx, seriesKey []byte, limit int) (list
 		if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), seriesKey) || limit > 0 && len(list) == limit {
 			return list, err
 		}
-		tombstone := rangeTombstone{
-			round: seriesrow.DecodeRound(row.Field(seriesrow.FieldTo)),
-			etag:  bytes.Clone(row.Field(seriesrow.FieldDeletedEtag)), vector: bytes.Clone(row.Field(seriesrow.FieldDeletedVector)),
-		}
-		if tombstone.span, err = decodeDeletedSpan(&row); err != nil {
+		tombstone, err := decodeTombstone(&row)
+		if err != nil {
 			return nil, err
 		}
 		list = append(list, tombstone)
 	}
 	return list, nil
+}
+
+// decodeTombstone decodes the row of a deleted range. The result does not point into the row.
+func decodeTombstone(row *table.Row) (rangeTombstone, error) {
+	deleted, err := decodeDeletedSpan(row)
+	return rangeTombstone{
+		span:      deleted,
+		round:     seriesrow.DecodeRound(row.Field(seriesrow.FieldTo)),
+		etag:      bytes.Clone(row.Field(seriesrow.FieldDeletedEtag)),
+		vector:    bytes.Clone(row.Field(seriesrow.FieldDeletedVector)),
+		isExpired: seriesrow.IsExpired(row.Field(seriesrow.FieldTo)),
+	}, err
 }
 
 func decodeDeletedSpan(row *table.Row) (span, error) {
@@ -140,6 +162,9 @@ func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge
 		tombstones, err := s.listTombstones(tx, t.seriesKey, 1)
 		if err == nil && len(tombstones) == 0 {
 			err = purgeRound(tx, t.seriesKey)
+		}
+		if err == nil {
+			err = s.dropUnusedLastExpired(tx, t.seriesKey)
 		}
 		if err != nil {
 			return 0, err

@@ -18,7 +18,8 @@
 // deletion starts a new round of the series, which is a generation number: a deleted range deletes
 // only entries of its own round or an earlier one. A series without live entries has no segments.
 // Its record remains only until the deletion has been propagated to its rollups. Its round is
-// therefore stored separately, in a note (note.go).
+// therefore stored separately, in a note (note.go). Retention tells other replicas what it has
+// removed through a second kind of deleted range, an expired range (retention.go).
 //
 // The package identifies documents only by their lowercase IDs, and does not check that they exist;
 // package bundle does. It takes no locks and starts no goroutines. Any number of goroutines may

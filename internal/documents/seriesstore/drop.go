@@ -31,11 +31,16 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp StampFunc) erro
 		if err := s.dropSegments(tx, w.seriesKey); err != nil {
 			return err
 		}
-		if err := s.addTombstone(tx, bytes.Clone(w.seriesKey), span{from: r.Start, to: r.End}, w.round, stamp); err != nil {
+		tombstone := rangeTombstone{span: span{from: r.Start, to: r.End}, round: w.round}
+		if err := s.addTombstone(tx, bytes.Clone(w.seriesKey), tombstone, stamp); err != nil {
 			return err
 		}
 	}
-	return s.dropRecords(tx, seriesrow.AppendDocumentPrefix(nil, document))
+	prefix := seriesrow.AppendDocumentPrefix(nil, document)
+	if err := deletePrefix(tx, expiredTree, prefix); err != nil {
+		return err
+	}
+	return s.dropRecords(tx, prefix)
 }
 
 // DropEmptyRecords deletes the records of a document's series that have no entries left.
@@ -82,17 +87,22 @@ func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Reco
 		return err
 	}
 	keepRecord := !mode.keepsRollups()
+	var err error
 	if keepRecord && r.ruleFingerprint == 0 {
-		var err error
 		if keepRecord, err = hasRollups(tx, seriesKey); err != nil {
 			return err
 		}
 	}
-	if !keepRecord {
-		return s.dropRecords(tx, seriesKey)
+	if keepRecord {
+		r.Entries = 0
+		err = s.putRecord(tx, seriesKey, r)
+	} else {
+		err = s.dropRecords(tx, seriesKey)
 	}
-	r.Entries = 0
-	return s.putRecord(tx, seriesKey, r)
+	if err != nil || mode.keepsRollups() {
+		return err
+	}
+	return s.dropUnusedLastExpired(tx, seriesKey)
 }
 
 // hasRollups reports whether any rollup of a series has a record. The name of a rollup is the name
@@ -140,8 +150,13 @@ func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 
 // dropRecords deletes the records of all series whose keys start with prefix.
 func (s *Store) dropRecords(tx *storage.WriteTx, prefix []byte) error {
+	return deletePrefix(tx, recordsTree, prefix)
+}
+
+// deletePrefix deletes the keys that start with prefix from the named tree, if it exists.
+func deletePrefix(tx *storage.WriteTx, treeName string, prefix []byte) error {
 	for {
-		view, ok := tx.Tree(recordsTree)
+		view, ok := tx.Tree(treeName)
 		if !ok {
 			return nil
 		}
@@ -149,7 +164,7 @@ func (s *Store) dropRecords(tx *storage.WriteTx, prefix []byte) error {
 		if !c.Seek(prefix) || !bytes.HasPrefix(c.Key(), prefix) {
 			return c.Err()
 		}
-		tree, err := tx.WriteTree(recordsTree)
+		tree, err := tx.WriteTree(treeName)
 		if err != nil {
 			return err
 		}

@@ -12,6 +12,9 @@ const (
 	segmentsTable = "timeseries"
 	deletedTable  = "timeseries-deleted"
 	recordsTree   = "timeseries-records"
+	// expiredTree maps a series key to the time of the latest entry that retention has removed,
+	// encoded as in segment keys.
+	expiredTree = "timeseries-expired"
 
 	etagIndex = "etag"
 )
@@ -61,7 +64,10 @@ func newDeletedTable() *table.Table {
 // CopyParts returns the parts that storage.Copy needs to copy all time series into another
 // environment.
 func CopyParts() []storage.Part {
-	return []storage.Part{newSegmentsTable().Part(), newDeletedTable().Part(), storage.TreePart(recordsTree), storage.TreePart(notesTree)}
+	return []storage.Part{
+		newSegmentsTable().Part(), newDeletedTable().Part(),
+		storage.TreePart(recordsTree), storage.TreePart(notesTree), storage.TreePart(expiredTree),
+	}
 }
 
 func encodeEtag(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

@@ -1,8 +1,6 @@
 package seriesstore
 
 import (
-	"bytes"
-
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -35,6 +33,19 @@ func (r *Record) pendingRollup(rule timeseries.Rule) span {
 	return r.changedSinceRollup
 }
 
+// Policy holds the rules for one call of ApplyPolicy.
+type Policy struct {
+	Config *timeseries.CollectionConfiguration
+	Now    timeseries.Instant
+	// RecordsRemovals enables the records that retention.go describes. Builds before cluster
+	// version 10 cannot read them.
+	RecordsRemovals  bool
+	HasOtherReplicas bool
+}
+
+// replicatesRemovals reports whether removed entries must leave a tombstone for other replicas.
+func (p Policy) replicatesRemovals() bool { return p.RecordsRemovals && p.HasOtherReplicas }
+
 // PolicyResult describes what ApplyPolicy did.
 type PolicyResult struct {
 	Rollup      WriteResult // the change to the target series of the rollup
@@ -42,19 +53,17 @@ type PolicyResult struct {
 	HasMoreWork bool        // work remains that did not fit into this transaction, so call ApplyPolicy again
 }
 
-// ApplyPolicy rolls up a series into the series of the next policy, if config has one, and then
+// ApplyPolicy rolls up a series into the series of the next policy, if there is one, and then
 // removes the entries that have exceeded their retention. It does a bounded amount of work. Entries
 // are removed only after their rollup has been written. The record of a series without entries is
 // dropped once nothing is left to roll up.
-func (s *Store) ApplyPolicy(
-	tx *storage.WriteTx, id SeriesID, config *timeseries.CollectionConfiguration, now timeseries.Instant,
-) (PolicyResult, error) {
+func (s *Store) ApplyPolicy(tx *storage.WriteTx, id SeriesID, p Policy) (PolicyResult, error) {
 	seriesKey := seriesrow.AppendSeriesKey(nil, id.Document, id.Name)
 	r, ok, err := s.loadRecord(tx, seriesKey)
 	if err != nil || !ok {
 		return PolicyResult{}, err
 	}
-	rule, applies := config.Rule(id.Name)
+	rule, applies := p.Config.Rule(id.Name)
 	if !applies || r.Entries == 0 && rule.Target == "" {
 		if r.Entries == 0 {
 			err = s.dropRecords(tx, seriesKey)
@@ -62,14 +71,17 @@ func (s *Store) ApplyPolicy(
 		return PolicyResult{}, err
 	}
 	var result PolicyResult
-	if r.needsRollup(rule, now) {
-		if result.Rollup, err = s.rollUp(tx, id, &r, rule, now); err != nil {
+	if r.needsRollup(rule, p.Now) {
+		if rule.LastExpired, err = loadLastExpired(tx, seriesKey); err != nil {
+			return result, err
+		}
+		if result.Rollup, err = s.rollUp(tx, id, &r, rule, p); err != nil {
 			return result, err
 		}
 		if err := s.putRecord(tx, seriesKey, &r); err != nil {
 			return result, err
 		}
-		if result.HasMoreWork = r.needsRollup(rule, now); result.HasMoreWork {
+		if result.HasMoreWork = r.needsRollup(rule, p.Now); result.HasMoreWork {
 			return result, nil
 		}
 	}
@@ -79,8 +91,8 @@ func (s *Store) ApplyPolicy(
 		}
 		return result, err
 	}
-	if cutoff := rule.Cutoff(now); r.Start < cutoff {
-		result.Retention, result.HasMoreWork, err = s.removeBefore(tx, id, cutoff)
+	if cutoff := rule.Cutoff(p.Now); r.Start < cutoff {
+		result.Retention, result.HasMoreWork, err = s.removeBefore(tx, &r, cutoff, p)
 	}
 	return result, err
 }
@@ -89,57 +101,47 @@ func (s *Store) ApplyPolicy(
 // r.changedSinceRollup by the part that it has completed. The result describes the net effect on
 // the target series: a target that was deleted for a new rule and then written again counts as
 // neither removed nor created.
-func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeseries.Rule, now timeseries.Instant) (WriteResult, error) {
+func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeseries.Rule, p Policy) (WriteResult, error) {
 	pending := r.pendingRollup(rule)
-	source, next := s.View(tx, id.Document, id.Name), pending.from
+	source := s.View(tx, id.Document, id.Name)
 	target := SeriesID{Document: id.Document, Collection: r.Collection, Name: rule.Target}
-	targetSpan := span{from: rule.Frame.Start(pending.from), to: min(pending.to, rule.Frame.Start(now)-1)}
+	targetSpan := span{from: rule.Frame.Start(pending.from), to: min(pending.to, rule.Frame.Start(p.Now)-1)}
 	var deletion WriteResult
 	// The rule has changed. Delete the old rule's frames, which would otherwise remain between the
 	// new ones.
 	if r.ruleFingerprint != 0 && r.ruleFingerprint != rule.Fingerprint() {
 		var err error
-		if deletion, err = s.Delete(tx, target, rule.FirstCompleteFrame(now), timeseries.InstantMax); err != nil {
+		if deletion, err = s.Delete(tx, target, rule.FirstCompleteFrame(p.Now), timeseries.InstantMax); err != nil {
 			return WriteResult{}, err
 		}
 	}
+	var rolled timeseries.RollupResult
 	result, err := s.applyChange(tx, target, targetSpan, modeRollup, func(series *timeseries.Series) (timeseries.Change, error) {
-		rolled, err := rule.Run(source, series, pending.from, pending.to, now)
-		next = rolled.Next
+		var err error
+		rolled, err = rule.Run(source, series, pending.from, pending.to, p.Now)
 		return rolled.Change, err
 	})
+	if err == nil && p.replicatesRemovals() && !result.Removed {
+		err = s.addGapTombstones(tx, target, rolled.Deleted, max(s.writer.round, rolled.MaxRound))
+	}
 	result.Created, result.Removed = result.Created && !deletion.Removed, result.Removed || deletion.Removed && !result.Created
-	r.ruleFingerprint, r.changedSinceRollup = rule.Fingerprint(), span{from: next, to: pending.to}
+	r.ruleFingerprint, r.changedSinceRollup = rule.Fingerprint(), span{from: rolled.Next, to: pending.to}
 	if r.changedSinceRollup.empty() {
 		r.changedSinceRollup = emptySpan()
 	}
 	return result, err
 }
 
-// removeBefore removes the entries before cutoff, or as many of them as fit into one transaction.
-// It reports whether more remain.
-func (s *Store) removeBefore(tx *storage.WriteTx, id SeriesID, cutoff timeseries.Instant) (WriteResult, bool, error) {
-	end, err := s.View(tx, id.Document, id.Name).BatchEnd(cutoff, removeSegmentsMax)
-	if err != nil {
-		return WriteResult{}, false, err
+// addGapTombstones stores a deleted range for each gap from which a rollup has deleted entries. The
+// dead entries are not enough: they disappear with the last live entry of the series, perhaps
+// before another replica has received them.
+func (s *Store) addGapTombstones(tx *storage.WriteTx, id SeriesID, gaps []timeseries.Span, round uint32) error {
+	seriesKey := seriesrow.AppendSeriesKey(nil, id.Document, id.Name)
+	for _, gap := range gaps {
+		tombstone := rangeTombstone{span: span{from: gap.From, to: gap.To}, round: round}
+		if err := s.addTombstone(tx, seriesKey, tombstone, s.stamp); err != nil {
+			return err
+		}
 	}
-	result, err := s.applyChange(tx, id, span{from: timeseries.InstantMin, to: end - 1}, modeRetention,
-		func(series *timeseries.Series) (timeseries.Change, error) {
-			change, err := series.Remove(timeseries.InstantMin, end-1)
-			if err == nil && change.SegmentsChanged > 0 {
-				err = s.writer.rewriteFirst()
-			}
-			return change, err
-		})
-	return result, end < cutoff, err
-}
-
-// rewriteFirst rewrites the first remaining segment. Removed segments leave no row, so its new etag
-// is the only way for consumers of the change feed to notice the removal.
-func (w *segmentWriter) rewriteFirst() error {
-	key, segment, err := w.After(timeseries.Key{At: timeseries.InstantMin - 1})
-	if err != nil || segment == nil {
-		return err
-	}
-	return w.Put(key, bytes.Clone(segment))
+	return nil
 }

@@ -71,9 +71,17 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeserie
 		return WriteResult{Name: id.Name}, err
 	}
 	touched := span{from: probed.Start(), to: probed.End()}
+	return s.removeAsOnOtherReplica(tx, id, touched, func(series *timeseries.Series) (timeseries.Change, error) {
+		return series.RemoveMissing(probed, bitmap)
+	})
+}
+
+// removeAsOnOtherReplica calls remove, which removes entries within touched that another replica no
+// longer has. It changes neither the segments' change vectors nor the rollups.
+func (s *Store) removeAsOnOtherReplica(tx *storage.WriteTx, id SeriesID, touched span, remove changeFunc) (WriteResult, error) {
 	return s.applyChange(tx, id, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
 		s.writer.remoteVector = []byte{} // empty but not nil, so that Put adds no local write to the change vectors
-		change, err := series.RemoveMissing(probed, bitmap)
+		change, err := remove(series)
 		if err == nil && change.SegmentsChanged > 0 {
 			err = s.writer.rewriteAround(touched)
 		}

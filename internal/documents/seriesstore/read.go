@@ -59,11 +59,14 @@ type DeletedRange struct {
 	From, To       timeseries.Instant
 }
 
-// DeletedRanges yields the ranges that were deleted after etag, oldest first. The sequence stops at
-// the first error.
+// DeletedRanges yields the ranges that were deleted after etag, oldest first. It omits the ranges
+// that retention has removed. The sequence stops at the first error.
 func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange, error] {
 	return func(yield func(DeletedRange, error) bool) {
 		for row, err := range s.deletedRanges.Ascend(tx, etagIndex, encodeEtag(etag+1)) {
+			if err == nil && seriesrow.IsExpired(row.Field(seriesrow.FieldTo)) {
+				continue
+			}
 			var r DeletedRange
 			if err == nil {
 				var deleted span

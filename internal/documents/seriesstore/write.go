@@ -97,7 +97,8 @@ func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Ins
 	if err != nil || !result.Changed {
 		return result, err
 	}
-	return result, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), span{from: from, to: to}, s.writer.round, s.stamp)
+	tombstone := rangeTombstone{span: span{from: from, to: to}, round: s.writer.round}
+	return result, s.addTombstone(tx, bytes.Clone(s.writer.seriesKey), tombstone, s.stamp)
 }
 
 // changeFunc applies a change to a series.
@@ -188,8 +189,8 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, affectedSpan span,
 		// A rollup replicates its deletions as dead entries. Those were just dropped with the
 		// segments, so store a deleted range in their place.
 		if err == nil && mode == modeRollup {
-			err = s.addTombstone(tx, bytes.Clone(w.seriesKey),
-				span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
+			all := span{from: timeseries.InstantMin, to: timeseries.InstantMax}
+			err = s.addTombstone(tx, bytes.Clone(w.seriesKey), rangeTombstone{span: all, round: w.round}, s.stamp)
 		}
 		return result, err
 	}

@@ -191,3 +191,5 @@ func must(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
+
+func anyEntry(timeseries.Entry) bool { return true }

@@ -12,7 +12,7 @@ import (
 type IncomingSegment struct {
 	Segment
 	key     Key     // key of the first entry
-	entries []Entry // all entries, with the deleted ones marked as dead; nil if no entry had to be marked
+	entries []Entry // the entries to merge, with the deleted ones marked as dead; nil means the unchanged segment
 }
 
 // OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
@@ -31,6 +31,16 @@ func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (
 		}
 	}
 	return in, err
+}
+
+// RemoveFunc removes the entries for which remove returns true, so that they are not merged, not
+// even as dead entries. KeyRange is unaffected. The error is a *CorruptError.
+func (in *IncomingSegment) RemoveFunc(remove func(Entry) bool) (err error) {
+	if in.entries == nil {
+		in.entries, err = in.decode()
+	}
+	in.entries = slices.DeleteFunc(in.entries, remove)
+	return err
 }
 
 // HasLive reports whether any entry is still live.

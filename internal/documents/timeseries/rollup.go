@@ -22,6 +22,11 @@ type Rule struct {
 	SourceFrame Frame  // the frame of the series' own entries; zero for raw entries
 	Target      string // name of the series to roll up into; empty if there is none
 	Frame       Frame  // the frame of Target
+
+	// LastExpired is the time of the latest entry that retention has removed from the series, or
+	// nil if none is known. It can be after the cutoff if the retention time was extended.
+	// The store sets it, because it is no part of the configuration.
+	LastExpired *Instant
 }
 
 // Rule returns the rule for a raw or rollup series, or false if there is nothing to do for it. c
@@ -81,15 +86,21 @@ func (r Rule) Cutoff(now Instant) Instant {
 }
 
 // FirstCompleteFrame returns the start of the first target frame that begins at or after
-// Cutoff(now). Retention has removed no entries from that frame or from later ones, whereas earlier
-// frames may have lost some.
+// Cutoff(now), and after LastExpired. Retention has removed no entries from that frame or from
+// later ones, whereas earlier frames may have lost some.
 func (r Rule) FirstCompleteFrame(now Instant) Instant {
 	complete := r.Cutoff(now)
+	if r.LastExpired != nil {
+		complete = max(complete, *r.LastExpired+1)
+	}
 	if start := r.Frame.Start(complete); start < complete {
 		complete = r.Frame.Next(start)
 	}
 	return complete
 }
+
+// Span is a time range that includes both ends.
+type Span struct{ From, To Instant }
 
 // RollupResult is the result of one call to Rule.Run.
 type RollupResult struct {
@@ -98,6 +109,8 @@ type RollupResult struct {
 	// bound its work, it is the start of the first frame that Run did not process. Otherwise it is
 	// the start of the current frame, which has not ended yet.
 	Next Instant
+	// Deleted lists the ranges of the target from which Run deleted entries.
+	Deleted []Span
 }
 
 // Run updates the rollup series target after the entries of source have changed in the inclusive
@@ -107,7 +120,8 @@ type RollupResult struct {
 //
 // A frame that starts before the retention cutoff may have lost entries. If target already has a
 // rollup for such a frame, that rollup is the best information available, and it is kept. Otherwise
-// the frame is computed from the remaining entries.
+// the frame is computed from the remaining entries. A later frame may have lost entries under an
+// earlier, shorter retention time. Its rollup is replaced only if they were written again.
 func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupResult, error) {
 	openFrameStart := r.Frame.Start(now)
 	from, to = r.Frame.Start(from), min(to, openFrameStart-1)
@@ -119,7 +133,11 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 	if err != nil {
 		return RollupResult{}, err
 	}
-	if batch, err = removeExistingFrames(batch, target, from, min(firstComplete, end)); err != nil {
+	rewritten, err := r.rewrittenFrames(source, now)
+	if err != nil {
+		return RollupResult{}, err
+	}
+	if batch, err = removeExistingFrames(batch, target, from, min(firstComplete, end), rewritten); err != nil {
 		return RollupResult{}, err
 	}
 	result := RollupResult{Next: end}
@@ -137,6 +155,9 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 				return result, err
 			}
 			result.add(change)
+			if change.SegmentsChanged > 0 {
+				result.Deleted = append(result.Deleted, Span{From: gapStart, To: e.At - 1})
+			}
 		}
 		gapStart = max(gapStart, r.Frame.Next(e.At))
 	}
@@ -169,22 +190,50 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 	return batch, end, nil
 }
 
+// rewrittenFrames returns the start times of the frames whose expired entries may have been written
+// again under a longer retention time. The frame of LastExpired is not among them if it holds only
+// later entries.
+func (r Rule) rewrittenFrames(source View, now Instant) (Span, error) {
+	frames := Span{From: r.Cutoff(now), To: InstantMin - 1}
+	if r.LastExpired == nil || *r.LastExpired < frames.From {
+		return frames, nil
+	}
+	frames.To = r.Frame.Start(*r.LastExpired)
+	n, err := source.Count(frames.To, *r.LastExpired)
+	if n == 0 {
+		frames.To--
+	}
+	return frames, err
+}
+
 // removeExistingFrames removes from batch the frames in [from, until) that target already has.
 // Retention may have removed source entries of these frames, so the existing rollups must not be
-// overwritten. (mutation.RollUpPartialBucket is a deliberate bug for mutation testing, which
-// overwrites them.)
-func removeExistingFrames(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
+// overwritten, unless the frame starts within rewritten and has as many entries again.
+// (mutation.RollUpPartialBucket is a deliberate bug for mutation testing, which overwrites them.)
+func removeExistingFrames(batch []Entry, target *Series, from, until Instant, rewritten Span) ([]Entry, error) {
 	if from >= until || mutation.Is(mutation.RollUpPartialBucket) {
 		return batch, nil
 	}
-	existing := map[Instant]bool{}
+	counts := map[Instant]float64{}
 	for e, err := range target.Range(from, until-1) {
 		if err != nil {
 			return nil, err
 		}
-		existing[e.At] = true
+		counts[e.At] = rawCount(e)
 	}
-	return slices.DeleteFunc(batch, func(e Entry) bool { return existing[e.At] }), nil
+	return slices.DeleteFunc(batch, func(e Entry) bool {
+		count, exists := counts[e.At]
+		isRestored := e.At >= rewritten.From && e.At <= rewritten.To && rawCount(e) >= count
+		return exists && !isRestored
+	}), nil
+}
+
+// rawCount returns the number of raw entries that a rollup entry aggregates.
+func rawCount(e Entry) float64 {
+	if len(e.Values) < rollupFields {
+		return 0
+	}
+	return e.Values[rollupFields-1]
 }
 
 // Rollup aggregates the entries of each frame into one entry at the frame's start, with six values

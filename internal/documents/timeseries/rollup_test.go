@@ -157,7 +157,7 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	wantCounts(2)
 	run(120)
 	wantCounts(2, 1)
-	_, err := source.Remove(timeseries.InstantMin, midnight+10*second) // as retention does
+	_, err := source.RemoveFunc(timeseries.InstantMin, midnight+10*second, anyEntry) // as retention does
 	must(t, err)
 	write(3) // too late: this frame has lost entries, and is not recomputed
 	write(70)

@@ -171,12 +171,12 @@ func (s *Series) Delete(from, to Instant) (Change, error) {
 	return change, err
 }
 
-// Remove physically removes the entries between from and to, inclusive, including dead ones. It
-// leaves nothing that could win a merge. It is for retention, which every replica applies on its
-// own, and for entries that all replicas know to be dead.
-func (s *Series) Remove(from, to Instant) (Change, error) {
+// RemoveFunc physically removes the entries between from and to, inclusive, for which remove
+// returns true. It calls remove once for each live or dead entry, in order. It leaves nothing that
+// could win a merge, so the caller must tell the other replicas what was removed.
+func (s *Series) RemoveFunc(from, to Instant, remove func(Entry) bool) (Change, error) {
 	return s.edit(from, to, func(entries []Entry) []Entry {
-		return slices.DeleteFunc(entries, func(e Entry) bool { return e.At >= from && e.At <= to })
+		return slices.DeleteFunc(entries, func(e Entry) bool { return e.At >= from && e.At <= to && remove(e) })
 	})
 }
 

@@ -96,7 +96,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			},
 			"remove": func(t *rapid.T) {
 				from, to := drawRange(t)
-				c, err := s.Remove(from, to)
+				c, err := s.RemoveFunc(from, to, anyEntry)
 				updateModelAndCheck(c, err, func() {
 					for _, e := range want.entries(from, to, true) {
 						delete(want, e.At)
@@ -275,6 +275,6 @@ func exerciseSeries(s *timeseries.Series) error {
 			return err
 		}
 	}
-	_, err := s.Remove(start, timeseries.InstantMax)
+	_, err := s.RemoveFunc(start, timeseries.InstantMax, anyEntry)
 	return err
 }

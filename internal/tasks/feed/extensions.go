@@ -54,7 +54,7 @@ func (s Source) extensionSteps(tx storage.Tx, store *bundle.Store, after int64) 
 	return func(yield func(*step, error) bool) {
 		for change, err := range store.Feed(tx, after, kinds) {
 			var next step
-			if err == nil {
+			if err == nil && !change.IsExpiredRange() { // A step without a document is skipped.
 				id, _ := change.DocumentAndSeries()
 				next, err = s.owningDocumentStep(tx, store, id)
 			}

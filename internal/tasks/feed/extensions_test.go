@@ -8,7 +8,10 @@ import (
 	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
@@ -125,5 +128,26 @@ func TestCursor_RespectsPositionBytes(t *testing.T) {
 	}
 	if n := len(c.position()); n > 600 || n < 300 {
 		t.Errorf("the position has %d bytes, want 300 to 600", n)
+	}
+}
+
+// The destination of a task keeps the entries that retention removes from the source.
+func TestCursor_SkipsExpiredRanges(t *testing.T) {
+	a := newGroup(t, 2).replicas[0]
+	a.Store().Configure(func(cfg *docpolicy.Config) {
+		cfg.HasOtherReplicas = true
+		cfg.ReplicatesRetention = true
+	})
+	policies, err := timeseries.ParseConfiguration([]byte(
+		`{"Collections":{"Items":{"RawPolicy":{"RetentionTime":{"Value":1,"Unit":"Second"}}}}}`))
+	must(t, err)
+	a.put("Items", "x")
+	entries := []timeseries.Entry{{At: 0, Values: []float64{1}}}
+	a.mustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "x", Name: "s", Appends: entries}})
+	a.mustDo(&database.ApplySeriesPolicies{ID: "x", Name: "s", Policies: policies, Now: 5000})
+	for _, row := range a.openCursor(feed.Source{Collection: "Items", TimeSeries: true}, "").read(noLimit) {
+		if row.ExtensionChange != nil {
+			t.Errorf("the cursor yields %+v, want only the document", row.ExtensionChange)
+		}
 	}
 }

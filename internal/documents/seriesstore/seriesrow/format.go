@@ -30,6 +30,9 @@ import (
 //	    2      …  change vector as text
 //	    3      8  first deleted time, encoded as in segment keys
 //	    4      8  last deleted time; followed by the highest deleted round in 4 bytes, unless that is 0
+//
+// In an expired range, which retention has removed, field 4 always has the round, and then the
+// byte 1.
 const (
 	SegmentKind      = 20
 	DeletedRangeKind = 21
@@ -50,6 +53,8 @@ const (
 
 	instantBytes = 8
 	roundBytes   = 4
+
+	expiredMarker = 1
 )
 
 // AppendDocumentPrefix appends the common prefix of the keys of all of a document's series.
@@ -81,9 +86,20 @@ func AppendRangeEnd(dst []byte, last timeseries.Instant, round uint32) []byte {
 	return dst
 }
 
+// AppendExpiredRangeEnd is like AppendRangeEnd, for a range that retention has removed.
+func AppendExpiredRangeEnd(dst []byte, last timeseries.Instant, round uint32) []byte {
+	dst = timeseries.AppendKey(dst, timeseries.Key{At: last})
+	return append(binary.BigEndian.AppendUint32(dst, round), expiredMarker)
+}
+
+// IsExpired reports whether FieldTo belongs to a range that retention has removed.
+func IsExpired(to []byte) bool {
+	return len(to) == instantBytes+roundBytes+1 && to[len(to)-1] == expiredMarker
+}
+
 // DecodeRound decodes the round of a deleted range from FieldTo.
 func DecodeRound(to []byte) uint32 {
-	if len(to) != instantBytes+roundBytes {
+	if len(to) < instantBytes+roundBytes {
 		return 0
 	}
 	return binary.BigEndian.Uint32(to[instantBytes:])

@@ -45,8 +45,9 @@ func DeletedRangeProblem(r *row.Row) string {
 	if err != nil {
 		return err.Error()
 	}
-	if n := len(r.Field(FieldTo)); from > to || len(r.Field(FieldFrom)) != instantBytes ||
-		n != instantBytes && n != instantBytes+roundBytes {
+	end := r.Field(FieldTo)
+	isValidEnd := len(end) == instantBytes || len(end) == instantBytes+roundBytes || IsExpired(end)
+	if from > to || len(r.Field(FieldFrom)) != instantBytes || !isValidEnd {
 		return "invalid range"
 	}
 	return ""
