@@ -127,13 +127,13 @@ func TestCollectionChange_ChangeVectorIdentifiesTheNewVersion(t *testing.T) {
 		if d, _, err := r.store.Revisions().ByVector(tx, vector); err != nil || d.Collection != "New" {
 			t.Errorf("the revision is in the collection %q, want New; %v", d.Collection, err)
 		}
-		for collection, wantDelete := range map[string]bool{"Old": true, "New": false, "": false} {
-			step, found, err := r.store.ChangeFeed().RevisionStep(tx, "a", 0, vector, collection)
+		for types, wantDelete := range map[revision.Types]bool{revision.Deletes: true, revision.Puts: false} {
+			step, found, err := r.store.ChangeFeed().RevisionStep(tx, "a", 0, vector, types)
 			if err != nil || !found {
-				t.Fatalf("no step for the collection %q; %v", collection, err)
+				t.Fatalf("no step for the types %v; %v", types, err)
 			}
 			if got := step.Flags()&docstore.DeleteRevision != 0; got != wantDelete {
-				t.Errorf("the step for the collection %q is a delete = %t, want %t", collection, got, wantDelete)
+				t.Errorf("the step for the types %v is a delete = %t, want %t", types, got, wantDelete)
 			}
 		}
 	})

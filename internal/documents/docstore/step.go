@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"iter"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -230,40 +229,21 @@ func (f ChangeFeed) RevisionSteps(tx storage.Tx, collection string, after int64)
 }
 
 // RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
-// positive, and by changeVector otherwise. If a delete revision and a put revision share the
-// vector, it returns the put revision, unless that is in none of the given collections. The empty
-// name matches all collections.
+// positive. Otherwise it finds it by changeVector among the given types, because a delete revision
+// and a put revision can share a vector.
 func (f ChangeFeed) RevisionStep(
-	tx storage.Tx, id string, etag int64, changeVector string, collections ...string,
+	tx storage.Tx, id string, etag int64, changeVector string, types revision.Types,
 ) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
 		*row, ok, err = f.store.revisions.Row(tx, docrow.KeyPrefix(id), etag)
 	} else {
-		row, ok, err = f.findRevisionIn(tx, collections, docrow.KeyPrefix(id), []byte(changeVector))
+		row, ok, err = f.store.revisions.Find(tx, docrow.KeyPrefix(id), []byte(changeVector), types)
 	}
 	if err == nil && ok {
 		err = step.setRow(StepWritten, revisionsTable, row)
 	}
 	return step, ok && err == nil, err
-}
-
-// findRevisionIn implements the lookup by change vector of RevisionStep.
-func (f ChangeFeed) findRevisionIn(tx storage.Tx, collections []string, prefix, vector []byte) (*table.Row, bool, error) {
-	row, found, err := f.store.revisions.Find(tx, prefix, vector, revision.AllTypes)
-	if !found {
-		return nil, false, err
-	}
-	for _, types := range [...]revision.Types{revision.Puts, revision.Deletes} {
-		candidate, found, err := f.store.revisions.Find(tx, prefix, vector, types)
-		containsCandidate := func(name string) bool {
-			return name == "" || bytes.Equal(collectionKey(name), candidate.Field(fieldCollectionKey))
-		}
-		if err != nil || found && slices.ContainsFunc(collections, containsCandidate) {
-			return candidate, found, err
-		}
-	}
-	return row, true, nil
 }
 
 // DecodeStep decodes a step. Only a StepWritten has a body, which may point into a page. A step

@@ -9,8 +9,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Collection holds the entries of all tasks.
@@ -45,19 +47,25 @@ type Entry struct {
 	Origin string
 
 	Etag int64 // etag of the entry itself on this replica; set by reads
+	// IsAlternate is set by reads for the second of two entries about revisions that have the same
+	// change vector.
+	IsAlternate bool
 }
 
 // Key identifies an entry within a task. ID is case-insensitive.
 type Key struct {
 	ID       string
 	Revision string // the revision's change vector, for an entry about a revision
-	Script   string // case-insensitive
+	// Deleted is set for an entry about a delete revision. The delete revision and the put revision
+	// of a cluster-wide change of collection have the same change vector.
+	Deleted bool
+	Script  string // case-insensitive
 }
 
 // Key returns the key of e.
 func (e *Entry) Key() Key {
 	if e.Revision {
-		return Key{ID: e.ID, Revision: e.ChangeVector, Script: e.Script}
+		return Key{ID: e.ID, Revision: e.ChangeVector, Deleted: e.Deleted, Script: e.Script}
 	}
 	return Key{ID: e.ID, Script: e.Script}
 }
@@ -95,7 +103,7 @@ func scriptPrefix(task uint64, script string) string {
 // scriptHashDigits is the number of hex digits of the hash of a script's name in an entry's ID.
 const scriptHashDigits = 16
 
-// storedID returns the ID of the document that holds an entry:
+// storedID returns the usual ID of the document that holds an entry (see findStoredID):
 //
 //	@failed-deliveries/<task>/[<script name>-]<document ID>[/<revision's change vector>]
 //
@@ -107,6 +115,38 @@ func storedID(task uint64, key Key) string {
 		id += "/" + hexHash([]byte(key.Revision))
 	}
 	return id
+}
+
+// alternateID returns the ID for an entry about a revision, if storedID is taken by the entry about
+// the other revision with the same change vector.
+func alternateID(task uint64, key Key) string {
+	if key.Deleted {
+		return storedID(task, key) + "-delete"
+	}
+	return storedID(task, key) + "-put"
+}
+
+// findStoredID returns the ID of the document that holds an entry, or that would hold a new one. It
+// chooses alternateID only if necessary, because earlier releases know only storedID.
+func findStoredID(tx storage.Tx, store *bundle.Store, task uint64, key Key) (string, error) {
+	id := storedID(task, key)
+	if key.Revision == "" {
+		return id, nil
+	}
+	for d, err := range store.ByPrefix(tx, docstore.PrefixQuery{Prefix: id}) {
+		if err != nil {
+			return "", err
+		}
+		e, ok := decode(task, &d)
+		switch {
+		case !ok:
+		case e.Deleted == key.Deleted:
+			return d.ID, nil
+		case strings.EqualFold(d.ID, id):
+			return alternateID(task, key), nil
+		}
+	}
+	return id, nil
 }
 
 func hexHash(text []byte) string {
@@ -220,5 +260,6 @@ func decode(task uint64, d *docstore.Document) (Entry, bool) {
 			e.NextTry, _ = timestamp.Parse(v.Str()) // an invalid time becomes zero, which means due now
 		}
 	}
-	return e, strings.EqualFold(d.ID, storedID(task, e.Key()))
+	e.IsAlternate = e.Revision && strings.EqualFold(d.ID, alternateID(task, e.Key()))
+	return e, e.IsAlternate || strings.EqualFold(d.ID, storedID(task, e.Key()))
 }

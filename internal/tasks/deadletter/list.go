@@ -24,7 +24,11 @@ func (l List) prefix() string { return scriptPrefix(l.Task, l.Script) }
 
 // Get returns one entry.
 func (l List) Get(tx storage.Tx, key Key) (Entry, bool, error) {
-	d, ok, err := l.DB.Store().Get(tx, storedID(l.Task, key))
+	id, err := findStoredID(tx, l.DB.Store(), l.Task, key)
+	if err != nil {
+		return Entry{}, false, err
+	}
+	d, ok, err := l.DB.Store().Get(tx, id)
 	if err != nil || !ok {
 		return Entry{}, false, err
 	}

@@ -33,8 +33,7 @@ func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error
 // delivered when they next change. After an error, some entries may have been removed.
 func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 	return l.updateSelected(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
-		_, _, err := store.Delete(tx, storedID(l.Task, e.Key()), docstore.Any())
-		return err
+		return deleteEntry(tx, store, l.Task, e.Key())
 	})
 }
 

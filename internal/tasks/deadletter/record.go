@@ -23,7 +23,7 @@ type Record struct {
 // Run removes the entries in c.Remove, and then writes the entries in c.Put.
 func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	for _, key := range c.Remove {
-		if _, _, err := store.Delete(tx, storedID(c.Task, key), docstore.Any()); err != nil {
+		if err := deleteEntry(tx, store, c.Task, key); err != nil {
 			return err
 		}
 	}
@@ -44,7 +44,7 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // conflict if a user has concurrently retried or discarded the entry on another replica. The
 // failure of a new version is not marked, because it must not be lost that way.
 func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
-	in, err := newPut(c.Task, e)
+	in, err := newPut(tx, store, c.Task, e)
 	if err != nil {
 		return in, err
 	}
@@ -79,16 +79,28 @@ func (c *Record) Traits() database.Traits { return database.Ordinary }
 const entryOverheadBytes = 256
 
 func putEntry(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {
-	in, err := newPut(task, e)
+	in, err := newPut(tx, store, task, e)
 	if err != nil {
 		return err
 	}
 	return putReplacingStray(tx, store, in)
 }
 
-func newPut(task uint64, e *Entry) (docstore.Put, error) {
+func deleteEntry(tx *storage.WriteTx, store *bundle.Store, task uint64, key Key) error {
+	id, err := findStoredID(tx, store, task, key)
+	if err == nil {
+		_, _, err = store.Delete(tx, id, docstore.Any())
+	}
+	return err
+}
+
+func newPut(tx storage.Tx, store *bundle.Store, task uint64, e *Entry) (docstore.Put, error) {
+	id, err := findStoredID(tx, store, task, e.Key())
+	if err != nil {
+		return docstore.Put{}, err
+	}
 	data, err := e.encode()
-	return docstore.Put{ID: storedID(task, e.Key()), Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}, err
+	return docstore.Put{ID: id, Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}, err
 }
 
 // putReplacingStray writes an entry, even if a stray document, one of another collection, has the

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // deadLetterKey returns the key of the dead letter that an item has, or would get.
@@ -17,7 +18,7 @@ func (s *session) deadLetterKey(it *item) deadletter.Key {
 	case it.retryFingerprint != "":
 		return it.retryKey
 	case s.pipe.loadOptions.Transform.Revisions:
-		return deadletter.Key{ID: it.change.ID, Revision: it.change.ChangeVector, Script: s.pipe.name}
+		return deadletter.Key{ID: it.change.ID, Revision: it.change.ChangeVector, Deleted: it.change.Deleted, Script: s.pipe.name}
 	}
 	return deadletter.Key{ID: it.change.ID, Script: s.pipe.name}
 }
@@ -113,7 +114,7 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 		Origin: c.Collection, Script: s.pipe.name,
 		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.options.Now().UTC(), Dead: true,
 	}
-	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)
+	row, ok, err := s.cursor.GetVersion(tx, c.ID, feed.Version{ChangeVector: c.ChangeVector, Deleted: c.Deleted})
 	if it.isExtensionOnly {
 		// record the document's current version, because a retry sends the whole document
 		letter.ChangeVector = row.ChangeVector

@@ -102,7 +102,7 @@ func (r *reader) awaitDueRetries(ctx context.Context) {
 // fillWithRetries moves retries from r.due into b until b is full, and adds each document or
 // revision only once.
 func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
-	seen := map[string]bool{}
+	seen := map[deadletter.Key]bool{}
 	wantsMore := func() bool {
 		return len(r.due) > 0 && len(b.items) < min(retryBatchSizeMax, r.sizer.get()) && b.memoryBytes() < bytesMax
 	}
@@ -112,7 +112,7 @@ func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) er
 			for wantsMore() && time.Since(start) < snapshotTimeMax {
 				key := r.due[0]
 				r.due = r.due[1:]
-				name := string(docstore.FoldCase(key.ID)) + "\x00" + key.Revision
+				name := deadletter.Key{ID: string(docstore.FoldCase(key.ID)), Revision: key.Revision, Deleted: key.Deleted}
 				if seen[name] {
 					continue
 				}
@@ -137,7 +137,7 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	if err != nil || !ok || letter.Dead {
 		return err
 	}
-	row, ok, err := r.cursor.GetVersion(tx, letter.ID, letter.ChangeVector)
+	row, ok, err := r.cursor.GetVersion(tx, letter.ID, feed.Version{ChangeVector: letter.ChangeVector, Deleted: letter.Deleted})
 	switch {
 	case err != nil:
 		return err
@@ -189,7 +189,11 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 // request, so a later request for the same version has a different fingerprint. It is the same on
 // every replica.
 func fingerprint(letter *deadletter.Entry) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", letter.ID, letter.ChangeVector, letter.NextTry.UnixMicro()))
+	text := fmt.Appendf(nil, "%q %s %d", letter.ID, letter.ChangeVector, letter.NextTry.UnixMicro())
+	if letter.IsAlternate {
+		text = append(text, " alternate"...)
+	}
+	sum := sha256.Sum256(text)
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 

@@ -336,22 +336,30 @@ func (c *Cursor) removeClosedRows() {
 // Get returns the revision with that etag. Otherwise Get ignores etag, and the caller can compare
 // it with the result's Etag to find out whether the document has changed since.
 func (c *Cursor) Get(tx storage.Tx, id string, etag int64) (Row, bool, error) {
-	return c.get(tx, id, etag, "")
+	return c.get(tx, id, etag, Version{})
+}
+
+// Version identifies a revision of a document on every replica.
+type Version struct {
+	ChangeVector string
+	// Deleted is set for a delete revision. In a cluster-wide change of collection, it has the same
+	// change vector as the put revision.
+	Deleted bool
 }
 
 // GetVersion is like Get, for callers that know a revision's change vector but not its etag on this
 // replica.
-func (c *Cursor) GetVersion(tx storage.Tx, id, changeVector string) (Row, bool, error) {
-	return c.get(tx, id, 0, changeVector)
+func (c *Cursor) GetVersion(tx storage.Tx, id string, v Version) (Row, bool, error) {
+	return c.get(tx, id, 0, v)
 }
 
-func (c *Cursor) get(tx storage.Tx, id string, etag int64, changeVector string) (row Row, ok bool, err error) {
+func (c *Cursor) get(tx storage.Tx, id string, etag int64, v Version) (row Row, ok bool, err error) {
 	store := c.db.Store()
 	var found step
 	var previous *docstore.Document
 	if c.source.Revisions {
 		previous = new(docstore.Document)
-		found, ok, err = c.source.revisionStep(tx, store, id, etag, changeVector)
+		found, ok, err = c.source.revisionStep(tx, store, id, etag, v)
 	} else {
 		found, ok, err = c.source.latestStep(tx, store, id)
 	}

@@ -61,7 +61,7 @@ func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 		t.Fatalf("got %q, want %q", got, want)
 	}
 	a.view(func(tx *storage.ReadTx) {
-		row, ok, err := c.GetVersion(tx, "A", rows[2].ChangeVector)
+		row, ok, err := c.GetVersion(tx, "A", feed.Version{ChangeVector: rows[2].ChangeVector, Deleted: rows[2].Deleted})
 		if err != nil || !ok || row.Etag != rows[2].Etag || row.Previous == nil {
 			t.Errorf("GetVersion() = %+v, %t, %v; want the third revision with its predecessor", row, ok, err)
 		}

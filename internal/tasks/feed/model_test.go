@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
@@ -476,7 +477,7 @@ func (m *model) handledDeleteAfterEachVersion(id string) bool {
 // existed.
 func (m *model) isLateRevision(row feed.Row) (late bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
-		step, ok, err := m.cursor.r.Store().ChangeFeed().RevisionStep(tx, row.ID, row.Etag, "")
+		step, ok, err := m.cursor.r.Store().ChangeFeed().RevisionStep(tx, row.ID, row.Etag, "", revision.AllTypes)
 		must(m.t, err)
 		late = m.source.Revisions && ok && step.Flags()&docrow.Late != 0 && !m.written[row.ChangeVector]
 	})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -170,10 +171,14 @@ func (s Source) latestStep(tx storage.Tx, store *bundle.Store, id string) (last 
 }
 
 // revisionStep returns the step of one revision of a document, and whether it exists. The caller
-// identifies the revision either by its local etag or by its change vector, and leaves the other
+// identifies the revision either by its local etag or by its version, and leaves the other
 // argument zero.
-func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, changeVector string) (step, bool, error) {
-	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, changeVector, s.collectionNames()...)
+func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, v Version) (step, bool, error) {
+	types := revision.Puts
+	if v.Deleted {
+		types = revision.Deletes
+	}
+	doc, ok, err := store.ChangeFeed().RevisionStep(tx, id, etag, v.ChangeVector, types)
 	return step{etag: doc.Etag, doc: &doc}, ok, err
 }
 

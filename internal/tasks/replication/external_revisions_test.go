@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -41,7 +42,9 @@ func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
 			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
 		}
 		must(t, a.db.View(func(tx *storage.ReadTx) (err error) {
-			if n := testing.AllocsPerRun(1, func() { _, _, err = a.db.Store().ChangeFeed().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID()) }); n >= revisions {
+			if n := testing.AllocsPerRun(1, func() {
+				_, _, err = a.db.Store().ChangeFeed().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID(), revision.AllTypes)
+			}); n >= revisions {
 				t.Errorf("a lookup among %d revisions took %v allocations, want fewer than one per revision", revisions, n)
 			}
 			return err

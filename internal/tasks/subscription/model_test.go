@@ -135,7 +135,7 @@ func (m *queueModel) isInFeed(v *version) bool { return m.opts.revisions || m.cu
 
 // lookupRecord returns the retry or dead letter for exactly the version v, if there is one.
 func (m *queueModel) lookupRecord(v *version) (deadletter.Entry, bool) {
-	record, ok := m.records[m.q.recordKey(v.id, v.vector)]
+	record, ok := m.records[m.q.recordKey(v.id, v.vector, v.deleted)]
 	return record, ok && record.ChangeVector == v.vector
 }
 
@@ -203,7 +203,7 @@ func (m *queueModel) read(sel *selection, enough func() bool) {
 			q.skip(v.etag)
 			continue
 		}
-		if key := q.recordKey(v.id, v.vector); m.records[key].ID != "" {
+		if key := q.recordKey(v.id, v.vector, v.deleted); m.records[key].ID != "" {
 			q.scheduleWrite(key, nil)
 		}
 		if !v.matches {

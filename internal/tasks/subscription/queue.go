@@ -119,9 +119,9 @@ func (q *queue) takeEffects() effects {
 }
 
 // recordKey returns the key of a row's retry or dead letter.
-func (q *queue) recordKey(id, vector string) deadletter.Key {
+func (q *queue) recordKey(id, vector string, deleted bool) deadletter.Key {
 	if q.revisions {
-		return deadletter.Key{ID: foldID(id), Revision: vector}
+		return deadletter.Key{ID: foldID(id), Revision: vector, Deleted: deleted}
 	}
 	return deadletter.Key{ID: foldID(id)}
 }
@@ -215,7 +215,7 @@ func (q *queue) complete(e *entry) {
 // the time of its next one. r is the row's current state. If the same version is already queued,
 // that entry becomes the retry. An entry for another version is abandoned.
 func (q *queue) loadRetry(r row, tries int, due time.Time) {
-	key := q.recordKey(r.id, r.vector)
+	key := q.recordKey(r.id, r.vector, r.deleted)
 	e := q.storedRetries[key]
 	if group := q.docs[key.ID]; e == nil && group != nil && !q.revisions {
 		e = group.newest // the row may have been read from the feed before its retry was replicated here
@@ -236,7 +236,7 @@ func (q *queue) loadRetry(r row, tries int, due time.Time) {
 // discardRetry abandons an entry whose retry record was removed or replaced by another writer.
 func (q *queue) discardRetry(e *entry) {
 	if e.storedAsRetry {
-		delete(q.storedRetries, q.recordKey(e.id, e.vector))
+		delete(q.storedRetries, q.recordKey(e.id, e.vector, e.deleted))
 		e.storedAsRetry = false
 	}
 	q.supersede(e)

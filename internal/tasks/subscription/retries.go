@@ -109,7 +109,7 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 // there is one.
 func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
-	key := q.recordKey(record.ID, record.ChangeVector)
+	key := q.recordKey(record.ID, record.ChangeVector, record.Deleted)
 	e := q.storedRetries[key]
 	switch {
 	case record.Revision != q.revisions: // the query was changed to or from revisions after the record was written
@@ -150,7 +150,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 // therefore have been purged, or the ID may since have been used in another collection. Such a
 // delete is delivered as the record describes it, unless the document has been recreated.
 func (d *dispatcher) loadRecordRow(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
-	r, ok, err := d.cursor.GetVersion(tx, record.ID, record.ChangeVector)
+	r, ok, err := d.cursor.GetVersion(tx, record.ID, feed.Version{ChangeVector: record.ChangeVector, Deleted: record.Deleted})
 	if err != nil || !record.Deleted || record.Revision || ok && !r.Deleted {
 		return r, ok, err
 	}
@@ -172,7 +172,7 @@ func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool,
 		}
 		return r, ok, err
 	}
-	record, ok, err := d.list.Get(tx, d.queue.recordKey(e.id, e.vector))
+	record, ok, err := d.list.Get(tx, d.queue.recordKey(e.id, e.vector, e.deleted))
 	if err != nil || !ok {
 		d.queue.discardRetry(e)
 		return r, false, err
@@ -191,7 +191,7 @@ func (d *dispatcher) reconcileWithRecord(tx storage.Tx, r *feed.Row) (isStored b
 	if !d.hasRecords {
 		return false, nil
 	}
-	key := d.queue.recordKey(r.ID, r.ChangeVector)
+	key := d.queue.recordKey(r.ID, r.ChangeVector, r.Deleted)
 	record, ok, err := d.list.Get(tx, key)
 	switch {
 	case err != nil || !ok:
@@ -224,12 +224,12 @@ func (d *dispatcher) clearRecordsOfDeleted(tx storage.Tx) (more bool, err error)
 }
 
 func (d *dispatcher) clearRecordIfDeleted(tx storage.Tx, id string) error {
-	key := d.queue.recordKey(id, "")
+	key := d.queue.recordKey(id, "", false)
 	record, ok, err := d.list.Get(tx, key)
 	if err != nil || !ok {
 		return err
 	}
-	r, ok, err := d.cursor.GetVersion(tx, id, record.ChangeVector)
+	r, ok, err := d.cursor.GetVersion(tx, id, feed.Version{ChangeVector: record.ChangeVector})
 	if err == nil && (!ok || r.Deleted) {
 		d.queue.supersedeDocument(id)
 		d.queue.scheduleWrite(key, nil)
@@ -286,5 +286,12 @@ func (d *dispatcher) writeRecords(ctx context.Context, writes map[deadletter.Key
 }
 
 func compareKeys(a, b deadletter.Key) int {
-	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Revision, b.Revision))
+	order := cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Revision, b.Revision))
+	switch {
+	case order != 0 || a.Deleted == b.Deleted:
+		return order
+	case a.Deleted:
+		return -1
+	}
+	return 1
 }

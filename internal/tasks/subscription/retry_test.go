@@ -11,9 +11,13 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -284,6 +288,53 @@ func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 		}
 		w.ack("a").wantBatch("a a").ack()
 		task.wantRecords("a Dead 2")
+	})
+}
+
+// clusterPut is the command that applies a cluster-wide put of the document "a".
+type clusterPut struct {
+	index      int64
+	collection string
+}
+
+func (c clusterPut) SizeBytes() int          { return 0 }
+func (c clusterPut) Traits() database.Traits { return database.Ordinary }
+
+func (c clusterPut) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	data, err := jsondoc.Parse(fmt.Appendf(nil, `{"@metadata":{"@collection":%q}}`, c.collection))
+	if err != nil {
+		return err
+	}
+	clusterTx := docstore.ClusterTx{Index: c.index, ID: "c123456789012345678901", At: time.Now()}
+	return store.ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "a", Data: data})
+}
+
+// The delete revision and the put revision of a cluster-wide change of collection have the same
+// change vector. Each gets its own dead letter, and is retried as it was first delivered.
+func TestRevisions_OfCollectionChangeAreRetriedSeparately(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newDefaultNode(t)
+		n.db.Store().Configure(func(cfg *docpolicy.Config) {
+			cfg.Revisions = &docpolicy.RevisionConfig{Default: &docpolicy.Revisions{}}
+		})
+		task := n.create("steps", "from @all_docs (Revisions = true)", options{Retries: 1}).start()
+		n.db.MustDo(clusterPut{1, "Old"})
+		w := task.connect(workerOptions{}).wantBatch("a").ack()
+		n.db.MustDo(clusterPut{2, "New"})
+		readPair := func() []string {
+			items := w.wantBatch("a a").batch.Items
+			return []string{string(items[0].Data), string(items[1].Data)}
+		}
+		want := readPair()
+		w.ack("a").wantBatch("a").ack("a")
+		task.wantRecords("a Dead 1", "a Dead 1")
+
+		task.retryDeadLetters()
+		if got := readPair(); !slices.Equal(got, want) {
+			t.Errorf("the retries are %q, want %q", got, want)
+		}
+		w.ack()
+		task.wantRecords()
 	})
 }
 

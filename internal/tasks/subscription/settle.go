@@ -122,7 +122,7 @@ func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	}
 	record := q.storeRetry(e, now, failure.Error)
 	record.Dead, record.NextTry = true, time.Time{}
-	delete(q.storedRetries, q.recordKey(e.id, e.vector))
+	delete(q.storedRetries, q.recordKey(e.id, e.vector, e.deleted))
 	q.remove(e)
 }
 
@@ -134,7 +134,7 @@ func (q *queue) backoff(tries int) time.Duration {
 // storeRetry schedules a write of the entry's retry record to the database, and closes its row, so
 // that the position can pass it. It returns the record, which the caller may still modify.
 func (q *queue) storeRetry(e *entry, now time.Time, message string) *deadletter.Entry {
-	key := q.recordKey(e.id, e.vector)
+	key := q.recordKey(e.id, e.vector, e.deleted)
 	record := &deadletter.Entry{
 		ID: e.id, ChangeVector: e.vector, Revision: q.revisions, Deleted: e.deleted, OrderingKey: e.key,
 		Tries: e.failedTries, Error: message, FailedAt: now, NextTry: e.due,
@@ -152,7 +152,7 @@ func (q *queue) storeRetry(e *entry, now time.Time, message string) *deadletter.
 // deleteRetry schedules the removal of the entry's retry record, if it has one.
 func (q *queue) deleteRetry(e *entry) {
 	if e.storedAsRetry {
-		key := q.recordKey(e.id, e.vector)
+		key := q.recordKey(e.id, e.vector, e.deleted)
 		delete(q.storedRetries, key)
 		q.scheduleWrite(key, nil)
 		e.storedAsRetry = false

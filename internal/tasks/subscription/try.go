@@ -102,7 +102,7 @@ func (d *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (r
 		if err != nil {
 			return nil, err
 		}
-		r, ok, err := d.cursor.GetVersion(tx, ids[0], doc.ChangeVector)
+		r, ok, err := d.cursor.GetVersion(tx, ids[0], feed.Version{ChangeVector: doc.ChangeVector})
 		if err == nil && ok {
 			err = d.addRow(&r)
 		}
