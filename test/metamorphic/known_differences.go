@@ -3,11 +3,6 @@ package metamorphic
 // knownDifferences lists what the tests tolerate. Each entry describes a behavior and its cause.
 // When the cause is gone, delete the entry: its script in testdata is then a regression test.
 var knownDifferences = []knownDifference{
-	// Retention removes time series entries only on the node that runs the job.
-	{"series-retention", func(d difference) bool {
-		return d.with(betweenReplicas) && d.in(series, lists, flags) && d.has("series-policy") &&
-			d.got[series] != d.want[series]
-	}},
 	// The two revisions of a cluster-wide change of collection share a change vector, except on a
 	// sole replica with external replication, which adds an entry of its own to each. Loading,
 	// reverting and deleting by vector then select other revisions.
