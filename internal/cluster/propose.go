@@ -218,11 +218,19 @@ func (c *Cluster) stoppedError() error {
 	return &ClosedError{}
 }
 
+// CheckRequestID rejects a request ID that is too long to be stored.
+func CheckRequestID(id string) error {
+	if len(id) > requestIDBytesMax {
+		return &state.InvalidCommandError{Field: "raft-request-id", Reason: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
+	}
+	return nil
+}
+
 // prepare rejects commands that are invalid in every State, adds the time and random values to p,
 // and seals and encodes it.
 func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, error) {
-	if len(p.RequestID) > requestIDBytesMax {
-		return nil, &state.InvalidCommandError{Field: "raft-request-id", Reason: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
+	if err := CheckRequestID(p.RequestID); err != nil {
+		return nil, err
 	}
 	if cmd, ok := p.Command.(state.CreateDatabase); ok {
 		if err := state.ValidateName(cmd.Name); err != nil {

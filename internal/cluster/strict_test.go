@@ -3,9 +3,11 @@ package cluster_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
@@ -84,5 +86,35 @@ func TestAppendWriteSet_SurvivesPowerCut(t *testing.T) {
 		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("after a power cut, the write sets are %v, %v, want %v", got, err, want)
 		}
+	}
+}
+
+func TestAppendWriteSet_ValidatesTransactions(t *testing.T) {
+	t.Parallel()
+	c := openWithDatabase(t, testOptions(memfs.New()))
+	propose(t, c, state.PutSettings{Name: "db", Settings: json.RawMessage(`{"Consistency.Mode":"Strict"}`)})
+	d, _ := c.State().Database("db")
+	proposer := values.StrictProposer{Name: d.Name, DatabaseID: d.ID, Tag: c.Tag(), Generation: d.StrictSince}
+	propose(t, c, values.EnterStrictMode{StrictProposer: proposer})
+	create := func(requestID, key string) values.StrictTransaction {
+		return values.StrictTransaction{RequestID: requestID, Exchanges: []values.ExchangeWrite{{Key: key, Value: json.RawMessage(`{}`)}}}
+	}
+	var sequence int64
+	f := func(wantAccepted bool, transactions ...values.StrictTransaction) {
+		t.Helper()
+		sequence++
+		set := values.AppendWriteSet{StrictProposer: proposer, Sequence: sequence, Transactions: transactions}
+		if got := propose(t, c, set).Numbers[0] > 0; got != wantAccepted {
+			t.Errorf("accepted = %v, want %v", got, wantAccepted)
+		}
+	}
+	f(true, create("1", "a"), create("2", "b"))
+	f(false, create("3", "c"), create("4", "b")) // The value exists.
+	f(false, create("2", "c"))                   // The request has been decided.
+	f(true, create("3", "c"))
+
+	separate := values.Transaction{Name: "db", Documents: []values.DocumentWrite{documentWrite("a", 0)}}
+	if _, err := c.Propose(t.Context(), cluster.Proposal{Command: separate}); !errors.Is(err, values.ErrNeedsWriteSet) {
+		t.Errorf("a transaction outside a write set got %v, want ErrNeedsWriteSet", err)
 	}
 }

@@ -29,7 +29,8 @@
 // acknowledges the writes.
 //
 // In a strict database, the committer commits a batch only after a Sequencer has ordered its effects
-// among all replicas (sequencer.go, strict_batch.go).
+// among all replicas (sequencer.go, strict_batch.go). That includes cluster-wide transactions
+// (ordered_transaction.go).
 //
 // Changes are published to subscribers (outbox.go, package changes) after they are durable and
 // readable, so a subscriber can always read what it is notified of. They are published before Do

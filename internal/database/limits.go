@@ -43,7 +43,10 @@ const (
 	// writeSetBytesMax limits the effects of one batch in a strict database. They form one entry of
 	// the cluster's log, which every node holds in memory several times.
 	writeSetBytesMax = 32 << 20
-	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
+	// transactionBytesMax replaces it for a cluster-wide transaction, which may be as large as in an
+	// available database. The limit of a Raft command is normally lower.
+	transactionBytesMax = 512 << 20
+	rollbackCountMax    = 8 // rollbacks in one batch before its commands run one by one
 
 	// reservedBytesMax is the disk space reserved for deletes, which must store tombstones before
 	// anything is freed. The tombstones of a large database may allocate 4 MiB of pages at once

@@ -235,7 +235,7 @@ func encodeCommand(cmd Command) (recording.Kind, [][]byte) {
 		return recording.Delete, [][]byte{[]byte(c.ID), []byte(c.Expected.String())}
 	case *DeletePrefix:
 		return recording.DeletePrefix, [][]byte{[]byte(c.Prefix)}
-	case *Batch, *Patch, *ApplyEntries, *ApplyClusterTx, *ApplySchedule:
+	case *Batch, *Patch, *OrderedTransaction, *ApplyEntries, *ApplyClusterTx, *ApplySchedule:
 		var fields [][]byte
 		for cmd := range simpleCommands(cmd) {
 			kind, parts := encodeCommand(cmd)
@@ -293,6 +293,8 @@ func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 			}
 		}
 		return true
+	case *OrderedTransaction:
+		return !c.Out.IsWritten || eachSimpleCommand(&Batch{Commands: c.Writes}, yield)
 	case *ApplyEntries:
 		return eachSimpleCommand(&Batch{Commands: c.Entries[:c.Applied]}, yield)
 	case *ApplyClusterTx:

@@ -48,7 +48,8 @@ type WriteSet struct {
 	Written changevector.Vector // the entry of the last write in Changes; nil without Changes
 	Changes []byte              // encoded by package writeset; nil if the batch has changed nothing
 
-	UniqueEtag uint64 // the Etag of the UniqueConstraints that the batch satisfies
+	UniqueEtag   uint64                // the Etag of the UniqueConstraints that the batch satisfies
+	Transactions []*OrderedTransaction // the cluster-wide transactions that have run without an error
 }
 
 // ErrRejected reports that the log has not accepted a write set.

@@ -65,6 +65,8 @@ type strictAttempt struct {
 	refusal   error
 	rollbacks int
 	unique    uniqueChecker
+
+	transactions transactionSet // of the current run
 }
 
 // errRollBack makes strictAttempt.run start over without the commands that have failed.
@@ -173,7 +175,8 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 	if err := a.unique.begin(tx); err != nil {
 		return nil, a.refuse(err)
 	}
-	changes := writeset.Builder{Store: store, BytesMax: writeSetBytesMax}
+	a.transactions = transactionSet{}
+	changes := writeset.Builder{Store: store}
 	changes.Grow(min(a.sizeBytes+len(a.commands)*commandOverheadBytes, mergeBytesMax))
 	store.RecordRemovedAttachmentsTo(&changes.Removed)
 	defer store.RecordRemovedAttachmentsTo(nil)
@@ -185,6 +188,10 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 			return nil, a.rollBackAt(i)
 		}
 		isFirst := changes.IsEmpty()
+		changes.BytesMax = writeSetBytesMax
+		if _, isTransaction := p.cmd.(*OrderedTransaction); isTransaction && isFirst {
+			changes.BytesMax = transactionBytesMax
+		}
 		if err := changes.Add(tx, etag); err != nil {
 			p.err = err
 			if ExceedsStrictLimit(err) && !isFirst {
@@ -196,6 +203,7 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 			return nil, err
 		}
 	}
+	set.Transactions = a.transactions.list
 	if set.Changes, err = changes.Finish(tx); set.Changes != nil {
 		tag, id := store.LastWriter()
 		set.Written = changevector.Vector{{Tag: tag, Etag: etag, DatabaseID: id}}
@@ -206,11 +214,29 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 // runOrderedCommand is runCommand for an ordered command. It marks only this run as ordered, because
 // the command may run again after a switch to the default mode.
 func (a *strictAttempt) runOrderedCommand(tx *storage.WriteTx, p *pendingCommand) (mustRollBack bool) {
+	if t, ok := p.cmd.(*OrderedTransaction); ok {
+		return a.runTransaction(tx, p, t)
+	}
 	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil {
 		b.Idempotency.isOrdered = true
 		defer func() { b.Idempotency.isOrdered = false }()
 	}
 	return a.runCommand(tx, p)
+}
+
+// runTransaction is runOrderedCommand for t, the command of p.
+func (a *strictAttempt) runTransaction(tx *storage.WriteTx, p *pendingCommand, t *OrderedTransaction) (mustRollBack bool) {
+	if a.transactions.overlaps(t) {
+		p.err = errResubmit
+		return false
+	}
+	t.isOrdered = true
+	mustRollBack = a.runCommand(tx, p)
+	t.isOrdered = false
+	if p.err == nil {
+		a.transactions.add(t)
+	}
+	return mustRollBack
 }
 
 // rollBackAt handles the failure of the command at position i after it has changed something. To
@@ -253,6 +279,9 @@ func (a *strictAttempt) append(ctx context.Context, tx *storage.WriteTx, set *Wr
 	}
 	a.isInLog = true
 	tx.LiftLimits() // The batch can no longer be refused.
+	for _, t := range set.Transactions {
+		t.Out.Position = position
+	}
 	if set.Changes == nil {
 		return nil
 	}

@@ -199,3 +199,33 @@ func TestStrict_WriteSetAfterAGapIsAtomic(t *testing.T) {
 		}
 	}
 }
+
+type fixedCondition bool
+
+func (c fixedCondition) Check(storage.Tx, *docstore.Store) (bool, error) { return bool(c), nil }
+func (fixedCondition) SizeBytes() int                                    { return 0 }
+
+func TestOrderedTransaction_SharesWriteSetUnlessItOverlaps(t *testing.T) {
+	t.Parallel()
+	f := func(first, second *database.OrderedTransaction, wantShared bool) {
+		t.Helper()
+		db := openDB(t, memfs.New())
+		if err := db.Do(t.Context(), first); !errors.Is(err, database.ErrNotStrict) {
+			t.Errorf("Do = %v, want ErrNotStrict", err)
+		}
+		db.SetSequencer(&scriptedSequencer{})
+		must(t, errors.Join(runQueuedWith(t, db, db.Do, []database.Command{first, second})...))
+		if got := first.Out.Position == second.Out.Position; got != wantShared {
+			t.Errorf("the transactions share a write set: %v, want %v", got, wantShared)
+		}
+	}
+	put := func(requestID, key string, condition fixedCondition) *database.OrderedTransaction {
+		return &database.OrderedTransaction{
+			Writes: []database.Command{newPut(key, `{}`)}, Condition: condition, RequestID: requestID, Keys: []string{key},
+		}
+	}
+	f(put("", "a", true), put("", "b", true), true)
+	f(put("1", "a", false), put("2", "a", false), true)
+	f(put("1", "a", true), put("2", "a", true), false)
+	f(put("1", "a", false), put("1", "a", true), false)
+}

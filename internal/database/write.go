@@ -63,6 +63,8 @@ func prevalidate(store *bundle.Store, cmd Command) {
 		cmd.In.ValidatedBy, _ = store.Validate(cmd.In.ID, cmd.In.Data)
 	case *Restore:
 		cmd.In.Put.ValidatedBy, _ = store.Validate(cmd.In.Put.ID, cmd.In.Put.Data)
+	case *OrderedTransaction:
+		prevalidate(store, &Batch{Commands: cmd.Writes})
 	case *Batch:
 		for _, inner := range cmd.Commands {
 			prevalidate(store, inner)

@@ -182,8 +182,9 @@ func (n *testNode) importDump(database, dump string) {
 // document and a compare-exchange value, and overwrites the value "count". The restore points are
 // given alternately as a time and as the ID of a storage transaction.
 func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
-	for _, encrypted := range []bool{false, true} {
-		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
+	for variant := range 4 {
+		encrypted, mode := variant%2 == 1, []string{"Available", "Strict"}[variant/2]
+		t.Run(fmt.Sprint(mode, ",encrypted=", encrypted), func(t *testing.T) {
 			t.Parallel()
 			n, folder := startNode(t), t.TempDir()
 			source := object{"BackupLocation": folder}
@@ -191,7 +192,7 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 				n.mustRequest("POST", "/admin/secrets?name=Shop", testKey(1))
 				source["BackupEncryptionSettings"] = object{"Key": testKey(1)}
 			}
-			n.createDatabase("Shop", 1, object{"Encrypted": encrypted})
+			n.createDatabase("Shop", 1, object{"Encrypted": encrypted, "Settings": object{"Consistency.Mode": mode}})
 			n.mustRequest("POST", "/databases/Shop/admin/periodic-backup", object{
 				"Name": "log", "BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "LocalSettings": object{"FolderPath": folder},
 			})

@@ -23,7 +23,7 @@ import (
 // A strictPeriod is the time from a switch to strict consistency until the switch back. Its clients
 // use documents of their own, because writes outside the period need not be linearizable:
 //
-//   - registers, which transactions replace with optimistic concurrency;
+//   - registers, which transactions replace with optimistic concurrency or in cluster-wide sessions;
 //   - the mixed register, which ordinary writes and cluster-wide transactions overwrite;
 //   - orders. A transaction creates an order, and increments a counter of the document "total". The
 //     counter must therefore always equal the number of orders.
@@ -328,7 +328,50 @@ func swapStrict(c *client) error {
 		put := docstore.Put{ID: id, Expected: expected, Data: c.parseDoc(strictDocument, op.Writes[id])}
 		batch.Commands = append(batch.Commands, &database.Put{In: put})
 	}
+	if c.rand.IntN(2) == 0 {
+		return c.swapClusterWide(p, op, loaded.vectors)
+	}
 	return c.recordStrictWrite(op, c.finishRequest(p, c.db.Do(c.ctx, batch)))
+}
+
+const changedOutcome invariant = "retry with another outcome"
+
+// swapClusterWide makes the writes of op in a cluster-wide transaction that also creates a
+// compare-exchange value. Half of the requests are sent again to a random node.
+func (c *client) swapClusterWide(p *strictPeriod, op histories.Op, vectors map[string]string) error {
+	c.traceDetail = " cluster-wide"
+	requestID := p.id(fmt.Sprint("swap/", c.number))
+	cmd := values.Transaction{Name: dbName, Exchanges: []values.ExchangeWrite{{Key: requestID, Value: []byte(`{"Object":1}`)}}}
+	var loadedVectors []string
+	for _, id := range sortedKeys(op.Writes) {
+		write := values.DocumentWrite{ID: id}
+		if op.Writes[id] != 0 {
+			write.Document = fmt.Appendf(nil, strictDocument, op.Writes[id])
+		}
+		cmd.Documents = append(cmd.Documents, write)
+		loadedVectors = append(loadedVectors, vectors[id])
+	}
+	var errs []error
+	for range 1 + c.rand.IntN(2) {
+		_, _, err := c.proc.ClusterTx().Transact(c.ctx, requestID, cmd, loadedVectors)
+		errs = append(errs, c.finishRequest(p, err))
+		if c.switchNode(); c.enterPeriod() != p {
+			break
+		}
+	}
+	isCommitted := slices.Contains(errs, nil)
+	isConflict := slices.ContainsFunc(errs, func(err error) bool { return err != nil && kind.Of(err) == kind.Conflict })
+	switch {
+	case isCommitted && isConflict:
+		c.sim.reportViolation(changedOutcome, "%s: %v", requestID, errs)
+	case isCommitted:
+		return c.recordStrictWrite(op, nil)
+	case isConflict:
+		c.record(op, histories.Conflict)
+	default:
+		c.record(op, histories.Unknown)
+	}
+	return errors.Join(errs...)
 }
 
 // strictDocument is the format of a period's documents. Its argument is the value of a register.

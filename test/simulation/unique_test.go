@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -18,18 +19,29 @@ const duplicateValue invariant = "duplicate despite a unique constraint"
 // seatConstraint is added and removed while clients give a few documents one of a few seat numbers.
 var seatConstraint = state.UniqueDefinition{Name: "seats", Collection: "Seats", Fields: []string{"Object"}}
 
-// takeSeat writes or deletes a seat, and then checks the constraint on a random node.
+// takeSeat writes or deletes a seat, in an ordinary or a cluster-wide transaction, and then checks
+// the constraint on a random node.
 func takeSeat(c *client) error {
 	if c.enterPeriod() == nil {
 		return errSkipped
 	}
 	id := fmt.Sprint(strictPrefix, "seat/", c.rand.IntN(3))
+	write := values.DocumentWrite{ID: id}
 	var cmd database.Command = &database.Delete{ID: id}
 	if c.rand.IntN(4) > 0 {
 		data := c.parseDoc(`{"Object":%d,"@metadata":{"@collection":"Seats"}}`, c.rand.IntN(3))
 		cmd = &database.Put{In: docstore.Put{ID: id, Data: data}}
+		write.Document = data.Text()
 	}
-	err := c.errOrDied(c.db.Do(c.ctx, cmd))
+	var err error
+	if c.rand.IntN(2) == 0 {
+		err = c.db.Do(c.ctx, cmd)
+	} else {
+		c.traceDetail = " cluster-wide"
+		transaction := values.Transaction{Name: dbName, Unguarded: true, Documents: []values.DocumentWrite{write}}
+		_, _, err = c.proc.ClusterTx().Transact(c.ctx, "", transaction, []string{""})
+	}
+	err = c.errOrDied(err)
 	c.switchNode()
 	c.checkSeats()
 	return err

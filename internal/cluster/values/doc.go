@@ -12,6 +12,7 @@
 // commands. Its documents stay in the store until every replica of the database has applied them.
 //
 // The write sets of strict databases (strict.go) are stored and confirmed like such transactions.
+// They also carry the cluster-wide transactions of those databases (strict_transaction.go).
 //
 // An atomic guard is a compare-exchange value that records which cluster-wide transaction last
 // wrote a document, so that conflicting transactions are detected. A document that was restored

@@ -15,6 +15,8 @@ type Change struct {
 	Values      []CompareExchange   `json:",omitempty"` // includes guards; a deleted value has a nil Value
 	Identities  []Identity          `json:",omitempty"`
 	Transaction *PendingTransaction `json:",omitempty"`
+	// HasWriteSet is set if Values belong to transactions whose documents are in the entry's write set.
+	HasWriteSet bool `json:",omitempty"`
 }
 
 // CommitPoint records when this node applied a Change, and how far its replica of the database had

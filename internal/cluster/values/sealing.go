@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -212,7 +213,13 @@ func (c Transaction) seal(s *Sealer) (Command, error) {
 	return c, nil
 }
 
-func (c AppendWriteSet) seal(s *Sealer) (Command, error) {
+func (c AppendWriteSet) seal(s *Sealer) (_ Command, err error) {
+	c.Transactions = slices.Clone(c.Transactions)
+	for i, t := range c.Transactions {
+		if c.Transactions[i], err = t.seal(s); err != nil {
+			return nil, err
+		}
+	}
 	if len(c.Changes) == 0 {
 		return c, nil
 	}

@@ -30,6 +30,10 @@ type StrictLog struct {
 	// the proposer if it was a write set.
 	LastIndex uint64 `json:",omitempty"`
 	LastTag   string `json:",omitempty"`
+	// TransactionIndex is the log index of the last write set with a StrictTransaction, and
+	// TransactionVector covers the writes up to it. Both outlast the generation.
+	TransactionIndex  uint64 `json:",omitempty"`
+	TransactionVector string `json:",omitempty"`
 	// Waiting lists the nodes that have requested a turn. Only the first may append a write set.
 	Waiting []Turn `json:",omitempty"`
 	// Decisions holds the outcome of the last AppendWriteSet of each node.
@@ -71,6 +75,15 @@ func (l *StrictLog) MayAppend(tag string) bool { return len(l.Waiting) == 0 || l
 
 func (l *StrictLog) endTurn(tag string) {
 	l.Waiting = slices.DeleteFunc(l.Waiting, func(t Turn) bool { return t.Tag == tag })
+}
+
+// start records that all replicas have entered strict mode. Required then covers every write that
+// still exists, so cluster-wide sessions stop waiting for any that were lost.
+func (l *StrictLog) start() {
+	if !l.Started && l.TransactionVector != "" {
+		l.TransactionVector = l.Required
+	}
+	l.Started = true
 }
 
 // require adds a change vector to Required. Its proposer has checked that it is valid.
@@ -119,7 +132,7 @@ const Overtaken = -1
 // AppendWriteSet appends a write set, if its proposer had all earlier writes and no other node has
 // the turn. Outcome.Numbers[0] is the log index at which it was accepted, or 0 if it was rejected.
 //
-// Without Changes, it stores nothing and needs no turn. It then only confirms that the proposer was
+// Without Changes, it stores no write set and needs no turn. It then confirms that the proposer was
 // current, which makes results such as a concurrency error valid.
 type AppendWriteSet struct {
 	StrictProposer
@@ -132,6 +145,8 @@ type AppendWriteSet struct {
 	Changes  []byte `json:"-"`          // encoded by package writeset
 	// UniqueEtag identifies the unique constraints against which the writes were checked.
 	UniqueEtag uint64 `json:",omitempty"`
+	// Transactions holds the cluster-wide transactions among the writes.
+	Transactions []StrictTransaction `json:",omitempty"`
 }
 
 // Type returns the command's name in the log.
@@ -156,6 +171,9 @@ func checkVector(field, text string) error {
 
 // IsStrictCommand reports whether cmd only orders the writes of a strict database.
 func IsStrictCommand(cmd Command) bool {
+	if set, ok := cmd.(AppendWriteSet); ok && len(set.Transactions) > 0 {
+		return false
+	}
 	_, ok := cmd.(interface{ isCurrent(*state.Database) bool })
 	return ok
 }
@@ -167,7 +185,9 @@ func (c EnterStrictMode) apply(w *Writer, _ state.Entry) (Outcome, error, error)
 	}
 	log.Entered = append(log.Entered, c.Tag)
 	log.require(c.Known)
-	log.Started = len(log.Missing(w.record)) == 0
+	if len(log.Missing(w.record)) == 0 {
+		log.start()
+	}
 	return Outcome{}, nil, w.putStrictLog(&log)
 }
 
@@ -197,9 +217,16 @@ func (c AppendWriteSet) apply(w *Writer, e state.Entry) (Outcome, error, error) 
 		return last.outcome(), nil, nil
 	}
 	decision := Decision{Sequence: c.Sequence}
-	if c.isValid(&log, w.record) {
+	isCurrent, err := c.hasCurrentTransactions(w)
+	if err != nil {
+		return Outcome{}, nil, err
+	}
+	if isCurrent && c.isValid(&log, w.record) {
 		decision.Index = e.Index
 		if err := c.accept(w, &log, e); err != nil {
+			return Outcome{}, nil, err
+		}
+		if err := c.applyTransactions(w, &log, e.Index); err != nil {
 			return Outcome{}, nil, err
 		}
 	}
@@ -229,7 +256,7 @@ func (c AppendWriteSet) isValid(log *StrictLog, d *state.Database) bool {
 }
 
 func (c AppendWriteSet) accept(w *Writer, log *StrictLog, e state.Entry) error {
-	log.Started = true
+	log.start()
 	log.endTurn(c.Tag)
 	if len(c.Changes) == 0 {
 		return nil

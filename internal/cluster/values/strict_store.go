@@ -63,7 +63,10 @@ func readStrictLog(tx storage.Tx, d *state.Database) (log StrictLog, err error) 
 		}
 	}
 	if log.Generation != d.StrictSince {
-		log = StrictLog{Generation: d.StrictSince, LastIndex: log.LastIndex, Decisions: log.Decisions}
+		log = StrictLog{
+			Generation: d.StrictSince, LastIndex: log.LastIndex, Decisions: log.Decisions,
+			TransactionIndex: log.TransactionIndex, TransactionVector: log.TransactionVector,
+		}
 	}
 	return log, nil
 }

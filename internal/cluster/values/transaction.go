@@ -134,4 +134,5 @@ func (x *ExchangeWrite) check() error {
 // TransactionOutcome is the outcome of a Transaction, in the form that is stored for retries.
 type TransactionOutcome struct {
 	Conflict *TransactionConflictError `json:",omitempty"` // why the transaction had no effect; nil if it succeeded
+	Written  *VectorRange              `json:",omitempty"` // set for a StrictTransaction that succeeded
 }

@@ -21,6 +21,9 @@ type transactionRow struct {
 // retries. A retry of a transaction that conflicted must return the same conflict, and not succeed
 // later.
 func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
+	if len(c.Documents) > 0 && w.usesWriteSets {
+		return Outcome{}, ErrNeedsWriteSet, nil
+	}
 	if len(c.Documents) > 0 && len(w.record.UniqueConstraints) > 0 && c.UniqueEtag != w.record.UniqueEtag {
 		return Outcome{}, ErrConstraintsChanged, nil
 	}

@@ -16,8 +16,8 @@ type PendingTransaction struct {
 	Index     uint64
 	At        time.Time // when it was proposed
 	Documents []DocumentWrite
-	// WriteSet is set instead of Documents for a batch of ordinary writes to a strict database.
-	WriteSet *WriteSet `json:"-"`
+	// WriteSet is set instead of Documents for a batch of writes to a strict database.
+	WriteSet *WriteSet `json:",omitempty"`
 }
 
 // PendingTransactions calls read with the transactions of d whose index is greater than afterIndex,

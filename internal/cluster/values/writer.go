@@ -97,6 +97,7 @@ type Writer struct {
 	appliedIndex        uint64
 	databaseID          string          // ID of the current entry's database
 	record              *state.Database // that database
+	usesWriteSets       bool            // UsesWriteSets for that database
 	changedStrictLogs   []string        // IDs of the databases whose StrictLog has changed
 	needsSync           bool            // the transaction has more than commands of strict databases
 	hasDroppedDatabases bool            // MarkDatabaseDropped has scheduled a database for purging
@@ -172,6 +173,7 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 		return Result{Index: e.Index, Err: err}, nil
 	}
 	w.databaseID, w.record = d.ID, d
+	w.usesWriteSets = UsesWriteSets(s, d)
 	w.change = Change{Index: e.Index}
 	out, rejected, err := cmd.apply(w, e)
 	if rejected != nil || err != nil {
@@ -180,7 +182,7 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 	if !w.change.isEmpty() {
 		w.tracker.sendToRecorders(w.databaseID, w.change)
 	}
-	return out.toResult(e.Index), w.recordRequest(e.RequestID, e.Index, out)
+	return out.toResult(e.Index), w.recordRequest(e.RequestID, e.Index, 0, out)
 }
 
 // completeRetry adds the compare-exchange value to the result of a retried request, because the
@@ -247,7 +249,8 @@ func findRequest(tx storage.Tx, id string) (Result, bool, error) {
 }
 
 // recordRequest stores the outcome of a request, and drops the oldest one beyond valueRequestsMax.
-func (w *Writer) recordRequest(id string, index uint64, out Outcome) error {
+// ordinal distinguishes the requests of one log entry.
+func (w *Writer) recordRequest(id string, index uint64, ordinal int, out Outcome) error {
 	if id == "" {
 		return nil
 	}
@@ -258,7 +261,11 @@ func (w *Writer) recordRequest(id string, index uint64, out Outcome) error {
 	if err != nil {
 		return err
 	}
-	if err := order.Put(encodeNumber(index), []byte(id)); err != nil {
+	key := encodeNumber(index)
+	if ordinal > 0 {
+		key = append(key, encodeNumber(uint64(ordinal))...)
+	}
+	if err := order.Put(key, []byte(id)); err != nil {
 		return err
 	}
 	if order.View().Entries() <= valueRequestsMax {

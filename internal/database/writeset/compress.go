@@ -11,15 +11,15 @@ const (
 	compressedMarker = 4
 	// compressedBytesMin is the size below which compression would not save a disk block.
 	compressedBytesMin = 2 << 10
-	// decompressedBytesMax keeps a damaged length from causing a huge allocation. It is well above
-	// the limit of a write set.
+	// decompressedBytesMax keeps a damaged length from causing a huge allocation. A larger write
+	// set stays uncompressed.
 	decompressedBytesMax = 64 << 20
 )
 
 // Compress returns the compressed form of a write set, or data itself if that is no larger. Every
 // node receives a write set and journals it twice, so compressing it once saves work overall.
 func Compress(data []byte) []byte {
-	if len(data) < compressedBytesMin {
+	if len(data) < compressedBytesMin || len(data) > decompressedBytesMax {
 		return data
 	}
 	dst := make([]byte, 1+s2.MaxEncodedLen(len(data)))

@@ -9,6 +9,7 @@
 // read of a cluster-wide session, and guards.go relates atomic guards to change vectors.
 //
 // The write sets of a strict database (see package strict) are applied and confirmed in the same way.
+// There, a transaction runs in the database's committer, and is part of a write set (strict.go).
 //
 // The server runs two loops of this package: RunApplier applies the transactions that no request
 // waits for and sends the confirmations, and RunExpiration deletes expired values. Each Replica has

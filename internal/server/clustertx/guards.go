@@ -24,7 +24,11 @@ type Guards struct {
 	clusterTxID string            // ID of the database's cluster-wide transactions in change vectors
 	indexByKey  map[string]uint64 // Raft index of each existing guard, by the guard's key
 
-	recreatedKeys map[string]bool // keys of the guards that values.RestoreGuards has recreated
+	detachedKeys map[string]bool // see values.CompareExchange.IsDetachedGuard
+	strictKeys   map[string]bool // see values.CompareExchange.IsStrictGuard
+
+	usesWriteSets bool                // see values.UsesWriteSets
+	strictVector  changevector.Vector // values.StrictLog.TransactionVector
 
 	// logEpochStart is the first index of the Raft log's current epoch. Each recovery of the
 	// cluster makes the log skip ahead to a new epoch (see state.IndexAfterRecovery), so entries
@@ -43,10 +47,18 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 		return Guards{}, err
 	}
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
-	g.recreatedKeys = map[string]bool{}
+	g.detachedKeys = map[string]bool{}
+	g.strictKeys = map[string]bool{}
+	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d)
 	g.logEpochStart = state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
-		var err error
+		log, err := v.StrictLog()
+		if err != nil {
+			return err
+		}
+		if g.strictVector, err = changevector.Parse(log.TransactionVector); err != nil {
+			return err
+		}
 		if g.Index, err = v.Index(); err != nil {
 			return err
 		}
@@ -60,7 +72,8 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 			}
 			if ok {
 				g.indexByKey[values.GuardKey(id)] = value.Index
-				g.recreatedKeys[values.GuardKey(id)] = value.IsRestoredGuard()
+				g.detachedKeys[values.GuardKey(id)] = value.IsDetachedGuard()
+				g.strictKeys[values.GuardKey(id)] = value.IsStrictGuard()
 			}
 		}
 		return nil
@@ -81,7 +94,9 @@ func (g *Guards) Vector(id, changeVector string) string {
 	if err != nil || writtenIndex == guardIndex || writtenIndex > int64(g.Index) {
 		return changeVector
 	}
-	if g.isOutdated(id, v) {
+	// A transaction in a write set compares the stored vector, and adds no entry to it.
+	isGuardImplied := g.usesWriteSets && !g.isAheadOf(id, v)
+	if isGuardImplied || g.strictKeys[values.GuardKey(id)] || g.isOutdated(id, v) {
 		return changeVector
 	}
 	if guardIndex != 0 {
@@ -99,7 +114,13 @@ func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector strin
 	if !ok {
 		return 0, "", false
 	}
-	return index, changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID).String(), true
+	v := changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID)
+	if g.usesWriteSets && !g.strictKeys[values.GuardKey(id)] {
+		// The deleted document may have had exactly this vector, and a session that has loaded it must
+		// conflict. No document has an entry for position 0 of a transaction.
+		v = v.With(docstore.OrderTag, int64(index)*docstore.ClusterTxWritesMax, g.clusterTxID)
+	}
+	return index, v.String(), true
 }
 
 // resolveExpectedGuards calls setExpectedGuards for the document writes in cmd, and recreates
@@ -113,10 +134,7 @@ func (s *Service) resolveExpectedGuards(ctx context.Context, cmd *values.Transac
 	if cmd.Unguarded || len(cmd.Documents) == 0 {
 		return nil
 	}
-	ids := make([]string, len(cmd.Documents))
-	for i := range cmd.Documents {
-		ids[i] = cmd.Documents[i].ID
-	}
+	ids := documentIDs(cmd.Documents)
 	for {
 		guards, err := s.Guards(cmd.Name, ids)
 		if err != nil {
@@ -150,7 +168,7 @@ type storedVersion struct {
 	exists bool
 }
 
-func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVersion, error) {
+func loadVersion(tx storage.Tx, store *docstore.Store, id string) (storedVersion, error) {
 	doc, exists, err := store.Get(tx, id)
 	text := doc.ChangeVector
 	if err == nil && !exists {
@@ -174,6 +192,9 @@ func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVe
 func (g *Guards) setExpectedGuards(
 	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, loadedVectors []string,
 ) (toRecreate []values.MissingGuard, err error) {
+	if err := g.checkStrictWrites(tx, store); err != nil {
+		return nil, err
+	}
 	for i := range writes {
 		w := &writes[i]
 		stored, err := loadVersion(tx, store, w.ID)
@@ -266,6 +287,9 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		if index == 0 && (deletedByClusterTx || len(stored.vector) == 0 && g.isInherited(loaded)) {
 			return 0, stale
 		}
+		if index == 0 && g.mayBeDeletedInWriteSet(loaded, stored.vector) {
+			return 0, stale
+		}
 		// If a rollback (see isOutdated) has removed the deleting transaction from the log, the
 		// guard is still in place. The caller has missed that delete if it has loaded a document,
 		// rather than only the guard.
@@ -282,10 +306,10 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		return 0, stale
 	}
 	// Queries and ordinary loads return the stored change vector, which does not contain the index
-	// of a recreated guard. If the caller has loaded the current version in that way, expect the
-	// recreated guard rather than the index in the vector.
+	// of a detached guard. If the caller has loaded the current version in that way, expect the
+	// detached guard rather than the index in the vector.
 	key := values.GuardKey(id)
-	if g.recreatedKeys[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
+	if g.detachedKeys[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
 		return g.indexByKey[key], nil
 	}
 	return index, nil

@@ -16,4 +16,7 @@ const (
 	// dryRunIndexOffset places a dry run after the transactions that commit while it is queued. The
 	// replica would otherwise skip it as already applied.
 	dryRunIndexOffset = 1 << 20
+
+	// guardWriteBytes is the approximate size of the write of an atomic guard in the log.
+	guardWriteBytes = 256
 )

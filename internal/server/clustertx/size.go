@@ -19,13 +19,11 @@ func (s *Service) checkSize(ctx context.Context, cmd *values.Transaction) error 
 	if err != nil {
 		return err
 	}
-	ids := make([]string, len(cmd.Documents))
 	sizeBytes := 0
-	for i, write := range cmd.Documents {
-		ids[i] = write.ID
+	for _, write := range cmd.Documents {
 		sizeBytes += len(write.Document)
 	}
-	if isLarge, err := db.MayExceedTxLimit(ids, sizeBytes); err != nil || !isLarge {
+	if isLarge, err := db.MayExceedTxLimit(documentIDs(cmd.Documents), sizeBytes); err != nil || !isLarge {
 		return err
 	}
 	if err := values.Check(*cmd); err != nil {

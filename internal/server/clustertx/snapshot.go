@@ -57,6 +57,9 @@ func (s *Service) View(ctx context.Context, name string, ids []string, hold *dat
 		}
 		var aheadIndex uint64
 		err = db.ViewWithHold(hold, "", func(tx *storage.ReadTx) (err error) {
+			if err := guards.checkStrictWrites(tx, db.Store().Documents()); err != nil {
+				return err
+			}
 			snapshot := Snapshot{DB: db, Tx: tx, Guards: guards}
 			if aheadIndex, err = snapshot.indexAheadOfLog(ids); err != nil || aheadIndex > awaited {
 				return err

@@ -39,20 +39,14 @@ func (s *Service) Transact(
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	if len(cmd.Documents) > 0 {
-		// The checks before the proposal read the replica.
-		if err := s.node.SyncStrict(ctx, cmd.Name); err != nil {
-			return cluster.Result{}, nil, err
-		}
-	}
-	result, err := s.propose(ctx, requestID, cmd, loadedVectors)
+	result, err := s.commit(ctx, requestID, cmd, loadedVectors)
 	if err != nil {
 		return result, nil, err
 	}
 	if result.Transaction == nil {
 		return result, nil, &state.InvalidCommandError{Field: "raft-request-id", Reason: "was used for a request of another kind before"}
 	}
-	db, err := s.DatabaseAt(ctx, cmd.Name, result.Index)
+	db, err := s.databaseWithEntry(ctx, cmd.Name, result.Index)
 	if err == nil {
 		// Another goroutine may have written the documents, but the caller's write concern must
 		// still cover them.

@@ -14,6 +14,7 @@ import (
 
 // proposeUnlessConstrained commits cmd, unless it puts a document into a collection with a unique
 // constraint. Replicas could not reject such a document, because the log has already committed it.
+// From state.WritePathVersion on, such a transaction is part of a write set instead.
 func (s *Service) proposeUnlessConstrained(ctx context.Context, requestID string, cmd values.Transaction) (cluster.Result, error) {
 	for {
 		if record, ok := s.cluster.State().Database(cmd.Name); ok {
@@ -50,7 +51,7 @@ func checkUnconstrained(record *state.Database, writes []values.DocumentWrite) e
 		}
 		if c, ok := record.UniqueConstraintOn(collection); ok {
 			return fault.Errorf(fault.Invalid, "a cluster-wide transaction cannot store document %q, because collection %q has "+
-				"unique constraint %q: use an ordinary session", w.ID, collection, c.Name)
+				"unique constraint %q: use an ordinary session, or finish the upgrade of the cluster", w.ID, collection, c.Name)
 		}
 	}
 	return nil

@@ -107,17 +107,19 @@ func (r *Replica) Append(ctx context.Context, s *database.WriteSet) (position in
 	if r.cluster.State().ClusterVersion() >= state.UniqueVersion {
 		changes = writeset.Compress(changes)
 	}
+	transactions := clustertx.StrictTransactions(s)
+	hasEffect := s.Changes != nil || len(transactions) > 0
 	r.advanceSequence(&log)
 	result, isUnknown, err := r.propose(ctx, values.AppendWriteSet{
-		StrictProposer: r.proposer(d), Sequence: r.sequence, UniqueEtag: s.UniqueEtag,
+		StrictProposer: r.proposer(d), Sequence: r.sequence, UniqueEtag: s.UniqueEtag, Transactions: transactions,
 		After: uint64(s.After), Known: s.Known.String(), Written: s.Written.String(), Changes: changes,
 	})
 	switch {
-	case err != nil && isUnknown && s.Changes != nil:
+	case err != nil && isUnknown && hasEffect:
 		return 0, &database.UnknownOutcomeError{Reason: err.Error()}
 	case err != nil:
 		return 0, r.notWritten(err)
-	case result.Numbers[0] == values.Overtaken && isUnknown && s.Changes != nil:
+	case result.Numbers[0] == values.Overtaken && isUnknown && hasEffect:
 		return 0, &database.UnknownOutcomeError{Reason: "a delayed proposal of this node has replaced its outcome"}
 	case result.Numbers[0] <= 0:
 		return 0, database.ErrRejected

@@ -42,7 +42,7 @@ func (e *exporter) exportIdentities() error {
 //
 // It omits the atomic guards that cluster-wide transactions wrote, because an import derives them
 // from the change vectors of their documents (see isClusterWide). It includes the guards that
-// values.RestoreGuards wrote, which their documents' change vectors do not reflect.
+// their documents' change vectors do not reflect (see values.CompareExchange.IsDetachedGuard).
 func (e *exporter) exportCompareExchange() error {
 	return e.exportClusterItems(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
@@ -57,7 +57,7 @@ func (e *exporter) exportCompareExchange() error {
 			if err != nil {
 				return err
 			}
-			if values.IsGuardKey(value.Key) && !value.IsRestoredGuard() || value.Index <= after {
+			if values.IsGuardKey(value.Key) && !value.IsDetachedGuard() || value.Index <= after {
 				continue
 			}
 			text := jsondoc.AppendString([]byte(`{"Key":`), value.Key)

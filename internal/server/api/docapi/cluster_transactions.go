@@ -40,6 +40,8 @@ type clusterOutcome struct {
 	now          time.Time
 	tx           *storage.ReadTx
 	store        *docstore.Store
+	// written is set if the transaction was part of a write set. Its documents then lack changeVector.
+	written *values.VectorRange
 }
 
 // clusterCommandKind is a type of command in a cluster-wide batch, with its decoder.
@@ -72,7 +74,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	return r.View(func(tx *storage.ReadTx) error {
 		outcome := clusterOutcome{
 			Response: r.Response, raftIndex: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
-			now: h.now(), tx: tx, store: r.DB.Store().Documents(),
+			now: h.now(), tx: tx, store: r.DB.Store().Documents(), written: result.Transaction.Written,
 		}
 		outcome.Str(`{"Results":[`)
 		for i, writeResult := range batch.resultWriters {
@@ -280,15 +282,22 @@ func (o *clusterOutcome) putResult(id string) (database.PutResult, error) {
 	if ok {
 		result.ID, result.Collection = doc.ID, doc.Collection
 	}
-	if ok && doc.Flags&docstore.FromClusterTransaction != 0 && o.includesTransaction(doc.ChangeVector) {
+	if o.written != nil {
+		result.ChangeVector = o.written.First
+	}
+	mayBeOwnVersion := o.written != nil || doc.Flags&docstore.FromClusterTransaction != 0
+	if ok && mayBeOwnVersion && o.includesTransaction(doc.ChangeVector) {
 		result.ChangeVector, result.LastModified, result.Flags = doc.ChangeVector, doc.LastModified, doc.Flags
 	}
 	return result, err
 }
 
 // includesTransaction reports whether changeVector belongs to this transaction or to a later write
-// on top of it.
+// on top of it. For a transaction in a write set, later writes do not count.
 func (o *clusterOutcome) includesTransaction(changeVector string) bool {
+	if o.written != nil {
+		return o.written.Contains(changeVector)
+	}
 	return strings.Contains(changeVector, o.changeVector)
 }
 

@@ -87,10 +87,6 @@ func TestUnique_RefusesWhatWouldBeIgnoredOrBypassIt(t *testing.T) {
 	f("PUT", constraintsPath, `{"Collection":"Users","Fields":["Email"],"CaseSensitive":true}`, "another definition")
 	f("PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":"Available"}`, "has unique constraints")
 
-	transaction := `{"TransactionMode":"ClusterWide","Commands":[` + emailPut("x", "c") + `]}`
-	f("POST", "/databases/db1/bulk_docs", transaction, "use an ordinary session")
-	n.Want(201, "POST", "/databases/db1/bulk_docs", strings.Replace(transaction, "Users", "Others", 1))
-
 	n.Want(200, "PUT", constraintsPath, `{"Collection":"Totals","Fields":["N"]}`)
 	f("PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"i","Maps":["map('Users', u => ({E: u.Email, N: 1}))"],
 		"Reduce":"groupBy(x => x.E).aggregate(g => ({E: g.key, N: g.values.length}))","OutputReduceToCollection":"totals"}]}`,

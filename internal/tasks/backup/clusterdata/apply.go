@@ -66,6 +66,7 @@ func (d *Data) Apply(ctx context.Context, options ApplyOptions) (notes []string,
 		{"documents of cluster-wide transactions", a.takeInventory},
 		{"changes up to the restore point", a.rollForward},
 		{"cluster-wide transactions", a.restoreTransactions},
+		{"write sets", a.reportMissingWriteSets},
 		{"position in the original's transactions", a.markTransactionsKnown},
 		{"atomic guards", a.restoreGuards},
 		{"change feed", a.releaseHolds},
@@ -117,6 +118,12 @@ func (a *applier) restoreTransactions(ctx context.Context) error {
 		}
 		if len(a.head.DecisionID) != changevector.DatabaseIDBytes {
 			return &DamagedError{Reason: "its transactions have no ID"}
+		}
+		if t.WriteSet != nil {
+			if err := a.restoreWriteSet(ctx, t.Index, t.WriteSet); err != nil {
+				return err
+			}
+			continue
 		}
 		cmd := &database.ApplyClusterTx{Tx: docstore.ClusterTx{Index: int64(t.Index), ID: a.head.DecisionID, At: t.At}}
 		for _, w := range t.Documents {

@@ -82,6 +82,9 @@ func Capture(src Source, prevMark *Mark, lastClusterTx uint64, w io.Writer) (*Ma
 		if c.mark.valuesIndex, err = v.Index(); err != nil {
 			return err
 		}
+		if c.strictLog, err = v.StrictLog(); err != nil {
+			return err
+		}
 		if err := c.writeHead(record, v, prevMark); err != nil {
 			return err
 		}
@@ -233,8 +236,9 @@ func versionsByHash(list []entry) versions {
 // capture holds the state of one call to Capture.
 type capture struct {
 	Source
-	out  *encoder
-	mark *Mark
+	out       *encoder
+	mark      *Mark
+	strictLog values.StrictLog
 }
 
 // writeHead writes the capture's first entry (see the type head), followed by the recorded changes.
@@ -242,6 +246,9 @@ func (c *capture) writeHead(d *state.Database, v *values.View, prevMark *Mark) e
 	h := head{
 		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
 		Index: c.mark.valuesIndex, Base: prevMark.checksum, Guards: true,
+	}
+	if d.IsStrict() {
+		h.WriteSetIndex = c.strictLog.TransactionIndex
 	}
 	var changes []values.Change
 	if c.Changes != nil {
@@ -322,8 +329,8 @@ func (c *capture) writeTransactions(v *values.View, lastClusterTx uint64, prevMa
 		if err != nil {
 			return err
 		}
-		if t.WriteSet != nil {
-			continue // A backup has a prefix of the write sets, in its documents.
+		if t.WriteSet != nil && t.Index > c.strictLog.TransactionIndex {
+			continue // No captured value depends on this write set.
 		}
 		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
 		id := e.id()

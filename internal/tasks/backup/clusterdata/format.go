@@ -72,6 +72,8 @@ type head struct {
 	// ChangesAfter is the Raft log index after which the capture lists every change. It is nil if
 	// changes were not being recorded (see Source.Changes).
 	ChangesAfter *uint64 `json:",omitempty"`
+	// WriteSetIndex is values.StrictLog.TransactionIndex if the database is strict.
+	WriteSetIndex uint64 `json:",omitempty"`
 }
 
 // ongoingTask is an ETL, queue sink or replication task without its secrets. Backups contain only

@@ -21,7 +21,8 @@ import (
 //   - the last transaction that has written one of the restored documents. Replication can deliver
 //     documents before the node applies their log entry.
 //
-// Values, identities and the documents of transactions are then all as of that index.
+// Values, identities and the documents of transactions are then all as of that index. The changes
+// do not include write sets, so the index stays below the first one that the documents lack.
 
 // Point is the point up to which changes are restored. The zero value selects no changes.
 type Point struct {
@@ -65,9 +66,10 @@ func (a *applier) rollForward(context.Context) error {
 		return err
 	}
 	end := uint64(max(last, a.inventory.newest.Etag(docstore.ClusterTxTag, a.head.DecisionID)))
+	firstMissing := a.firstWriteSetAfter(max(end, a.head.Index))
 	for _, next := range a.laterCaptures {
 		for i := range next.changes {
-			if a.Point.includes(next.changes[i].Applied) {
+			if a.Point.includes(next.changes[i].Applied) && next.changes[i].Index < firstMissing {
 				end = max(end, next.changes[i].Index)
 			}
 		}
@@ -77,6 +79,10 @@ func (a *applier) rollForward(context.Context) error {
 	for _, next := range a.laterCaptures {
 		if reached < next.changesStartIndex() && reached < end {
 			a.bridgeGap(next, end)
+			if next.head.WriteSetIndex > reached {
+				a.addNote("The backup has a gap in its record of compare-exchange values before this point. The values of " +
+					"the last cluster-wide transactions may be missing or older: check them, or restore another point.")
+			}
 		}
 		for i := range next.changes {
 			if c := &next.changes[i]; reached < c.Index && c.Index <= end {
