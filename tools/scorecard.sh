@@ -33,6 +33,7 @@ packages() {
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
 		forget-version | miss-conflict | roll-up-rest | restore-anew) echo "./test/model" ;;
 	ignore-key | forget-waiting | drop-lost | pass-failed | forget-retry) echo "./internal/tasks/subscription" ;;
+	skip-cluster-tombstone | retain-in-arrival-order | revert-skips-schema) echo "./test/metamorphic" ;;
 	mark-early) echo "./internal/tasks/transfer" ;;
 	manifest-early | ship-unconfirmed | retain-unproven | resume-blind | keep-timeline) echo "./internal/tasks/backup" ;;
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
@@ -84,6 +85,7 @@ anomaly() {
 # test_flags prints the flags that select the relevant tests in packages that have many.
 test_flags() {
 	case $1 in
+	skip-cluster-tombstone | retain-in-arrival-order | revert-skips-schema) echo "-run TestSeeds -short=false -seeds 300 -shrink=false" ;;
 	trust-plan) echo "-run TestPatch_" ;;
 	tell-early) echo "-run TestChanges_" ;;
 	forget-waiter) echo "-run TestAwait_" ;;

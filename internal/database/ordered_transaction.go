@@ -77,7 +77,9 @@ func runClusterWide(tx *storage.WriteTx, store *bundle.Store, write Command) (_ 
 	var vector string
 	switch c := write.(type) {
 	case *Put:
-		c.Out, err = putClusterWide(tx, store, c.In)
+		var doc docstore.Document
+		doc, err = store.PutInWriteSet(tx, c.In)
+		c.Out = newPutResult(doc)
 		vector = c.Out.ChangeVector
 	case *Delete:
 		err = c.Run(tx, store)
@@ -89,24 +91,6 @@ func runClusterWide(tx *storage.WriteTx, store *bundle.Store, write Command) (_ 
 		return nil, err
 	}
 	return changevector.Parse(vector)
-}
-
-// putClusterWide is an ordinary put that also accepts what a cluster-wide put accepts in an available
-// database: a change of the collection, and SaveBefore for a missing document.
-func putClusterWide(tx *storage.WriteTx, store *bundle.Store, put docstore.Put) (PutResult, error) {
-	doc, err := store.Put(tx, put)
-	_, isMoved := errors.AsType[*docstore.CollectionMismatchError](err)
-	_, isMissing := errors.AsType[*docstore.MissingRevisionSourceError](err)
-	if isMoved {
-		if _, _, err := store.Delete(tx, put.ID, docstore.Any()); err != nil {
-			return PutResult{}, err
-		}
-	}
-	if isMoved || isMissing {
-		put.SaveBefore = false
-		doc, err = store.Put(tx, put)
-	}
-	return newPutResult(doc), err
 }
 
 // SizeBytes implements Command.

@@ -297,7 +297,7 @@ simulation: bin/simulation.test ## simulate whole clusters with faults in virtua
 	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST) $(if $(STRICT),-strict)
 
 .PHONY: metamorphic
-metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST; ROOKERY_REPORT_KNOWN=all also reports known differences
+metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST
 	GOGC=off GOMEMLIMIT=768MiB go test -count=1 -vet=off $(TAGS) -timeout 2h ./test/metamorphic -seeds $(SEEDS) -first $(FIRST)
 
 .PHONY: subscription-failovers

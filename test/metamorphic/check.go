@@ -42,8 +42,8 @@ func (d difference) String() string {
 		d.configuration, d.comparison, d.aspect, d.id, d.place, d.got[d.aspect], d.want[d.aspect])
 }
 
-// check runs a script in its configurations, and returns all differences, including known ones. It
-// also returns the results by configuration.
+// check runs a script in its configurations, and returns all differences. It also
+// returns the results by configuration.
 func check(t *testing.T, s script) ([]difference, map[string]result) {
 	t.Helper()
 	names := s.configurations

@@ -7,8 +7,7 @@
 // In a concurrent script, clients use all nodes, which stop and get partitioned. After either kind,
 // all replicas and a restored backup must have the same documents, flags, extensions and histories.
 //
-// Start at check. The file operations.go lists what a step can do, and known_differences.go the
-// differences that are tolerated.
+// Start at check. The file operations.go lists what a step can do. No difference is tolerated.
 //
 // # Failures
 //
@@ -20,6 +19,5 @@
 // The seed determines the steps and the delays of the network, but not the order in which goroutines
 // run at one instant, so some failures need -count.
 //
-// ROOKERY_REPORT_KNOWN makes known differences fail. It takes their names, separated by commas, or
-// "all". The flag -shrink=false skips the shrinking.
+// The flag -shrink=false skips the shrinking.
 package metamorphic

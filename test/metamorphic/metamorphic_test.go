@@ -32,18 +32,16 @@ func TestSeeds(t *testing.T) {
 func testGenerated(t *testing.T, s script) {
 	t.Helper()
 	t.Parallel()
-	tolerated := loadTolerance(t)
-	unknown, needed := tolerated.filter(findDifferences(t, s))
-	logTolerated(t, needed)
-	if len(unknown) == 0 {
+	found := findDifferences(t, s)
+	if len(found) == 0 {
 		return
 	}
-	d := unknown[0]
+	d := found[0]
 	s = d.script
 	s.configurations = []string{d.configuration}
 	if *shrinkFlag {
 		s = shrink(s, func(candidate script) bool {
-			others, _ := tolerated.filter(findDifferences(t, candidate))
+			others := findDifferences(t, candidate)
 			i := slices.IndexFunc(others, func(other difference) bool { return other.symptom == d.symptom })
 			if i >= 0 {
 				d = others[i]
@@ -54,8 +52,6 @@ func testGenerated(t *testing.T, s script) {
 	t.Errorf("%s\n\n# To keep this script as a test, save it as testdata/NAME.txt.\n%s", d, s)
 }
 
-// A script tolerates only the known differences that its file name or a comment names, so that no
-// other entry hides a regression.
 func TestScripts(t *testing.T) {
 	tiertest.Medium(t)
 	paths, err := filepath.Glob("testdata/*.txt")
@@ -69,25 +65,11 @@ func TestScripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tolerated := slices.DeleteFunc(loadTolerance(t), func(k knownDifference) bool {
-				return !strings.Contains(path, k.name) && !strings.Contains(string(text), k.name)
-			})
-			unknown, needed := tolerated.filter(findDifferences(t, mustParse(t, string(text))))
-			logTolerated(t, needed)
-			for _, d := range unknown {
+			for _, d := range findDifferences(t, mustParse(t, string(text))) {
 				t.Error(d)
 			}
 		})
 	}
-}
-
-func loadTolerance(t *testing.T) tolerance {
-	t.Helper()
-	tolerated, err := newTolerance(os.Getenv("ROOKERY_REPORT_KNOWN"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return tolerated
 }
 
 func findDifferences(t *testing.T, s script) []difference {
@@ -99,13 +81,6 @@ func findDifferences(t *testing.T, s script) []difference {
 		}
 	}
 	return found
-}
-
-func logTolerated(t *testing.T, names []string) {
-	t.Helper()
-	for _, name := range names {
-		t.Log("tolerated:", name)
-	}
 }
 
 func formatResult(s script, r result) string {
@@ -156,14 +131,6 @@ func TestShrink_KeepsOnlyTheStepsThatMatter(t *testing.T) {
 	got := shrink(s, func(s script) bool { return s.mentions("doc2") && s.mentions("doc3") })
 	if want := header + "a put doc2 2\na delete doc3\n"; got.String() != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-}
-
-func TestKnownDifferences_HaveScripts(t *testing.T) {
-	for _, k := range knownDifferences {
-		if _, err := os.Stat("testdata/" + k.name + ".txt"); err != nil {
-			t.Error(err)
-		}
 	}
 }
 

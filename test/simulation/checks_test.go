@@ -192,32 +192,20 @@ func (sim *simulation) dumpReplica(proc *process) string {
 			if d.Flags&docstore.FromIndex != 0 {
 				continue // each replica's totalsIndex writes its own output documents; see describeTotalsMismatch
 			}
-			if sim.consistency.switches && strings.HasSuffix(d.ID, "/"+mixedRegister) {
-				// After a switch to Available, a cluster-wide transaction may race with an ordinary
-				// write. Flags and revisions then depend on the order in which a replica got them.
-				if d.Flags&docstore.Conflicted == 0 {
-					fmt.Fprintln(&b, d.ID, d.ChangeVector, string(d.Data.Text()))
-				}
-				continue
-			}
 			currentVersion := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
-			if strings.HasSuffix(d.ID, "/"+retentionTrigger) {
-				series = "" // a series that retention empties is removed only on the node that runs the job
-			}
 			counters := string(d.Extensions.Counters)
 			if d.Flags&docstore.Conflicted != 0 {
 				counters = "" // A counter that arrives during a conflict is listed only after the resolution.
 			}
 			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), counters, series)
-			// The revisions and conflicting versions are sorted below, because each node keeps them
-			// in arrival order.
+			// Conflicting versions are sorted below, because each node keeps them in arrival order.
 			var versions []string
 			for r, err := range store.Revisions().List(tx, d.ID) {
 				if err != nil {
 					return err
 				}
-				versions = append(versions, fmt.Sprintln("  revision", r.ChangeVector, string(r.Data.Text())))
+				fmt.Fprintln(&b, "  revision", r.ChangeVector, r.Flags, string(r.Data.Text()))
 			}
 			for v, err := range store.Versions(tx, d.ID) {
 				if err != nil {

@@ -2,10 +2,12 @@ package docstore
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -99,4 +101,30 @@ func (c *ClusterTx) origin() Origin {
 		vector = vector.With(changevector.ForeignRaftTag, timestamp, changevector.TimestampID)
 	}
 	return Origin{Vector: vector.String(), Ticks: timeToTicks(c.At)}
+}
+
+// PutInWriteSet is Put for a cluster-wide transaction in a strict database. As in an available one,
+// the collection may change, and SaveBefore needs no document.
+func (s *Store) PutInWriteSet(tx *storage.WriteTx, in Put) (Document, error) {
+	in.Source = version.OrderedClusterTx
+	put := func(completesMove bool) (Document, error) {
+		w, err := s.startPut(tx, &in)
+		defer w.release()
+		if err == nil && !completesMove {
+			err = w.checkExpected("Put", in.Expected)
+		}
+		if err != nil {
+			return Document{}, err
+		}
+		w.request.CompletesMove = completesMove
+		return w.commitDocument()
+	}
+	d, err := put(false)
+	if _, isMove := errors.AsType[*CollectionMismatchError](err); !isMove {
+		return d, err
+	}
+	if _, _, err := s.Delete(tx, in.ID, Any()); err != nil {
+		return Document{}, err
+	}
+	return put(true)
 }

@@ -203,8 +203,11 @@ func (w *write) updateHistory() error {
 			return err
 		}
 	}
-	if !c.Retention.HasLimits() {
+	switch {
+	case !c.Retention.HasLimits():
 		return nil
+	case c.RevisionFlags == 0:
+		return w.history().TrimIfIn(c.CollectionKey, c.Retention)
 	}
 	return w.history().Trim(c.Retention)
 }

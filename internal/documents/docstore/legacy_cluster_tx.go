@@ -175,6 +175,9 @@ func (w *write) commitClusterTx(clusterTx *ClusterTx) error {
 	}
 	c.IsLocalWrite = addsEntryToClusterTx(w.cfg) || clusterTx.replacesUnseenTransaction(previous)
 	c.Vector = changevector.Merge(previous, clusterTx.commonEntries()).AppendText(nil)
+	if addsEntryToClusterTx(w.cfg) && w.hasClusterTx(clusterTx) {
+		c.IsLocalWrite = false // This put completes a move, whose delete has added the entry.
+	}
 	hasOrdinaryWrites := c.IsLocalWrite || len(ordinaryWrites(string(c.Vector))) > 0
 	if w.cfg.StoresOrigins && !addsEntryToClusterTx(w.cfg) && hasOrdinaryWrites {
 		c.Origin = clusterTx.origin()

@@ -38,11 +38,7 @@ func (t Types) match(row *table.Row) bool { return t&typeOf(flagsOf(row)) != 0 }
 
 // findPartner returns the other revision of a pair.
 func (s *Store) findPartner(tx storage.Tx, row *table.Row) (*table.Row, bool, error) {
-	vector := row.Field(docrow.FieldVector)
-	if NewKey(vector, 0, 0).ClusterTx == 0 {
-		return nil, false, nil
-	}
-	return s.Find(tx, row.Field(docrow.FieldKey), vector, AllTypes&^typeOf(flagsOf(row)))
+	return s.Find(tx, row.Field(docrow.FieldKey), row.Field(docrow.FieldVector), AllTypes&^typeOf(flagsOf(row)))
 }
 
 // rowsWithVector yields the revisions with exactly the given change vector whose keys start with

@@ -146,6 +146,15 @@ func (h *History) Trim(p *docpolicy.Revisions) error {
 	return h.removeOldest(etags)
 }
 
+// TrimIfIn calls Trim if the newest revision is in the given collection. Otherwise the document may
+// have moved to a collection that keeps more, and only its revisions have arrived so far.
+func (h *History) TrimIfIn(collectionKey []byte, p *docpolicy.Revisions) error {
+	if newest, err := h.newestCollection(); err != nil || !bytes.Equal(newest, collectionKey) {
+		return err
+	}
+	return h.Trim(p)
+}
+
 // removeOldest removes the given revisions, which are the oldest, and leaves a retention record.
 func (h *History) removeOldest(etags []int64) error {
 	covered, err := h.store.retentionScope(h.tx, h.prefix, etags)

@@ -44,6 +44,10 @@ type Request struct {
 	SkipRevision     bool // create no revision, regardless of the policy
 	ImportsRevisions bool // the revision of the new version follows from a dump
 
+	// CompletesMove is true if the head is the tombstone with which the same cluster-wide write has
+	// left another collection. The two are one version, with one change vector and time.
+	CompletesMove bool
+
 	Given *Version // the complete version, if the source is Backup
 }
 
@@ -146,9 +150,9 @@ func (c *Change) stamp(old *Head, req *Request, cfg *docpolicy.Config) {
 	c.Action = Replace
 	c.ID = storedID(old, req)
 	c.Vector = old.Vector
-	c.IsLocalWrite = r.rank != rankByLog
+	c.IsLocalWrite = r.rank != rankByLog && !req.CompletesMove
 	switch {
-	case r.time == timeKept:
+	case r.time == timeKept || req.CompletesMove:
 		c.Ticks = old.Ticks
 	case !req.At.IsZero():
 		c.Ticks = docrow.TimeToTicks(req.At)

@@ -33,7 +33,7 @@ func newRanks(x, y *Version, cfg *docpolicy.Config) (a, b rank) {
 }
 
 // wasSeenBy reports whether the writer of other had seen the origin of r. The origin of a
-// cluster-wide write can name writes that its change vector lacks.
+// cluster-wide write that keeps attachments names writes that its change vector lacks.
 func (r *rank) wasSeenBy(other *rank) bool {
 	return r.isOriginIn(changevector.Merge(other.vector, parseVector(other.Origin.Vector)))
 }
@@ -42,7 +42,8 @@ func (r *rank) wasSeenBy(other *rank) bool {
 func (r *rank) isOriginIn(vector changevector.Vector) bool {
 	origin := parseVector(r.EffectiveOrigin().Vector)
 	isRaftEntry := func(e changevector.Entry) bool { return e.Tag == changevector.RaftTag }
-	if r.Flags&docrow.FromClusterTransaction != 0 && !r.Origin.IsZero() && slices.ContainsFunc(origin, isRaftEntry) {
+	const keptAttachments = docrow.FromClusterTransaction | docrow.HasAttachments
+	if r.Flags&keptAttachments == keptAttachments && !r.Origin.IsZero() && slices.ContainsFunc(origin, isRaftEntry) {
 		// The transaction identifies the write. The other entries are those of the replaced version.
 		origin = slices.DeleteFunc(origin, func(e changevector.Entry) bool { return !isRaftEntry(e) && e.Tag != changevector.ForeignRaftTag })
 	}

@@ -24,6 +24,7 @@ const (
 	RestoredExtension                // the same, for extensions from a backup or another replica
 	ForcedRevision                   // a user asks for the first revision of a document
 	ClusterWide                      // a cluster-wide write, on the node that proposes it
+	OrderedClusterTx                 // a cluster-wide write in a strict database, which a write set orders
 	CommittedClusterTx               // a cluster-wide write whose log entry holds no version
 	Backup                           // the restore of a whole database
 	sourceCount
@@ -103,6 +104,7 @@ var rules = [sourceCount]rule{
 	RestoredExtension:  {schemaExempt, archivedGiven, rankGiven, timeKept, revisionNone, 0, 0},
 	ForcedRevision:     {schemaExempt, archivedGiven, rankOfOrigin, timeNow, revisionForced, docrow.HasRevisions, 0},
 	ClusterWide:        {schemaChecked, archivedKept, rankByLog, timeNow, revisionByPolicy, docrow.FromClusterTransaction, 0},
+	OrderedClusterTx:   {schemaChecked, archivedKept, rankNew, timeNow, revisionByPolicy, docrow.FromClusterTransaction, 0},
 	CommittedClusterTx: {schemaExempt, archivedPrepared, rankByLog, timeNow, revisionByPolicy, docrow.FromClusterTransaction, 0},
 	Backup:             {schemaExempt, archivedGiven, rankGiven, timeKept, revisionNone, 0, 0},
 }

@@ -257,6 +257,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 		if err := h.syncStrictRead(r, rt); err != nil {
 			return err
 		}
+		if rt.Needs.Writer {
+			h.server.ClusterTx().PrepareWrite(r.HTTP.Context(), db)
+		}
 		if err := awaitPosition(r); err != nil {
 			return err
 		}

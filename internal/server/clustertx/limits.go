@@ -7,6 +7,8 @@ const (
 	// the transactions that no request is waiting for, and confirms the applied transactions, so
 	// that the cluster can delete them.
 	applyInterval = 2 * time.Second
+	// prepareWriteTimeout limits how long a backlog of transactions delays an ordinary write.
+	prepareWriteTimeout = time.Second
 
 	// applyBatchBytesMax and applyBatchTransactionsMax limit the total size and the number of
 	// cluster-wide transactions that are applied in one batch.

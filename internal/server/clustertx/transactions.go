@@ -227,6 +227,21 @@ func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*d
 	return rep.DB, nil
 }
 
+// PrepareWrite applies the transactions that this node knows to be committed, before an ordinary write.
+// That write would otherwise lose to a transaction that another node had acknowledged before it. An
+// available database must accept the write even if that fails, which RunApplier then reports.
+func (s *Service) PrepareWrite(ctx context.Context, db *database.DB) {
+	st := s.cluster.State()
+	if len(st.Nodes) < 2 || db.IsStrict() {
+		return
+	}
+	if rep := s.replicas.Find(db.Name(), db.GroupID()); rep != nil && rep.appliedIndex.Load() < st.Index {
+		ctx, cancel := context.WithTimeout(ctx, prepareWriteTimeout)
+		defer cancel()
+		_ = rep.ApplyUpTo(ctx, st.Index)
+	}
+}
+
 // CatchUp applies the transactions that were committed while the database was closed. A failure is
 // only logged, because the database can still be read.
 func (rep *Replica) CatchUp(ctx context.Context) {

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
@@ -48,8 +49,9 @@ func (f *fixture) openWithReplicatedUser(n int, index uint64) *database.DB {
 	db := openCopy(f.t)
 	data, err := jsondoc.Parse([]byte(`{}`))
 	must(f.t, err)
-	clusterTx := docstore.ClusterTx{Index: int64(index), ID: findRecord(f.t, f.Cluster, "shop").Topology.ClusterTransactionID}
-	must(f.t, db.Do(f.t.Context(), &database.Put{In: docstore.Put{ID: fmt.Sprint("users/", n), Data: data, ClusterTx: clusterTx}}))
+	vector := fmt.Sprintf("RAFT:%d-%s", index, findRecord(f.t, f.Cluster, "shop").Topology.ClusterTransactionID)
+	item := bundle.Item{ID: fmt.Sprint("users/", n), ChangeVector: vector, Flags: docstore.FromClusterTransaction, Data: data}
+	must(f.t, db.Do(f.t.Context(), &database.ReplicationBatch{Source: "B", Items: []bundle.Item{item}}))
 	return db
 }
 
