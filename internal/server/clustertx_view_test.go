@@ -47,12 +47,11 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 	d, _ := s.Cluster().State().Database("db")
 	clusterTx := docstore.ClusterTx{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
 	if body == nil {
-		err := db.Store().ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "x"})
-		return err
+		return db.Store().ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "x"})
 	}
 	data, err := jsondoc.Parse(body)
 	if err == nil {
-		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, ClusterTx: clusterTx})
+		err = db.Store().ApplyClusterWrite(tx, &docstore.ClusterWrite{Tx: clusterTx, ID: "x", Data: data})
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -349,7 +350,12 @@ func (c *client) swapClusterWide(p *strictPeriod, op histories.Op, vectors map[s
 			write.Document = fmt.Appendf(nil, strictDocument, op.Writes[id])
 		}
 		cmd.Documents = append(cmd.Documents, write)
-		loadedVectors = append(loadedVectors, vectors[id])
+		guards, err := c.proc.ClusterTx().Guards(dbName, []string{id})
+		if err != nil {
+			return err
+		}
+		_, missing, _ := guards.ForMissingDocument(id)
+		loadedVectors = append(loadedVectors, cmp.Or(vectors[id], missing))
 	}
 	var errs []error
 	for range 1 + c.rand.IntN(2) {

@@ -30,6 +30,8 @@ type Guards struct {
 	usesWriteSets bool                // see values.UsesWriteSets
 	strictVector  changevector.Vector // values.StrictLog.TransactionVector
 
+	usesWriteSets bool // see values.UsesWriteSets
+
 	// logEpochStart is the first index of the Raft log's current epoch. Each recovery of the
 	// cluster makes the log skip ahead to a new epoch (see state.IndexAfterRecovery), so entries
 	// before this index may have been lost. These epochs are unrelated to the epochs of replicas.
@@ -49,6 +51,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
 	g.detachedKeys = map[string]bool{}
 	g.strictKeys = map[string]bool{}
+	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d)
 	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d)
 	g.logEpochStart = state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
@@ -108,10 +111,12 @@ func (g *Guards) Vector(id, changeVector string) string {
 }
 
 // ForMissingDocument returns the index of a missing document's leftover guard, as after an ordinary
-// delete, and a change vector for recreating the document. ok is false if there is no guard.
+// delete, and a change vector for recreating the document. ok is false if there is no guard, unless
+// the database is strict. There, the vector of index 0 lets the session require that no ordinary write
+// has created the document meanwhile.
 func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.indexByKey[values.GuardKey(id)]
-	if !ok {
+	if !ok && !g.usesWriteSets {
 		return 0, "", false
 	}
 	v := changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID)

@@ -184,8 +184,8 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 	for i, w := range c.cmd.Documents {
 		loaded, guard := c.loadedVectors[i], guards.indexByKey[values.GuardKey(w.ID)]
 		c.guardWrites = append(c.guardWrites, w.StrictGuardWrite(guard))
-		if loaded == "" && w.Document == nil {
-			continue // The delete is unconditional.
+		if loaded == "" && (w.Document == nil || guard == 0) {
+			continue // As in an available database, only a guard stops a put without a change vector.
 		}
 		stored, err := loadVersion(tx, store, w.ID)
 		switch {
@@ -193,7 +193,7 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 			return err
 		case guards.isCurrent(w.ID, loaded, stored):
 			continue
-		case loaded == "" && guard != 0:
+		case loaded == "":
 			c.conflict = &values.TransactionConflictError{ID: w.ID, Actual: guard}
 			return nil
 		}

@@ -66,7 +66,7 @@ func TestImport_KeepsTheNewestRevisionsOfBothHistories(t *testing.T) {
 	n.Want(201, "PUT", "/databases/db1/docs?id=a", emailDoc("own"))
 	for range 2 {
 		n.Want(200, "POST", importPath, historyDump("s0", "s1", "s2", "s3", "s4"))
-		wantHistory(t, n, "own", "s3", "s4")
+		wantHistory(t, n, "s3", "own", "s4")
 	}
 }
 
@@ -154,7 +154,7 @@ func TestImport_TombstoneAddsRevisionOnlyIfTheHistoryLacksOne(t *testing.T) {
 	f("full history", keepThree, importFirst, deletedHistoryDump("b"), "a", "b", "")
 	f("displaced version", keepThree, importFirst, deletedHistoryDump("b", "c", "d"), "c", "d", "")
 	f("version without a revision", keepAll, importFirstWithoutRevision, deletedHistoryDump("b"), "b", "", "a", "")
-	f("version after the source's delete", keepThree, writeOwn, deletedHistoryDump("b", "c", "d"), "own", "", "")
+	f("version after the source's delete", keepThree, writeOwn, deletedHistoryDump("b", "c", "d"), "", "own", "")
 	f("no delete revision", keepAll, importFirst, `{"BuildVersion":60,"Tombstones":[{"Id":"a","Collection":"Users"}]}`, "a", "")
 }
 
@@ -165,7 +165,7 @@ func TestImport_PurgesTheEarliestRevisionForOneThatIsNewerThanAll(t *testing.T) 
 	writeVersions(n, "own")
 	file := strings.ReplaceAll(historyDump("s0", "s1", "s2"), "2001-01-03", "2999-01-03")
 	n.Want(200, "POST", importPath, file)
-	wantHistory(t, n, "own", "s1", "s2")
+	wantHistory(t, n, "s1", "own", "s2")
 }
 
 // A write must keep the version that it replaces, even if that has the earliest time.

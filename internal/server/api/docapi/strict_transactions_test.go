@@ -82,8 +82,10 @@ func TestStrictTransaction_SeesOrdinaryWrites(t *testing.T) {
 		n.save(409, "", putOver(id, saved))
 		n.save(409, "", deleteOver(id, saved))
 		n.save(201, "", deleteOver(id, n.load(id)))
+		missing := n.load(id)
 		n.Want(201, "PUT", path, `{}`)
-		n.save(409, "", putOver(id, ""))
+		n.save(409, "", putOver(id, missing))
+		n.save(201, "", putOver(id, "")) // The session has not loaded the document, which has no guard.
 	}
 }
 

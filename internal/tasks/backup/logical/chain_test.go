@@ -116,7 +116,7 @@ func (c markConflictedCommand) Run(tx *storage.WriteTx, store *bundle.Store) err
 	}
 	_, _, err = store.RestoreRevision(tx, docstore.RestoredRevision{
 		ID: d.ID, ChangeVector: d.ChangeVector, At: d.LastModified, Data: bytes.Clone(d.Data),
-		Flags: d.Flags | docstore.Conflicted, FromReplica: true,
+		Flags: d.Flags | docstore.Conflicted, From: docstore.FromReplica,
 	}, nil)
 	return err
 }
