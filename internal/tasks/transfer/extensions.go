@@ -99,7 +99,7 @@ func (e *exporter) writeBlobs() error {
 // exportCounters writes the values of counters, several per item.
 func (e *exporter) exportCounters(walk documentWalker) error {
 	return walk(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
-		if d.Extensions.Counters == nil {
+		if d.Extensions.Counters == nil && hasCompleteLists(d) {
 			return true, nil
 		}
 		return true, e.addDocumentCounters(tx, d, 0)
@@ -149,7 +149,7 @@ type seriesPosition struct {
 func (e *exporter) exportSeries(walk documentWalker) error {
 	var pos seriesPosition
 	return walk(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
-		if d.Extensions.TimeSeries == nil {
+		if d.Extensions.TimeSeries == nil && hasCompleteLists(d) {
 			return true, nil
 		}
 		if pos.id != d.ID {
@@ -258,3 +258,7 @@ func (e *exporter) lookupOwner(tx *storage.ReadTx, id string) (item.Owner, error
 	}
 	return item.Owner{ID: t.ID, Collection: t.Collection}, err
 }
+
+// hasCompleteLists reports whether d lists all its counters and time series. A document in conflict
+// does not list those that have arrived from other replicas during the conflict.
+func hasCompleteLists(d *docstore.Document) bool { return d.Flags&docstore.Conflicted == 0 }

@@ -1,0 +1,47 @@
+package transfer_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+func TestExport_IncludesExtensionsThatArrivedDuringAConflict(t *testing.T) {
+	ctx := t.Context()
+	peer, source := newTargetWithoutCluster(t), newTargetWithoutCluster(t)
+	put(t, peer.DB, "a", `{}`)
+	must(t, peer.Do(ctx, &database.ChangeCounters{ID: "a", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 2}}}))
+	must(t, peer.Do(ctx, &database.RestoreSeries{ID: "a", Name: "pulse", Entries: []timeseries.Entry{{At: 1, Values: []float64{60}}}}))
+	batch := &database.ReplicationBatch{Source: "B"}
+	must(t, peer.View(func(tx *storage.ReadTx) error {
+		for c, err := range peer.Store().Feed(tx, 0, bundle.NewKinds(bundle.Counters, bundle.TimeSeries)) {
+			must(t, err)
+			item, _, err := peer.Store().MakeItem(tx, c)
+			must(t, err)
+			batch.Items = append(batch.Items, item)
+		}
+		return nil
+	}))
+
+	put(t, source.DB, "a", `{}`)
+	other := docstore.Document{ID: "a", ChangeVector: "B:1-bbbbbbbbbbbbbbbbbbbbbb", Data: mustParse(t, `{"n":2}`)}
+	must(t, source.Do(ctx, &database.AddConflict{In: docstore.Version{Document: other}}))
+	must(t, source.Do(ctx, batch))
+	var file bytes.Buffer
+	_, err := transfer.Export(ctx, source.DB, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
+	must(t, err)
+	for _, name := range []string{"likes", "pulse"} {
+		if !strings.Contains(file.String(), name) {
+			t.Errorf("the dump lacks %q:\n%s", name, &file)
+		}
+	}
+}
