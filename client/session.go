@@ -66,6 +66,7 @@ func (s *Session) Clear() {
 	s.pendingSave, s.batchIncludes = pendingSave{}, sharedIncludes{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.undecoded = map[string]*rawDocument{}
+	s.missingVersions = nil
 }
 
 // Requests returns the number of requests that the session has made.

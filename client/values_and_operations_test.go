@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"errors"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -111,4 +112,25 @@ func TestOperation_WaitReturnsResultOrError(t *testing.T) {
 	if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Message == "" {
 		t.Errorf("Wait = %v, want a *ServerError with a message", err)
 	}
+}
+
+func TestSession_ClusterWideSeesOrdinaryCreationInStrictDatabase(t *testing.T) {
+	node := rookerytest.Node(t)
+	store := rookerytest.Open(t, node, client.Config{})
+	const settingsURL = "http://localhost/databases/" + rookerytest.Database + "/admin/configuration/settings"
+	response := httptest.NewRecorder()
+	node.Handler().ServeHTTP(response, httptest.NewRequest("PUT", settingsURL, strings.NewReader(`{"Consistency.Mode":"Strict"}`)))
+	wantEqual(t, response.Code, 204)
+	createIfMissing := func(id string) *client.Session {
+		s := store.SessionWith(client.SessionOptions{ClusterWide: true})
+		_, _, err := client.Load[user](t.Context(), s, id)
+		must(t, err)
+		must(t, s.Store(t.Context(), &user{Name: "Ada"}, id))
+		return s
+	}
+	late, ordinary := createIfMissing("users/1"), store.Session()
+	must(t, ordinary.Store(t.Context(), &user{Name: "Bob"}, "users/1"))
+	must(t, ordinary.SaveChanges(t.Context()))
+	wantAs[*client.ConcurrencyError](t, late.SaveChanges(t.Context()))
+	must(t, createIfMissing("users/2").SaveChanges(t.Context()))
 }

@@ -168,7 +168,7 @@ func (a *clusterApplier) updateHistory() error {
 	v := version.Version{ID: plan.ID, Vector: a.vector.AppendText(nil), Ticks: timeToTicks(a.Tx.At)}
 	key := revision.NewKey(v.Vector, v.Ticks, v.Ticks).After(plan.After)
 	// A delete may remove a document that its proposer had not seen, whose history must show that too.
-	endsOtherHistory := plan.Flags&docrow.Redundant != 0 && a.hadUnseenDocument && w.old.HasHistory
+	endsOtherHistory := a.Data == nil && !plan.PurgesHistory && a.hadUnseenDocument && w.old.HasHistory
 	if (plan.DeleteRevision || endsOtherHistory) && !a.hasArrived {
 		deleted := v
 		deleted.Flags = DeleteRevision

@@ -67,6 +67,10 @@ func (s *Store) History(tx *storage.WriteTx, w Writer, cfg *docpolicy.Config, lo
 // Append stores the revision of a version that was just written, as the newest one.
 func (h *History) Append(r *Revision) error {
 	newest, err := keyBefore(h.tx, h.prefix, keyAfterAll())
+	if err == nil && newest.IsZero() && h.store.removals.Count(h.tx) > 0 {
+		// The record that removed the delete revision of a pair must not cover its put revision.
+		newest, err = h.highestRetiredKey()
+	}
 	if err != nil {
 		return err
 	}

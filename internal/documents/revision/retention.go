@@ -176,6 +176,17 @@ func (h *History) retire(covered *scope) error {
 	return h.remove(etags...)
 }
 
+// highestRetiredKey returns the highest key that a retention record covers, or the zero Key.
+func (h *History) highestRetiredKey() (highest Key, err error) {
+	_, err = h.store.findRecords(h.tx, retentionPrefix(h.prefix), func(covered *scope) bool {
+		if covered.upTo.Compare(highest) > 0 {
+			highest = covered.upTo
+		}
+		return false
+	})
+	return highest, err
+}
+
 // ApplyTrim removes the revisions of an encoded TrimPlan.
 func (h *History) ApplyTrim(plan []byte) error {
 	if len(plan) == 0 {

@@ -1,6 +1,7 @@
 package clustertx
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -30,8 +31,6 @@ type Guards struct {
 	usesWriteSets bool                // see values.UsesWriteSets
 	strictVector  changevector.Vector // values.StrictLog.TransactionVector
 
-	usesWriteSets bool // see values.UsesWriteSets
-
 	// logEpochStart is the first index of the Raft log's current epoch. Each recovery of the
 	// cluster makes the log skip ahead to a new epoch (see state.IndexAfterRecovery), so entries
 	// before this index may have been lost. These epochs are unrelated to the epochs of replicas.
@@ -51,8 +50,9 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
 	g.detachedKeys = map[string]bool{}
 	g.strictKeys = map[string]bool{}
-	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d)
-	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d)
+	// A single server raises its version with the first transaction.
+	mayRaiseVersion := s.cluster.IsSingleNode() && cmp.Or(s.config.Cluster.VersionMax, state.NewestVersion) >= state.WritePathVersion
+	g.usesWriteSets = values.UsesWriteSets(s.cluster.State(), d) || d.IsStrict() && mayRaiseVersion
 	g.logEpochStart = state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
 		log, err := v.StrictLog()

@@ -99,6 +99,7 @@ type condition struct {
 	requestID     string
 	cmd           values.Transaction
 	loadedVectors []string
+	puts          []*docstore.Put
 
 	decision // of the last call of Check
 }
@@ -127,7 +128,9 @@ func (c *condition) newTransaction() (*database.OrderedTransaction, error) {
 			return nil, err
 		}
 		put := docstore.Put{ID: w.ID, Data: data, SaveBefore: w.SaveBefore, Separator: docstore.NoSeparator}
-		t.Writes = append(t.Writes, &database.Put{In: put})
+		write := &database.Put{In: put}
+		t.Writes = append(t.Writes, write)
+		c.puts = append(c.puts, &write.In)
 	}
 	return t, nil
 }
@@ -145,13 +148,27 @@ func (c *condition) SizeBytes() int {
 func (c *condition) Check(tx storage.Tx, store *docstore.Store) (bool, error) {
 	c.decision = decision{}
 	err := c.service.cluster.ViewValues(c.cmd.Name, c.checkValues)
-	if err != nil || c.earlier != nil || c.conflict != nil {
+	if err != nil || c.earlier != nil {
 		return false, err
 	}
-	if !c.cmd.Unguarded {
+	if c.conflict == nil && !c.cmd.Unguarded {
 		err = c.checkDocuments(tx, store)
 	}
+	if err == nil && c.conflict != nil {
+		err = c.checkSchemas(store)
+	}
 	return c.conflict == nil, err
+}
+
+// checkSchemas makes an invalid document take precedence over a conflict, as it does in an available
+// database. Retrying such a transaction would not help.
+func (c *condition) checkSchemas(store *docstore.Store) error {
+	for _, put := range c.puts {
+		if _, err := store.Validate(put.ID, put.Data); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *condition) checkValues(v *values.View) error {
