@@ -101,6 +101,10 @@ func (r *localReplica) applyRecord(s *Server) {
 	if err := r.DB.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}
+	if len(record.Topology.Nodes()) > 1 && !r.DB.Store().Config().HasOtherReplicas {
+		// New replicas get the cluster-wide writes of a sole replica only from that replica.
+		s.clusterTx.PrepareWrite(context.Background(), r.DB)
+	}
 	r.updateLinks(s, record)
 	r.strict.Update()
 	r.constraints.Update()

@@ -63,6 +63,9 @@ type DocumentWrite struct {
 	Base *string `json:",omitempty"`
 	// Serial is docstore.ClusterTx.Serial. It is false below state.VectorVersion.
 	Serial bool `json:",omitempty"`
+	// SoleReplica is the tag of the only replica of an available database. That replica makes the
+	// version, and replicas that are added later get it by replication. Earlier builds ignore it.
+	SoleReplica string `json:",omitempty"`
 	// Version is a docstore.ClusterVersion. It is nil below state.WritePathVersion, and if Serial is set.
 	Version json.RawMessage `json:",omitempty"`
 }

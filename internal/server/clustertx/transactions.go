@@ -152,12 +152,14 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 	if !ok || len(cmd.Documents) == 0 {
 		return nil
 	}
-	db, err := s.node.Database(ctx, cmd.Name)
-	if err == nil && (record.Field(state.SchemaValidationProperty) != nil || record.Field("Revisions") != nil) {
-		err = s.node.AwaitRecord(ctx, record)
-	}
+	db, err := s.databaseWithPolicies(ctx, cmd.Name)
 	if err != nil {
 		return err
+	}
+	if nodes := record.Topology.Nodes(); len(nodes) == 1 && !record.IsStrict() {
+		for i := range cmd.Documents {
+			cmd.Documents[i].SoleReplica = nodes[0]
+		}
 	}
 	isSerial := s.cluster.State().ClusterVersion() >= state.VectorVersion && (record.IsStrict() || len(record.Topology.Nodes()) == 1)
 	return db.View(func(tx *storage.ReadTx) error {
@@ -308,7 +310,7 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 		for t, err := range v.Pending(after) {
 			var cmd database.Command
 			if err == nil {
-				cmd, err = newCommand(t, record)
+				cmd, err = newCommand(withoutOthersWrites(t, rep.service.cluster.Tag(), record), record)
 			}
 			if err != nil {
 				return err
@@ -333,6 +335,18 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 		return err
 	})
 	return commands, more, err
+}
+
+// withoutOthersWrites returns t without its documents if another node was the sole replica when t was
+// proposed, and still has the database. That node has kept no tombstones or removal records for peers,
+// so making the writes again would undo its later ones.
+func withoutOthersWrites(t values.PendingTransaction, tag string, record *state.Database) values.PendingTransaction {
+	if len(t.Documents) > 0 {
+		if sole := t.Documents[0].SoleReplica; sole != "" && sole != tag && record.Topology.Has(sole) {
+			t.Documents = nil
+		}
+	}
+	return t
 }
 
 func newCommand(t values.PendingTransaction, record *state.Database) (database.Command, error) {
