@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
@@ -272,11 +273,12 @@ func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	stale := n.changeVector("Shop", "items/1")
 	state := n.Server.Cluster().State()
 	record, _ := state.Database("Shop")
-	lost := docstore.ClusterTx{Index: int64(state.Index) + 100, ID: record.Topology.ClusterTransactionID, At: time.Now()}
+	lost := fmt.Sprintf("RAFT:%d-%s", state.Index+100, record.Topology.ClusterTransactionID)
 	data, err := jsondoc.Parse([]byte(`{"Lost":true,"@metadata":{"@collection":"Items"}}`))
 	must(t, err)
 	for _, id := range []string{"items/1", "items/2"} {
-		must(t, n.db("Shop").Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data, ClusterTx: lost}}))
+		item := bundle.Item{ID: id, ChangeVector: lost, Flags: docstore.FromClusterTransaction, Data: data}
+		must(t, n.db("Shop").Do(t.Context(), &database.ReplicationBatch{Source: "B", Items: []bundle.Item{item}}))
 	}
 	for _, node := range nodes {
 		node.kill()
