@@ -53,19 +53,31 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		c.written = false
 		return store.SetLastClusterTx(tx, clusterTx)
 	}
+	// A transaction may write a document twice, so all documents are checked before the first write.
+	isPending := make([]bool, len(c.Writes))
+	for i := range c.Writes {
+		if w := &c.Writes[i]; w.Version == nil {
+			clusterTx.Base = w.Base
+			isApplied, err := store.HasClusterTx(tx, w.ID, &clusterTx)
+			if err != nil {
+				return err
+			}
+			isPending[i] = !isApplied
+		}
+	}
 	for i := range c.Writes {
 		clusterTx.Ordinal = i
-		if err := c.Writes[i].run(tx, store, clusterTx); err != nil {
+		if err := c.Writes[i].run(tx, store, clusterTx, isPending[i]); err != nil {
 			return err
 		}
 	}
 	return store.SetLastClusterTx(tx, clusterTx)
 }
 
-func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx) error {
+func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx, isPending bool) error {
 	clusterTx.Base = w.Base
 	clusterTx.Serial = w.Serial
-	write := docstore.ClusterWrite{Tx: clusterTx, ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore}
+	write := docstore.ClusterWrite{Tx: clusterTx, ID: w.ID, Data: w.Data, SaveBefore: w.SaveBefore, IsPending: isPending}
 	if w.Version != nil {
 		if err := json.Unmarshal(w.Version, &write.Version); err != nil {
 			return fmt.Errorf("decode the version of %q in cluster-wide transaction %d: %w", w.ID, clusterTx.Index, err)

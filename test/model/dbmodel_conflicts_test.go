@@ -57,7 +57,7 @@ func (g *generator) addConflict() action {
 	v := docstore.Version{Deleted: remote.text == "", Document: docstore.Document{
 		ID: remote.id, Collection: collectionForID(remote.id),
 		ChangeVector: fmt.Sprintf("%s:%d-%s123456789012345678901", remote.replica, remote.number, remote.replica),
-		LastModified: time.Unix(1_600_000_000, 0),
+		LastModified: time.Unix(1_600_000_000+int64(remote.number), 0),
 	}}
 	if !v.Deleted {
 		v.Data = putCommand(remote.id, remote.text, docstore.Any()).In.Data
@@ -122,7 +122,12 @@ func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 			doc = c.document.clone()
 		}
 		doc.text, doc.version = v.text, v.version
-		m.revisions[key] = append(m.revisions[key], doc.revision())
+		// Revisions are ordered by time, and remote writes are dated before all local ones.
+		position := slices.IndexFunc(m.revisions[key], func(r modelRevision) bool { return r.version >= 0 || r.version < v.version })
+		if v.replica == "" || position < 0 {
+			position = len(m.revisions[key])
+		}
+		m.revisions[key] = slices.Insert(m.revisions[key], position, doc.revision())
 	}
 	return true
 }

@@ -25,6 +25,8 @@ type ClusterWrite struct {
 	Data       jsondoc.Doc     // nil deletes the document
 	SaveBefore bool            // as in Put, but the document may be missing
 	Version    *ClusterVersion // nil if each replica makes the version; see legacy_cluster_tx.go
+	// IsPending reports that HasClusterTx was false before the first write of the transaction.
+	IsPending bool
 }
 
 // ClusterVersion holds what the proposer has decided for a cluster-wide write. It is stored as JSON in

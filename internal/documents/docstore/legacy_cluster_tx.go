@@ -63,16 +63,15 @@ func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (j
 // A put must not fail, because the cluster has committed it. If the document is in another collection,
 // it is therefore deleted first.
 func (s *Store) replayClusterWrite(tx *storage.WriteTx, in *ClusterWrite) error {
-	w, err := s.startWriteOf(tx, in.ID, withoutBody)
-	isApplied := err == nil && w.hasClusterTx(&in.Tx)
-	w.release()
-	switch {
-	case err != nil || isApplied:
-		return err
-	case in.Data == nil:
+	if !in.IsPending {
+		if isApplied, err := s.HasClusterTx(tx, in.ID, &in.Tx); err != nil || isApplied {
+			return err
+		}
+	}
+	if in.Data == nil {
 		return s.replayClusterDelete(tx, in)
 	}
-	err = s.replayClusterPut(tx, in)
+	err := s.replayClusterPut(tx, in)
 	if _, isMove := errors.AsType[*CollectionMismatchError](err); !isMove {
 		return err
 	}
@@ -80,6 +79,13 @@ func (s *Store) replayClusterWrite(tx *storage.WriteTx, in *ClusterWrite) error 
 		return err
 	}
 	return s.replayClusterPut(tx, in)
+}
+
+// HasClusterTx reports whether the stored state of a document already includes clusterTx.
+func (s *Store) HasClusterTx(tx *storage.WriteTx, id string, clusterTx *ClusterTx) (bool, error) {
+	w, err := s.startWriteOf(tx, id, withoutBody)
+	defer w.release()
+	return err == nil && w.hasClusterTx(clusterTx), err
 }
 
 // hasClusterTx reports whether the stored document or tombstone already includes clusterTx. That

@@ -2,9 +2,13 @@ package transfer_test
 
 import (
 	"bytes"
+	"log/slog"
+	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -17,8 +21,14 @@ import (
 
 func TestExport_IncludesExtensionsThatArrivedDuringAConflict(t *testing.T) {
 	ctx := t.Context()
-	peer, source := newTargetWithoutCluster(t), newTargetWithoutCluster(t)
-	put(t, peer.DB, "a", `{}`)
+	source := newTargetWithoutCluster(t)
+	peer, err := database.Open(database.Options{
+		Name: "db1", Dir: "db1", FS: memfs.New(), NodeTag: "B", DatabaseID: "bbbbbbbbbbbbbbbbbbbbbb",
+		Now: time.Now, Rand: rand.New(rand.NewPCG(3, 4)), Logger: slog.New(slog.DiscardHandler),
+	})
+	must(t, err)
+	t.Cleanup(func() { must(t, peer.Close()) })
+	put(t, peer, "a", `{}`)
 	must(t, peer.Do(ctx, &database.ChangeCounters{ID: "a", Ops: []counter.Op{{Kind: counter.Increment, Name: "likes", Value: 2}}}))
 	must(t, peer.Do(ctx, &database.RestoreSeries{ID: "a", Name: "pulse", Entries: []timeseries.Entry{{At: 1, Values: []float64{60}}}}))
 	batch := &database.ReplicationBatch{Source: "B"}
@@ -37,7 +47,7 @@ func TestExport_IncludesExtensionsThatArrivedDuringAConflict(t *testing.T) {
 	must(t, source.Do(ctx, &database.AddConflict{In: docstore.Version{Document: other}}))
 	must(t, source.Do(ctx, batch))
 	var file bytes.Buffer
-	_, err := transfer.Export(ctx, source.DB, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
+	_, err = transfer.Export(ctx, source.DB, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
 	must(t, err)
 	for _, name := range []string{"likes", "pulse"} {
 		if !strings.Contains(file.String(), name) {
