@@ -47,7 +47,9 @@ func TestExport_IncludesExtensionsThatArrivedDuringAConflict(t *testing.T) {
 	must(t, source.Do(ctx, &database.AddConflict{In: docstore.Version{Document: other}}))
 	must(t, source.Do(ctx, batch))
 	var file bytes.Buffer
-	_, err = transfer.Export(ctx, source.DB, nil, &file, uncompressedDumpOptions(dump.DefaultOptions()), ignoreReport)
+	options := uncompressedDumpOptions(dump.DefaultOptions())
+	options.OperateOnTypes = dump.KindsOf(dump.Documents, dump.CounterGroups, dump.TimeSeries)
+	_, err = transfer.Export(ctx, source.DB, nil, &file, options, ignoreReport)
 	must(t, err)
 	for _, name := range []string{"likes", "pulse"} {
 		if !strings.Contains(file.String(), name) {
