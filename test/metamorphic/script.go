@@ -49,12 +49,6 @@ func (s step) ids() []string {
 	return named
 }
 
-// is reports whether the text of the step, without its node, starts with one of the prefixes.
-func (s step) is(prefixes ...string) bool {
-	text := s.operation + " " + strings.Join(s.args, " ")
-	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
-}
-
 func (s step) String() string {
 	words := append([]string{s.node, s.operation}, s.args...)
 	if s.overlaps {

@@ -91,7 +91,7 @@ func randomRequest(t *testing.T, r *rand.Rand, head *version.Head) *version.Requ
 // randomHistory returns the versions that three replicas write while they receive some of the others.
 func randomHistory(t *testing.T, r *rand.Rand) (history []version.Version) {
 	t.Helper()
-	var heads [3]version.Head
+	heads := make([]version.Head, 3)
 	for n := range 2 + r.Int64N(4) {
 		node := r.IntN(len(heads))
 		head := &heads[node]
