@@ -140,7 +140,7 @@ func TestCompression_SurvivesPowerCut(t *testing.T) {
 func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 	t.Helper()
 	compressed := openCompressed(t, smallOptions(disk))
-	t.Cleanup(func() { must(t, compressed.Close()) })
+	closeOnCleanup(t, compressed.DB)
 	return compressed
 }
 

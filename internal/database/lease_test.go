@@ -44,7 +44,7 @@ func openWithClock(t testing.TB, now *time.Time, configure func(*database.Option
 	}
 	db, err := database.Open(opts)
 	must(t, err)
-	t.Cleanup(func() { must(t, db.Close()) })
+	closeOnCleanup(t, db)
 	return db
 }
 

@@ -34,11 +34,7 @@ func openScripted(t testing.TB, disk vfs.FS, limits script.Limits) *database.DB 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := db.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	closeOnCleanup(t, db)
 	return db
 }
 

@@ -125,7 +125,7 @@ func openSmall(t *testing.T, disk vfs.FS) *database.DB {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	t.Cleanup(func() { must(t, db.Close()) })
+	closeOnCleanup(t, db)
 	return db
 }
 

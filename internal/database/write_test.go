@@ -32,12 +32,21 @@ func openDB(t testing.TB, fsys vfs.FS) *database.DB {
 	if err != nil {
 		t.Fatal(err)
 	}
+	closeOnCleanup(t, db)
+	return db
+}
+
+// closeOnCleanup closes db at the end of the test. Package testing keeps the cleanup functions of a
+// parallel test until all tests have ended, so the function drops its reference to the database and
+// its in-memory disk.
+func closeOnCleanup(t testing.TB, db *database.DB) {
+	t.Helper()
 	t.Cleanup(func() {
 		if err := db.Close(); err != nil {
 			t.Error(err)
 		}
+		db = nil
 	})
-	return db
 }
 
 // newPut returns an unconditional put of the JSON document text. It panics if text is invalid.
