@@ -204,7 +204,7 @@ func (s *Session) parseLoad(ids []string, resp *response) (fetchResult, error) {
 	if err == nil {
 		s.recordLoad(fetched)
 	}
-	if err == nil && s.options.ClusterWide && resp.found() && slices.Contains(fetched.results, nil) {
+	if err == nil && s.options.ClusterWide && len(resp.body) > 0 && slices.Contains(fetched.results, nil) {
 		err = s.recordMissingVersions(resp)
 	}
 	return fetched, err

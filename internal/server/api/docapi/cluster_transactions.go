@@ -348,6 +348,13 @@ func (g *LoadGuards) findOrphaned(loaded []render.LoadedDocument, ids []string) 
 	return guards
 }
 
+// needsStatusOK reports whether the load of a missing document must have status 200 instead of 404
+// because of its guard. A strict database also describes a guard that does not exist, with index 0.
+// The official clients need that description, and ignore the body of a response with status 404.
+func needsStatusOK(r *web.Request, guards []orphanedGuard) bool {
+	return len(guards) > 0 && (guards[0].raftIndex != 0 || r.FromOfficialClient())
+}
+
 // writeGuardIncludes appends guards as properties of the included compare-exchange values. The key
 // is values.GuardPrefix followed by the ID as the client spelled it, because clients look the guard
 // up that way.

@@ -89,6 +89,17 @@ func TestStrictTransaction_SeesOrdinaryWrites(t *testing.T) {
 	}
 }
 
+func TestStrictTransaction_LoadOfMissingDocumentKeepsItsStatus(t *testing.T) {
+	t.Parallel()
+	n := sessionNode{apitest.Start(t), t}
+	n.setMode("Strict")
+	const path = "/databases/db1/docs?txMode=ClusterWide&id=a"
+	plain, official := n.Want(404, "GET", path, ""), n.Want(200, "GET", path, "", officialClient...)
+	if plain.Body != official.Body || !strings.Contains(plain.Body, "rvn-atomic/a") {
+		t.Errorf("got %s and %s, want the guard in both", plain.Body, official.Body)
+	}
+}
+
 func TestStrictTransaction_RetryGetsFirstOutcome(t *testing.T) {
 	t.Parallel()
 	n := sessionNode{apitest.Start(t), t}
