@@ -117,7 +117,7 @@ const uniqueWaitMax = 5 * time.Second
 // Limits on the memory for applying the cluster's log.
 const (
 	// entriesMemoryShareMax is the share of a transaction's memory after which ApplyEntries starts no
-	// further entry; see storage.WriteTx.MemoryShare.
+	// further entry, and a census no further delete; see storage.WriteTx.MemoryShare.
 	entriesMemoryShareMax = 0.25
 	// A generous estimate for the pages of one write is writePageBytes, for a leaf of each tree, plus
 	// writeAmplification times the size of the old and the new document, for revisions and free space.

@@ -26,11 +26,16 @@ func (c *ApplyEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 		c.Applied++
-		if max(tx.MemoryShare(), tx.PinnedShare()) >= entriesMemoryShareMax {
+		if hasUsedMemoryShare(tx) {
 			break
 		}
 	}
 	return nil
+}
+
+// hasUsedMemoryShare reports whether a command that can continue in a later transaction should do so.
+func hasUsedMemoryShare(tx *storage.WriteTx) bool {
+	return max(tx.MemoryShare(), tx.PinnedShare()) >= entriesMemoryShareMax
 }
 
 // IsComplete reports whether the last run has applied all entries.

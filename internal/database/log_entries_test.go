@@ -2,9 +2,11 @@ package database_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -117,7 +119,7 @@ func TestStrict_CatchesUpInSeveralTransactions(t *testing.T) {
 
 func TestStrict_ReplicaStoresWritesOfLargerNode(t *testing.T) {
 	t.Parallel()
-	writer, s := openDB(t, memfs.New()), &scriptedSequencer{}
+	writer, s := openDB(t, memfs.New(memfs.WithoutCrashTracking())), &scriptedSequencer{}
 	fillLimited(t, writer)
 	writer.SetSequencer(s)
 	var deletes database.Batch
@@ -126,23 +128,35 @@ func TestStrict_ReplicaStoresWritesOfLargerNode(t *testing.T) {
 	}
 	must(t, writer.Do(t.Context(), &deletes))
 
-	must(t, writer.View(func(tx *storage.ReadTx) error {
-		replicated := &database.ReplicationBatch{}
-		for change, err := range writer.Store().Feed(tx, limitedDocuments, bundle.ReplicatedKinds) {
-			must(t, err)
-			item, _, err := writer.Store().MakeItem(tx, change)
-			must(t, err)
-			replicated.Items = append(replicated.Items, item)
+	replicated := batchAfter(t, writer, limitedDocuments)
+	set := s.appended[0]
+	logged := &database.ApplyWriteSet{Position: docstore.ClusterTx{ID: s.LogID(), Index: 1}, Written: set.Written, Changes: set.Changes}
+	for _, cmd := range []database.Command{logged, replicated} {
+		withTxLimits(t, func(t *testing.T, db *database.DB) {
+			t.Helper()
+			must(t, db.Do(t.Context(), cmd))
+			wantEvenDocuments(t, db, false)
+		})
+	}
+}
+
+func TestApplyCensus_DeletesMoreThanOneTransactionCan(t *testing.T) {
+	t.Parallel()
+	withTxLimits(t, func(t *testing.T, db *database.DB) {
+		t.Helper()
+		var odd bundle.Census
+		for i := 1; i < limitedDocuments; i += 2 {
+			odd.IDs = append(odd.IDs, fmt.Sprint(i))
 		}
-		set := s.appended[0]
-		logged := &database.ApplyWriteSet{Position: docstore.ClusterTx{ID: s.LogID(), Index: 1}, Written: set.Written, Changes: set.Changes}
-		for _, cmd := range []database.Command{logged, replicated} {
-			withTxLimits(t, func(t *testing.T, db *database.DB) {
-				t.Helper()
-				must(t, db.Do(t.Context(), cmd))
-				wantEvenDocuments(t, db, false)
-			})
+		slices.Sort(odd.IDs)
+		var settled changevector.Vector
+		must(t, db.View(func(tx *storage.ReadTx) (err error) {
+			settled, err = db.Store().KnownVector(tx)
+			return err
+		}))
+		if got, err := db.ApplyCensus(t.Context(), odd, settled); got != limitedDocuments/2 || err != nil {
+			t.Errorf("ApplyCensus = %d, %v, want %d deletes", got, err, limitedDocuments/2)
 		}
-		return nil
-	}))
+		wantEvenDocuments(t, db, false)
+	})
 }

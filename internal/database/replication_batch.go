@@ -71,11 +71,7 @@ func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err := store.AdvanceSettled(tx, b.Settled); err != nil {
 		return err
 	}
-	settled, err := store.SettledVector(tx)
-	if err != nil {
-		return err
-	}
-	if err := b.apply(tx, store, settled); err != nil {
+	if err := b.apply(tx, store); err != nil {
 		return err
 	}
 	if b.To != b.From {
@@ -108,7 +104,7 @@ func (b *ReplicationBatch) advanceFurthest(tx *storage.WriteTx, store *bundle.St
 // apply stores the items. It holds a reference to each attachment's blob meanwhile, so no item
 // removes a blob that a later item needs. An item that does not advance the last etag has changed
 // nothing, and counts in DuplicateItems.
-func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
+func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store) error {
 	retained, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {
 		return err
@@ -132,7 +128,7 @@ func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settl
 		b.lastEtags = append(b.lastEtags[:0], before)
 	}
 	for i := range b.Items {
-		if err := store.Apply(tx, &b.Items[i], settled); err != nil {
+		if err := store.Apply(tx, &b.Items[i], b.Settled); err != nil {
 			return fmt.Errorf("change %q of another replica: %w", b.Items[i].ID, err)
 		}
 		after, err := store.LastEtag(tx)

@@ -219,18 +219,12 @@ func apply(tx *storage.WriteTx, store *bundle.Store, data []byte, policy missing
 	if len(missing) > 0 && policy == skipWriteSet {
 		return store.ReleaseContents(tx, retained)
 	}
-	// The writer may have purged a tombstone that this replica does not know to be settled yet.
-	settled, err := store.SettledVector(tx)
-	if err != nil {
-		return err
-	}
-	settled = changevector.Merge(settled, set.settled)
 	for i := range set.items {
 		// A content is missing if replication has delivered a later version without it.
 		if needsAny(&set.items[i], missing) {
 			continue
 		}
-		if err := store.Apply(tx, &set.items[i], settled); err != nil {
+		if err := store.Apply(tx, &set.items[i], set.settled); err != nil {
 			return fmt.Errorf("change %q of a write set: %w", set.items[i].ID, err)
 		}
 	}

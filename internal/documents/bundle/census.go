@@ -3,6 +3,7 @@ package bundle
 import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -16,38 +17,27 @@ type Census struct {
 	Vectors     []string `json:",omitempty"` // change vectors in the order of IDs; older builds send none
 }
 
-// ApplyCensus deletes the documents that were deleted elsewhere while this replica was
-// disconnected, and returns their number. If the writes of a document are all settled, the other
-// replica once had it. So the document was deleted if that replica now lacks it, or has an
-// unrelated new document under its ID.
+// DeleteOutdated deletes a document that docstore.Store.FindOutdated has returned. If the writes of a
+// document are all settled, the other replica once had it. So the document was deleted if that replica
+// now lacks it, or has an unrelated new document under its ID.
 //
-// The real tombstone has been purged, so ApplyCensus applies a substitute. The substitute
+// The real tombstone has been purged, so DeleteOutdated applies a substitute. The substitute
 // supersedes the document: its change vector is the merge of the document's vector and the settled
 // vector, and its time is one tick (100 ns) after the document's.
-func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
-	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
-	if err != nil || mutation.Is(mutation.KeepDeletedOnStaleReplica) {
-		return 0, err
+func (s *Store) DeleteOutdated(tx *storage.WriteTx, d *docstore.OutdatedDocument, settled changevector.Vector) error {
+	if mutation.Is(mutation.KeepDeletedOnStaleReplica) {
+		return nil
 	}
-	for _, d := range outdated {
-		item := Item{
-			Kind: Tombstones, ID: d.ID, ChangeVector: changevector.Merge(settled, d.Vector).String(),
-			Ticks: docrow.TimeToTicks(d.LastModified) + 1, Collection: d.Collection,
-		}
-		if err := s.Apply(tx, &item, nil); err != nil {
-			return 0, err
-		}
-		if d.Recreated {
-			// The other replica has created the document again, and may still have some of the
-			// counters, so they cannot all be dropped. The counters that were deleted are found
-			// separately; see Probe.
-			continue
-		}
-		if err := s.dropSettledCounters(tx, foldID(d.ID), settled); err != nil {
-			return 0, err
-		}
+	item := Item{
+		Kind: Tombstones, ID: d.ID, ChangeVector: changevector.Merge(settled, d.Vector).String(),
+		Ticks: docrow.TimeToTicks(d.LastModified) + 1, Collection: d.Collection,
 	}
-	return len(outdated), nil
+	// If the other replica has created the document again, it may still have some of the counters,
+	// so they cannot all be dropped. The counters that were deleted are found separately; see Probe.
+	if err := s.Apply(tx, &item, nil); err != nil || d.Recreated {
+		return err
+	}
+	return s.dropSettledCounters(tx, foldID(d.ID), settled)
 }
 
 // dropSettledCounters removes the counters of a deleted document, unless this replica has changes

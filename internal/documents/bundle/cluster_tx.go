@@ -18,11 +18,7 @@ func (s *Store) ApplyClusterWrite(tx *storage.WriteTx, in *docstore.ClusterWrite
 type clusterMerger struct{ store *Store }
 
 func (m clusterMerger) MergeVersion(tx *storage.WriteTx, in docstore.IncomingVersion) error {
-	settled, err := m.store.SettledVector(tx)
-	if err != nil {
-		return err
-	}
-	return m.store.applyVersion(tx, in, nil, settled)
+	return m.store.applyVersion(tx, in, nil, nil)
 }
 
 func (m clusterMerger) HasContents(tx storage.Tx, list []byte) (bool, error) {

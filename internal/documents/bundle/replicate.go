@@ -275,9 +275,9 @@ func (s *Store) ReleaseContents(tx *storage.WriteTx, retained []Attachment) erro
 }
 
 // Apply stores an item from another replica, unless this replica already has it. settled is the
-// vector of settled writes; see docstore.Store.Apply. The caller must have stored the attachment
-// contents with RetainContents. Attachments whose content is unavailable are omitted, since that
-// means that the document has changed again on the sender.
+// settled vector that the sender had when it read the item. The caller must have stored the
+// attachment contents with RetainContents. Attachments whose content is unavailable are omitted,
+// since that means that the document has changed again on the sender.
 func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	switch item.Kind {
 	case Documents, Tombstones, Conflicts:

@@ -66,7 +66,8 @@ type OutdatedDocument struct {
 }
 
 // FindOutdated returns the fully settled documents missing from ids, another replica's sorted IDs.
-// It examines the IDs in the range (after, upto]. An empty upto means no upper bound.
+// It examines the IDs in the range (after, upto], until it has found outdatedMax documents. An empty
+// upto means no upper bound.
 //
 // It also returns settled documents that the other replica has created again. vectors holds that
 // replica's change vectors in the order of ids, and may be empty.
@@ -82,7 +83,7 @@ func (s *Store) FindOutdated(
 			return nil, err
 		}
 		key := row.Field(fieldKey)
-		if upto != "" && bytes.Compare(key, []byte(upto)) > 0 {
+		if len(outdated) == outdatedMax || upto != "" && bytes.Compare(key, []byte(upto)) > 0 {
 			break
 		}
 		if docrow.HasAnyFlag(row.Field(fieldFlags), FromIndex) {

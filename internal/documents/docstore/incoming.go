@@ -32,7 +32,7 @@ type IncomingVersion struct {
 }
 
 // Apply stores an incoming version under a new, local etag, unless this replica already has it.
-// settled is this replica's settled vector, including what the sender has reported as settled.
+// settled is the sender's settled vector, or nil.
 //
 // The errors are the same as for Put. Errors that reject the document are returned before anything
 // is written.
@@ -77,16 +77,19 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in IncomingVersion, settled chang
 
 // resolve starts a write, validates the incoming version, and decides on it.
 func (s *Store) resolve(tx *storage.WriteTx, in *IncomingVersion, settled changevector.Vector) (*write, version.Outcome, error) {
-	incoming := version.Incoming{MergedAttachments: in.MergedAttachments, InConflict: in.InConflict, Seen: in.Seen, Settled: settled}
+	incoming := version.Incoming{MergedAttachments: in.MergedAttachments, InConflict: in.InConflict, Seen: in.Seen}
 	w, err := s.startIncoming(tx, in, &incoming)
 	switch {
 	case err != nil:
 	case w.old.State == version.Live:
 		err = w.readHasHistory(s, tx)
-	case w.old.State == version.Tombstone && in.External:
-		incoming.Settled, err = s.SettledVector(tx)
-	default:
+	case w.old.State != version.Tombstone || !in.External:
 		incoming.Known, err = s.KnownVector(tx)
+	}
+	if err == nil && w.old.State == version.Tombstone {
+		// The sender may have purged a tombstone that this replica does not know to be settled yet.
+		incoming.Settled, err = s.SettledVector(tx)
+		incoming.Settled = changevector.Merge(incoming.Settled, settled)
 	}
 	if err != nil {
 		return w, version.Skipped, err

@@ -54,3 +54,6 @@ const (
 	// wakes the readers of all collections.
 	touchedMax = 32
 )
+
+// outdatedMax limits the result of FindOutdated, which could otherwise list a whole database.
+const outdatedMax = 1024

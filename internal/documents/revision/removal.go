@@ -135,9 +135,10 @@ func isCanonical(cfg *docpolicy.Config, vector []byte) bool {
 	return !cfg.HasExternalPeers && !parseVector(vector).HasExternalTag()
 }
 
-// isStillRemoved reports whether a record rejects a revision from another replica. A settled record
-// does not: the sender had applied it, so it has purged the record and then restored the revision.
-// Such records are purged here too.
+// isStillRemoved reports whether a record rejects a revision from another replica. A record in the
+// sender's settled vector does not: the sender had applied it, so it has purged the record and then
+// restored the revision. Such records are purged here too. This replica's own settled vector proves
+// nothing, because a third replica can advance it while an older batch is still on its way.
 func (h *History) isStillRemoved(r *Revision, settled changevector.Vector) (bool, error) {
 	records, err := h.store.coveringRecords(h.tx, h.prefix, r)
 	isUnsettled := func(r storedRecord) bool { return !changevector.ContainsLocalWrites(settled, r.vector) }

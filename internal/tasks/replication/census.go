@@ -176,18 +176,18 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 				return err
 			}
 		}
-		cmd := &database.ApplyCensus{Part: part.Census, Settled: settled}
-		if err := r.set.opts.DB.Do(ctx, cmd); err != nil {
+		n, err := r.set.opts.DB.ApplyCensus(ctx, part.Census, settled)
+		if err != nil {
 			return err
 		}
-		deleted += cmd.Deleted
-		if text, err = json.Marshal(censusReply{Deleted: cmd.Deleted}); err != nil {
+		deleted += n
+		if text, err = json.Marshal(censusReply{Deleted: n}); err != nil {
 			return err
 		}
 		if err := conn.Send(censusReplyKind, text); err != nil {
 			return err
 		}
-		if cmd.Part.Upto == "" {
+		if part.Upto == "" {
 			r.set.opts.Logger.Info("compared with the documents of another replica after a long absence",
 				"db", r.set.opts.DB.Name(), "node", r.source.Tag, "deleted", deleted)
 			return nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -96,6 +97,8 @@ type receiver struct {
 	source      OpenRequest
 	censusCount int  // Set.censusCount when the source was accepted
 	isMentor    bool // the source is this replica's mentor
+	// settled is the source's settled vector. A batch carries it only if it has changed.
+	settled changevector.Vector
 }
 
 // accept responds to the source's OpenRequest, and receives a census if this replica was offline
@@ -176,11 +179,12 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	if err != nil {
 		return ack{}, err
 	}
-	settled, err := parseVector(h.Settled)
-	if err != nil {
-		return ack{}, err
+	if h.Settled != "" {
+		if r.settled, err = parseVector(h.Settled); err != nil {
+			return ack{}, err
+		}
 	}
-	cmd := &database.ReplicationBatch{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: settled}
+	cmd := &database.ReplicationBatch{Source: r.source.Replica, From: h.From, To: h.To, Items: items, Known: known, Settled: r.settled}
 	cmd.Traces = h.tracedItems()
 	for {
 		err := r.store(ctx, cmd)
