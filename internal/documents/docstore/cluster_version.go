@@ -79,9 +79,7 @@ func (p *ClusterPlanner) Plan(in *ClusterWrite) error {
 	stored := p.old
 	p.plan = &ClusterVersion{ID: stored.ID, Replaces: string(stored.Vector)}
 	p.deleteRetention, p.putRetention = nil, nil
-	if stored.IsTentative() {
-		p.plan.PurgesHistory = p.cfg.PurgesOnDelete(stored.CollectionKey)
-	}
+	p.plan.PurgesHistory = stored.AwaitsPurge
 	var err error
 	if in.Data == nil {
 		err = p.planDelete()
@@ -114,7 +112,8 @@ func (p *ClusterPlanner) planDelete() error {
 	p.plan.Previous = c.Previous
 	p.plan.DeleteRevision = c.RevisionFlags != 0
 	p.deleteRetention = c.Retention
-	p.old = version.Head{State: version.Tombstone, Version: c.Version, HasHistory: p.plan.DeleteRevision}
+	keepsRevision := p.plan.DeleteRevision && (c.Retention == nil || c.Retention.KeepsAny())
+	p.old = version.Head{State: version.Tombstone, Version: c.Version, HasHistory: keepsRevision}
 	return nil
 }
 

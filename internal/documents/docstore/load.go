@@ -50,6 +50,9 @@ func (r *headReader) read(s *Store, tx storage.Tx, id string, loading bodyLoadin
 		r.rowBuffer = copyVersion(&r.old.Version, r.rowBuffer[:0], &row)
 		r.old.Deleted = true
 		r.oldCounts = counts{tombstones: -1, tombstoneBytes: -int64(row.FieldBytes())}
+		if r.old.IsTentative() {
+			r.old.AwaitsPurge, err = s.awaitsPurge(tx, &row)
+		}
 	}
 	if err != nil {
 		return err

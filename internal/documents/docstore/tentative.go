@@ -38,7 +38,7 @@ func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
 }
 
 func (w *write) completeDelete() error {
-	if err := w.changeExtensions(version.DeleteExtensions); err != nil || !w.cfg.PurgesOnDelete(w.old.CollectionKey) {
+	if err := w.changeExtensions(version.DeleteExtensions); err != nil || !w.old.AwaitsPurge {
 		return err
 	}
 	return w.history().Purge()
@@ -65,12 +65,22 @@ func (s *Store) inspectRemains(tx storage.Tx, tombstone *table.Row, isSettled Ro
 			return r, err
 		}
 	}
-	if s.Config().PurgesOnDelete(tombstone.Field(fieldCollectionKey)) {
-		n, err := s.revisions.Count(tx, string(key))
-		r.DeletePending = r.DeletePending || n > 0
+	if awaitsPurge, err := s.awaitsPurge(tx, tombstone); !awaitsPurge || err != nil {
 		return r, err
 	}
-	return r, nil
+	n, err := s.revisions.Count(tx, string(key))
+	r.DeletePending = r.DeletePending || n > 0
+	return r, err
+}
+
+// awaitsPurge reports whether the completion of a tentative delete removes the history. A delete that
+// has a revision was made before the policy had PurgeOnDelete, and keeps the history as a final one does.
+func (s *Store) awaitsPurge(tx storage.Tx, tombstone *table.Row) (bool, error) {
+	if !s.Config().PurgesOnDelete(tombstone.Field(fieldCollectionKey)) {
+		return false, nil
+	}
+	hasRevision, err := s.revisions.EndsWithDelete(tx, string(tombstone.Field(fieldKey)), docrow.Ticks(tombstone))
+	return !hasRevision, err
 }
 
 // RowFilter tests a row by its etag and the text of its change vector.

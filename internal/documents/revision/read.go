@@ -167,6 +167,12 @@ func (s *Store) loadFinalDelete(tx storage.Tx, prefix, etag []byte) (table.Row, 
 	return newest.Row, found && bytes.Equal(newest.Field(docrow.FieldEtag), etag), err
 }
 
+// EndsWithDelete reports whether a document's newest revision records a delete with the given time.
+func (s *Store) EndsWithDelete(tx storage.Tx, id string, ticks int64) (bool, error) {
+	newest, found, err := first(s.ordered(tx, docrow.KeyPrefix(id), newestFirst))
+	return found && isDelete(&newest.Row) && docrow.Ticks(&newest.Row) == ticks, err
+}
+
 // Ref identifies a revision among those of its document. The change vector alone does not; see
 // lookup.go.
 type Ref struct {

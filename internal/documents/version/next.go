@@ -181,7 +181,7 @@ func (c *Change) planPutRevisions(old *Head, req *Request, cfg *docpolicy.Config
 
 	addsRevisions := policy != nil || c.Previous != DiscardPrevious || len(c.Losers) > 0
 	importsRevisions := followsPolicy && req.ImportsRevisions
-	purgesHistory := c.CompletesDelete && cfg.PurgesOnDelete(old.CollectionKey)
+	purgesHistory := c.CompletesDelete && old.AwaitsPurge
 	inheritsRevisions := old.State != Live && old.HasHistory && !purgesHistory
 	if addsRevisions || importsRevisions || inheritsRevisions {
 		c.Flags |= docrow.HasRevisions

@@ -45,6 +45,8 @@ type Head struct {
 	Conflicts []Version // in the order in which they were added
 	// HasHistory is true if the ID has revisions. Next ignores it for a live document.
 	HasHistory bool
+	// AwaitsPurge is true for a tentative delete that removes the history when it is completed.
+	AwaitsPurge bool
 }
 
 // SetConflicts makes h the head of a document with the given conflicting versions. Their summary has
