@@ -16,6 +16,7 @@ const (
 	withReference   comparison = "reference"   // the client's node, and the database with one replica
 	betweenReplicas comparison = "replicas"    // two replicas of one run
 	withBackup      comparison = "backup"      // a restored backup, and the replica that made it
+	withDump        comparison = "dump"        // an imported dump, and the replica that made it
 	withDestination comparison = "destination" // the two ends of an external replication
 	withExpectation comparison = "expectation" // a replica, and what the script or a rule demands
 )
@@ -106,7 +107,7 @@ func (c *checker) compareWithReference(want result) {
 	portable := slices.DeleteFunc(slices.Clone(aspects), func(a aspect) bool { return a == versions })
 	node := c.backupHost
 	for i, st := range c.script.steps {
-		if c.dependsOnTiming(want, i) {
+		if c.dependsOnTiming(want, i) || c.isDelayedPurge(want, i) {
 			return
 		}
 		d := c.newDifference(withReference, i+1, fmt.Sprintf("after step %d (%s)", i+1, st))
@@ -180,6 +181,11 @@ func (c *checker) checkFinalState() {
 	}
 	place := fmt.Sprintf("in a restored %s of node %s", c.script.backupType(), c.backupHost)
 	c.compare(atEnd(withBackup, place), c.restored, c.replicas[c.backupHost], aspects...)
+	if c.imported != nil {
+		// An import makes new versions, which have their own flags.
+		d := atEnd(withDump, "in an imported dump of node "+c.backupHost)
+		c.compare(d, c.imported, c.replicas[c.backupHost], body, attachments, counters, series, values, history)
+	}
 	if c.destination != nil {
 		// The destination is another database, with its own retention of revisions and time series.
 		compared := []aspect{body, attachments, counters}

@@ -51,6 +51,7 @@ const (
 	mainDatabase        = "shop"
 	destinationDatabase = "destination"
 	restoredDatabase    = "restored"
+	importedDatabase    = "imported"
 )
 
 // longAbsence is long enough for a replica to move to rehab, and for the others to purge tombstones.

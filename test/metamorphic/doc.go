@@ -6,8 +6,10 @@
 // may be slow or away. Each step must have the same status and the same effect as with one replica.
 // In a concurrent script, clients use all nodes, which stop and get partitioned. After either kind,
 // all replicas and a restored backup must have the same documents, flags, extensions and histories.
+// So must a database that imports a dump, apart from the flags.
 //
-// Start at check. The file operations.go lists what a step can do. No difference is tolerated.
+// Start at check. The file operations.go lists what a step can do, and known_differences.go what is
+// tolerated.
 //
 // # Failures
 //

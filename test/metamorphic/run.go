@@ -2,6 +2,7 @@ package metamorphic
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +31,8 @@ type result struct {
 	// restored is the state of a database that was restored from a backup on the node backupHost.
 	restored   snapshot
 	backupHost string
+	// imported is the state of a new database into which a dump of the same node was imported.
+	imported snapshot
 	// destination is the state at the other end of the external replication, if there is one.
 	destination snapshot
 }
@@ -77,6 +80,9 @@ func run(t *testing.T, s script, name string) (r result) {
 		source := replicas[len(replicas)-1]
 		r.backupHost = source.host
 		r.restored = source.backUpAndRestore().observeAll()
+		if s.concurrent || name == reference {
+			r.imported = source.exportAndImport().observe(documentIDs)
+		}
 	})
 	return r
 }
@@ -156,4 +162,15 @@ func (c client) backUpAndRestore() client {
 		fmt.Sprintf(`{"BackupType":%q,"LocalSettings":{"FolderPath":"/backups"}}`, c.cluster.script.backupType()))
 	c.must("POST /admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":"/backups"}`, restoredDatabase))
 	return c.cluster.client(c.host, restoredDatabase)
+}
+
+// exportAndImport copies the data of the client's replica to a new database without policies, and
+// returns a client of the copy.
+func (c client) exportAndImport() client {
+	types := "operateOnTypes=" + dumpTypes["data"]
+	dump := c.read("smuggler/export?compression=none&" + types)
+	c.must("PUT /admin/databases?name="+importedDatabase, fmt.Sprintf(`{"Topology":{"Members":[%q]}}`, strings.ToUpper(c.host)))
+	copied := c.cluster.client(c.host, importedDatabase)
+	copied.must("POST smuggler/import?"+types, dump.body)
+	return copied
 }

@@ -101,7 +101,8 @@ type RestoredRevision struct {
 	Extensions   Extensions   // in the form that revisions store
 	Data         jsondoc.Doc  // for a delete, only the metadata with the collection
 	From         RevisionSource
-	Settled      changevector.Vector // for FromReplica, as in Store.Apply
+	IsRepeated   bool                // for FromDump; see revision.PortableOrder
+	Settled      changevector.Vector // for FromReplica, the sender's settled vector
 }
 
 // RevisionSource is the kind of place that a RestoredRevision comes from.
@@ -142,8 +143,9 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (isSto
 		}
 		return true, w.putState()
 	case FromDump:
+		r.IsRepeated = in.IsRepeated
 		current := findImported(&w.old, &v)
-		if current == nil || in.Flags&DeleteRevision != 0 || mutation.Is(mutation.ImportCurrentAsOld) {
+		if current == nil || in.IsRepeated || in.Flags&DeleteRevision != 0 || mutation.Is(mutation.ImportCurrentAsOld) {
 			isStored, err = history.ImportPast(r)
 		} else {
 			r.ID, r.Vector = current.ID, current.Vector

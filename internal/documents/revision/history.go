@@ -23,6 +23,7 @@ type Revision struct {
 	// IsSnapshot is true if Lists has the values of the counters and time series, as revisions store
 	// them. Otherwise it has their names, and the current values are stored.
 	IsSnapshot bool
+	IsRepeated bool // of an imported revision; see PortableOrder
 
 	Collection, CollectionKey []byte
 	Body                      jsondoc.Doc // of a delete revision, only the metadata with the collection

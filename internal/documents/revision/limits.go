@@ -25,3 +25,7 @@ const (
 	// overflow it. It is beyond the ticks of the year 9999.
 	keyPartMax = 1 << 62
 )
+
+// scannedEntriesMax is the number of index entries that PortableOrder.Scan reads in one call. It
+// limits the pages that the call pins.
+const scannedEntriesMax = 4096

@@ -128,25 +128,6 @@ func (s *Store) KeyOf(tx storage.Tx, revision *docrow.Document) (Key, error) {
 	return loadKey(tx, appendEtag(nil, revision.Etag), docrow.TimeToTicks(revision.LastModified))
 }
 
-// PortableKey is like KeyOf for a dump. Another database has other Raft indexes, so the result orders
-// the history by its times alone. It is zero if the revision's own time says the same.
-func (s *Store) PortableKey(tx storage.Tx, revision *docrow.Document) (Key, error) {
-	key, err := s.KeyOf(tx, revision)
-	if err == nil && key.ClusterTx > 0 {
-		// The transaction may have won against a later write.
-		var loser Key
-		loser, err = keyBefore(tx, docrow.KeyPrefix(revision.ID), Key{ClusterTx: key.ClusterTx, Rank: math.MinInt64})
-		if key.compareTimes(loser) <= 0 {
-			key.Rank = loser.Rank + 1
-		}
-		key.ClusterTx = 0
-	}
-	if key == KeyAt(docrow.TimeToTicks(revision.LastModified)) {
-		return Key{}, err
-	}
-	return key, err
-}
-
 func keyOfRow(tx storage.Tx, row *table.Row) (Key, error) {
 	return loadKey(tx, row.Field(docrow.FieldEtag), docrow.Ticks(row))
 }

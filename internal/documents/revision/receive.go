@@ -14,7 +14,7 @@ import (
 // This file stores revisions that were made elsewhere: on another replica, or in the source of a dump.
 
 // Merge stores a revision from another replica, and reports whether that changed anything. settled
-// holds the writes that all replicas have.
+// is the sender's settled vector.
 //
 // Replicas may each create a revision of the same version: one when the version is written, another
 // when it loses against a later one. They are merged, so that all replicas end up with the same one.
@@ -185,7 +185,7 @@ func (h *History) ImportCurrent(r *Revision) (isStored bool, err error) {
 }
 
 // ImportPast stores any other revision from a dump, unless it is already stored, or the policy would
-// remove it at once.
+// remove it at once. A repeated revision (see PortableOrder) is recognized only by its change vector.
 func (h *History) ImportPast(r *Revision) (isStored bool, err error) {
 	if has, err := h.store.hasVersion(h.tx, h.prefix, r.Vector, typeOf(r.Flags)); has || err != nil {
 		return false, err
@@ -230,6 +230,9 @@ func (h *History) policyWith(r *Revision) (*docpolicy.Revisions, error) {
 // hasEqual reports whether an imported revision is stored under another change vector. That is the
 // case if it was the current version during an earlier import.
 func (h *History) hasEqual(r *Revision) (bool, error) {
+	if r.IsRepeated {
+		return false, nil
+	}
 	scanned, older := 0, 0
 	for row, err := range h.store.ordered(h.tx, h.prefix, newestFirst) {
 		if err != nil {

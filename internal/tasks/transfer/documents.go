@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -139,13 +140,20 @@ func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d
 	})
 }
 
-// orderProperty is the metadata property that holds the order key of a revision in a dump.
-const orderProperty = "@revision-order"
+// The metadata properties that place a revision of a dump in its history; see revision.PortableOrder.
+const (
+	orderProperty    = "@revision-order"
+	repeatedProperty = "@revision-repeated"
+)
 
 func (e *exporter) exportRevisions() error {
-	loadKey := e.db.Store().Revisions().PortableKey
-	if e.backup != nil {
-		loadKey = e.db.Store().Revisions().KeyOf
+	order := revision.NewPortableOrder(e.db.Store().Revisions())
+	loadKey := e.db.Store().Revisions().KeyOf
+	if e.backup == nil { // A backup keeps change vectors and keys as they are.
+		loadKey = order.KeyOf
+		if err := e.walk(dump.RevisionDocuments, func(tx *storage.ReadTx) (bool, error) { return order.Scan(tx) }); err != nil {
+			return err
+		}
 	}
 	return e.eachRevision(dump.RevisionDocuments, func(tx *storage.ReadTx, d *docstore.Document) error {
 		key, err := loadKey(tx, d)
@@ -154,7 +162,10 @@ func (e *exporter) exportRevisions() error {
 		}
 		var extra []byte
 		if !key.IsZero() {
-			extra = fmt.Appendf(nil, ",%q:%q", orderProperty, key)
+			extra = fmt.Appendf(extra, ",%q:%q", orderProperty, key)
+		}
+		if order.IsRepeated(d) {
+			extra = fmt.Appendf(extra, ",%q:true", repeatedProperty)
 		}
 		e.tally.counts[dump.RevisionDocuments].ReadCount++
 		e.addDocument(d, extra)

@@ -229,14 +229,9 @@ func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) (*database.Re
 		ID: e.id, ChangeVector: stringField(meta, "@change-vector"), At: parseTimeField(meta, "@last-modified"),
 		Flags: docstore.ParseFlags(stringField(meta, "@flags")),
 	}
-	if key, hasKey := meta.Field(orderProperty); hasKey {
-		var err error
-		if in.Key, err = revision.ParseKey(key.Str()); err != nil {
-			return nil, &dump.ShapeError{Msg: orderProperty + ": " + err.Error()}
-		}
-		if doc, err = jsondoc.Remove(doc, []string{"@metadata", orderProperty}); err != nil {
-			return nil, err
-		}
+	doc, err := takeRevisionOrder(&in, doc)
+	if err != nil {
+		return nil, err
 	}
 	in.Data = imp.stripper.Strip(doc)
 	if imp.filter.Kinds.Has(dump.Attachments) {
@@ -245,6 +240,28 @@ func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) (*database.Re
 	in.Extensions.Counters = cloneRawField(meta, "@counters-snapshot", jsondoc.Object)
 	in.Extensions.TimeSeries = cloneRawField(meta, "@timeseries-snapshot", jsondoc.Object)
 	return &database.RestoreRevision{In: in, Contents: imp.contents.find}, nil
+}
+
+// takeRevisionOrder reads the position of a revision into in, and returns doc without those properties.
+func takeRevisionOrder(in *docstore.RestoredRevision, doc jsondoc.Doc) (_ jsondoc.Doc, err error) {
+	meta, _ := doc.Root().Field("@metadata")
+	if key, hasKey := meta.Field(orderProperty); hasKey {
+		if in.Key, err = revision.ParseKey(key.Str()); err != nil {
+			return nil, &dump.ShapeError{Msg: orderProperty + ": " + err.Error()}
+		}
+		if doc, err = jsondoc.Remove(doc, []string{"@metadata", orderProperty}); err != nil {
+			return nil, err
+		}
+	}
+	repeated, hasRepeated := meta.Field(repeatedProperty)
+	if !hasRepeated {
+		return doc, nil
+	}
+	var isBool bool
+	if in.IsRepeated, isBool = repeated.Bool(); !isBool {
+		return nil, &dump.ShapeError{Msg: repeatedProperty + " must be true or false"}
+	}
+	return jsondoc.Remove(doc, []string{"@metadata", repeatedProperty})
 }
 
 // prepareConflictVersion prepares the import of a conflicting version of a document.

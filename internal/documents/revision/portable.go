@@ -1,0 +1,134 @@
+package revision
+
+import (
+	"bytes"
+	"math"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// PortableOrder describes the histories of a database for a dump, which another database imports under
+// its own change vectors and Raft indexes. Only times remain to order and to recognize the revisions,
+// and the stored times can fail at both:
+//
+//   - A cluster-wide transaction can win against a later write. Its key is then raised above that
+//     write, with those that follow it.
+//   - An import keeps the time of a version, so a history can have the same version several times. Such
+//     revisions are marked as repeated, except for a newest one that has the document's time.
+type PortableOrder struct {
+	store *Store
+	// Few revisions are in these maps, whose keys are etags.
+	raised   map[int64]Key
+	repeated map[int64]bool
+
+	next    []byte // the entry at which Scan continues
+	history scannedHistory
+}
+
+// scannedHistory is the part of a history that Scan has read.
+type scannedHistory struct {
+	prefix   []byte
+	previous Key // the portable key of the last entry
+	// etags holds the first revision with each time other than that of the document.
+	etags map[int64]int64
+	// currentEtag is the last entry if that has the document's time, currentTicks. It is 0 otherwise.
+	currentEtag, currentTicks int64
+}
+
+// NewPortableOrder returns the order of s. The caller must call Scan until it reports false.
+func NewPortableOrder(s *Store) *PortableOrder {
+	return &PortableOrder{store: s, raised: map[int64]Key{}, repeated: map[int64]bool{}}
+}
+
+// Scan reads the next part of the index of the order, and reports whether more remains.
+func (p *PortableOrder) Scan(tx storage.Tx) (more bool, err error) {
+	tree, ok := tx.Tree(orderTree)
+	if !ok {
+		return false, nil
+	}
+	c := tree.Cursor()
+	ok = c.Seek(p.next)
+	for n := 0; ok && n < scannedEntriesMax; n++ {
+		if err := p.add(tx, c.Key()); err != nil {
+			return false, err
+		}
+		ok = c.Next()
+	}
+	if ok {
+		p.next = append(p.next[:0], c.Key()...)
+	}
+	return ok, c.Err()
+}
+
+// add processes the next entry of the index.
+func (p *PortableOrder) add(tx storage.Tx, encoded []byte) error {
+	h := &p.history
+	prefix := encoded[:bytes.IndexByte(encoded, 0)+1]
+	e, err := decodeEntry(encoded, prefix)
+	if err == nil && !bytes.Equal(prefix, h.prefix) {
+		err = p.startHistory(tx, prefix)
+	}
+	if err != nil {
+		return err
+	}
+	e.key.ClusterTx = 0
+	h.previous = e.key.After(h.previous)
+	if h.previous != e.key {
+		p.raised[e.etag] = h.previous
+	}
+
+	ticks := e.key.Ticks
+	if e.key.Rank != ticks { // Only such a key can differ from the time of its revision.
+		row, err := p.store.indexedRow(tx, prefix, e.etag)
+		if err != nil {
+			return err
+		}
+		ticks = docrow.Ticks(&row)
+	}
+	p.addTime(e.etag, ticks)
+	return nil
+}
+
+func (p *PortableOrder) startHistory(tx storage.Tx, prefix []byte) error {
+	p.history = scannedHistory{prefix: bytes.Clone(prefix), etags: map[int64]int64{}, currentTicks: math.MinInt64}
+	head, found, err := p.store.documents.HeadRow(tx, lowerID(prefix))
+	if found && head.Kind() == docrow.DocumentKind {
+		p.history.currentTicks = docrow.Ticks(&head)
+	}
+	return err
+}
+
+// addTime marks the revisions that the next one of the history shows to be repeated.
+func (p *PortableOrder) addTime(etag, ticks int64) {
+	h := &p.history
+	if h.currentEtag != 0 {
+		p.repeated[h.currentEtag] = true
+		h.currentEtag = 0
+	}
+	switch first, isSeen := h.etags[ticks]; {
+	case ticks == h.currentTicks:
+		h.currentEtag = etag
+	case isSeen:
+		p.repeated[first] = true
+		p.repeated[etag] = true
+	default:
+		h.etags[ticks] = etag
+	}
+}
+
+// KeyOf returns the key of a stored revision, or the zero Key if the revision's own time implies it.
+func (p *PortableOrder) KeyOf(tx storage.Tx, revision *docrow.Document) (Key, error) {
+	if key, isRaised := p.raised[revision.Etag]; isRaised {
+		return key, nil
+	}
+	key, err := p.store.KeyOf(tx, revision)
+	key.ClusterTx = 0
+	if key == KeyAt(docrow.TimeToTicks(revision.LastModified)) {
+		return Key{}, err
+	}
+	return key, err
+}
+
+// IsRepeated reports whether a past revision has the same time as another version of its document.
+func (p *PortableOrder) IsRepeated(revision *docrow.Document) bool { return p.repeated[revision.Etag] }
