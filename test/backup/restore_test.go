@@ -303,6 +303,37 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		"nearest earlier restore point")
 }
 
+// A database is lost, restored under its name, and backed up to the same folder. A restore from
+// that folder needs no SourceDatabase.
+func TestRestore_FollowsADatabaseAcrossARestore(t *testing.T) {
+	t.Parallel()
+	n, folder := startNode(t), t.TempDir()
+	awaitDatabases := func(count int) {
+		t.Helper()
+		await(t, "the snapshot exists", func() bool {
+			return len(n.listRestorePoints(object{"BackupLocation": folder}).Databases) == count
+		})
+	}
+	newShop(n, "Shop", folder, "Snapshot", nil, object{"Continuous": true})
+	awaitDatabases(1)
+	n.mustRequest("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
+	original := n.restore("Shop", folder, object{"OrEarlier": true})
+	n.mustRequest("PUT", "/databases/Shop/docs?id=after-restore", object{})
+	n.mustRequest("POST", "/databases/Shop/admin/periodic-backup", object{
+		"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": folder},
+	})
+	awaitDatabases(2)
+	await(t, "the new timeline names its parent", func() bool {
+		return strings.Contains(n.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": folder}), `"Parent":{`)
+	})
+
+	n.restore("Newest", folder, nil)
+	n.mustRequest("GET", "/databases/Newest/docs?id=after-restore", nil)
+	if got := n.restore("Earlier", folder, object{"PointInTime": original.Time}); got.Timeline != original.Timeline {
+		t.Errorf("timeline of a restore to a time before the loss = %s, want %s", got.Timeline, original.Timeline)
+	}
+}
+
 // A restore accepts logical backups that have no manifests. The first part of the test restores
 // exports that are named like RavenDB's backup files, and checks that a truncated one fails. The
 // second part restores one of Rookery's own chains, from which everything but the dumps was

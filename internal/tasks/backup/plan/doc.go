@@ -16,5 +16,8 @@
 // falls back to an earlier point only if the request allows that explicitly. Within a timeline,
 // order is defined by transaction IDs. Times are only labels, since clocks can go back.
 //
+// A restored database has a new ID, and may write to the target of the database that it replaces.
+// Find chooses among the databases of such a lineage by time (source.go).
+//
 // The package is pure: it does no I/O and never reads the clock.
 package plan

@@ -10,50 +10,71 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// filterCatalog returns the part of a catalog that matches request. It fails unless the matching
-// backups belong to exactly one database. All logs are kept, since a log is only used together with
-// a snapshot of its timeline.
-func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error) {
-	chosen := &archive.Catalog{Logs: c.Logs}
+// filterCatalog returns the part of a catalog that matches request, and notes for the user. The
+// result has the backups of one database: filterCatalog fails if several match, unless they form a
+// lineage (see isLineage). All logs are kept, since a log is only used together with a snapshot of
+// its timeline.
+func filterCatalog(c *archive.Catalog, request Request) (chosen *archive.Catalog, notes []string, err error) {
+	chosen = &archive.Catalog{Logs: c.Logs}
 	for _, u := range c.Unreadable {
 		if !u.Timeline && request.matchesFolder(path.Dir(u.Name)) {
 			chosen.Unreadable = append(chosen.Unreadable, u)
 		}
 	}
-	var databaseIDs, descriptions []string
+	var databaseIDs []string
 	for _, b := range c.Backups {
 		if !request.matches(b) {
 			continue
 		}
 		chosen.Backups = append(chosen.Backups, b)
 		if !slices.Contains(databaseIDs, b.DatabaseID) && (request.LastFileName == "" || request.namesBackup(b.ID)) {
-			databaseIDs, descriptions = append(databaseIDs, b.DatabaseID), append(descriptions, fmt.Sprintf("%q (ID %s)", b.Database, b.DatabaseID))
+			databaseIDs = append(databaseIDs, b.DatabaseID)
 		}
 	}
 	if len(databaseIDs) == 0 {
-		return nil, notFoundError(c, chosen, request)
+		return nil, nil, notFoundError(c, chosen, request)
 	}
-	for _, u := range chosen.Unreadable {
+	sources := listSources(chosen, databaseIDs)
+	if err := checkUnambiguous(sources, chosen.Unreadable, request); err != nil {
+		return nil, nil, err
+	}
+	selected := sourceAt(sources, request.Time)
+	if len(sources) > 1 {
+		notes = append(notes, fmt.Sprintf("This location has backups of %d databases that replaced one another. The source is %s.",
+			len(sources), selected))
+	}
+	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != selected.id })
+	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(selected.id) })
+	for _, unfinished := range c.Unclaimed {
+		if unfinished.ID.BelongsToDatabase(selected.id) && request.matchesFolder(unfinished.Folder) {
+			chosen.Unclaimed = append(chosen.Unclaimed, unfinished)
+		}
+	}
+	return chosen, notes, nil
+}
+
+// checkUnambiguous returns an error if the user has to choose among the databases that match
+// request.
+func checkUnambiguous(sources []source, unreadable []archive.Unreadable, request Request) error {
+	if !isLineage(sources) {
+		return ambiguousSource(describeSources(sources))
+	}
+	if request.isSpecific() {
+		return nil
+	}
+	for _, u := range unreadable {
 		// If the request names no database, an unreadable manifest of another database makes it
 		// ambiguous: the user may have meant that database. The exception is a manifest that was
 		// encrypted with a key other than the user's. Giving a key shows that the user means a
 		// database whose backups it decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
-		if len(databaseIDs) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(databaseIDs[0]) && (!isKeyError || keyErr.Given == "") {
-			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
+		hasOtherKey := isKeyError && keyErr.Given != ""
+		isKnown := slices.ContainsFunc(sources, func(s source) bool { return u.ID.BelongsToDatabase(s.id) })
+		if !isKnown && !hasOtherKey {
+			return ambiguousSource(append(describeSources(sources), fmt.Sprintf("one that cannot be read (%v)", u.Err)))
 		}
 	}
-	if len(databaseIDs) > 1 {
-		return nil, ambiguousSource(descriptions)
-	}
-	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != databaseIDs[0] })
-	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(databaseIDs[0]) })
-	for _, unfinished := range c.Unclaimed {
-		if unfinished.ID.BelongsToDatabase(databaseIDs[0]) && request.matchesFolder(unfinished.Folder) {
-			chosen.Unclaimed = append(chosen.Unclaimed, unfinished)
-		}
-	}
-	return chosen, nil
+	return nil
 }
 
 // isSpecific reports whether the request has a field that identifies one database.

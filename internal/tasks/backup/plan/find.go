@@ -12,8 +12,11 @@ import (
 
 // Request specifies the point to restore. The zero value requests the newest point of the only
 // database.
+//
+// If several databases match that replaced one another through restores, Find uses the one that was
+// in use at Time, or else the newest.
 type Request struct {
-	Database string // name or ID; required if the location has several databases
+	Database string // name or ID; required if the location has unrelated databases
 	Chain    string // consider only backups in this folder
 	Timeline string // consider only this timeline
 
@@ -93,11 +96,11 @@ func Find(c *archive.Catalog, request Request) (RestorePath, error) {
 		return RestorePath{}, fault.Errorf(fault.Invalid,
 			"a restore point must be a time, a transaction or a file name: give only one of them")
 	}
-	c, err := filterCatalog(c, request)
+	c, notes, err := filterCatalog(c, request)
 	if err != nil {
 		return RestorePath{}, err
 	}
-	f := finder{view: newView(c), catalog: c, request: request}
+	f := finder{view: newView(c), catalog: c, request: request, notes: notes}
 	var r route
 	var unrestorable *UnrestorableError
 	switch {

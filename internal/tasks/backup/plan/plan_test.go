@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
@@ -93,6 +94,82 @@ func TestFind_RequiresOneDatabase(t *testing.T) {
 	}
 	h.corruptManifest(second)
 	wantFindError(t, h, plan.Request{}, "several databases", second.Name())
+}
+
+// backUpContinuously adds a snapshot and a log file, and returns the last shipped commit.
+func (h *history) backUpContinuously() storage.LogPoint {
+	h.addBackup(archive.Snapshot, true, 0)
+	h.commit(2)
+	h.ship(0)
+	return h.logPoint(h.lastTx())
+}
+
+// startRestored continues the history, an hour later, with a database that was restored from
+// parentID.
+func (h *history) startRestored(id, parentID string) {
+	h.advanceClock(time.Hour)
+	h.owner.DatabaseID = id
+	h.startTimeline()
+	h.timeline.Parent = &archive.Branch{DatabaseID: parentID}
+}
+
+func TestFind_ChoosesWithinALineageByTime(t *testing.T) {
+	h := newHistory(1)
+	first := h.backUpContinuously()
+	h.startRestored("second-id", "shop-id")
+	second := h.backUpContinuously()
+	h.startRestored("third-id", "shop-id") // the second restore also used the original's backups
+	third := h.backUpContinuously()
+	f := func(request plan.Request, wantID string) {
+		t.Helper()
+		p, err := plan.Find(&h.Catalog, request)
+		if err != nil || p.Last().DatabaseID != wantID {
+			t.Fatalf("Find(%+v) = %+v, %v, want a backup of %s", request, p, err, wantID)
+		}
+		if request.Database != wantID && !strings.Contains(strings.Join(p.Notes, " "), wantID) {
+			t.Errorf("Find(%+v) has the notes %q, want one that names %s", request, p.Notes, wantID)
+		}
+	}
+	f(plan.Request{}, "third-id")
+	f(plan.Request{Database: "shop"}, "third-id")
+	f(plan.Request{Database: "shop-id"}, "shop-id")
+	f(plan.Request{Time: first.Time}, "shop-id")
+	f(plan.Request{Time: second.Time}, "second-id")
+	f(plan.Request{Time: third.Time}, "third-id")
+	between := second.Time.Add(time.Minute)
+	f(plan.Request{Time: between, OrEarlier: true}, "second-id")
+	wantFindError(t, h, plan.Request{Time: between}, "nearest earlier restore point")
+	wantFindError(t, h, plan.Request{Time: startTime}, "nearest later restore point")
+
+	// Damage to the newest database never selects an older one.
+	newest := h.Backups[2]
+	h.deleteFiles(newest.Objects()[0].Name)
+	wantFindError(t, h, plan.Request{}, newest.Objects()[0].Name)
+	h.corruptManifest(newest)
+	wantFindError(t, h, plan.Request{}, "several databases", newest.Name())
+}
+
+func TestFind_RefusesDatabasesThatAreNotALineage(t *testing.T) {
+	for name, change := range map[string]func(h *history){
+		"other parent": func(h *history) { h.currentLog().Timeline.Parent.DatabaseID = "other-id" },
+		"no parent":    func(h *history) { h.currentLog().Timeline.Parent = nil },
+		"other name":   func(h *history) { h.Backups[1].Database = "Shop-copy" },
+		"original continues": func(h *history) {
+			h.owner = shopOwner
+			h.startTimeline()
+			h.backUpContinuously()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newHistory(1)
+			h.backUpContinuously()
+			h.startRestored("second-id", "shop-id")
+			h.backUpContinuously()
+			change(h)
+			wantFindError(t, h, plan.Request{}, "several databases", "(ID shop-id, from 2026-12-01T00:00:02Z to ",
+				"(ID second-id, from 2026-12-01T01:00:08Z to 2026-12-01T01:00:12Z)")
+		})
+	}
 }
 
 // After 30 days, the 7 backups of the first chain remain because it is locked, and the 9 backups of
