@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +44,12 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	wantOutput("Restored 1 ", "restore", databaseURL, folder, "--id", "herons/1")
 	wantOutput("Ash", "query", databaseURL, "from Herons")
 
+	shared := t.TempDir()
+	wantOutput("written", "backup", "create", databaseURL, shared, "--no-drill")
+	wantOutput("written", "backup", "create", serverURL+"/copy", shared, "--no-drill")
+	wantOutput("add --source", "restore", serverURL+"/chosen", shared)
+	wantOutput("Restored copy ", "restore", serverURL+"/chosen", shared, "--source", "copy")
+
 	scheduled := t.TempDir()
 	// The schedule "rare" is due only on February 29, so that it does not start by itself.
 	schedule := []string{"backup", "schedule", databaseURL, "rare", scheduled, "--logical", "--full", "0 0 29 2 *", "--keep", "30d"}
@@ -58,6 +65,38 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	wantOutput("Schedule deleted", "backup", "delete", databaseURL, "rare")
 
 	wantOutput(corruptLargestFile(t, folder), "restore", serverURL+"/damaged", folder)
+}
+
+func TestBackupSchedule_WarnsOfDroppedOptions(t *testing.T) {
+	t.Parallel()
+	databaseURL := clitest.StartSample(t)
+	withKey := []string{"--backup-key", clitest.TempFile(t, strings.Repeat("A", 43)+"=")}
+	withKeep := []string{"--keep", "30d"}
+	withBoth := slices.Concat(withKey, withKeep)
+	for _, command := range [][]string{
+		{"backup", "schedule", databaseURL, "own"},
+		{"backup", "server-wide", "schedule", strings.TrimSuffix(databaseURL, "/shop"), "all"},
+	} {
+		// The schedule is due only on February 29, so that it does not start by itself.
+		command = append(command, t.TempDir(), "--logical", "--full", "0 0 29 2 *", "--replace")
+		f := func(flags []string, wantWarnings ...string) {
+			t.Helper()
+			args := slices.Concat(command, flags)
+			_, stderr, err := program.Run(t, "", args...)
+			clitest.Must(t, err)
+			isMissing := func(want string) bool { return !strings.Contains(stderr, want) }
+			if strings.Count(stderr, "warning:") != len(wantWarnings) || slices.ContainsFunc(wantWarnings, isMissing) {
+				t.Errorf("rookery %q: stderr = %q, want the warnings %q", args, stderr, wantWarnings)
+			}
+		}
+		f(withBoth) // creates the schedule
+		f(withBoth)
+		f(nil, "not encrypted", "never deleted")
+		f(nil)
+		f(withBoth)
+		f(withKeep, "not encrypted")
+		f(withKey, "never deleted")
+	}
 }
 
 // corruptLargestFile changes one byte of the largest ".part" file under dir, and returns the base

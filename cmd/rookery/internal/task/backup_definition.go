@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
@@ -77,7 +78,7 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.incrementalCron, "incremental", "", "cron expression for incremental backups")
 	cmd.Flags().StringVar(&f.timeZone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
 	cmd.Flags().BoolVar(&f.noContinuous, "no-continuous", false, "do not ship the log between snapshots")
-	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name, with all its options")
+	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name; options that you omit are dropped")
 	cmd.Flags().Var(&f.keep, "keep", "remove backups that are older than this, such as 30d")
 	cmd.Flags().Var(&f.keepLog, "keep-log", "with --keep: how far back every transaction can be restored")
 	cmd.Flags().Var(&f.objectLock, "object-lock", "have S3 or Azure refuse to delete files for this long")
@@ -108,6 +109,30 @@ func scheduleExistsError(name string) error {
 	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
 }
 
+// scheduleOptions holds the options of a stored schedule that must not be dropped unnoticed.
+type scheduleOptions struct {
+	BackupEncryptionSettings struct{ EncryptionMode string }
+	RetentionPolicy          *struct{ Disabled bool }
+	ObjectLockFor            *timespan.Span
+}
+
+// warnOfDroppedOptions prints a warning for each option that the replaced schedule had, and that
+// the flags do not repeat.
+func (f *scheduleFlags) warnOfDroppedOptions(cmd *cobra.Command, replaced scheduleOptions) {
+	warn := func(option, effect, flag string) {
+		cli.Notef(cmd, "warning: the schedule no longer has %s: %s. To keep it, repeat the command with %s", option, effect, flag)
+	}
+	if replaced.BackupEncryptionSettings.EncryptionMode == "UseProvidedKey" && f.backupKey == "" {
+		warn("its encryption key", "new backups are not encrypted, unless the database is", "--backup-key")
+	}
+	if retention := replaced.RetentionPolicy; retention != nil && !retention.Disabled && f.keep == 0 {
+		warn("its retention", "old backups are never deleted", "--keep")
+	}
+	if replaced.ObjectLockFor.Duration() > 0 && f.objectLock == 0 {
+		warn("its object lock", "new backups can be deleted", "--object-lock")
+	}
+}
+
 func (f *scheduleFlags) createOrReplaceSchedule(cmd *cobra.Command, db cli.Remote, args []string) error {
 	body, err := f.scheduleDefinition(cmd, db, args[0], args[1:])
 	if err != nil {
@@ -118,7 +143,8 @@ func (f *scheduleFlags) createOrReplaceSchedule(cmd *cobra.Command, db cli.Remot
 		return err
 	}
 	outcome := "created"
-	if existing := status.find(args[0]); existing != nil {
+	existing := status.find(args[0])
+	if existing != nil {
 		// Require --replace, because replacing drops every option that is not given again, such as
 		// the encryption key.
 		if !f.replace {
@@ -128,6 +154,9 @@ func (f *scheduleFlags) createOrReplaceSchedule(cmd *cobra.Command, db cli.Remot
 	}
 	if err := db.SendJSON(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
 		return err
+	}
+	if existing != nil {
+		f.warnOfDroppedOptions(cmd, existing.Definition)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], outcome)
 	return err

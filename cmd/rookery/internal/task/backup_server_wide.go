@@ -32,17 +32,19 @@ func newServerWideCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			exists, err := hasServerWideSchedule(cmd, server, args[0])
+			existing, err := getServerWideSchedule(cmd, server, args[0])
 			if err != nil {
 				return err
 			}
-			if exists && !f.replace {
+			if existing != nil && !f.replace {
 				return scheduleExistsError(args[0])
 			}
 			body["ExcludedDatabases"] = excluded
-			return cli.PrintIfOK(cmd,
-				server.SendJSON(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
-				"Schedule %q saved.", args[0])
+			err = server.SendJSON(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil)
+			if err == nil && existing != nil {
+				f.warnOfDroppedOptions(cmd, *existing)
+			}
+			return cli.PrintIfOK(cmd, err, "Schedule %q saved.", args[0])
 		})
 	f.register(schedule)
 	schedule.Flags().StringArrayVar(&excluded, "exclude", nil, "do not back up this `database`; can be repeated")
@@ -79,10 +81,14 @@ func listServerWide(cmd *cobra.Command, server cli.Remote, _ []string) error {
 	}, cli.FullTable)
 }
 
-func hasServerWideSchedule(cmd *cobra.Command, server cli.Remote, name string) (bool, error) {
-	var resp struct{ Results []json.RawMessage }
+// getServerWideSchedule returns the options of the named schedule, or nil if it does not exist.
+func getServerWideSchedule(cmd *cobra.Command, server cli.Remote, name string) (*scheduleOptions, error) {
+	var resp struct{ Results []scheduleOptions }
 	err := server.Get(cmd.Context(), serverWidePath+"/tasks", cli.Params("type", "Backup", "name", name), &resp)
-	return len(resp.Results) > 0, err
+	if err != nil || len(resp.Results) == 0 {
+		return nil, err
+	}
+	return &resp.Results[0], nil
 }
 
 // newServerWideActionCommand returns a command that sends a request for an existing server-wide
@@ -91,9 +97,9 @@ func hasServerWideSchedule(cmd *cobra.Command, server cli.Remote, name string) (
 // forms the past tense by appending "d" to verb.
 func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {
 	return cli.ServerCommand(verb+" URL NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, server cli.Remote, args []string) error {
-		if exists, err := hasServerWideSchedule(cmd, server, args[0]); err != nil {
+		if existing, err := getServerWideSchedule(cmd, server, args[0]); err != nil {
 			return err
-		} else if !exists {
+		} else if existing == nil {
 			return fmt.Errorf("there is no server-wide schedule %q: 'rookery backup server-wide list' shows them", args[0])
 		}
 		params := cli.Params("type", "Backup", "name", args[0])

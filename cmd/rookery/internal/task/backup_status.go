@@ -30,6 +30,7 @@ type scheduleStatus struct {
 	NextFull, LastProven time.Time
 	Running              *struct{ Kind string }
 	Targets              []targetStatus
+	Definition           scheduleOptions
 }
 
 // targetStatus is the state of one target of a backup. UnprotectedSec is the age of the oldest

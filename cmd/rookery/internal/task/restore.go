@@ -32,7 +32,9 @@ func newRestoreCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup",
 		cobra.ExactArgs(2), f.restore)
 	cmd.Long = `Restore a backup into a new database: the newest state, or the point that you name. An existing database is never overwritten.
-The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.`
+The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.
+If a database was restored under its name and continued its backups in the same target, the command follows it across
+that restore. For any other target with several databases, it lists them, and you choose one with --source.`
 	cmd.Example = `  rookery restore http://127.0.0.1:8080/Northwind-copy /backups
   rookery restore http://127.0.0.1:8080/Northwind-may s3://backups/northwind --time "2030-05-01 14:29:30"
   rookery restore http://127.0.0.1:8080/Northwind /backups --id orders/1-A`
@@ -43,7 +45,7 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	flagSet.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
 	flagSet.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
 	flagSet.StringVar(&f.backupFileName, "file", "", "restore up to the backup with this file name")
-	flagSet.StringVar(&f.sourceDatabase, "source", "", "name of the database that was backed up, if the target has several")
+	flagSet.StringVar(&f.sourceDatabase, "source", "", "name or ID of the database that was backed up, if the target has several")
 	flagSet.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
 	flagSet.StringVar(&f.databaseKeyFile, "database-key", "", "`file` with the key that encrypts the new database")
 	flagSet.BoolVar(&f.unencrypted, "unencrypted", false, "do not encrypt the new database, even if the original was")
@@ -62,7 +64,8 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 
 // restore runs "rookery restore". It restores single documents if --id or --collection is set, and
 // otherwise a whole database. If the backups lack the requested point, and the server's error
-// offers the "nearest earlier" one, restore adds a hint at --or-earlier.
+// offers the "nearest earlier" one, restore adds a hint at --or-earlier. If the target has several
+// databases, it adds a hint at --source.
 func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string) error {
 	body, err := f.source(cmd, db.BaseURL, args[0])
 	if err != nil {
@@ -88,6 +91,9 @@ func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string)
 	}
 	if err != nil && strings.Contains(err.Error(), "nearest earlier") {
 		return fmt.Errorf("%w. To restore the earlier one, add --or-earlier", err)
+	}
+	if err != nil && strings.Contains(err.Error(), "backups of several databases") {
+		return fmt.Errorf("%w. To choose a database, add --source with its name or ID", err)
 	}
 	return err
 }
