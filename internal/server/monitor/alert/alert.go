@@ -72,7 +72,7 @@ func ruleIndex(name Name) int {
 	return len(rules)
 }
 
-// Anchor returns the fragment of the rule's section in docs/operate/alerts.md.
+// Anchor returns the fragment of the rule's section in docs/reference/alerts.md.
 func (r Rule) Anchor() string { return strings.ToLower(string(r.Name)) }
 
 // Alert is a raised alert or hint, in the form that the HTTP API returns.

@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 )
 
-var update = flag.Bool("update", false, "rewrite the generated part of docs/operate/alerts.md")
+var update = flag.Bool("update", false, "rewrite the generated part of docs/reference/alerts.md")
 
 func TestManual_DescribesEveryRule(t *testing.T) {
-	const page, marker = "../../../../docs/operate/alerts.md", "by make golden. -->\n"
+	const page, marker = "../../../../docs/reference/alerts.md", "by make golden. -->\n"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func rulesMarkdown() string {
 		if r.Hold > 0 {
 			when = fmt.Sprintf("after %.0f s", r.Hold.Seconds())
 		}
-		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n- Severity: %s, %s.\n- Cause: %s\n- Cure: %s\n", r.Name, r.Condition, r.Severity, when, r.Cause, r.Cure)
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n- Severity: %s, %s.\n- Cause: %s\n- Cure: %s\n", r.Name, r.Condition, r.Severity, when, r.Cause, r.Cure)
 		var effects []string
 		for _, name := range r.Explains {
 			effects = append(effects, string(name))

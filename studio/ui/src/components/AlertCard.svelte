@@ -54,7 +54,7 @@
       <button class="button" onclick={() => postponeAlert(alert, 3600)}>Postpone 1 h</button>
       <MoreMenu label="More actions for {alert.Name}" items={MORE_ACTIONS} />
     {/if}
-    <a href={manualLink(`operate/alerts.md#${alert.Name.toLowerCase()}`)} onclick={onNavigate}>Manual</a>
+    <a href={manualLink(`reference/alerts.md#${alert.Name.toLowerCase()}`)} onclick={onNavigate}>Manual</a>
   </div>
 </article>
 
