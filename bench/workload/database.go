@@ -57,6 +57,14 @@ type IndexedDatabase interface {
 	WaitForIndexes() error
 }
 
+// RebuildingDatabase is a Database that can build the same index repeatedly.
+type RebuildingDatabase interface {
+	Database
+	// BuildIndex creates an index on a field, and waits until all orders are indexed. It returns a
+	// function that deletes the index.
+	BuildIndex(field string) (deleteIndex func() error, err error)
+}
+
 // ScriptedDatabase is an IndexedDatabase whose indexes can be defined as programs.
 type ScriptedDatabase interface {
 	IndexedDatabase
@@ -114,6 +122,7 @@ const (
 	MemoryIdle       = "memory/idle"   // memory in megabytes at that point, with an empty database
 	HTTPBulk1        = "bulk/1"        // orders per second in a bulk load by one client
 	HTTPBulk4        = "bulk/4"        // the same with four clients
+	HTTPRebuild      = "index/rebuild" // orders per second while an index over the loaded orders is built repeatedly
 	HTTPGet1         = "get/1"         // reads by ID per second, by one client
 	HTTPGet32        = "get/32"        // the same with 32 clients
 	HTTPGet304       = "get/304"       // get/32 with conditional reads of unchanged orders
@@ -134,6 +143,8 @@ const (
 	HTTPPutIndexed   = "put/indexed"   // put/32 with three indexes, one of them map-reduce
 	HTTPFresh        = "fresh"         // milliseconds from the last of these puts until all indexes are up to date
 	HTTPPutRevisions = "put/revisions" // put/32 into a new database with revisions enabled
+	HTTPLoad1        = "load/1"        // bulk/1 into a new database, repeated for the duration of a timed workload
+	HTTPLoad4        = "load/4"        // the same with four clients
 	HTTPBulk1M       = "bulk/1m"       // orders per second while one client loads a million orders
 	ServerDisk       = "disk"          // disk usage in megabytes after that load
 	HTTPGet1M        = "get/1m"        // get/32 with a million orders
@@ -153,6 +164,7 @@ func databaseWorkloads() []string {
 		ServerStart, MemoryIdle, HTTPBulk1, HTTPBulk4, HTTPGet1, HTTPGet32, HTTPGet304, HTTPPut1, HTTPPut32, HTTPPut128,
 		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryPeak, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1,
 		HTTPFind32, HTTPGroup, HTTPPutIndexed, HTTPFresh,
+		HTTPRebuild, HTTPLoad1, HTTPLoad4,
 		HTTPPutRevisions, HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
 	}
 }
@@ -184,8 +196,8 @@ func IsWorkload(kind, name string) bool {
 // RunDatabase measures a database, and returns a Result for each workload. It calls open to create
 // each database in a new directory.
 //
-// Each round uses three new databases: one is loaded, read and written, one keeps revisions, and
-// one receives a million orders.
+// Each round uses up to five new databases: one is loaded, read and written, one keeps revisions,
+// load/1 and load/4 have one each, and one receives a million orders.
 func RunDatabase(c *Config, subject string, open func(dir string, orders OrderGenerator) (Database, error)) ([]Result, error) {
 	dir, err := c.prepare(databaseWorkloads())
 	if err != nil {
@@ -195,14 +207,17 @@ func RunDatabase(c *Config, subject string, open func(dir string, orders OrderGe
 
 	collected := results{subject: subject}
 	orders := newDocumentGenerator(orderBytes).appendTo
+	separate := slices.Concat(millionWorkloads, []string{HTTPPutRevisions, HTTPLoad1, HTTPLoad4})
 	for n := range c.Rounds {
 		for _, part := range []struct {
 			name   string
 			wanted bool
 			run    func(*databaseRound) error
 		}{
-			{"round-%d", c.wantsOtherThan(slices.Concat(millionWorkloads, []string{HTTPPutRevisions})...), (*databaseRound).run},
+			{"round-%d", c.wantsOtherThan(separate...), (*databaseRound).run},
 			{"round-%d-revisions", c.wants(HTTPPutRevisions), (*databaseRound).measurePutsWithRevisions},
+			{"round-%d-load-1", c.wants(HTTPLoad1), func(r *databaseRound) error { return r.measureLoads(HTTPLoad1, 1) }},
+			{"round-%d-load-4", c.wants(HTTPLoad4), func(r *databaseRound) error { return r.measureLoads(HTTPLoad4, 4) }},
 			{"round-%d-million", c.wants(millionWorkloads...), (*databaseRound).measureMillion},
 		} {
 			if !part.wanted {

@@ -43,7 +43,10 @@ func (r *databaseRound) withDatabase(open func() (Database, error), run func(*da
 // run runs the workloads of the round's first database, which need neither revisions nor a million
 // orders.
 func (r *databaseRound) run() error {
-	for _, measurement := range []func() error{r.measureIdle, r.measureBulk, r.measureRequests, r.measureLatencyAtHalfLoad, r.measureMemory, r.measurePatchAll, r.measureIndexes} {
+	for _, measurement := range []func() error{
+		r.measureIdle, r.measureBulk, r.measureRebuild, r.measureRequests, r.measureLatencyAtHalfLoad,
+		r.measureMemory, r.measurePatchAll, r.measureIndexes,
+	} {
 		if err := measurement(); err != nil {
 			return err
 		}
@@ -72,10 +75,7 @@ func (r *databaseRound) measureIdle() error {
 
 // measureBulk loads the database. It always runs, because the other workloads need the orders.
 func (r *databaseRound) measureBulk() error {
-	count := uint64(100_000)
-	if r.config.Short {
-		count = 10_000
-	}
+	count := r.ordersPerLoad()
 	rate, err := r.load(1, count)
 	if err != nil {
 		return fmt.Errorf("%s: %w", HTTPBulk1, err)
@@ -87,6 +87,29 @@ func (r *databaseRound) measureBulk() error {
 		}
 		r.add(HTTPBulk4, "1/s", rate)
 	}
+	return nil
+}
+
+func (r *databaseRound) ordersPerLoad() uint64 {
+	if r.config.Short {
+		return 10_000
+	}
+	return 100_000
+}
+
+// measureLoads repeats a bulk load until the loads have taken Config.duration. A single load can
+// end within a second, before the server has had to flush anything.
+func (r *databaseRound) measureLoads(name string, clients int) error {
+	count := r.ordersPerLoad()
+	var seconds float64
+	for seconds < r.config.duration().Seconds() {
+		rate, err := r.load(clients, count)
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		seconds += float64(count) / rate
+	}
+	r.add(name, "1/s", float64(r.loadedCount)/seconds)
 	return nil
 }
 

@@ -48,6 +48,10 @@ func (d *memoryDatabase) DefineIndex(string) error { return nil }
 
 func (d *memoryDatabase) DefineScriptedIndex(Language, string) error { return nil }
 
+func (d *memoryDatabase) BuildIndex(string) (func() error, error) {
+	return func() error { return nil }, nil
+}
+
 func (d *memoryDatabase) PatchAll() error { return nil }
 
 func (d *memoryDatabase) EnableRevisions() error { return nil }

@@ -162,13 +162,29 @@ func (d *httpDatabase) DefineIndex(field string) error { return d.DefineScripted
 // clients send, and waits until the index is up to date.
 func (d *httpDatabase) DefineScriptedIndex(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
-	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))
-	if err := d.doOnNewConn("PUT", d.base+"/admin/indexes", definition); err != nil {
+	query, err := d.putIndex(name, language, field)
+	if err != nil {
 		return err
 	}
-	query := "from index '" + name + "' where " + field + " = 'nobody' limit 1"
 	d.indexQueries = append(d.indexQueries, query)
 	return d.queryNonStale(query)
+}
+
+func (d *httpDatabase) BuildIndex(field string) (func() error, error) {
+	const name = "Rebuilt"
+	query, err := d.putIndex(name, LINQ, field)
+	if err != nil {
+		return nil, err
+	}
+	deleteIndex := func() error { return d.doOnNewConn("DELETE", d.base+"/indexes?name="+name, nil) }
+	return deleteIndex, d.queryNonStale(query)
+}
+
+// putIndex defines an index on field, and returns a query that uses it.
+func (d *httpDatabase) putIndex(name string, language Language, field string) (query string, err error) {
+	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(mapTemplates[language], field))
+	query = "from index '" + name + "' where " + field + " = 'nobody' limit 1"
+	return query, d.doOnNewConn("PUT", d.base+"/admin/indexes", definition)
 }
 
 func (d *httpDatabase) EnableRevisions() error {

@@ -64,6 +64,31 @@ func (r *databaseRound) measureIndexes() error {
 	return nil
 }
 
+// measureRebuild builds and deletes an index until the builds have taken Config.duration. It runs
+// before the puts, so that every subject has the same orders.
+func (r *databaseRound) measureRebuild() error {
+	db, ok := r.db.(RebuildingDatabase)
+	if !ok || !r.config.wants(HTTPRebuild) {
+		return nil
+	}
+	var indexed uint64
+	var took time.Duration
+	for took < r.config.duration() {
+		began := time.Now()
+		deleteIndex, err := db.BuildIndex("Company")
+		if err != nil {
+			return fmt.Errorf("%s: %w", HTTPRebuild, err)
+		}
+		took += time.Since(began)
+		indexed += r.loadedCount
+		if err := deleteIndex(); err != nil {
+			return fmt.Errorf("%s: delete the index: %w", HTTPRebuild, err)
+		}
+	}
+	r.add(HTTPRebuild, "1/s", float64(indexed)/took.Seconds())
+	return nil
+}
+
 // measurePatchAll measures one statement that patches all orders. It runs before any index exists,
 // so that no indexing is measured.
 func (r *databaseRound) measurePatchAll() error {

@@ -36,7 +36,14 @@ func fileSystem(dir string) string {
 func processor() string { return procField("/proc/cpuinfo", "model name") }
 
 // memory returns the size of the machine's memory.
-func memory() string { return procField("/proc/meminfo", "MemTotal") }
+func memory() string {
+	kilobytes, _, _ := strings.Cut(procField("/proc/meminfo", "MemTotal"), " ")
+	n, err := strconv.ParseFloat(kilobytes, 64)
+	if err != nil {
+		return "unknown memory"
+	}
+	return fmt.Sprintf("%.1f GiB of memory", n/(1<<20))
+}
 
 // bytesToDisk returns the number of bytes that this process has written to block devices since it
 // started, or false if the system does not report it.
