@@ -50,7 +50,7 @@ RACE_FLAGS := -race $(TAGS) $(NO_INLINING) $(foreach code,$(UNINSTRUMENTED),-gcf
 RACE ?= $(addprefix ./internal/,database query/index cluster cluster/transport documents/changes server/operation tasks/job tasks/replication tasks/subscription) ./examples/trie
 
 # $(call packages-with,TEXT) lists the packages that have a test file containing TEXT.
-packages-with = $$(grep -rl --include='*_test.go' '$(1)' internal cmd test/model test/salvage | xargs -n1 dirname | sort -u | sed 's|^|./|')
+packages-with = $$(grep -rl --include='*_test.go' '$(1)' internal cmd bench/report test/model test/salvage | xargs -n1 dirname | sort -u | sed 's|^|./|')
 
 ## --- checks and tests
 
