@@ -1,4 +1,4 @@
-# Benchmarks. The Makefile includes this file; docs/reference/benchmarks.md describes the method.
+# Benchmarks. The Makefile includes this file; CONTRIBUTING.md lists the targets.
 #
 # The "peers" are the other storage engines and servers that Rookery is compared with, such as
 # bbolt, Pebble and PostgreSQL. A "bare server" is a net/http server without a database, and
@@ -9,6 +9,7 @@
 #   PKG, BENCH   the packages and the name pattern of the Go benchmarks that "make bench" runs
 #   BASE         the commit that "make bench" and "make bench-regress" compare with
 #   ROUNDS       the number of runs in the comparisons with peers, and in "make bench-studio"
+#   PEERS        for "make bench-report": the folder with bin/initdb and bin/mongod, if not on PATH
 #   SHORT        -short for a quick run whose figures mean little
 #   BENCHFLAGS   more flags for the benchmark program, such as '-only put/32,get/32'
 PKG ?= ./...
@@ -41,6 +42,10 @@ bench-smoke: build ## check that the benchmarks run; the results mean little
 	bin/rookery-bench tls -short -dir bin -bin bin/rookery
 	bin/rookery-bench echo -short -bin bin/rookery-net
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
+
+.PHONY: bench-report
+bench-report: build peers ## measure beside PostgreSQL and MongoDB in PEERS, and rewrite the published figures; about ten minutes
+	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers report -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT)
 
 .PHONY: bench-peers
 bench-peers: build peers ## compare Rookery with its peers, ROUNDS times; about half an hour per round

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"iter"
 	"os"
 	"os/exec"
 	"slices"
@@ -56,14 +57,6 @@ type measurement struct {
 
 // compare runs every subject once per round, rotating their order from round to round. It prints
 // the medians and how they compare with the goals and, with -history, with earlier runs.
-//
-// Besides Rookery and the other products, the table of subjects has these entries:
-//   - "limit" is an upper bound for storage engines; see limitEngine.
-//   - "nethttp" and "durable" are the bare HTTP server of serve, without and with --durable.
-//   - "secured" and "followers" are Rookery in other setups; see mainWorkloads.
-//   - "go-client" is a Rookery cluster that is accessed through the Go client.
-//   - "no-write-id" is a Rookery cluster whose writes carry no ID, like the writes to etcd.
-//   - "auto" and "skip-statistics" are Rookery with the options of workload.HTTPApplication.
 func compare(args []string) error {
 	flags := flag.NewFlagSet("peers compare", flag.ExitOnError)
 	config := workload.Flags(flags)
@@ -86,68 +79,93 @@ func compare(args []string) error {
 		return err
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
-	raftWorkloads := append(workload.StrictPeerWorkloads(), workload.Raft32, workload.Raft256)
-	putWorkloads := append(workload.StrictPeerWorkloads(), workload.PutLocal, workload.PutMajority)
-	application := func(name, program string, args ...string) subject {
-		command := slices.Concat([]string{program, "application", "-subject", name}, args, options.Args())
-		return subject{"application", name, command, nil}
-	}
-	subjects, err := selectSubjects([]subject{
-		{"engine", "rookery", []string{*bench, "engine"}, nil},
-		{"engine", "bbolt", []string{self, "engine", "-subject", "bbolt"}, nil},
-		{"engine", "pebble", []string{self, "engine", "-subject", "pebble"}, nil},
-		{"engine", "limit", []string{self, "engine", "-subject", "limit"}, nil},
-		{"http", "rookery", []string{*bench, "http", "-bin", *server}, nil},
-		{"http", "postgres", []string{self, "postgres"}, nil},
-		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, durableServerWorkloads()},
-		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
-		{"http", "mongodb", []string{self, "mongodb-load"}, bulkLoadWorkloads},
-		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},
-		{"http", "followers", []string{*bench, "http", "-subject", "followers", "-followers", "-bin", *server}, mainWorkloads()},
-		application("rookery", *bench, "-bin", *server),
-		application("auto", *bench, "-bin", *server, "-auto"),
-		application("skip-statistics", *bench, "-bin", *server, "-skip-statistics"),
-		application("postgres", self),
-		application("mongodb", self),
-		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
-		{"text", "bleve", []string{self, "bleve"}, nil},
-		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
-		{"cluster", "no-write-id", []string{*bench, "cluster", "-subject", "no-write-id", "-bin", *server}, workload.StrictPeerWorkloads()},
-		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, append(raftWorkloads, workload.PutLocal, workload.PutMajority)},
-		{"cluster", "etcd", []string{self, "etcd"}, raftWorkloads},
-		{"cluster", "mongodb", []string{self, "mongodb"}, putWorkloads},
-		{"subscriptions", "rookery", []string{*bench, "subscriptions", "-bin", *server}, nil},
-		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
-		{"backups", "rookery", []string{*bench, "backups", "-bin", *server}, nil},
-		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
-		{"etl", "rookery", []string{*bench, "etl", "-bin", *server}, workload.RookeryETLWorkloads()},
-		{"etl", "postgres", []string{self, "etl", "-bin", *server}, workload.PostgresETLWorkloads()},
-	}, *kind, *names, config.Only)
+	subjects, err := selectSubjects(allSubjects(self, *bench, *server, options), *kind, *names, config.Only)
 	if err != nil {
 		return err
 	}
 
 	var measurements []measurement
 	var errs error // a failing subject must not lose the results of the others
-	for round := range config.Rounds {
-		for i := range subjects {
-			s := subjects[(i+round)%len(subjects)]
-			measured, err := s.runRound(config)
-			if _, missing := errors.AsType[*notInstalledError](err); missing {
-				fmt.Fprintf(os.Stderr, "%s %s is left out: %v\n", s.kind, s.name, err)
-				continue
-			}
-			if err != nil {
-				errs = errors.Join(errs, fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round+1, err))
-			}
-			measurements = append(measurements, measured...)
+	for round, s := range inTurn(subjects, config.Rounds) {
+		measured, err := s.runRound(config)
+		if _, missing := errors.AsType[*notInstalledError](err); missing {
+			fmt.Fprintf(os.Stderr, "%s %s is left out: %v\n", s.kind, s.name, err)
+			continue
 		}
+		if err != nil {
+			errs = errors.Join(errs, fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round, err))
+		}
+		measurements = append(measurements, measured...)
 	}
 	results, goalResults := medians(measurements), evaluateGoals(measurements)
-	if err := errors.Join(report(results, goalResults, config.JSON), errs); err != nil || *history == "" {
+	if err := errors.Join(printComparison(results, goalResults, config.JSON), errs); err != nil || *history == "" {
 		return err
 	}
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, goalResults)
+}
+
+// allSubjects returns the table of subjects. self, bench and server are the paths of the programs
+// peers, rookery-bench and rookery.
+//
+// Besides Rookery and the other products, the table of subjects has these entries:
+//   - "limit" is an upper bound for storage engines; see limitEngine.
+//   - "nethttp" and "durable" are the bare HTTP server of serve, without and with --durable.
+//   - "secured" and "followers" are Rookery in other setups; see mainWorkloads.
+//   - "go-client" is a Rookery cluster that is accessed through the Go client.
+//   - "no-write-id" is a Rookery cluster whose writes carry no ID, like the writes to etcd.
+//   - "auto" and "skip-statistics" are Rookery with the options of workload.HTTPApplication.
+func allSubjects(self, bench, server string, options *workload.ApplicationOptions) []subject {
+	raftWorkloads := append(workload.StrictPeerWorkloads(), workload.Raft32, workload.Raft256)
+	putWorkloads := append(workload.StrictPeerWorkloads(), workload.PutLocal, workload.PutMajority)
+	application := func(name, program string, args ...string) subject {
+		command := slices.Concat([]string{program, "application", "-subject", name}, args, options.Args())
+		return subject{"application", name, command, nil}
+	}
+	return []subject{
+		{"engine", "rookery", []string{bench, "engine"}, nil},
+		{"engine", "bbolt", []string{self, "engine", "-subject", "bbolt"}, nil},
+		{"engine", "pebble", []string{self, "engine", "-subject", "pebble"}, nil},
+		{"engine", "limit", []string{self, "engine", "-subject", "limit"}, nil},
+		{"http", "rookery", []string{bench, "http", "-bin", server}, nil},
+		{"http", "postgres", []string{self, "postgres"}, nil},
+		{"http", "durable", []string{bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, durableServerWorkloads()},
+		{"http", "nethttp", []string{bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
+		{"http", "mongodb", []string{self, "mongodb-standalone"}, standaloneWorkloads()},
+		{"http", "secured", []string{bench, "http", "-subject", "secured", "-secured", "-bin", server}, mainWorkloads()},
+		{"http", "followers", []string{bench, "http", "-subject", "followers", "-followers", "-bin", server}, mainWorkloads()},
+		application("rookery", bench, "-bin", server),
+		application("auto", bench, "-bin", server, "-auto"),
+		application("skip-statistics", bench, "-bin", server, "-skip-statistics"),
+		application("postgres", self),
+		application("mongodb", self),
+		{"text", "rookery", []string{bench, "text", "-bin", server}, nil},
+		{"text", "bleve", []string{self, "bleve"}, nil},
+		{"cluster", "rookery", []string{bench, "cluster", "-bin", server}, nil},
+		{"cluster", "no-write-id", []string{bench, "cluster", "-subject", "no-write-id", "-bin", server}, workload.StrictPeerWorkloads()},
+		{"cluster", "go-client", []string{bench, "cluster", "-subject", "go-client", "-bin", server}, append(raftWorkloads, workload.PutLocal, workload.PutMajority)},
+		{"cluster", "etcd", []string{self, "etcd"}, raftWorkloads},
+		{"cluster", "mongodb", []string{self, "mongodb"}, putWorkloads},
+		{"subscriptions", "rookery", []string{bench, "subscriptions", "-bin", server}, nil},
+		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
+		{"backups", "rookery", []string{bench, "backups", "-bin", server}, nil},
+		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
+		{"etl", "rookery", []string{bench, "etl", "-bin", server}, workload.RookeryETLWorkloads()},
+		{"etl", "postgres", []string{self, "etl", "-bin", server}, workload.PostgresETLWorkloads()},
+	}
+}
+
+// inTurn yields every subject once per round, with the number of the round, starting at 1. The
+// order of the subjects rotates from round to round.
+func inTurn(subjects []subject, rounds int) iter.Seq2[int, subject] {
+	return func(yield func(int, subject) bool) {
+		for round := range rounds {
+			for i := range subjects {
+				if !yield(round+1, subjects[(i+round)%len(subjects)]) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // selectSubjects applies the flags -kind, -subjects and -only. The application workloads are slow,
@@ -264,8 +282,9 @@ func medians(measurements []measurement) (results []workload.Result) {
 	return results
 }
 
-// report prints the results of all subjects, and how Rookery's ratios compare with the goals.
-func report(results []workload.Result, goalResults []goalResult, asJSON bool) error {
+// printComparison prints the results of all subjects, and how Rookery's ratios compare with the
+// goals.
+func printComparison(results []workload.Result, goalResults []goalResult, asJSON bool) error {
 	if asJSON {
 		return errors.Join(workload.Print(os.Stdout, results, true), printGoalResultsJSON(os.Stdout, goalResults))
 	}

@@ -3,13 +3,14 @@
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [same flags]
+//	peers pg-dump|bleve|etcd|mongodb|mongodb-standalone|change-stream [same flags]
 //	peers application -subject postgres|mongodb [same flags] [-orders N] [-time 3s] [-cgroup DIR]
 //	peers etl     -bin bin/rookery [same flags]
 //	peers vectors -pgvector DIR [same flags] [-subjects names] [-data NAME] [-vectors N] [-cgroup DIR]
 //	peers serve   [--durable]
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-kind KIND] [-subjects names] [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
+//	peers report  -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-short] [-dir DIR]
 //
 // As in package workload, a subject is a system under test, a round measures each selected workload
 // once, and an order is a generated JSON document that describes a purchase and is identified by
@@ -23,7 +24,7 @@
 //   - pg-dump: backups and restores of PostgreSQL.
 //   - bleve: full-text indexing and search.
 //   - etcd and mongodb: writes to a cluster of three nodes.
-//   - mongodb-load: bulk loads into a single MongoDB server.
+//   - mongodb-standalone: bulk loads, puts, gets and patches on a single MongoDB server.
 //   - change-stream: reading a MongoDB change stream, for comparison with subscriptions.
 //   - etl: ETL from Rookery to PostgreSQL, against a plain COPY.
 //   - vectors: vector search in Rookery and pgvector.
@@ -34,6 +35,9 @@
 // The subcommand compare divides Rookery's results by the peers' results, and checks these ratios
 // against the goals in goals.go. With -history, it also checks them against the ratios of earlier
 // runs.
+//
+// The subcommand report runs the subjects of compare on the workloads that package report selects,
+// and rewrites the published figures.
 //
 // The command is a separate module, so that the peers do not become dependencies of Rookery.
 package main
@@ -80,7 +84,7 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, vectors, serve or compare")
+		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare or report")
 	}
 	switch args[0] {
 	case "engine":
@@ -99,16 +103,8 @@ func run(args []string) error {
 		return runCluster("etcd", "etcd", openEtcd, args[1:])
 	case "mongodb":
 		return runCluster("mongodb", "mongod", openMongoDB, args[1:])
-	case "mongodb-load":
-		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
-			if len(c.Only) == 0 {
-				c.Only = bulkLoadWorkloads
-			}
-			if slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(bulkLoadWorkloads, name) }) {
-				return nil, fmt.Errorf("-only: there are %s", strings.Join(bulkLoadWorkloads, " and "))
-			}
-			return workload.RunDatabase(c, "mongodb", openStandalone)
-		})
+	case "mongodb-standalone":
+		return runInstalled("mongodb", "mongod", args[1:], runStandalone)
 	case "change-stream":
 		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
 			return workload.RunFeed(c, "mongodb", openChangeStream)
@@ -119,8 +115,10 @@ func run(args []string) error {
 		return serve(args[1:])
 	case "compare":
 		return compare(args[1:])
+	case "report":
+		return runReport(args[1:])
 	}
-	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, vectors, serve and compare",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare and report",
 		args[0])
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 
 	"go.mongodb.org/mongo-driver/v2/bson"
 	"go.mongodb.org/mongo-driver/v2/mongo"
@@ -42,10 +43,31 @@ func openMongoDB(dir string, orders workload.OrderGenerator) (workload.Cluster, 
 	if err != nil {
 		return nil, err
 	}
-	if err := s.open(dir, 3); err != nil {
+	if err = s.open(dir, 3); err == nil {
+		err = s.warmUp()
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+// warmUp writes to a new replica set, so that the first workload does not pay for the work that
+// follows an election, or for the driver's connections.
+func (s *replicaSet) warmUp() error {
+	const clients, writesPerClient = 32, 40
+	orders := s.collection("majority")
+	errs := make([]error, clients)
+	var wg sync.WaitGroup
+	for g := range clients {
+		wg.Go(func() {
+			for i := 0; i < writesPerClient && errs[g] == nil; i++ {
+				_, errs[g] = orders.InsertOne(context.Background(), s.orders[i])
+			}
+		})
+	}
+	wg.Wait()
+	return errors.Join(errors.Join(errs...), s.Settle())
 }
 
 // open starts count mongod processes in subdirectories of dir, forms a replica set of them, and
@@ -72,6 +94,12 @@ func (s *replicaSet) open(dir string, count int) error {
 	defer seedClient.Disconnect(ctx)
 	if err := workload.WaitUntil("the replica set is initiated", func() bool {
 		return seedClient.Database("admin").RunCommand(ctx, bson.M{"replSetInitiate": bson.M{"_id": "bench", "members": memberConfigs}}).Err() == nil
+	}); err != nil {
+		return err
+	}
+	// Left alone, the members would wait ten seconds for their first election.
+	if err := workload.WaitUntil("the first member is the primary", func() bool {
+		return seedClient.Database("admin").RunCommand(ctx, bson.M{"replSetStepUp": 1}).Err() == nil
 	}); err != nil {
 		return err
 	}

@@ -67,6 +67,12 @@ func (db *postgres) CreateIndex(field string) error {
 
 func (db *postgres) DefineIndex(field string) error { return db.CreateIndex(field) }
 
+// BuildIndex gathers no statistics, unlike CreateIndex, because no query follows.
+func (db *postgres) BuildIndex(field string) (func() error, error) {
+	deleteIndex := func() error { return db.exec("drop index rebuilt") }
+	return deleteIndex, db.exec(fmt.Sprintf("create index rebuilt on orders ((doc->>'%s'))", field))
+}
+
 func (db *postgres) PatchAll() error {
 	return db.exec(`update orders set doc = jsonb_set(doc, '{Freight}', to_jsonb((doc->>'Freight')::numeric + 1))`)
 }

@@ -97,24 +97,23 @@ func newPostgresClusterFrom(bin, dir string, cgroup workload.Cgroup) (cl *postgr
 	return cl, cl.start()
 }
 
-// postgresBinDir returns the binary directory of the newest installed PostgreSQL.
+// postgresBinDir returns the binary directory of the PostgreSQL on PATH, or else of the newest one
+// that Debian's packages have installed.
 func postgresBinDir() (string, error) {
-	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(paths) > 0 {
-		version := func(path string) (v float64) {
-			_, _ = fmt.Sscanf(path, "/usr/lib/postgresql/%f/", &v) // any other name counts as version 0
-			return v
-		}
-		newest := slices.MaxFunc(paths, func(a, b string) int { return cmp.Compare(version(a), version(b)) })
-		return filepath.Dir(newest), nil
-	}
-	name, err := exec.LookPath("initdb")
-	if err == nil {
+	if name, err := exec.LookPath("initdb"); err == nil {
 		name, err = filepath.EvalSymlinks(name)
+		return filepath.Dir(name), err
 	}
-	if err != nil {
+	paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	if len(paths) == 0 {
 		return "", &notInstalledError{message: "PostgreSQL is not on this machine; to install it: apt-get install postgresql"}
 	}
-	return filepath.Dir(name), nil
+	version := func(path string) (v float64) {
+		_, _ = fmt.Sscanf(path, "/usr/lib/postgresql/%f/", &v) // any other name counts as version 0
+		return v
+	}
+	newest := slices.MaxFunc(paths, func(a, b string) int { return cmp.Compare(version(a), version(b)) })
+	return filepath.Dir(newest), nil
 }
 
 // usePostgresUser makes the server run as the user "postgres". That user gets ownership of the data
