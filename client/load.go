@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
-	"slices"
-	"strings"
 )
 
 // A LoadOption configures a load.
@@ -204,34 +202,7 @@ func (s *Session) parseLoad(ids []string, resp *response) (fetchResult, error) {
 	if err == nil {
 		s.recordLoad(fetched)
 	}
-	if err == nil && s.options.ClusterWide && len(resp.body) > 0 && slices.Contains(fetched.results, nil) {
-		err = s.recordMissingVersions(resp)
-	}
 	return fetched, err
-}
-
-// recordMissingVersions remembers the change vectors that a strict database returns for documents
-// that have neither a version nor an atomic guard. A save that sends one back fails if any write has
-// created the document meanwhile.
-func (s *Session) recordMissingVersions(resp *response) error {
-	var decoded struct {
-		CompareExchangeValueIncludes map[string]struct {
-			Index        int64
-			ChangeVector string
-		}
-	}
-	if err := json.Unmarshal(resp.body, &decoded); err != nil {
-		return &AnswerError{resp.url, err}
-	}
-	for key, guard := range decoded.CompareExchangeValueIncludes {
-		if id, isGuard := strings.CutPrefix(key, "rvn-atomic/"); isGuard && guard.Index == 0 {
-			if s.missingVersions == nil {
-				s.missingVersions = map[string]string{}
-			}
-			s.missingVersions[idKey(id)] = guard.ChangeVector
-		}
-	}
-	return nil
 }
 
 func decodeLoadResponse(ids []string, resp *response) (fetchResult, error) {

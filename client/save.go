@@ -196,7 +196,7 @@ func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
 		return appendExpectedChangeVector(out, s.expectedChangeVector(e))
 	}
-	knownVersion := cmp.Or(e.changeVector, s.missingVersions[idKey(e.id)])
+	knownVersion := e.changeVector
 	if e.expectedChangeVector != nil && *e.expectedChangeVector != "" {
 		knownVersion = *e.expectedChangeVector
 	}

@@ -26,16 +26,14 @@ type Session struct {
 
 	transactionIndex int64 // Raft index of the last cluster-wide save
 
-	entities  []*entity               // tracked documents, in the order in which they were added
-	byID      map[string]*entity      // by idKey; omits documents whose ID the server will complete
-	byDoc     map[any]*entity         // by pointer
-	undecoded map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
-	// missingVersions holds the results of recordMissingVersions, by idKey.
-	missingVersions map[string]string
-	batchIncludes   sharedIncludes     // set if the session was opened on a subscription batch
-	deletes         []deletion         // deletions of untracked documents
-	deferred        []*deferredCommand // in the order in which they were queued
-	snapshot        *snapshot          // nil if each read sees the latest state
+	entities      []*entity               // tracked documents, in the order in which they were added
+	byID          map[string]*entity      // by idKey; omits documents whose ID the server will complete
+	byDoc         map[any]*entity         // by pointer
+	undecoded     map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
+	batchIncludes sharedIncludes          // set if the session was opened on a subscription batch
+	deletes       []deletion              // deletions of untracked documents
+	deferred      []*deferredCommand      // in the order in which they were queued
+	snapshot      *snapshot               // nil if each read sees the latest state
 }
 
 // An entity is a document that the session tracks.
@@ -66,7 +64,6 @@ func (s *Session) Clear() {
 	s.pendingSave, s.batchIncludes = pendingSave{}, sharedIncludes{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.undecoded = map[string]*rawDocument{}
-	s.missingVersions = nil
 }
 
 // Requests returns the number of requests that the session has made.

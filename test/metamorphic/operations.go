@@ -159,13 +159,22 @@ func (c client) move(args []string) response {
 // clusterWide sends a cluster-wide transaction. guard is "unguarded" to disable atomic guards,
 // "loaded" for a session that loads the document first, or "blind" for one that does not.
 func (c client) clusterWide(cmd command, guard string) response {
+	c.isOfficial = true // A strict database refuses a blind put over a document from other clients.
 	if guard == "loaded" {
-		if d := c.get(fmt.Sprint("docs?txMode=ClusterWide&id=", cmd["Id"])).document(); d != nil {
-			cmd["OriginalChangeVector"] = d.text("@change-vector")
-		}
+		cmd["OriginalChangeVector"] = c.loadClusterWide(fmt.Sprint(cmd["Id"]))
 	}
 	return c.send(fmt.Sprint("POST bulk_docs?disableAtomicDocumentWrites=", guard == "unguarded"),
 		`{"TransactionMode":"ClusterWide","Commands":[`+encode(cmd)+`]}`)
+}
+
+// loadClusterWide returns the change vector of a document, or the one that stands for its absence.
+func (c client) loadClusterWide(id string) string {
+	r := c.get("docs?txMode=ClusterWide&id=" + id)
+	var body struct {
+		CompareExchangeValueIncludes map[string]struct{ ChangeVector string }
+	}
+	r.decode(&body)
+	return cmp.Or(r.document().text("@change-vector"), body.CompareExchangeValueIncludes["rvn-atomic/"+id].ChangeVector)
 }
 
 func (c client) clusterPut(args []string) response {

@@ -16,6 +16,9 @@ type StaleDocumentError struct {
 func (e *StaleDocumentError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *StaleDocumentError) Error() string {
+	if e.Expected == "" && e.Actual != "" {
+		return fmt.Sprintf("document %q already exists: nothing was written; load the document and retry", e.ID)
+	}
 	if e.Expected == "" {
 		return fmt.Sprintf("document %q has changed since it was loaded: nothing was written; reload the document and retry", e.ID)
 	}

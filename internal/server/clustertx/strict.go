@@ -201,8 +201,9 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 	for i, w := range c.cmd.Documents {
 		loaded, guard := c.loadedVectors[i], guards.indexByKey[values.GuardKey(w.ID)]
 		c.guardWrites = append(c.guardWrites, w.StrictGuardWrite(guard))
-		if loaded == "" && (w.Document == nil || guard == 0) {
-			continue // As in an available database, only a guard stops a put without a change vector.
+		mayOverwrite := guard == 0 && !c.cmd.RequiresMissing
+		if loaded == "" && (w.Document == nil || mayOverwrite) {
+			continue
 		}
 		stored, err := loadVersion(tx, store, w.ID)
 		switch {
@@ -210,7 +211,7 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 			return err
 		case guards.isCurrent(w.ID, loaded, stored):
 			continue
-		case loaded == "":
+		case loaded == "" && guard != 0:
 			c.conflict = &values.TransactionConflictError{ID: w.ID, Actual: guard}
 			return nil
 		}

@@ -68,7 +68,7 @@ func PostedIDs(r *web.Request) ([]string, error) {
 
 // loadDocuments responds with one entry for each ID, in the order requested, with null for a
 // missing document. It also writes the includes that the request selects. The status is 404 only if
-// a single document was requested, and neither it nor an atomic guard for it exists; see needsStatusOK.
+// a single document was requested, and neither it nor an atomic guard for it exists.
 //
 // A load of a cluster-wide session gets change vectors that include the documents' atomic guards
 // (see clusterBatch), and the guards that remain for missing documents.
@@ -123,8 +123,8 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 			r.NotModified(combinedEtag(loaded, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
-		orphanedGuards := guards.findOrphaned(loaded, ids)
-		if len(ids) == 1 && !loaded[0].Found && !needsStatusOK(r, orphanedGuards) {
+		orphanedGuards := guards.findOrphaned(r, loaded, ids)
+		if len(ids) == 1 && !loaded[0].Found && len(orphanedGuards) == 0 {
 			if cached := setDocumentNotFound(r); cached {
 				return nil
 			}

@@ -46,7 +46,7 @@ func (n sessionNode) load(id string) string {
 		}
 		CompareExchangeValueIncludes map[string]struct{ ChangeVector string }
 	}
-	resp := n.Want(200, "GET", "/databases/db1/docs?txMode=ClusterWide&id="+id+"&id=other", "")
+	resp := n.Want(200, "GET", "/databases/db1/docs?txMode=ClusterWide&id="+id+"&id=other", "", officialClient...)
 	if err := json.Unmarshal([]byte(resp.Body), &decoded); err != nil {
 		n.t.Fatal(err)
 	}
@@ -85,19 +85,23 @@ func TestStrictTransaction_SeesOrdinaryWrites(t *testing.T) {
 		missing := n.load(id)
 		n.Want(201, "PUT", path, `{}`)
 		n.save(409, "", putOver(id, missing))
-		n.save(201, "", putOver(id, "")) // The session has not loaded the document, which has no guard.
+		n.save(409, "", putOver(id, ""))
 	}
 }
 
-func TestStrictTransaction_LoadOfMissingDocumentKeepsItsStatus(t *testing.T) {
+// Only the official clients show whether a session has found a document missing, or has not loaded it.
+func TestStrictTransaction_OfficialClientMayOverwriteWithoutLoading(t *testing.T) {
 	t.Parallel()
 	n := sessionNode{apitest.Start(t), t}
 	n.setMode("Strict")
-	const path = "/databases/db1/docs?txMode=ClusterWide&id=a"
-	plain, official := n.Want(404, "GET", path, ""), n.Want(200, "GET", path, "", officialClient...)
-	if plain.Body != official.Body || !strings.Contains(plain.Body, "rvn-atomic/a") {
-		t.Errorf("got %s and %s, want the guard in both", plain.Body, official.Body)
-	}
+	const load, save = "/databases/db1/docs?txMode=ClusterWide&id=a", "/databases/db1/bulk_docs"
+	body := `{"TransactionMode":"ClusterWide","Commands":[` + putOver("a", "") + `]}`
+	n.Want(404, "GET", load, "")
+	n.Want(200, "GET", load, "", officialClient...)
+	n.Want(201, "PUT", "/databases/db1/docs?id=a", `{}`)
+	n.Want(409, "POST", save, body)
+	n.Want(201, "POST", save, body, officialClient...)
+	n.Want(409, "POST", save, body, officialClient...) // The document now has a guard.
 }
 
 func TestStrictTransaction_RetryGetsFirstOutcome(t *testing.T) {
