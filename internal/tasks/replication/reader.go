@@ -65,6 +65,9 @@ type reader struct {
 	initialEtag        int64 // the last etag at the start of the session
 	sentInitialChanges bool  // all changes up to initialEtag have been sent
 
+	// lateRevisionsFrom is the position of local writes at the start of the session; see sendsLate.
+	lateRevisionsFrom int64
+
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
 	// receiver may have purged. It is the etag up to which the receiver already knows this
 	// replica's writes. Up to that etag, the reader withholds two kinds of changes that it would
@@ -240,10 +243,9 @@ func isHiLo(c *bundle.Change) bool {
 // collect adds to b the changes in (*at, upto] accepted by the predicate, and advances *at. It
 // returns false if it stopped because the batch is full.
 //
-// The pointer is either &r.readPos.Own or &r.readPos.Relayed. With the latter, collect also adds
-// the late changes rejected by the predicate, because the receiver may lack them although its known
-// vector covers them (see bundle.Change.IsLate). It never adds the changes that r.presentEtags,
-// r.staleUpTo or r.isOldBuild rule out.
+// The pointer is either &r.readPos.Own or &r.readPos.Relayed. collect also adds the late changes that
+// sendsLate selects for that pass. It never adds the changes that r.presentEtags, r.staleUpTo or
+// r.isOldBuild rule out.
 func (r *reader) collect(
 	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
 ) (ended bool, err error) {
@@ -253,7 +255,7 @@ func (r *reader) collect(
 		if err != nil {
 			return item, false, err
 		}
-		if !wanted(c, v) && (!c.IsLate() || at == &r.readPos.Own) || r.isPresent(c.Etag) ||
+		if !wanted(c, v) && !r.sendsLate(c, at) || r.isPresent(c.Etag) ||
 			c.Etag <= r.staleUpTo && (c.IsLate() || isClusterTxOnly(v)) {
 			return item, false, nil
 		}
@@ -262,6 +264,17 @@ func (r *reader) collect(
 		}
 		return store.MakeItem(tx, *c)
 	})
+}
+
+// sendsLate reports whether the pass that advances *at sends a change although the receiver's known
+// vector covers it; see bundle.Change.IsLate.
+//
+// A late revision can be part of a client's write, which a write concern waits for, so it is sent with
+// the local writes. Other late changes only result from merging, and are relayed. So are the revisions
+// that an earlier session has passed, because its build may not have sent them.
+func (r *reader) sendsLate(c *bundle.Change, at *int64) bool {
+	isDirect := c.Kind == bundle.Revisions && c.Etag > r.lateRevisionsFrom && !r.feeding
+	return c.IsLate() && isDirect == (at == &r.readPos.Own)
 }
 
 // appendChanges appends to b the items that toItem returns for the changes up to an etag, and
