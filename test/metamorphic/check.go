@@ -181,6 +181,7 @@ func (c *checker) checkFinalState() {
 	}
 	place := fmt.Sprintf("in a restored %s of node %s", c.script.backupType(), c.backupHost)
 	c.compare(atEnd(withBackup, place), c.restored, c.replicas[c.backupHost], aspects...)
+	c.compare(atEnd(withBackup, place+", after a revert and an enforce"), c.rewrittenBackup, c.rewrittenSource, body, values)
 	if c.imported != nil {
 		// An import makes new versions, which have their own flags.
 		d := atEnd(withDump, "in an imported dump of node "+c.backupHost)

@@ -31,6 +31,8 @@ type result struct {
 	// restored is the state of a database that was restored from a backup on the node backupHost.
 	restored   snapshot
 	backupHost string
+	// rewrittenSource and rewrittenBackup are the states of the two databases after rewriteHistories.
+	rewrittenSource, rewrittenBackup snapshot
 	// imported is the state of a new database into which a dump of the same node was imported.
 	imported snapshot
 	// destination is the state at the other end of the external replication, if there is one.
@@ -79,9 +81,11 @@ func run(t *testing.T, s script, name string) (r result) {
 		}
 		source := replicas[len(replicas)-1]
 		r.backupHost = source.host
-		r.restored = source.backUpAndRestore().observeAll()
+		restored := source.backUpAndRestore()
+		r.restored = restored.observeAll()
 		if s.concurrent || name == reference {
 			r.imported = source.exportAndImport().observe(documentIDs)
+			r.rewrittenSource, r.rewrittenBackup = source.rewriteHistories(), restored.rewriteHistories()
 		}
 	})
 	return r
@@ -173,4 +177,14 @@ func (c client) exportAndImport() client {
 	copied := c.cluster.client(c.host, importedDatabase)
 	copied.must("POST smuggler/import?"+types, dump.body)
 	return copied
+}
+
+// rewriteHistories runs the operations that depend on properties of revisions which no client can read.
+func (c client) rewriteHistories() snapshot {
+	// A restored database ignores the limits of its policies until its tasks are resumed.
+	c.must("POST admin/revisions/config", `{"Default":{}}`)
+	c.revertToMark(nil)
+	c.must("POST admin/revisions/config", `{}`)
+	c.enforce([]string{"policy"})
+	return c.observe(documentIDs)
 }

@@ -130,5 +130,11 @@ func (p *PortableOrder) KeyOf(tx storage.Tx, revision *docrow.Document) (Key, er
 	return key, err
 }
 
-// IsRepeated reports whether a past revision has the same time as another version of its document.
-func (p *PortableOrder) IsRepeated(revision *docrow.Document) bool { return p.repeated[revision.Etag] }
+// MarksOf returns the marks of a stored revision. Without Scan, it is never Repeated.
+func (p *PortableOrder) MarksOf(tx storage.Tx, revision *docrow.Document) (Marks, error) {
+	row, err := p.store.indexedRow(tx, docrow.KeyPrefix(revision.ID), revision.Etag)
+	if err != nil {
+		return Marks{}, err
+	}
+	return Marks{Flags: flagsOf(&row) & (docrow.FirstRevision | docrow.Forced), IsRepeated: p.repeated[revision.Etag]}, nil
+}

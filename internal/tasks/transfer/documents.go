@@ -142,8 +142,8 @@ func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d
 
 // The metadata properties that place a revision of a dump in its history; see revision.PortableOrder.
 const (
-	orderProperty    = "@revision-order"
-	repeatedProperty = "@revision-repeated"
+	orderProperty = "@revision-order"
+	marksProperty = "@revision-marks"
 )
 
 func (e *exporter) exportRevisions() error {
@@ -160,12 +160,16 @@ func (e *exporter) exportRevisions() error {
 		if err != nil {
 			return err
 		}
+		marks, err := order.MarksOf(tx, d)
+		if err != nil {
+			return err
+		}
 		var extra []byte
 		if !key.IsZero() {
 			extra = fmt.Appendf(extra, ",%q:%q", orderProperty, key)
 		}
-		if order.IsRepeated(d) {
-			extra = fmt.Appendf(extra, ",%q:true", repeatedProperty)
+		if marks != (revision.Marks{}) {
+			extra = fmt.Appendf(extra, ",%q:%q", marksProperty, marks)
 		}
 		e.tally.counts[dump.RevisionDocuments].ReadCount++
 		e.addDocument(d, extra)

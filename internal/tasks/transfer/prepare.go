@@ -242,7 +242,7 @@ func (imp *importer) newRevisionCommand(doc jsondoc.Doc, e *entry) (*database.Re
 	return &database.RestoreRevision{In: in, Contents: imp.contents.find}, nil
 }
 
-// takeRevisionOrder reads the position of a revision into in, and returns doc without those properties.
+// takeRevisionOrder reads the key and the marks of a revision into in, and returns doc without those properties.
 func takeRevisionOrder(in *docstore.RestoredRevision, doc jsondoc.Doc) (_ jsondoc.Doc, err error) {
 	meta, _ := doc.Root().Field("@metadata")
 	if key, hasKey := meta.Field(orderProperty); hasKey {
@@ -253,15 +253,14 @@ func takeRevisionOrder(in *docstore.RestoredRevision, doc jsondoc.Doc) (_ jsondo
 			return nil, err
 		}
 	}
-	repeated, hasRepeated := meta.Field(repeatedProperty)
-	if !hasRepeated {
+	text, hasMarks := meta.Field(marksProperty)
+	if !hasMarks {
 		return doc, nil
 	}
-	var isBool bool
-	if in.IsRepeated, isBool = repeated.Bool(); !isBool {
-		return nil, &dump.ShapeError{Msg: repeatedProperty + " must be true or false"}
-	}
-	return jsondoc.Remove(doc, []string{"@metadata", repeatedProperty})
+	marks := revision.ParseMarks(text.Str())
+	in.Flags |= marks.Flags
+	in.IsRepeated = marks.IsRepeated
+	return jsondoc.Remove(doc, []string{"@metadata", marksProperty})
 }
 
 // prepareConflictVersion prepares the import of a conflicting version of a document.
