@@ -120,6 +120,7 @@ func (r *localReplica) applyRecord(s *Server) {
 func configureWrites(cfg *docpolicy.Config, record *state.Database, clusterVersion int, log *slog.Logger) {
 	cfg.StoresOrigins = clusterVersion >= state.DurabilityVersion
 	cfg.ReplicatesRetention = clusterVersion >= state.WritePathVersion
+	cfg.IsStrict = record.IsStrict()
 	cfg.HasArchival = record.ActiveField(state.DataArchivalProperty) != nil
 	if policies, err := parseRevisionPolicies(record); err != nil {
 		log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)

@@ -23,6 +23,7 @@ type Config struct {
 
 	HasOtherReplicas bool // other replicas of the database also accept writes
 	HasExternalPeers bool // the database replicates with databases outside its group
+	IsStrict         bool // the log orders the writes of all replicas
 
 	// StoresOrigins is true from cluster version 6 on. Earlier builds cannot read rows with origins.
 	StoresOrigins bool
@@ -34,6 +35,11 @@ type Config struct {
 // HasPeers reports whether other replicas or external databases receive this replica's writes and
 // accept writes of their own.
 func (c *Config) HasPeers() bool { return c.HasOtherReplicas || c.HasExternalPeers }
+
+// HasConcurrentWriters reports whether a version can arrive that is concurrent with a local write.
+func (c *Config) HasConcurrentWriters() bool {
+	return c.HasExternalPeers || c.HasOtherReplicas && !c.IsStrict
+}
 
 // RevisionPolicy returns the active policy of a collection, or nil if it keeps no revisions. Like
 // all methods of Config, it takes a collection key: the lower-case name and a zero byte.

@@ -138,7 +138,7 @@ func (c *Change) setRank(old *Head, req *Request, cfg *docpolicy.Config) {
 	}
 	if cfg.StoresOrigins {
 		c.Origin = origin
-		c.Origin.Tentative = c.Deleted && !origin.IsZero() && cfg.HasPeers()
+		c.Origin.Tentative = c.Deleted && !origin.IsZero() && cfg.HasConcurrentWriters()
 	}
 }
 
