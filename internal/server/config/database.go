@@ -48,10 +48,15 @@ func (c Config) ForDatabase(overrides map[string]string) (Config, error) {
 // effect, sorted by key. The warnings contain no values, which may be secrets.
 func IgnoredSettingWarnings(overrides map[string]string) (warnings []string) {
 	t := newTable()
+	spellings := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		s, known := t.byKey[strings.ToLower(key)]
+		other, isRepeated := spellings[strings.ToLower(key)]
+		spellings[strings.ToLower(key)] = key
 		switch {
 		case overrides[key] == "":
+		case isRepeated && overrides[other] != "" && overrides[other] != overrides[key]:
+			warnings = append(warnings, fmt.Sprintf("%q and %q are one setting, and only one of their values has an effect", other, key))
 		case known && s.PerDatabase:
 			if _, want := s.parse(overrides[key]); want != "" && s.lenient {
 				warnings = append(warnings, fmt.Sprintf("setting %q is ignored, because it is not %s", key, want))

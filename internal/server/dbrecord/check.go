@@ -76,6 +76,7 @@ func Check(r Request) (Result, error) {
 	}
 	isRewritten := c.normalizeNames(properties)
 	isRewritten = c.normalizeDefinitions(properties) || isRewritten
+	isRewritten = c.normalizeSettings(properties) || isRewritten
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		if err := c.checkProperty(name, properties[name]); err != nil {
 			return Result{}, err

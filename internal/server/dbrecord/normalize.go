@@ -44,6 +44,39 @@ func isZero(value any) bool {
 	return value == nil || value == false || value == "" || value == 0.0
 }
 
+// dropUnchangedSpellings handles an object that has a property in several spellings, of which the client
+// has changed or added one. It removes those that still have their stored value, and reports whether
+// there were any.
+func dropUnchangedSpellings(object map[string]any, stored any) (isChanged bool) {
+	storedObject, _ := stored.(map[string]any)
+	isUnchanged := func(name string) bool {
+		value, isStored := storedObject[name]
+		return isStored && isEqual(object[name], value)
+	}
+	names := slices.Sorted(maps.Keys(object))
+	for _, name := range names {
+		replaces := func(other string) bool {
+			_, exists := object[other]
+			return exists && strings.EqualFold(other, name) && !isUnchanged(other)
+		}
+		if isUnchanged(name) && slices.ContainsFunc(names, replaces) {
+			delete(object, name)
+			isChanged = true
+		}
+	}
+	return isChanged
+}
+
+// normalizeSettings calls dropUnchangedSpellings for the settings.
+func (c *checker) normalizeSettings(properties map[string]json.RawMessage) (isChanged bool) {
+	settings, _ := decode(properties["Settings"]).(map[string]any)
+	if !dropUnchangedSpellings(settings, c.clientView["Settings"]) {
+		return false
+	}
+	properties["Settings"] = state.MustMarshal(settings)
+	return true
+}
+
 // normalizeDefinitions makes the key and the Name of each new or changed definition agree, and
 // reports whether it has changed any. Queries know an index by its Name, but an analyzer or a sorter
 // by its key.
@@ -52,9 +85,13 @@ func (c *checker) normalizeDefinitions(properties map[string]json.RawMessage) (i
 		var entries map[string]json.RawMessage
 		_ = json.Unmarshal(properties[property], &entries) // checkDefinitions rejects anything else.
 		stored, _ := c.clientView[property].(map[string]any)
-		isRenamed := false
+		isRewritten := false
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
 			definition, isObject := decode(entries[key]).(map[string]any)
+			if dropUnchangedSpellings(definition, stored[key]) {
+				entries[key] = state.MustMarshal(definition)
+				isRewritten = true
+			}
 			name, _ := lookup(definition, "Name").(string)
 			if !isObject || strings.EqualFold(name, key) || isEqual(definition, stored[key]) {
 				continue
@@ -68,9 +105,9 @@ func (c *checker) normalizeDefinitions(properties map[string]json.RawMessage) (i
 				entries[name] = entries[key]
 				delete(entries, key)
 			}
-			isRenamed = true
+			isRewritten = true
 		}
-		if isRenamed {
+		if isRewritten {
 			properties[property] = state.MustMarshal(entries)
 			isChanged = true
 		}

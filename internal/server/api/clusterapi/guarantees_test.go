@@ -33,6 +33,8 @@ func TestGuarantees_ChangeOnlyIfNamed(t *testing.T) {
 	f(recordPath, `{}`, both)
 	f(recordPath, `{"Settings":{"Consistency.WriteConcern":null}}`, "Consistency.Mode:Strict")
 	f(settingsPath, `{"consistency.mode":"Available"}`, "consistency.mode:Available")
+	f(settingsPath, `{"consistency.mode":"Strict"}`, "consistency.mode:Strict")
+	f(recordPath, `{"Settings":{"consistency.mode":"Strict","Consistency.Mode":"Available"}}`, "Consistency.Mode:Available")
 	f(settingsPath, `{"Consistency.Mode":null}`, "")
 }
 

@@ -175,3 +175,22 @@ func TestPutDatabase_AppliesPropertiesInAnyCase(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/lower/docs?id=a%7C", `{"x":1,"@metadata":{"@collection":"A"}}`)
 	n.Want(http.StatusOK, "GET", "/databases/lower/revisions?id=a-1", "").WantField(t, "a-1", "Results", 0, "@metadata", "@id")
 }
+
+func TestPutDatabase_AppliesTheSpellingThatHasChanged(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i, spelling := range []string{"Maps", "maps"} {
+		path := fmt.Sprint("/admin/databases?name=edited", i)
+		n.Want(http.StatusCreated, "PUT", path, `{"Indexes":{"I":{"name":"I","maps":["from d in docs.A select new { d.x }"]}}}`)
+		record := n.Want(http.StatusOK, "GET", path, "")
+		const changed = "from e in docs.A select new { e.y }"
+		sent := strings.Replace(record.Body, `"`+spelling+`":["from d in docs.A select new { d.x }"]`, `"`+spelling+`":["`+changed+`"]`, 1)
+		n.Want(http.StatusCreated, "PUT", path, sent, "ETag", fmt.Sprint(record.Get(t, "Etag")))
+		n.Want(http.StatusOK, "GET", path, "").WantField(t, changed, "Indexes", "I", "Maps", 0)
+	}
+	got := n.Want(http.StatusCreated, "PUT", "/admin/databases?name=both",
+		`{"Settings":{"consistency.mode":"Strict","Consistency.Mode":"Available"}}`).Body
+	if !strings.Contains(got, "are one setting") {
+		t.Errorf("got %s, want a warning about the two spellings", got)
+	}
+}
