@@ -117,6 +117,7 @@ func (s *Server) newServices(o Options) {
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
 		Replicas:     newReplicaSource(s, func(r *localReplica) *backups.Replica { return r.backups }),
 		TaskConfig:   s.taskConfig,
+		Settings:     s.dbSettings,
 		Targets:      targets,
 		FS:           s.fs,
 		DatabasesDir: s.layout.databases(),

@@ -4,10 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rookerydb/rookery/test/virtual"
 )
 
 func TestGuarantees_SwitchThatWouldStopTheDatabaseIsRefused(t *testing.T) {
@@ -36,6 +39,47 @@ func TestGuarantees_SwitchThatWouldStopTheDatabaseIsRefused(t *testing.T) {
 		c.wantAcknowledged("a", pairSettings+"?force=true", majoritySettings)
 		c.wantAcknowledged("a", pairSettings, `{"Storage.SlowIoInMs":"500"}`)
 		c.wantUnknownOutcome("a", "PUT /databases/pair/docs?id=items/2", itemDoc)
+	})
+}
+
+func TestGuarantees_WarnOfNewReplicasThatStopTheDatabase(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.mustDo("a", "PUT", "/admin/databases?name=sole", `{"Topology":{"Members":["A"]},"Settings":`+majoritySettings+`}`)
+		c.mustDo("a", "PUT", "/admin/databases?name=source", `{"Topology":{"Members":["A"]},"Settings":`+strictSettings+`}`)
+		f := func(method, path, body string, want bool) {
+			t.Helper()
+			request := httptest.NewRequestWithContext(t.Context(), method, "http://a"+path, strings.NewReader(body))
+			status, got := virtual.Send(c.handler("a"), request, 10*time.Millisecond)
+			if status >= 300 || strings.Contains(got, "accepts no writes while it is down on node C") != want {
+				t.Errorf("%s = %d %s, want success, and a warning: %v", path, status, got, want)
+			}
+		}
+		f("POST", "/databases/source/admin/backup", `{"BackupType":"Backup","LocalSettings":{"FolderPath":"/backups"}}`, false)
+		c.isolate("c")
+		f("PUT", "/admin/databases?name=strict&replicationFactor=3", `{"Settings":`+strictSettings+`}`, true)
+		f("PUT", "/admin/databases?name=majority&replicationFactor=3", `{"Settings":`+majoritySettings+`}`, false)
+		f("PUT", "/admin/databases/node?name=sole&node=C", "", true)
+		f("POST", "/admin/restore/database", `{"DatabaseName":"copy","BackupLocation":"/backups","ReplicationFactor":3}`, true)
+	})
+}
+
+// A revision that is saved after its version was written has no new write in its change vector.
+func TestGuarantees_MajorityCoversLateRevisions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		const force = `{"Commands":[{"Type":"ForceRevisionCreation","Id":"items/1"}]}`
+		c.mustDo("a", "PUT", shopSettings, majoritySettings)
+		c.mustDo("a", "PUT", "/databases/shop/docs?id=items/1", itemDoc)
+		c.mustDo("a", "POST", "/databases/shop/bulk_docs", force)
+		c.mustDo("a", "DELETE", "/databases/shop/admin/revisions", `{"DocumentIds":["items/1"],"RemoveForceCreatedRevisions":true}`)
+		<-time.After(5 * time.Second)
+		c.mustDo("a", "POST", "/databases/shop/bulk_docs", force)
+		c.isolate("a")
+		const path = "/databases/shop/revisions?id=items/1"
+		if got := c.mustDo("b", "GET", path, "") + c.mustDo("c", "GET", path, ""); !strings.Contains(got, `"TotalResults":1`) {
+			t.Errorf("the other replicas have %s, want the acknowledged revision", got)
+		}
 	})
 }
 

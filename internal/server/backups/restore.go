@@ -172,6 +172,9 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	}
 	r.service.log.Info("database restored", "db", r.name, "source", r.origin.Database, "timeline", r.origin.Timeline,
 		"tx", r.origin.Transaction, "as_of", r.origin.Time)
+	for _, warning := range r.service.settings.StartWarnings(ctx, r.name) {
+		r.addNotes("The " + warning + ".")
+	}
 	return r.finalResult(), nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/dbsettings"
 	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/replica"
@@ -66,6 +67,7 @@ type Options struct {
 	Cluster      *cluster.Cluster
 	Security     *security.Service // nil on a node without TLS
 	TaskConfig   *taskconfig.Service
+	Settings     *dbsettings.Service
 	Targets      objstore.Options // the targets that this node allows
 	FS           vfs.FS           // file system of the data directory
 	DatabasesDir string           // contains the directories of all databases
@@ -89,6 +91,7 @@ type Service struct {
 	cluster      *cluster.Cluster
 	security     *security.Service
 	taskConfig   *taskconfig.Service
+	settings     *dbsettings.Service
 	targets      objstore.Options
 	fs           vfs.FS
 	databasesDir string
@@ -118,6 +121,7 @@ func New(o Options) *Service {
 		cluster:      o.Cluster,
 		security:     o.Security,
 		taskConfig:   o.TaskConfig,
+		settings:     o.Settings,
 		targets:      o.Targets,
 		fs:           o.FS,
 		databasesDir: o.DatabasesDir,

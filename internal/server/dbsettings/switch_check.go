@@ -2,16 +2,52 @@ package dbsettings
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
 // CheckSwitch returns a *state.UnsafeSwitchError if replacing the settings of d would stop the
-// database. A switch to strict consistency waits for every replica, including those that are being
-// deleted, and the write concern Majority waits for most of them.
+// database.
 func (s *Service) CheckSwitch(ctx context.Context, d *state.Database, settings map[string]string) error {
+	refusal := s.findObstacle(ctx, d, settings)
+	if refusal == nil {
+		return nil
+	}
+	// If it is this node that is cut off, the client should try another one.
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	if err := s.cluster.Barrier(ctx); err != nil {
+		return err
+	}
+	return refusal
+}
+
+// StartWarnings returns a warning if a new or restored database accepts no writes, because its
+// guarantees need nodes that are down. It also suits an available database that has got a replica.
+func (s *Service) StartWarnings(ctx context.Context, name string) []string {
+	d, exists := s.cluster.State().Database(name)
+	if !exists {
+		return nil
+	}
+	plain := *d
+	plain.Settings, plain.StrictSince = nil, 0
+	obstacle := s.findObstacle(ctx, &plain, d.Settings)
+	if obstacle == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("database %q accepts no writes while it is down on node %s, because %s is %s: "+
+		"start the nodes that are down, or remove their replicas",
+		d.Name, strings.Join(obstacle.Nodes, " and "), obstacle.Setting, obstacle.Value)}
+}
+
+// findObstacle returns why replacing the settings of d would stop the database, or nil. A switch to
+// strict consistency waits for every replica, including those that are being deleted, and the write
+// concern Majority waits for most of them.
+func (s *Service) findObstacle(ctx context.Context, d *state.Database, settings map[string]string) *state.UnsafeSwitchError {
 	next := *d
 	next.Settings = settings
 	quorum := s.node.GroupQuorum(&next)
@@ -38,12 +74,6 @@ func (s *Service) CheckSwitch(ctx context.Context, d *state.Database, settings m
 	}
 	if len(refusal.Nodes) <= tolerated {
 		return nil
-	}
-	// If it is this node that is cut off, the client should try another one.
-	ctx, cancel := context.WithTimeout(ctx, s.timeout)
-	defer cancel()
-	if err := s.cluster.Barrier(ctx); err != nil {
-		return err
 	}
 	return refusal
 }

@@ -356,5 +356,9 @@ func (h *handler) changeGroup(r *web.Request, newCommand func(name string) (stat
 	if err != nil {
 		return err
 	}
-	return h.writeDatabaseResult(r, name, result)
+	var warnings []string
+	if d, exists := h.server.Cluster().State().Database(name); exists && !d.IsStrict() {
+		warnings = h.server.DatabaseSettings().StartWarnings(r.HTTP.Context(), name)
+	}
+	return h.writeDatabaseResult(r, name, result, warnings...)
 }

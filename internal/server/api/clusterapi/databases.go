@@ -202,6 +202,9 @@ func (h *handler) putDatabase(r *web.Request) error {
 		return err
 	}
 	h.logIgnoredProperties(name, checked.Warnings)
+	if !isUpdate {
+		checked.Warnings = append(checked.Warnings, h.server.DatabaseSettings().StartWarnings(r.HTTP.Context(), name)...)
+	}
 	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
