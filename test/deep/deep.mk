@@ -38,6 +38,7 @@ OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf 433f6a8d9
 ROTATION ?= $(shell git log -1 --no-show-signature --format=%ct 2>/dev/null || echo 0)
 
 LONG_TEST := go test -count=1 -vet=off $(TAGS)
+PLANTED_FLAGS = $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/base/mutation.active=$(PLANTED)',$(TAGS))
 UNIT_PACKAGES = $$(go list ./... | grep -vE '/test/(e2e|released)')
 # QUIET removes the progress lines from the output of "go test -v".
 QUIET := grep -vE '^=== (RUN|PAUSE|CONT)'
@@ -222,7 +223,7 @@ acme: $(BUILT) $(STUDIO_MODULES) $(NODE_CLIENTS) ## order and renew certificates
 
 .PHONY: histories
 histories: $(NODE_CLIENTS) ## check client histories of three nodes over HISTORY_ROUNDS of faults; CONSISTENCY selects one mode, SEED repeats the faults, PLANTED names a bug to find
-	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/base/mutation.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
+	go build $(PLANTED_FLAGS) -o bin/histories/ ./cmd/rookery
 	$(LONG_TEST) -timeout $$((10 + 4 * $(HISTORY_ROUNDS)))m -v -run TestHistories/$(CONSISTENCY) ./test/histories \
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
 	$(LONG_TEST) -run 'TestMatrix_(Several|Strict)Nodes' ./test/isolation
@@ -297,8 +298,8 @@ simulation: bin/simulation.test ## simulate whole clusters with faults in virtua
 	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST) $(if $(STRICT),-strict)
 
 .PHONY: metamorphic
-metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST
-	GOGC=off GOMEMLIMIT=768MiB go test -count=1 -vet=off $(TAGS) -timeout 2h ./test/metamorphic -seeds $(SEEDS) -first $(FIRST)
+metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST; PLANTED names a bug to find
+	GOGC=off GOMEMLIMIT=768MiB go test -count=1 -vet=off $(PLANTED_FLAGS) -timeout 2h ./test/metamorphic -seeds $(SEEDS) -first $(FIRST)
 
 .PHONY: subscription-failovers
 subscription-failovers: bin/simulation.test ## simulate FAILOVERS losses of a subscription's owner; prints the gaps
