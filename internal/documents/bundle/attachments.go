@@ -215,7 +215,7 @@ func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
 // getExpected returns the named attachment of a document, or an error of kind fault.Conflict if it
 // does not match expected.
 func (s *Store) getExpected(tx storage.Tx, documentID, name string, expected docstore.Expected) (a Attachment, exists bool, err error) {
-	a, exists, err = s.attachments.Get(tx, foldID(documentID), name)
+	a, exists, err = s.Attachment(tx, documentID, name)
 	if err == nil && !expected.Matches(a.ChangeVector) {
 		err = attachment.VectorMismatch(documentID, name, expected.Vector(), a.ChangeVector)
 	}
@@ -237,7 +237,10 @@ func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, 
 	if ok {
 		ok, err = s.Exists(tx, key)
 	}
-	return a, ok, err
+	if !ok {
+		return Attachment{}, false, err
+	}
+	return a, true, err
 }
 
 // RevisionAttachment returns the named attachment of the document's revision with the given

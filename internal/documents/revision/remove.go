@@ -168,9 +168,11 @@ func (r *remover) removeUnconfigured(enforce *EnforceOptions) error {
 		return r.cfg.ConfiguredPolicy(collection) == nil && enforce.includes(collection) && !isProtected
 	}
 	return r.removeMatching(func(row *table.Row) (bool, error) {
-		if !isRemovable(row) || !r.isRecorded {
-			return isRemovable(row), nil
+		if !isRemovable(row) {
+			return false, nil
 		}
+		// One record covers both revisions of a pair. A sole replica needs no record, but must not
+		// end up with another history.
 		partner, isPaired, err := r.store.findPartner(r.tx, row)
 		return !isPaired || isRemovable(partner), err
 	})
