@@ -268,3 +268,25 @@ func BenchmarkLongHistory(b *testing.B) {
 		})
 	}
 }
+
+// A replica that is upgraded later derives another key for a revision than its writer has assigned.
+func TestRetention_CoversRevisionsWithDerivedKeys(t *testing.T) {
+	for trimmer := range 2 {
+		replicas := newReplicas(t)
+		useNewestFormat(replicas)
+		configureCollections(replicas, map[string]docpolicy.Revisions{"kept": {Keep: new(int64(2))}})
+		var log clusterLog
+		log.propose(t, replicas[0], "Kept", 1)
+		log.catchUp(t, replicas...)
+		replicas[1].rebuildOrder(t, true)
+		replicas[trimmer].putInCollection(t, "a", "Kept", 2)
+		replicas[trimmer].putInCollection(t, "a", "Kept", 3)
+		changes := replicas[trimmer].feed(t, 0)
+		for _, r := range replicas {
+			r.apply(t, changes...)
+			if got := r.revisions(t, "a"); len(got) != 2 {
+				t.Errorf("after replica %d has trimmed the history, another has %q, want two revisions", trimmer, got)
+			}
+		}
+	}
+}

@@ -25,7 +25,11 @@ func (h *History) Merge(r *Revision, settled changevector.Vector) (bool, error) 
 	}
 	if isStored {
 		key, err := keyOfRow(h.tx, stored)
-		if err != nil || !r.mergeWith(stored, key) {
+		if err != nil {
+			return false, err
+		}
+		hasNewCollection, err := h.mergeCollections(r, stored)
+		if isNew := r.mergeWith(stored, key); err != nil || !isNew && !hasNewCollection {
 			return false, err
 		}
 		replaced := docrow.Etag(stored)
@@ -93,6 +97,19 @@ func (h *History) changeKey(etag int64, key Key) error {
 		return err
 	}
 	return h.remove(etag)
+}
+
+// mergeCollections gives r the higher collection of two delete revisions of one version, and reports
+// whether that is its own. They differ if a cluster-wide delete has met other documents on each replica.
+func (h *History) mergeCollections(r *Revision, stored *table.Row) (isNew bool, err error) {
+	order := bytes.Compare(r.CollectionKey, stored.Field(docrow.FieldCollectionKey))
+	if !isDelete(stored) || order >= 0 {
+		return isDelete(stored) && order > 0, nil
+	}
+	d, err := h.store.documents.Decode(h.tx, stored)
+	r.Collection, r.CollectionKey = []byte(d.Collection), docrow.KeyPrefix(d.Collection)
+	r.Body = bytes.Clone(d.Data)
+	return false, err
 }
 
 // mergeWith merges the stored revision of the same version into r, and reports whether r adds anything

@@ -45,7 +45,9 @@ type scope struct {
 func (s *scope) isRetention() bool { return len(s.vector) == 0 }
 
 func (s *scope) covers(vector []byte, ticks int64, key Key) bool {
-	isOld := key.Compare(s.upTo) <= 0
+	// During an upgrade, some replicas assign a revision its key, and others derive one later. The two
+	// can differ in their first parts; see rebuild.go.
+	isOld := key.Compare(s.upTo) <= 0 || key.Ticks <= s.upTo.Ticks
 	if !s.isRetention() {
 		if changevector.HaveSameWrites(vector, s.vector) {
 			return true
@@ -300,11 +302,13 @@ func (h *History) coveredRevisions(covered *scope) (etags []int64, err error) {
 		return h.revisionsWithVector(covered.vector)
 	}
 	for row, err := range h.store.ordered(h.tx, h.prefix, oldestFirst) {
-		if err != nil || covered.isRetention() && row.key.Compare(covered.upTo) > 0 {
-			return etags, err
+		if err != nil {
+			return nil, err
 		}
 		if covered.covers(row.Field(docrow.FieldVector), docrow.Ticks(&row.Row), row.key) {
 			etags = append(etags, docrow.Etag(&row.Row))
+		} else if covered.isRetention() && row.key.Compare(covered.upTo) > 0 {
+			break
 		}
 	}
 	return etags, nil
