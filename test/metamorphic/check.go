@@ -107,7 +107,7 @@ func (c *checker) compareWithReference(want result) {
 	portable := slices.DeleteFunc(slices.Clone(aspects), func(a aspect) bool { return a == versions })
 	node := c.backupHost
 	for i, st := range c.script.steps {
-		if c.dependsOnTiming(want, i) || c.isDelayedPurge(want, i) {
+		if c.dependsOnTiming(want, i) || c.isDelayedPurge(want, i) || c.isRefusedOverwrite(want, i) {
 			return
 		}
 		d := c.newDifference(withReference, i+1, fmt.Sprintf("after step %d (%s)", i+1, st))

@@ -19,7 +19,6 @@ type client struct {
 	cluster        *testCluster
 	node           *virtual.Node // nil if the node is stopped
 	host, database string
-	isOfficial     bool // requests have the header of RavenDB's client libraries
 }
 
 // response is the result of a request. It is zero for a step that had nothing to send.
@@ -63,9 +62,6 @@ func (c client) send(request, body string) response {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.host+path, strings.NewReader(body))
 	if err != nil {
 		panic("BUG: " + err.Error())
-	}
-	if c.isOfficial {
-		r.Header.Set("Raven-Client-Version", "7.2.0")
 	}
 	status, text := virtual.Send(c.node.Handler, r, 10*time.Millisecond)
 	return response{status, text}

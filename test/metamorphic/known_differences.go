@@ -21,3 +21,13 @@ func (c *checker) isDelayedPurge(reference result, i int) bool {
 	}
 	return false
 }
+
+// isRefusedOverwrite reports whether step i is a cluster-wide put of a document that it has not loaded,
+// and a strict database has refused it because the document exists. Other databases do so only if the
+// document has an atomic guard; see docs/reference/consistency.md.
+func (c *checker) isRefusedOverwrite(reference result, i int) bool {
+	st := c.script.steps[i]
+	isBlindPut := (st.operation == "cluster-put" || st.operation == "cluster-move") && st.args[2] == "blind"
+	isRefused := strings.Contains(c.steps[i].response.body, "already exists")
+	return c.configuration == "strict" && isBlindPut && isRefused && reference.steps[i].response.ok()
+}

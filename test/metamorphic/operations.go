@@ -159,7 +159,6 @@ func (c client) move(args []string) response {
 // clusterWide sends a cluster-wide transaction. guard is "unguarded" to disable atomic guards,
 // "loaded" for a session that loads the document first, or "blind" for one that does not.
 func (c client) clusterWide(cmd command, guard string) response {
-	c.isOfficial = true // A strict database refuses a blind put over a document from other clients.
 	if guard == "loaded" {
 		cmd["OriginalChangeVector"] = c.loadClusterWide(fmt.Sprint(cmd["Id"]))
 	}
@@ -167,7 +166,7 @@ func (c client) clusterWide(cmd command, guard string) response {
 		`{"TransactionMode":"ClusterWide","Commands":[`+encode(cmd)+`]}`)
 }
 
-// loadClusterWide returns the change vector of a document, or the one that stands for its absence.
+// loadClusterWide returns the change vector of a document, or of the guard that a missing one has left.
 func (c client) loadClusterWide(id string) string {
 	r := c.get("docs?txMode=ClusterWide&id=" + id)
 	var body struct {

@@ -1,7 +1,6 @@
 package simulation_test
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -350,12 +349,7 @@ func (c *client) swapClusterWide(p *strictPeriod, op histories.Op, vectors map[s
 			write.Document = fmt.Appendf(nil, strictDocument, op.Writes[id])
 		}
 		cmd.Documents = append(cmd.Documents, write)
-		guards, err := c.proc.ClusterTx().Guards(dbName, []string{id})
-		if err != nil {
-			return err
-		}
-		_, missing, _ := guards.ForMissingDocument(id)
-		loadedVectors = append(loadedVectors, cmp.Or(vectors[id], missing))
+		loadedVectors = append(loadedVectors, vectors[id])
 	}
 	var errs []error
 	for range 1 + c.rand.IntN(2) {

@@ -35,9 +35,6 @@ type Transaction struct {
 	Documents []DocumentWrite
 	// Unguarded disables the atomic guards of the documents: they are neither checked nor updated.
 	Unguarded bool `json:",omitempty"`
-	// RequiresMissing makes a put without a loaded change vector conflict with any stored document,
-	// even one without a guard. Only the proposer of a strict database checks that, so it is not stored.
-	RequiresMissing bool `json:"-"`
 	// UniqueEtag identifies the unique constraints against which the proposer has checked Documents.
 	// If the database has others, the transaction fails with ErrConstraintsChanged.
 	UniqueEtag uint64 `json:",omitempty"`

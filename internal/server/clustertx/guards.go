@@ -111,12 +111,10 @@ func (g *Guards) Vector(id, changeVector string) string {
 }
 
 // ForMissingDocument returns the index of a missing document's leftover guard, as after an ordinary
-// delete, and a change vector for recreating the document. ok is false if there is no guard, unless
-// the database is strict. There, the vector of index 0 lets the session require that no ordinary write
-// has created the document meanwhile.
+// delete, and a change vector for recreating the document. ok is false if there is no guard.
 func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.indexByKey[values.GuardKey(id)]
-	if !ok && !g.usesWriteSets {
+	if !ok {
 		return 0, "", false
 	}
 	v := changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID)

@@ -201,8 +201,9 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 	for i, w := range c.cmd.Documents {
 		loaded, guard := c.loadedVectors[i], guards.indexByKey[values.GuardKey(w.ID)]
 		c.guardWrites = append(c.guardWrites, w.StrictGuardWrite(guard))
-		mayOverwrite := guard == 0 && !c.cmd.RequiresMissing
-		if loaded == "" && (w.Document == nil || mayOverwrite) {
+		// A delete without a change vector is unconditional. A put without one must find no document,
+		// even one without a guard, because the session may have found it missing.
+		if loaded == "" && w.Document == nil {
 			continue
 		}
 		stored, err := loadVersion(tx, store, w.ID)

@@ -63,7 +63,6 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	if batch.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
 		return err
 	}
-	batch.cmd.RequiresMissing = !reportsMissingDocuments(r)
 	if err := batch.decode(body); err != nil {
 		return err
 	}
@@ -337,25 +336,17 @@ type orphanedGuard struct {
 // findOrphaned returns the remaining guards of the documents that were not found. loaded has one
 // entry for each element of ids. The session needs these guards to create the documents again. g
 // may be nil.
-func (g *LoadGuards) findOrphaned(r *web.Request, loaded []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
+func (g *LoadGuards) findOrphaned(loaded []render.LoadedDocument, ids []string) (guards []orphanedGuard) {
 	if g == nil {
 		return nil
 	}
 	for i, id := range ids {
-		index, vector, ok := g.ForMissingDocument(id)
-		isNeeded := index != 0 || reportsMissingDocuments(r)
-		if ok && isNeeded && !loaded[i].Found {
+		if index, vector, ok := g.ForMissingDocument(id); ok && !loaded[i].Found {
 			guards = append(guards, orphanedGuard{id: id, raftIndex: index, changeVector: vector})
 		}
 	}
 	return guards
 }
-
-// reportsMissingDocuments reports whether the client sends back the change vector that a load has
-// returned for a missing document, as the official clients do. A put without a change vector then means
-// that the session has not loaded the document. From any other client, it may also mean that the session
-// has found the document missing, so a strict database must not let it replace one.
-func reportsMissingDocuments(r *web.Request) bool { return r.FromOfficialClient() }
 
 // writeGuardIncludes appends guards as properties of the included compare-exchange values. The key
 // is values.GuardPrefix followed by the ID as the client spelled it, because clients look the guard

@@ -123,7 +123,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 			r.NotModified(combinedEtag(loaded, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
-		orphanedGuards := guards.findOrphaned(r, loaded, ids)
+		orphanedGuards := guards.findOrphaned(loaded, ids)
 		if len(ids) == 1 && !loaded[0].Found && len(orphanedGuards) == 0 {
 			if cached := setDocumentNotFound(r); cached {
 				return nil

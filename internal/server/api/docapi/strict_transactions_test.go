@@ -46,7 +46,7 @@ func (n sessionNode) load(id string) string {
 		}
 		CompareExchangeValueIncludes map[string]struct{ ChangeVector string }
 	}
-	resp := n.Want(200, "GET", "/databases/db1/docs?txMode=ClusterWide&id="+id+"&id=other", "", officialClient...)
+	resp := n.Want(200, "GET", "/databases/db1/docs?txMode=ClusterWide&id="+id+"&id=other", "")
 	if err := json.Unmarshal([]byte(resp.Body), &decoded); err != nil {
 		n.t.Fatal(err)
 	}
@@ -82,26 +82,10 @@ func TestStrictTransaction_SeesOrdinaryWrites(t *testing.T) {
 		n.save(409, "", putOver(id, saved))
 		n.save(409, "", deleteOver(id, saved))
 		n.save(201, "", deleteOver(id, n.load(id)))
-		missing := n.load(id)
+		n.Want(404, "GET", path+"&txMode=ClusterWide", "")
 		n.Want(201, "PUT", path, `{}`)
-		n.save(409, "", putOver(id, missing))
 		n.save(409, "", putOver(id, ""))
 	}
-}
-
-// Only the official clients show whether a session has found a document missing, or has not loaded it.
-func TestStrictTransaction_OfficialClientMayOverwriteWithoutLoading(t *testing.T) {
-	t.Parallel()
-	n := sessionNode{apitest.Start(t), t}
-	n.setMode("Strict")
-	const load, save = "/databases/db1/docs?txMode=ClusterWide&id=a", "/databases/db1/bulk_docs"
-	body := `{"TransactionMode":"ClusterWide","Commands":[` + putOver("a", "") + `]}`
-	n.Want(404, "GET", load, "")
-	n.Want(200, "GET", load, "", officialClient...)
-	n.Want(201, "PUT", "/databases/db1/docs?id=a", `{}`)
-	n.Want(409, "POST", save, body)
-	n.Want(201, "POST", save, body, officialClient...)
-	n.Want(409, "POST", save, body, officialClient...) // The document now has a guard.
 }
 
 func TestStrictTransaction_RetryGetsFirstOutcome(t *testing.T) {
