@@ -2,7 +2,9 @@ package revision
 
 import (
 	"bytes"
+	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -140,10 +142,42 @@ func (h *History) Trim(p *docpolicy.Revisions) error {
 	if err != nil {
 		return err
 	}
-	if !h.cfg.HasOtherReplicas || !h.cfg.ReplicatesRetention || mutation.Is(mutation.RetainInArrivalOrder) {
+	switch {
+	case !h.cfg.HasOtherReplicas || mutation.Is(mutation.RetainInArrivalOrder):
 		return h.remove(etags...)
+	case !h.cfg.ReplicatesRetention:
+		return h.removeIndependently(len(etags))
 	}
 	return h.removeOldest(etags)
+}
+
+// removeIndependently removes the n oldest revisions, as each other replica does on its own. Among equal
+// keys it ignores the flag Conflicted, which replicas learn at different times; see appendEntry.
+func (h *History) removeIndependently(n int) error {
+	type candidate struct {
+		entry
+		tieBreaker uint64
+	}
+	var oldest []candidate
+	for row, err := range h.store.ordered(h.tx, h.prefix, oldestFirst) {
+		if err != nil {
+			return err
+		}
+		if len(oldest) >= n && (n == 0 || row.key != oldest[n-1].key) {
+			break
+		}
+		tieBreaker := uint64(typeOf(flagsOf(&row.Row)))<<32 | uint64(hashWrites(row.Field(docrow.FieldVector)))
+		oldest = append(oldest, candidate{entry{key: row.key, etag: docrow.Etag(&row.Row)}, tieBreaker})
+	}
+	slices.SortFunc(oldest, func(a, b candidate) int {
+		return cmp.Or(a.key.Compare(b.key), cmp.Compare(a.tieBreaker, b.tieBreaker))
+	})
+	for _, c := range oldest[:n] {
+		if err := h.remove(c.etag); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // TrimIfIn calls Trim if the newest revision is in the given collection. Otherwise the document may

@@ -231,7 +231,6 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 		reader: reader{
 			db: db, external: &l.set.external, now: l.set.opts.Now, readPos: response.readFrom, sentPos: response.Position,
 			relayUpTo: response.readFrom.Relayed, nextRelayUpTo: response.readFrom.Relayed,
-			lateRevisionsFrom: response.readFrom.Own,
 		},
 	}
 	s.spans = sentSpans{peer: l.member.Tag, peerTraces: response.Traces}

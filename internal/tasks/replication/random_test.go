@@ -191,6 +191,7 @@ func runHistory(t *testing.T, seed uint64) {
 	configure := func(s *docstore.Store) {
 		s.Configure(func(cfg *docpolicy.Config) {
 			cfg.StoresOrigins = usesOrigins(seed)
+			cfg.ReplicatesRetention = seed%5 > 1 // as from cluster version 10 on
 			cfg.Revisions = policies
 			cfg.Compression = &docpolicy.Compression{All: seed%2 == 0, Revisions: true}
 		})

@@ -65,8 +65,10 @@ type reader struct {
 	initialEtag        int64 // the last etag at the start of the session
 	sentInitialChanges bool  // all changes up to initialEtag have been sent
 
-	// lateRevisionsFrom is the position of local writes at the start of the session; see sendsLate.
-	lateRevisionsFrom int64
+	// If sendsLateRevisions is set, the late revisions after the etag lateRevisionsFrom are sent with
+	// the local writes; see sendsLate.
+	sendsLateRevisions bool
+	lateRevisionsFrom  int64
 
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
 	// receiver may have purged. It is the etag up to which the receiver already knows this
@@ -99,6 +101,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 	b.From = r.sentPos
 	if r.refillState != nil {
 		b.Refill = r.refillState()
+	}
+	if !r.sendsLateRevisions && r.db.Store().Config().ReplicatesRetention {
+		r.sendsLateRevisions, r.lateRevisionsFrom = true, r.readPos.Own
 	}
 	b.spans = r.db.TracedCommits().NewBatch("replicate", trace.Client)
 	err = r.db.View(func(tx *storage.ReadTx) error {
@@ -271,10 +276,15 @@ func (r *reader) collect(
 //
 // A late revision can be part of a client's write, which a write concern waits for, so it is sent with
 // the local writes. Other late changes only result from merging, and are relayed. So are the revisions
-// that an earlier session has passed, because its build may not have sent them.
+// that an earlier session has passed, because its build may not have sent them, and all revisions while
+// each receiver applies retention itself, because a revision that overtakes others changes the result.
 func (r *reader) sendsLate(c *bundle.Change, at *int64) bool {
-	isDirect := c.Kind == bundle.Revisions && c.Etag > r.lateRevisionsFrom && !r.feeding
-	return c.IsLate() && isDirect == (at == &r.readPos.Own)
+	if !c.IsLate() {
+		return false
+	}
+	isNewRevision := c.Kind == bundle.Revisions && c.Etag > r.lateRevisionsFrom
+	isDirect := isNewRevision && !r.feeding && r.sendsLateRevisions
+	return isDirect == (at == &r.readPos.Own)
 }
 
 // appendChanges appends to b the items that toItem returns for the changes up to an etag, and
@@ -355,9 +365,15 @@ func (b *batch) isFull(beginsTransaction bool, rows int) bool {
 // completes the local writes, so Known covers them. If allDone is also set, everything has been
 // relayed, so Known is this replica's entire known vector.
 func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bool) error {
-	settled, err := r.db.Store().SettledVector(tx)
+	own, err := readVectors(tx, r.db.Store())
 	if err != nil {
 		return err
+	}
+	// After a long absence, this replica lacks writes that the others have settled without it. It
+	// must not claim to have applied them, or its revisions would pass their removal records.
+	known, settled := own.known, own.settled
+	if !changevector.ContainsLocalWrites(known, settled) {
+		settled = changevector.Intersect(known, settled)
 	}
 	// The settled vector must arrive no later than the rows. A document may have been recreated
 	// after this replica purged its tombstone, so that the new change vector does not contain the
@@ -373,10 +389,6 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	// become settled, and a census would delete them from files that are found again.
 	if allDone && b.Refill != AwaitsRefill && r.appliedTxVector != r.sentAppliedTxVector {
 		r.sentAppliedTxVector, b.Transactions = r.appliedTxVector, r.appliedTxVector
-	}
-	known, err := r.db.Store().KnownVector(tx)
-	if err != nil {
-		return err
 	}
 	if !allDone {
 		known = slices.DeleteFunc(known, func(e changevector.Entry) bool { return !r.isLocalEntry(e) })
