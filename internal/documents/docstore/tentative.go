@@ -8,8 +8,8 @@ import (
 )
 
 // Counters and time series replicate separately from their document, and deleting them cannot be
-// undone. When the server deletes a replicated document, a newer version may exist on another
-// replica and win. So the delete is tentative: it writes the tombstone, which hides the document's
+// undone. When the server deletes a document that peers also write, a newer version may exist on one
+// of them and win. So the delete is tentative: it writes the tombstone, which hides the document's
 // extensions, and leaves them stored. It is completed when every replica has the tombstone
 // (PurgeTombstones), or when the document is created again.
 
