@@ -2,6 +2,8 @@ package metamorphic
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -85,6 +87,7 @@ func run(t *testing.T, s script, name string) (r result) {
 		r.restored = restored.observeAll()
 		if s.concurrent || name == reference {
 			r.imported = source.exportAndImport().observe(documentIDs)
+			source.pauseJobs() // They are off in a restored database.
 			r.rewrittenSource, r.rewrittenBackup = source.rewriteHistories(), restored.rewriteHistories()
 		}
 	})
@@ -177,6 +180,16 @@ func (c client) exportAndImport() client {
 	copied := c.cluster.client(c.host, importedDatabase)
 	copied.must("POST smuggler/import?"+types, dump.body)
 	return copied
+}
+
+// pauseJobs pauses the jobs that the script may have left running.
+func (c client) pauseJobs() {
+	for _, name := range slices.Sorted(maps.Keys(jobs)) {
+		if c.cluster.script.mentions(name) {
+			c.must("POST admin/tasks/pause?name="+name, "")
+		}
+	}
+	<-time.After(time.Second) // for the owners to learn of it
 }
 
 // rewriteHistories runs the operations that depend on properties of revisions which no client can read.
