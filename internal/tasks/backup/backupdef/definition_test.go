@@ -138,8 +138,21 @@ func FuzzParse(f *testing.F) {
 		}
 		_ = task.ValidateSchedule()
 		redacted, secrets := task.Split()
-		if again, err := parse(t, asJSON(t, redacted)).Join(secrets); err != nil || asJSON(t, again) != asJSON(t, task.Definition) {
+		if again, err := parse(t, asJSON(t, redacted)).Join(secrets); err != nil || canonicalJSON(t, again) != canonicalJSON(t, task.Definition) {
 			t.Fatalf("Split and Join give %s, %v, want the original definition", asJSON(t, again), err)
 		}
 	})
+}
+
+// canonicalJSON is like asJSON, but gives equal strings the same text. The settings of unsupported
+// targets keep the spelling of the request, with its escapes and invalid UTF-8, and secrets do not.
+func canonicalJSON(t *testing.T, v any) string {
+	t.Helper()
+	decoder := json.NewDecoder(strings.NewReader(asJSON(t, v)))
+	decoder.UseNumber()
+	var decoded any
+	if err := decoder.Decode(&decoded); err != nil {
+		t.Fatal(err)
+	}
+	return asJSON(t, decoded)
 }
