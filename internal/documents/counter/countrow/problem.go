@@ -23,7 +23,7 @@ func Problem(r *row.Row) string {
 		return fmt.Sprintf("a row of kind %d with %d fields is not a counter group", r.Kind(), r.Fields())
 	}
 	document := r.Field(FieldDocument)
-	if reason := docrow.KeyProblem(document); reason != "" || document[len(document)-1] != 0 {
+	if reason := docrow.KeyProblem(document); reason != "" || bytes.IndexByte(document, 0) != len(document)-1 {
 		return "invalid document key"
 	}
 	if etag := r.Field(FieldEtag); len(etag) != 8 || int64(binary.BigEndian.Uint64(etag)) <= 0 {
