@@ -1,9 +1,7 @@
 package report_test
 
 import (
-	"errors"
 	"flag"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,10 +59,6 @@ func checkLength(t *testing.T, page string) {
 
 func TestPublishedFigures_MatchStoredResults(t *testing.T) {
 	run, err := report.Load(root)
-	if errors.Is(err, fs.ErrNotExist) {
-		// A generated page links to the results, so the check of the links reports their loss.
-		t.Skip("no run is stored: run make bench-report")
-	}
 	if err == nil && *update {
 		err = report.Publish(root, run)
 	}

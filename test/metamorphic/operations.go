@@ -27,7 +27,7 @@ type operation struct {
 }
 
 const (
-	guards      = "unguarded|unguarded|loaded|blind"
+	guards      = "unguarded|unguarded|unguarded|unguarded|loaded|loaded|loaded|blind"
 	policyNames = "none|all|disabled|keep-0|keep-1|keep-2|keep-3|age|age-keep-2|purge|gradual"
 	dueJobs     = "Expiration|Refresh|DataArchival"
 	seriesJob   = "TimeSeriesPolicies"

@@ -15,7 +15,7 @@ import (
 //   - A cluster-wide transaction can win against a later write. Its key is then raised above that
 //     write, with those that follow it.
 //   - An import keeps the time of a version, so a history can have the same version several times. Such
-//     revisions are marked as repeated, except for a newest one that has the document's time.
+//     revisions are marked as repeated, except for a newest one that is the document's version.
 type PortableOrder struct {
 	store *Store
 	// Few revisions are in these maps, whose keys are etags.
@@ -30,9 +30,10 @@ type PortableOrder struct {
 type scannedHistory struct {
 	prefix   []byte
 	previous Key // the portable key of the last entry
-	// etags holds the first revision with each time other than that of the document.
+	// etags holds the first revision with each time.
 	etags map[int64]int64
-	// currentEtag is the last entry if that has the document's time, currentTicks. It is 0 otherwise.
+	// currentEtag is the last entry if that may be the document's version, whose time is
+	// currentTicks. It is 0 otherwise.
 	currentEtag, currentTicks int64
 }
 
@@ -86,8 +87,7 @@ func (p *PortableOrder) add(tx storage.Tx, encoded []byte) error {
 		}
 		ticks = docrow.Ticks(&row)
 	}
-	p.addTime(e.etag, ticks)
-	return nil
+	return p.addTime(tx, e.etag, ticks)
 }
 
 func (p *PortableOrder) startHistory(tx storage.Tx, prefix []byte) error {
@@ -100,21 +100,47 @@ func (p *PortableOrder) startHistory(tx storage.Tx, prefix []byte) error {
 }
 
 // addTime marks the revisions that the next one of the history shows to be repeated.
-func (p *PortableOrder) addTime(etag, ticks int64) {
+func (p *PortableOrder) addTime(tx storage.Tx, etag, ticks int64) (err error) {
 	h := &p.history
 	if h.currentEtag != 0 {
 		p.repeated[h.currentEtag] = true
 		h.currentEtag = 0
 	}
-	switch first, isSeen := h.etags[ticks]; {
-	case ticks == h.currentTicks:
-		h.currentEtag = etag
-	case isSeen:
-		p.repeated[first] = true
-		p.repeated[etag] = true
-	default:
+	isCurrent := ticks == h.currentTicks
+	first, isSeen := h.etags[ticks]
+	if !isSeen {
 		h.etags[ticks] = etag
+	} else {
+		p.repeated[first] = true
 	}
+	if isSeen && isCurrent {
+		isCurrent, err = p.hasCurrentBody(tx, etag)
+	}
+	if isCurrent {
+		h.currentEtag = etag
+	} else if isSeen {
+		p.repeated[etag] = true
+	}
+	return err
+}
+
+// hasCurrentBody reports whether a revision of the scanned history has the body of the document.
+func (p *PortableOrder) hasCurrentBody(tx storage.Tx, etag int64) (bool, error) {
+	documents := p.store.documents
+	head, found, err := documents.HeadRow(tx, lowerID(p.history.prefix))
+	if !found || err != nil || head.Kind() != docrow.DocumentKind {
+		return false, err
+	}
+	current, err := documents.Decode(tx, &head)
+	if err != nil {
+		return false, err
+	}
+	row, err := p.store.indexedRow(tx, p.history.prefix, etag)
+	if err != nil {
+		return false, err
+	}
+	revision, err := documents.Decode(tx, &row)
+	return bytes.Equal(revision.Data, current.Data), err
 }
 
 // KeyOf returns the key of a stored revision, or the zero Key if the revision's own time implies it.
