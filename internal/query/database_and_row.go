@@ -19,6 +19,8 @@ type Database struct {
 	CompareExchange CompareExchangeValues // nil means there are no values
 	Now             time.Time             // the current time, as scripts see it
 	Index           *Index                // set for plans that need an index; otherwise nil
+	// Archived selects the documents of Index, or those that an auto-index would have.
+	Archived docstore.ArchivedBehavior
 }
 
 // CompareExchangeValues gives access to the compare-exchange values of a database, which the

@@ -1,8 +1,6 @@
 package query
 
 import (
-	"bytes"
-
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -27,11 +25,10 @@ func (r *Result) acceptIfDistinct(row *Row) (bool, error) {
 		return false, err
 	}
 	s := &p.distinct
-	text, err := p.appendColumns(append(s.text[:0], '{'), r.plan.selection)
-	if err != nil {
+	var err error
+	if s.text, _, err = (projectedRow{r.plan.selection}).append(s.text[:0], p); err != nil {
 		return false, err
 	}
-	s.text = append(bytes.TrimSuffix(text, []byte(",")), '}')
 	return s.add()
 }
 
@@ -45,7 +42,7 @@ func (s *distinctSet) add() (bool, error) {
 	columns := jsondoc.Doc(s.row).Root()
 	for i := range columns.Len() {
 		name, value := columns.Entry(i)
-		s.key = reduce.AppendKey(reduce.AppendKey(s.key, name), value)
+		s.key = reduce.AppendCanonicalKey(reduce.AppendKey(s.key, name), value)
 	}
 	hash := xxh3.Hash128(s.key)
 	if s.hashes[hash] {

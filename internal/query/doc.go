@@ -15,7 +15,10 @@
 // query without an index, the plan has an accessPath (access.go): all documents of the source,
 // documents by ID, documents by ID prefix, or no documents. Such results are never stale, and no
 // index is built for them. Every other plan has a lookup (lookup.go), which holds the index query
-// and the requirements that an index must meet to serve it.
+// and the requirements that an index must meet to serve it. The terms of where that neither can
+// answer are residual, and are tested on each row (matches.go). Likewise, the query sorts (sort.go)
+// or groups (grouping.go) the rows itself if no index can. A scan is a plan that does all of this
+// without an index.
 //
 // The second stage is the same for every row, however it was found. The filter clause and select
 // distinct (filter.go) scan all matches before the first row is returned, and record which matches
@@ -24,8 +27,8 @@
 // runs once per row; its errors are reported at their position in the query (script_text.go). Time
 // series have their own sublanguage (select_series.go).
 //
-// A plan lists the fields that it refers to (mentions.go), so that package schema can warn about
-// fields that no document has.
+// All clauses resolve their names through package binding (bind.go). A plan lists the fields that it
+// refers to, so that packages schema and lint can add hints to the result (hints.go).
 //
 // A subscription supplies its own rows, so a Matcher (matcher.go) has only the second stage. A
 // MatchBatch (match_batch.go) builds a batch of items: the JSON that is sent for each document.

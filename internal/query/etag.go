@@ -21,11 +21,8 @@ type sourceState struct {
 	documentCount   int64
 	lastEtag        int64
 	externalVersion uint64 // changes with compare-exchange values or the time, if either is used
-}
 
-// readsRelated reports whether the result contains data other than the documents of the source.
-func (p *Plan) readsRelated() bool {
-	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.readsRelated
+	collection schema.CollectionState // of the collection alone, or of all documents
 }
 
 // readSourceState reads the document count and the last etag of the source. A plan that reads
@@ -44,12 +41,13 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 		}
 		state.externalVersion += values
 	}
-	if p.allDocs || p.index != "" || p.readsRelated() {
+	if p.allDocs || p.index != "" || p.readsOtherData {
 		stats, err := store.Stats(tx)
 		if err != nil {
 			return state, err
 		}
 		state.documentCount, state.lastEtag = stats.Documents, stats.LastEtag
+		state.collection = schema.CollectionState{Documents: stats.Documents, LastEtag: stats.LastDocumentEtag}
 	}
 	if !p.allDocs && p.index == "" {
 		documents, lastEtag, err := store.CollectionState(tx, p.collection)
@@ -57,6 +55,7 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 			return state, err
 		}
 		state.documentCount, state.lastEtag = documents, max(state.lastEtag, lastEtag)
+		state.collection = schema.CollectionState{Documents: documents, LastEtag: lastEtag}
 	}
 	return state, nil
 }
@@ -100,15 +99,12 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	return int64(h.Sum64())
 }
 
-// AddHints adds hints to the result and mixes them into its etag. Hints depend on more than the
+// addHints adds hints to the result and mixes them into its etag. Hints depend on more than the
 // rows do, for example on the names of other collections.
-func (r *Result) AddHints(hints []schema.Hint) {
-	if len(hints) == 0 {
-		return
+func (r *Result) addHints(hints ...schema.Hint) {
+	before := len(r.Hints)
+	r.Hints = schema.AppendHints(r.Hints, hints...)
+	for _, hint := range r.Hints[before:] {
+		r.Etag ^= int64(xxh3.HashString(hint.Message))
 	}
-	h := fnv.New64a()
-	for _, hint := range hints {
-		h.Write([]byte(hint.Message))
-	}
-	r.Hints, r.Etag = append(r.Hints, hints...), r.Etag^int64(h.Sum64())
 }

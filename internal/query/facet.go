@@ -62,10 +62,14 @@ func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 		}
 	}
 	if f.Field != nil {
-		result.field, result.name = t.indexField(f.Field, index.Plain), t.relativePath(f.Field)
+		result.field, result.name = t.indexField(f.Field, index.Plain), t.writtenName(f.Field)
 	}
 	for _, a := range f.Aggregations {
-		result.addAggregation(a.Func, t.indexField(a.Path, index.Plain), a.Alias)
+		name := a.Alias
+		if name == "" && t.requirements != nil {
+			name = t.writtenName(a.Path)
+		}
+		result.addAggregation(a.Func, t.indexField(a.Path, index.Plain), name)
 	}
 	result.finish(alias)
 	return []summary{result}

@@ -117,7 +117,7 @@ func (r *Result) includeFacetTerms(field string, buckets []facetBucket) {
 		return
 	}
 	for i := range includes.documents {
-		if includes.documents[i].text() != field {
+		if includes.documents[i].Label != field {
 			continue
 		}
 		for _, v := range buckets {

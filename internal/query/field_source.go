@@ -66,12 +66,12 @@ func (r *Result) keepDuplicatesIfStored() error {
 	}
 	for i := range sel.columns {
 		f, ok := sel.columns[i].value.(*field)
-		if !ok || f.loadNumber > 0 {
+		if !ok || f.Slot > 0 {
 			continue
 		}
-		info, err := r.db.Index.Reader.Field(f.text())
+		info, err := r.db.Index.Reader.Field(f.Label)
 		if err != nil {
-			return fmt.Errorf("look up field %s: %w", f.text(), err)
+			return fmt.Errorf("look up field %s: %w", f.Label, err)
 		}
 		r.page.KeepDuplicates = r.page.KeepDuplicates || info != nil && info.Options.Stored
 	}
@@ -80,26 +80,26 @@ func (r *Result) keepDuplicatesIfStored() error {
 
 // append reads the field from the index or the document, as the request's FieldSource prescribes.
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if f.loadNumber > 0 {
-		dst, ok := p.loaded[f.loadNumber-1].append(dst, f.appendFromDocument)
+	if f.Slot > 0 {
+		dst, ok := f.AppendJSON(dst, &p.slots)
 		return dst, ok, nil
 	}
 	source := p.r.page.FieldSource
 	ok := false
 	if p.row.Stored != nil && source < FromDocument {
-		v, stored, err := p.row.Stored.Field(f.text())
+		v, stored, err := p.row.Stored.Field(f.Label)
 		if err != nil {
 			return dst, false, err
 		}
 		if ok = stored; ok {
-			dst = p.r.appendStored(dst, f.text(), v)
+			dst = p.r.appendStored(dst, f.Label, v)
 		}
 	}
 	if indexOnly := p.row.FoundByIndex && (source == FromIndex || source == FromIndexStrict); !ok && !indexOnly {
-		dst, ok = f.appendFromDocument(dst, &p.row.Document)
+		dst, ok = f.AppendJSON(dst, &p.slots)
 	}
-	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.isMetadata() {
-		return dst, false, &MissingFieldError{p.row.Document.ID, f.text(), source}
+	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.IsMetadata() {
+		return dst, false, &MissingFieldError{p.row.Document.ID, f.Label, source}
 	}
 	return dst, ok, nil
 }

@@ -1,114 +1,133 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// filter is the plan of the filter and filter_limit clauses.
+// filter is a condition that is tested on each row: the filter clause, or the part of where that no
+// index answers.
 type filter struct {
-	cond        rql.Condition // nil if there is only a filter_limit
-	scope       condition.Scope
-	programs    []*program // parallel to scriptTests, the parts of cond that JavaScript evaluates
+	tree        rql.Condition // nil if there is only a filter_limit
+	cond        *condition.Condition
+	programs    []*program // parallel to scriptTests, the parts of tree that JavaScript evaluates
 	scriptTests []*rql.CallCondition
 	limit       int // maximum number of matches to scan
 }
 
-// planFilter returns nil if the query has neither filter nor filter_limit. It compiles the
-// condition only to validate it and to find the calls of declared functions that it contains.
-func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
+// planFilter returns nil if there is neither a condition nor a limit.
+func (pl *planner) planFilter(c rql.Condition, clause binding.Clause, limit rql.Value) *filter {
 	if c == nil && limit == nil {
 		return nil
 	}
-	f := &filter{scope: condition.Scope{Alias: pl.alias, Params: pl.params.doc}, limit: pl.evalCount(limit, allRows)}
-	f.cond = pl.extractScriptTests(c, f)
-	scope := f.scope
-	scope.CompileCall = func(t *rql.CallCondition) (condition.CallFunc, error) {
-		if !slices.Contains(f.scriptTests, t) {
-			f.addScriptTest(pl, t, pl.scriptExpression(t.Call))
-		}
-		return nil, nil
+	f := pl.compileFilter(c, pl.operandBinder(clause))
+	f.limit = pl.evalCount(limit, allRows)
+	return f
+}
+
+func (pl *planner) operandBinder(clause binding.Clause) func(rql.Value) (condition.Operand, error) {
+	return func(v rql.Value) (condition.Operand, error) { return pl.bindOperand(v, clause) }
+}
+
+func (pl *planner) compileFilter(c rql.Condition, bind func(rql.Value) (condition.Operand, error)) *filter {
+	f := &filter{limit: allRows}
+	f.tree = rql.Rewrite(c, func(c rql.Condition) rql.Condition { return pl.extractScriptTest(c, f) })
+	scope := condition.Scope{Params: pl.params.doc, Bind: bind, AllowsCalls: true}
+	if !pl.isSubscription { // The values of now() and cmpxchg() would never change.
+		scope.Evaluate = pl.evalCall
 	}
-	if pl.groupTranslator != nil {
-		scope.OnPath = pl.groupTranslator.checkFilterPath
-	}
-	if _, err := condition.New(f.cond, scope); err != nil {
+	var err error
+	if f.cond, err = condition.New(f.tree, scope); err != nil {
 		pl.fail(err)
 	}
 	return f
 }
 
-func (f *filter) addScriptTest(pl *planner, t *rql.CallCondition, expression string) {
-	f.scriptTests = append(f.scriptTests, t)
-	f.programs = append(f.programs, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
-}
-
-// extractScriptTests returns c with an rql.CallCondition in place of each JavaScript condition, and
-// of each comparison on the result of a declared function, such as total(o) > 5. Package condition
-// can only compare fields, so a script has to do the comparison. The tests are added to f.
-func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
-	switch c := c.(type) {
-	case *rql.And:
-		return &rql.And{Pos: c.Pos, Terms: pl.extractScriptTestsFromTerms(c.Terms, f)}
-	case *rql.Or:
-		return &rql.Or{Pos: c.Pos, Terms: pl.extractScriptTestsFromTerms(c.Terms, f)}
-	case *rql.Not:
-		return &rql.Not{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
-	case *rql.Exact:
-		return &rql.Exact{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
-	case *rql.ScriptCondition:
-		test := &rql.CallCondition{Pos: c.Pos}
-		f.scriptTests, f.programs = append(f.scriptTests, test), append(f.programs, pl.planScriptCondition(&c.Script))
+// extractScriptTest returns an rql.CallCondition in place of a JavaScript condition, or of a comparison
+// on the result of a declared function, such as total(o) > 5. Package condition can only compare
+// fields, so a script has to do the comparison. It adds every such test to f.
+func (pl *planner) extractScriptTest(c rql.Condition, f *filter) rql.Condition {
+	add := func(test *rql.CallCondition, p *program) rql.Condition {
+		f.scriptTests, f.programs = append(f.scriptTests, test), append(f.programs, p)
 		return test
+	}
+	returning := func(expression string) *program {
+		return pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") })
+	}
+	switch c := c.(type) {
+	case *rql.ScriptCondition:
+		return add(&rql.CallCondition{Pos: c.Pos}, pl.planScriptCondition(&c.Script))
+	case *rql.CallCondition:
+		return add(c, returning(pl.scriptExpression(c.Call)))
 	case *rql.Compare:
-		if call, ok := c.Left.(*rql.Call); ok && pl.findDeclaration(call) != nil {
-			test := &rql.CallCondition{Pos: c.Pos, Call: call}
-			f.addScriptTest(pl, test, pl.scriptExpression(call)+" "+scriptOperators[c.Op]+" "+pl.scriptExpression(c.Right))
-			return test
+		if call, ok := c.Left.(*rql.Call); ok && pl.isDeclared(call) {
+			comparison := pl.scriptExpression(call) + " " + scriptOperators[c.Op] + " " + pl.scriptExpression(c.Right)
+			return add(&rql.CallCondition{Pos: c.Pos, Call: call}, returning(comparison))
 		}
 	}
 	return c
-}
-
-func (pl *planner) extractScriptTestsFromTerms(terms []rql.Condition, f *filter) []rql.Condition {
-	list := make([]rql.Condition, len(terms))
-	for i, t := range terms {
-		list[i] = pl.extractScriptTests(t, f)
-	}
-	return list
 }
 
 var scriptOperators = [...]string{
 	rql.Equal: "===", rql.NotEqual: "!==", rql.Less: "<", rql.LessOrEqual: "<=", rql.Greater: ">", rql.GreaterOrEqual: ">=",
 }
 
-// compileCondition compiles the condition of the filter. Its declared functions run on the current
-// row of r's projector.
-func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
-	scope := f.scope
-	scope.CompileCall = func(t *rql.CallCondition) (condition.CallFunc, error) {
-		testProgram := f.programs[slices.Index(f.scriptTests, t)]
-		compiled, err := r.db.compile(testProgram)
-		return func(string, jsondoc.Doc) (bool, error) {
-			text, err := r.projector.run(testProgram, compiled)
-			return string(text) == "true", err
-		}, err
-	}
-	return condition.New(f.cond, scope)
+// filterRun tests the rows of one result. A nil *filterRun accepts every row.
+type filterRun struct {
+	*filter
+	r        *Result
+	compiled []*script.Program // parallel to programs
 }
 
-// filteredMatches records which matches pass the filter clause and select distinct, which can only
-// be decided by reading them. All matches are scanned once to compute the total. The outcome is
-// recorded so that the matches need not be evaluated again when the requested page is read.
+// newFilterRun compiles the scripts of f, which may be nil.
+func (r *Result) newFilterRun(f *filter) (*filterRun, error) {
+	if f == nil {
+		return nil, nil
+	}
+	run := &filterRun{filter: f, r: r}
+	for _, p := range f.programs {
+		compiled, err := r.db.compile(p)
+		if err != nil {
+			return nil, err
+		}
+		run.compiled = append(run.compiled, compiled)
+	}
+	return run, nil
+}
+
+// test reports whether a row satisfies the condition.
+func (f *filterRun) test(row *Row) (bool, error) {
+	if f == nil {
+		return true, nil
+	}
+	if err := f.r.projector.moveTo(f.r, row); err != nil {
+		return false, err
+	}
+	return f.testCurrentRow()
+}
+
+func (f *filterRun) testCurrentRow() (bool, error) { return f.cond.Matches(&f.r.projector.slots, f) }
+
+// Call runs a script of the condition on the current row of the projector.
+func (f *filterRun) Call(test *rql.CallCondition) (bool, error) {
+	i := slices.Index(f.scriptTests, test)
+	text, err := f.r.projector.run(f.programs[i], f.compiled[i])
+	return string(text) == "true", err
+}
+
+// filteredMatches records which matches pass the steps that can only be decided by reading them: the
+// residual condition, the filter clause and select distinct. All matches are scanned once to compute
+// the total. The outcome is recorded so that the matches need not be evaluated again when the
+// requested page is read.
 type filteredMatches struct {
-	kept    []uint64 // bitmap with one bit per match
-	scanned int      // number of matches scanned
-	total   int64    // number of matches kept
+	kept  []uint64 // bitmap with one bit per match
+	total int64    // number of matches kept
 }
 
 func (m *filteredMatches) keep(i int) {
@@ -121,79 +140,64 @@ func (m *filteredMatches) keep(i int) {
 
 func (m *filteredMatches) has(i int) bool { return i>>6 < len(m.kept) && m.kept[i>>6]&(1<<(i&63)) != 0 }
 
-// applyFilter scans the matches if the query has a filter clause or select distinct.
+// applyFilter scans the matches if some of them may not be in the result.
 func (r *Result) applyFilter() error {
-	f, distinct := r.plan.filter, r.plan.selection != nil && r.plan.selection.distinct
-	if f == nil && !distinct {
+	p := r.plan
+	if !p.testsSortedMatches() && (r.isSorted || p.residual == nil && !p.isScan) {
 		return nil
 	}
-	var cond *condition.Condition
-	if f != nil {
-		var err error
-		if cond, err = f.compileCondition(r); err != nil {
-			return err
-		}
-	}
 	matches := &filteredMatches{}
+	err := r.forEachPassingMatch(func(position int, row *Row) (err error) {
+		ok := true
+		if p.selection != nil && p.selection.distinct {
+			ok, err = r.acceptIfDistinct(row)
+		}
+		if ok {
+			matches.keep(position)
+		}
+		return err
+	})
+	r.filtered, r.Total = matches, matches.total
+	return err
+}
+
+// forEachPassingMatch calls fn with each row of allMatches that passes the residual condition and the
+// filter clause, and with its position among all of these rows. It sets r.Scanned.
+func (r *Result) forEachPassingMatch(fn func(position int, row *Row) error) error {
+	residual, residualErr := r.newFilterRun(r.plan.residual)
+	clause, clauseErr := r.newFilterRun(r.plan.filter)
+	if err := cmp.Or(residualErr, clauseErr); err != nil {
+		return err
+	}
+	if r.isSorted {
+		residual = nil // sortMatches has applied it
+	}
+	var current Row // declared here because the projector retains its address
+	position, scanned := -1, 0
 	for row, err := range r.allMatches() {
 		if err != nil {
 			return err
 		}
-		if f != nil && matches.scanned == f.limit {
+		if clause != nil && scanned == clause.limit {
 			break
 		}
-		matches.scanned++
-		ok, err := r.passesFilter(cond, &row)
+		position++
+		current = row
+		ok, err := residual.test(&current)
+		if ok && clause != nil {
+			scanned++
+			r.Scanned = int64(scanned)
+			ok, err = clause.test(&current)
+		}
 		if err != nil {
 			return fmt.Errorf("filter %s: %w", row.Document.ID, err)
 		}
-		if ok && distinct {
-			ok, err = r.acceptIfDistinct(&row)
+		if !ok {
+			continue
 		}
-		if err != nil {
+		if err := fn(position, &current); err != nil {
 			return err
 		}
-		if ok {
-			matches.keep(matches.scanned - 1)
-		}
-	}
-	r.filtered, r.Total = matches, matches.total
-	if f != nil {
-		r.Scanned = int64(matches.scanned)
 	}
 	return nil
-}
-
-func (r *Result) passesFilter(c *condition.Condition, row *Row) (bool, error) {
-	if c == nil {
-		return true, nil
-	}
-	if err := r.projector.moveTo(r, row); err != nil {
-		return false, err
-	}
-	doc := row.Document.Data
-	if len(r.plan.loads) > 0 {
-		var err error
-		if doc, err = r.documentWithLoads(row); err != nil {
-			return false, err
-		}
-	}
-	return c.Holds(row.Document.ID, doc)
-}
-
-// documentWithLoads returns the row's document with one extra field for each item of the load
-// clause. The field is named after the alias and holds the loaded documents.
-func (r *Result) documentWithLoads(row *Row) (jsondoc.Doc, error) {
-	p, doc := &r.projector, row.Document.Data
-	for i := range p.loaded {
-		text, ok := p.loaded[i].append(nil, func(dst []byte, d *docstore.Document) ([]byte, bool) { return d.AppendJSON(dst), true })
-		if !ok {
-			text = []byte("null")
-		}
-		var err error
-		if doc, err = jsondoc.Set(doc, []string{r.plan.loads[i].alias}, text); err != nil {
-			return nil, err
-		}
-	}
-	return doc, nil
 }

@@ -31,16 +31,21 @@ type reference struct {
 	pattern docref.Reference // builds an ID from a value; its Path is the field
 }
 
-func (pl *planner) planReference(p *rql.Path) reference {
-	if len(p.Segments) != 1 || !p.Segments[0].Quoted {
-		return reference{field: pl.resolveField(p)}
+// planReference plans an include path, which may also refer to a column of sel.
+func (pl *planner) planReference(p *rql.Path, sel *selection) (ref reference) {
+	if len(p.Segments) == 1 && p.Segments[0].Quoted {
+		ref.pattern = docref.Parse(p.Segments[0].Name)
+		p = &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: ref.pattern.Path, Quoted: true}}}
 	}
-	pattern := docref.Parse(p.Segments[0].Name)
-	path := &rql.Path{Pos: p.Pos, Segments: []rql.Segment{{Name: pattern.Path, Quoted: true}}}
-	return reference{pl.resolveField(path), pattern}
+	mentions := len(pl.mentions)
+	ref.field = pl.resolveField(p)
+	if sel != nil && len(ref.Path) > 0 && (sel.program != nil || sel.hasColumn(ref.Path[0].Name)) {
+		pl.mentions = pl.mentions[:mentions] // The documents need not have it.
+	}
+	return ref
 }
 
-func (pl *planner) planIncludes(items []rql.Include) *includePlan {
+func (pl *planner) planIncludes(items []rql.Include, sel *selection) *includePlan {
 	if len(items) == 0 {
 		return nil
 	}
@@ -48,7 +53,7 @@ func (pl *planner) planIncludes(items []rql.Include) *includePlan {
 	for _, item := range items {
 		switch x := item.(type) {
 		case *rql.IncludePath:
-			includes.documents = append(includes.documents, pl.planReference(x.Path))
+			includes.documents = append(includes.documents, pl.planReference(x.Path, sel))
 		case *rql.IncludeCounters:
 			includes.counters = append(includes.counters, pl.planCounterInclude(x))
 			includes.requireDocument(x.Source == nil, x.Pos, "counters()")
@@ -140,7 +145,7 @@ func (r *Result) collectIncludes(row *Row) error {
 	}
 	r.included.unresolved = r.included.unresolved[:0]
 	for i := range includes.documents {
-		if ref := &includes.documents[i]; len(ref.steps) == 0 { // the path is just an alias
+		if ref := &includes.documents[i]; ref.IsWholeDocument() { // the path is just an alias
 			p.forEachDocumentID(&ref.field, r.included.addID)
 		} else if !p.forEachReferencedID(ref, r.included.addID) {
 			r.included.unresolved = append(r.included.unresolved, ref)
@@ -161,18 +166,26 @@ func (r *Result) collectIncludes(row *Row) error {
 // forEachReferencedID calls fn with each ID that f produces, and reports whether f has any values.
 func (p *projector) forEachReferencedID(f *reference, fn func(id string)) bool {
 	found := false
-	p.forEachValue(&f.field, func(v jsondoc.Value) bool {
+	f.WalkReferences(&p.slots, func(v jsondoc.Value) bool {
 		found = true
-		fn(f.pattern.ID(v))
+		f.forEachID(v, fn)
 		return true
 	})
 	return found
 }
 
+// forEachID calls fn with each ID that a value of f may refer to.
+func (f *reference) forEachID(v jsondoc.Value, fn func(id string)) {
+	var buf [2]string
+	for _, id := range f.pattern.AppendIDs(buf[:0], v) {
+		fn(id)
+	}
+}
+
 // forEachString calls fn with each string at f. It reports whether the path has any values.
 func (p *projector) forEachString(f *field, fn func(string)) bool {
 	found := false
-	p.forEachValue(f, func(v jsondoc.Value) bool {
+	f.WalkReferences(&p.slots, func(v jsondoc.Value) bool {
 		if found = true; v.Kind() == jsondoc.String {
 			fn(v.Str())
 		}
@@ -189,7 +202,7 @@ func (p *projector) forEachDocumentID(f *field, fn func(id string)) {
 		if p.row.IsDocument() {
 			fn(p.row.Document.ID)
 		}
-	case len(f.steps) > 0:
+	case !f.IsWholeDocument():
 		p.forEachString(f, fn)
 	default:
 		if id := p.referencedID(f); id != "" {
@@ -209,8 +222,9 @@ func (r *Result) collectProjectedIncludes(text []byte) error {
 		return fmt.Errorf("read a projected row: %w", err)
 	}
 	for _, f := range r.included.unresolved {
-		f.forEachValue(doc.Root(), func(v jsondoc.Value) bool {
-			r.included.addID(f.pattern.ID(v))
+		root, path := f.Locate(doc.Root())
+		path.WalkReferences(root, func(v jsondoc.Value) bool {
+			f.forEachID(v, r.included.addID)
 			return true
 		})
 	}

@@ -45,7 +45,7 @@ func (pl *planner) stringArgs(values []rql.Value) []string {
 			if err != nil {
 				pl.fail(err)
 			}
-			walkPath(value, nil, func(item jsondoc.Value) bool {
+			value.Flatten(func(item jsondoc.Value) bool {
 				if item.Kind() == jsondoc.String {
 					names = append(names, item.Str())
 				}

@@ -37,3 +37,24 @@ const batchIncludedBytesMax = 16 << 20
 // checked for existence when the subscription is created. An unknown function beyond this limit
 // fails on the first document instead.
 const checkedCallsMax = 64
+
+// sortBytesMax limits the memory of a sort without an index: about 400,000 rows. A sort with a limit
+// holds only twice the rows up to the end of its page. groupBytesMax limits the memory of the groups
+// that a query computes: about 150,000 with one aggregate.
+const (
+	sortBytesMax  = 64 << 20
+	groupBytesMax = 64 << 20
+)
+
+// ambiguousNamesMax limits the names of one query for which the planner asks whether they are stored.
+// Each answer may take a scan of the collection.
+const ambiguousNamesMax = 256
+
+// mentionsMax limits the fields of one query that hints check.
+const mentionsMax = 1024
+
+// probedDocumentsMax limits the documents that are read to find the collection of a loaded document.
+const probedDocumentsMax = 16
+
+// pagedCandidatesMax limits the candidates that a vector search takes by default to fill its page.
+const pagedCandidatesMax = 10_000

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -32,54 +33,12 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 				pl.reject(item.Pos, "duplicate alias "+quote(item.Alias), "each loaded document needs its own alias")
 			}
 		}
-		if item.Alias == pl.alias {
+		if item.Alias == pl.scope.Alias {
 			pl.reject(item.Pos, quote(item.Alias)+" is already the alias of the from clause", "each loaded document needs its own alias")
 		}
-		pl.loads = append(pl.loads, load)
+		pl.loads, pl.scope.Loads = append(pl.loads, load), append(pl.scope.Loads, item.Alias)
 	}
 	return pl.loads
-}
-
-// isLoaded reports whether p starts with an alias from the load clause.
-func (pl *planner) isLoaded(p *rql.Path) bool {
-	f := pl.resolveField(p)
-	return f.loadNumber > 0
-}
-
-// loadedDocs holds the documents that one item of the load clause found for a row.
-type loadedDocs struct {
-	docs  []docstore.Document
-	array bool
-}
-
-func (l *loadedDocs) first() *docstore.Document {
-	if len(l.docs) == 0 {
-		return nil
-	}
-	return &l.docs[0]
-}
-
-// append appends the output of appendDoc for the documents: an array for an alias with [],
-// otherwise the value for the single document. It reports whether it appended a value.
-func (l *loadedDocs) append(dst []byte, appendDoc func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
-	if !l.array {
-		if len(l.docs) == 0 {
-			return dst, false
-		}
-		return appendDoc(dst, &l.docs[0])
-	}
-	dst = append(dst, '[')
-	start := len(dst)
-	for i := range l.docs {
-		var ok bool
-		if dst, ok = appendDoc(dst, &l.docs[i]); ok {
-			dst = append(dst, ',')
-		}
-	}
-	if len(dst) > start {
-		dst = dst[:len(dst)-1]
-	}
-	return append(dst, ']'), true
 }
 
 // load runs the load clause for the current row. An alias without [] gets the first document found.
@@ -88,12 +47,12 @@ func (p *projector) load() error {
 	if len(items) == 0 {
 		return nil
 	}
-	if p.loaded == nil {
-		p.loaded = make([]loadedDocs, len(items))
+	if p.slots.Loaded == nil {
+		p.slots.Loaded = make([]binding.Loaded, len(items))
 	}
 	for i := range items {
-		l := &p.loaded[i]
-		l.docs, l.array = l.docs[:0], items[i].array
+		l := &p.slots.Loaded[i]
+		l.Documents, l.IsArray = l.Documents[:0], items[i].array
 		var loadErr error
 		items[i].forEachID(p, func(v jsondoc.Value) bool {
 			if v.Kind() != jsondoc.String {
@@ -101,7 +60,7 @@ func (p *projector) load() error {
 			}
 			var doc *docstore.Document
 			if doc, loadErr = p.r.loadRelated(v.Str()); doc != nil {
-				l.docs = append(l.docs, *doc)
+				l.Documents = append(l.Documents, *doc)
 			}
 			return loadErr == nil && (items[i].array || doc == nil)
 		})
@@ -115,10 +74,10 @@ func (p *projector) load() error {
 // forEachID calls fn with each ID until fn returns false.
 func (l *loadItem) forEachID(p *projector, fn func(id jsondoc.Value) bool) {
 	if l.ids != nil {
-		walkPath(*l.ids, nil, fn)
+		l.ids.Flatten(fn)
 		return
 	}
-	p.forEachValue(&l.from, fn)
+	l.from.WalkReferences(&p.slots, fn)
 }
 
 // loadRelated returns the document with the given ID, or nil. Consecutive rows often refer to the

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -19,6 +20,8 @@ type lookup struct {
 	sorters       map[int]sorter
 	requirements  *index.Requirements // what an auto-index must provide; nil if the query names its index
 	queriedFields []queriedField      // the fields that the named index must have
+	// validatedFields lists the spatial and vector fields, for which documents can have invalid values.
+	validatedFields []string
 	// summaries holds the facets and suggestions of the select clause. If there are any, they are
 	// the only rows of the result, and order does not apply.
 	summaries []summary
@@ -26,32 +29,33 @@ type lookup struct {
 	officialClientErr error
 }
 
-// planLookup translates the where and order by clauses into an index query, and collects the fields
-// that they use.
-func (pl *planner) planLookup(q *rql.Query) *lookup {
-	t := &translator{planner: pl, aliases: pl.groupAliases(q)}
+// planLookup translates a condition and an order into an index query, and collects the fields that
+// they use.
+func (pl *planner) planLookup(q *rql.Query, where rql.Condition, order []rql.OrderItem) *lookup {
+	t := &translator{planner: pl}
 	pl.lookupTranslator = t
-	t.namesAutoIndex = q.From.Kind == rql.Index &&
+	t.namesAutoIndex = pl.namesIndex &&
 		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
 		!strings.Contains(q.From.Name, "ReducedBy")
-	if q.From.Kind != rql.Index {
+	if !pl.namesIndex {
 		t.requirements = &index.Requirements{Collection: q.From.Name}
-		t.planGroups(q.GroupBy, q.Select)
-		if t.isGrouped() {
-			pl.groupTranslator = t
+	}
+	if t.isGrouped() {
+		for _, k := range pl.groups.keys {
+			t.requirements.GroupBy = append(t.requirements.GroupBy, k.GroupKey)
 		}
-	} else if len(q.GroupBy) > 0 {
-		pl.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
-			"group in the reduce of the index, or query the collection: from Orders group by Company")
+		for _, a := range pl.groups.aggregates {
+			t.require(a.RequiredField)
+		}
 	}
 	l := &lookup{query: inverted.All{}, requirements: t.requirements}
-	if q.Where != nil {
-		l.query = t.translateCondition(q.Where)
+	if where != nil {
+		l.query = t.translateCondition(where)
 	}
 	if l.summaries = t.planSummaries(q); l.summaries == nil {
-		l.order, l.sorters = t.translateOrder(q.OrderBy), t.sorters
+		l.order, l.sorters = t.translateOrder(order), t.sorters
 	}
-	l.queriedFields = t.queriedFields
+	l.queriedFields, l.validatedFields = t.queriedFields, t.validatedFields
 	l.hasVectorSearch = t.hasVectorSearch
 	l.officialClientErr = t.officialClientErr
 	return l
@@ -64,7 +68,7 @@ type translator struct {
 	*planner
 	requirements    *index.Requirements
 	queriedFields   []queriedField
-	aliases         groupAliases
+	validatedFields []string
 	exact           bool // inside exact(…)
 	hasVectorSearch bool
 	// namesAutoIndex is set if the query names an auto-index that does not group (its name lacks
@@ -74,6 +78,8 @@ type translator struct {
 
 	sorters map[int]sorter
 }
+
+func (t *translator) isGrouped() bool { return t.groups != nil }
 
 // operandField returns the index field name for the left side of an operator.
 func (t *translator) operandField(v rql.Value) string {
@@ -96,6 +102,15 @@ func (t *translator) operandField(v rql.Value) string {
 	return ""
 }
 
+// aggregateField returns the name of key() or of an aggregate in a reduce result.
+func (t *translator) aggregateField(c *rql.Call) string {
+	if !t.isGrouped() {
+		t.fail(requiresGroupByError(c))
+		return ""
+	}
+	return t.groups.mustBind(c, binding.Search).Label
+}
+
 func (t *translator) comparisonKind() index.FieldKind {
 	if t.exact {
 		return index.Exact
@@ -105,7 +120,7 @@ func (t *translator) comparisonKind() index.FieldKind {
 
 // rejectDeclaredFunction rejects c if it calls a declared function, which an index cannot evaluate.
 func (t *translator) rejectDeclaredFunction(c *rql.Call) {
-	if t.findDeclaration(c) != nil {
+	if t.isDeclared(c) {
 		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name),
 			"use it in a filter clause, or compute its value in an index")
 	}
@@ -124,21 +139,55 @@ func (t *translator) checkID(c *rql.Call) {
 
 // indexField returns the index field name for p, and records that the query uses the field.
 func (t *translator) indexField(p *rql.Path, kind index.FieldKind) string {
-	path := t.relativePath(p)
 	switch {
 	case t.isAlias(p):
-		t.reject(p.Pos, path+" is the whole document", "name one of its fields: "+path+".Name")
-		return path
-	case t.requirements == nil:
-		if t.namesAutoIndex {
-			path = index.RequiredField{Kind: kind, Path: path}.Name()
-		}
-		t.queriedFields = append(t.queriedFields, queriedField{Pos: p.Pos, name: path})
-		return path
+		t.reject(p.Pos, p.Text()+" is the whole document", "name one of its fields: "+p.Text()+".Name")
+		return ""
 	case t.isGrouped():
-		return t.groupField(p)
+		f := t.groups.mustBind(p, binding.Search)
+		t.checkIndexable(p, &f)
+		return f.Label
 	}
-	return t.require(index.RequiredField{Kind: kind, Path: path})
+	path := t.indexedPath(p)
+	if t.requirements != nil {
+		return t.require(index.RequiredField{Kind: kind, Path: path})
+	}
+	if t.namesAutoIndex {
+		path = index.RequiredField{Kind: kind, Path: path}.Name()
+	}
+	t.queriedFields = append(t.queriedFields, queriedField{Pos: p.Pos, name: path})
+	return path
+}
+
+// indexedPath returns the path by which an auto-index knows p, or the name of a field of the index
+// that the query names.
+func (t *translator) indexedPath(p *rql.Path) string {
+	f := t.scope.Bind(p, binding.Search)
+	t.checkIndexable(p, &f)
+	if t.requirements == nil {
+		return writtenName(p, &f)
+	}
+	// Hints cover the fields of the index anyway, apart from names with @, but not how they were written.
+	if last := len(f.Path) - 1; f.HidesAlias || last >= 0 && (f.Path[last] != f.Written[last] || strings.HasPrefix(f.Path[0].Name, "@")) {
+		t.mention(&f)
+	}
+	return f.Path.String()
+}
+
+func (pl *planner) checkIndexable(p *rql.Path, f *binding.Field) {
+	if !f.IsIndexable() {
+		pl.reject(p.Pos, "this function needs an index, which cannot hold "+p.Text(),
+			"define an index that loads the document, and query its field")
+	}
+}
+
+// writtenName returns the name of p as the query has it, without the alias of the from clause.
+func (t *translator) writtenName(p *rql.Path) string {
+	return writtenName(p, new(t.scope.Bind(p, binding.Search)))
+}
+
+func tooManyFieldsError() error {
+	return fault.Errorf(fault.TooLarge, "the query uses more than %d fields, which exceeds the limits of an auto-index", fieldsMax)
 }
 
 // require adds f to the index requirements, unless it is already there, and returns its name.
@@ -153,14 +202,16 @@ func (t *translator) require(f index.RequiredField) string {
 	}
 	switch {
 	case len(t.requirements.Fields) == fieldsMax:
-		t.fail(fault.Errorf(fault.TooLarge,
-			"the query uses more than %d fields, which exceeds the limits of an auto-index", fieldsMax))
+		t.fail(tooManyFieldsError())
 	case len(name) > inverted.FieldNameBytesMax:
 		t.fail(fault.Errorf(fault.TooLarge,
 			"the query uses a field whose name has %d bytes, more than %d, which exceeds the limits of an auto-index",
 			len(name), inverted.FieldNameBytesMax))
 	default:
 		t.requirements.Fields = append(t.requirements.Fields, f)
+		if f.Kind == index.Point || f.Kind == index.WKT || f.Kind == index.Vector {
+			t.validatedFields = append(t.validatedFields, name)
+		}
 	}
 	return name
 }

@@ -169,7 +169,7 @@ func TestNewPlan_RejectsInvalidQueries(t *testing.T) {
 		}
 	}
 	check("from Orders where A = B", "",
-		"line 1, column 23: a condition compares a field with a value, and B is a field; put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
+		"line 1, column 23: B is read as a field, but no document has it; if it is a string, put it in quotes")
 	check("from Orders update { this.x = 1 }", "",
 		"line 1, column 20: a query cannot change documents; to run the update clause, send the query with PATCH instead of POST")
 	check("from Orders where 5 < A", "", "line 1, column 19: a condition must start with a field, not with 5; swap the two sides")
@@ -189,11 +189,11 @@ func TestNewPlan_RejectsInvalidQueries(t *testing.T) {
 	check("from Orders where boost(A = 1, 'x')", "", "line 1, column 32: found 'x', expected a non-negative factor")
 	check("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
 	check("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
-	check("from Orders group by A where B = 1", "",
-		"line 1, column 30: B is neither a group by key nor an aggregate; with group by, you can use its keys, count(), sum(), avg(), min() and max()")
+	check("from Orders group by A having B = 1", "",
+		"line 1, column 31: B is neither a group by key nor an aggregate; with group by, you can use its keys, count(), sum(), avg(), min() and max()")
 	check("from Orders group by A, B order by key()", "",
 		"line 1, column 36: key() cannot be sorted or compared when there are several group by keys; name one of the keys")
-	check("from Orders group by A where id() = 'x'", "", "line 1, column 30: group by results have no ID; each result combines several documents")
+	check("from Orders group by A having id() = 'x'", "", "line 1, column 31: group by results have no ID; each result combines several documents")
 	check("from Orders where A = now().Century", "", "line 1, column 23: \"Century\" is not a date component; write now().Year, Month, Day or Date")
 	check("from Orders order by id() as long", "", "line 1, column 22: IDs are always sorted as strings; remove the type")
 	check("from Orders order by spatial.distance(Place, spatial.point(1, 2))", "",

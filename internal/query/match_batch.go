@@ -7,7 +7,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -17,7 +16,7 @@ type MatchBatch struct {
 	matcher         *Matcher
 	r               Result
 	row             Row
-	cond            *condition.Condition
+	where           *filterRun
 	scriptsCompiled bool   // the scripts have been compiled
 	pair            []byte // buffer for the JSON of a pair of revisions
 }
@@ -31,7 +30,7 @@ type Match struct {
 // Begin starts a batch that reads from tx.
 func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *MatchBatch {
 	return &MatchBatch{
-		matcher: m, cond: m.cond, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true},
+		matcher: m, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true},
 	}
 }
 
@@ -119,7 +118,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 			r.included.truncateIDs(includedBefore)
 		}
 	}()
-	if ok, err := r.passesFilter(b.cond, &b.row); !ok {
+	if ok, err := b.where.test(&b.row); !ok {
 		return dst, false, err
 	}
 	r.included.unresolved = nil // left over from the previous row
@@ -139,10 +138,7 @@ func (b *MatchBatch) compileScriptsOnce() (err error) {
 	if b.scriptsCompiled {
 		return nil
 	}
-	if f := b.r.plan.filter; f != nil && b.matcher.cond == nil {
-		b.cond, err = f.compileCondition(&b.r)
-	}
-	if err == nil {
+	if b.where, err = b.r.newFilterRun(b.r.plan.filter); err == nil {
 		err = b.r.compileSelection()
 	}
 	b.scriptsCompiled = err == nil

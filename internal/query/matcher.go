@@ -7,8 +7,10 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -21,8 +23,8 @@ import (
 // select and include work as in queries.
 type Matcher struct {
 	plan        Plan
-	cond        *condition.Condition // the where clause, if it has no JavaScript; shared by batches
-	orderingKey *field               // nil if there is none
+	prefilter   *condition.Member // see Prefilter
+	orderingKey *field            // nil if there is none
 }
 
 // MatcherOptions configures a Matcher.
@@ -41,16 +43,17 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	pl := planner{alias: s.From.Alias, declarations: s.Declarations, scripts: collectScripts(s.Query), revisions: s.Revisions}
+	pl := newPlanner(s.Query, nil, PlanEnv{})
+	pl.isSubscription, pl.revisions, pl.scope.BindsSizesLate = true, s.Revisions, true
 	m := &Matcher{plan: Plan{revisions: s.Revisions}}
 	pl.planFrom(&s.From, &m.plan)
 	m.plan.loads = pl.planLoad(s.Load)
-	m.plan.filter = pl.planFilter(missingAsNull(s.Where), nil)
+	m.plan.filter = pl.planFilter(rql.Rewrite(s.Where, missingAsNull), binding.Filter, nil)
 	m.plan.selection = pl.planSelect(s.Select)
-	m.plan.includes = pl.planIncludes(s.Include)
+	m.plan.includes = pl.planIncludes(s.Include, m.plan.selection)
 	m.plan.series = pl.series
-	if f := m.plan.filter; f != nil && len(f.programs) == 0 && pl.err == nil {
-		m.cond, pl.err = condition.New(f.cond, f.scope)
+	if pl.err == nil {
+		m.prefilter = pl.planPrefilter(&m.plan)
 	}
 	if pl.err == nil && o.Scripts != nil {
 		pl.err = m.checkScripts(&Database{Scripts: o.Scripts}, pl.undeclaredCalls)
@@ -92,10 +95,10 @@ func (pl *planner) planOrderingKey(text string) (*field, error) {
 		return nil, fmt.Errorf("option OrderBy: %w", err)
 	}
 	f := pl.resolveField(path)
-	if pl.revisions && len(f.steps) > 1 && f.steps[0].name == "Current" {
-		f.steps = f.steps[1:]
+	if pl.revisions && len(f.Path) > 1 && f.Path[0].Name == "Current" {
+		f = pl.resolveField(&rql.Path{Pos: path.Pos, Segments: []rql.Segment{{Name: f.Path[1:].String(), Quoted: true}}})
 	}
-	if f.loadNumber > 0 || len(f.steps) == 0 {
+	if f.Slot > 0 || f.IsWholeDocument() {
 		err := &InvalidError{
 			Pos: path.Pos, What: "the ordering key must be a field of the document itself",
 			Hint: "write a path such as Customer or ShipTo.City",
@@ -120,17 +123,16 @@ func (m *Matcher) HasIncludes() bool { return m.plan.includes != nil }
 // If the where clause has JavaScript, the prefilter is the terms of its "and" that come before the
 // first script. A later term cannot exclude a document, because a script that fails produces an
 // item. The same is true of a load clause, which runs before all terms.
-func (m *Matcher) Prefilter() *condition.Member {
-	f := m.plan.filter
-	if f == nil || m.plan.revisions || len(m.plan.loads) > 0 {
+func (m *Matcher) Prefilter() *condition.Member { return m.prefilter }
+
+func (pl *planner) planPrefilter(p *Plan) *condition.Member {
+	if p.filter == nil || p.revisions || len(p.loads) > 0 {
 		return nil
 	}
-	terms := []rql.Condition{f.cond}
-	if and, ok := f.cond.(*rql.And); ok {
-		terms = and.Terms
-	}
+	scope := condition.Scope{Bind: pl.operandBinder(binding.Filter)}
+	terms := rql.AppendConjuncts(nil, p.filter.tree)
 	for i, term := range terms {
-		if _, err := condition.NewMember(term, f.scope); err != nil { // the term has a script
+		if _, err := condition.NewMember(term, scope); err != nil { // the term has a script
 			terms = terms[:i]
 			break
 		}
@@ -138,7 +140,7 @@ func (m *Matcher) Prefilter() *condition.Member {
 	if len(terms) == 0 {
 		return nil
 	}
-	prefilter, _ := condition.NewMember(&rql.And{Terms: terms}, f.scope) // each term is valid
+	prefilter, _ := condition.NewMember(rql.Conjoin(terms), scope) // each term is valid
 	return prefilter
 }
 
@@ -158,7 +160,7 @@ func (m *Matcher) OrderingKey(doc *docstore.Document) string {
 		return ""
 	}
 	var buf [128]byte
-	text, ok := m.orderingKey.appendFromDocument(buf[:0], doc)
+	text, ok := m.orderingKey.AppendJSON(buf[:0], &binding.Row{Source: doc})
 	if !ok {
 		return ""
 	}
@@ -168,6 +170,9 @@ func (m *Matcher) OrderingKey(doc *docstore.Document) string {
 	}
 	if value.Root().Kind() == jsondoc.Array {
 		return fold(string(text))
+	}
+	if canonical, ok := scalar.AppendCanonical(nil, []byte(value.Root().Str())); ok {
+		return fold(string(canonical))
 	}
 	key, _ := condition.Text(value.Root())
 	return key

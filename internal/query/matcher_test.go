@@ -185,7 +185,7 @@ func TestMatcher_PrefilterTreatsMissingAsNullInList(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := len(set.Match("users/1", doc)) == 1; got != want {
+		if got := len(set.Match(&docstore.Document{ID: "users/1", Data: doc})) == 1; got != want {
 			t.Errorf("%s: matched %t, want %t", text, got, want)
 		}
 	}

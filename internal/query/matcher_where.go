@@ -10,18 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// missingAsNull rewrites c so that =, != and "in" treat a missing field as null, as in JavaScript.
-// Workers rely on this: "where Done != true" must match documents that have no Done field yet.
+// missingAsNull rewrites a comparison so that =, != and "in" treat a missing field as null, as in
+// JavaScript. Workers rely on this: "where Done != true" must match documents that have no Done field yet.
 func missingAsNull(c rql.Condition) rql.Condition {
 	switch c := c.(type) {
-	case *rql.And:
-		return &rql.And{Pos: c.Pos, Terms: termsMissingAsNull(c.Terms)}
-	case *rql.Or:
-		return &rql.Or{Pos: c.Pos, Terms: termsMissingAsNull(c.Terms)}
-	case *rql.Not:
-		return &rql.Not{Pos: c.Pos, Term: missingAsNull(c.Term)}
-	case *rql.Exact:
-		return &rql.Exact{Pos: c.Pos, Term: missingAsNull(c.Term)}
 	case *rql.In:
 		if field, isPath := c.Operand.(*rql.Path); isPath && acceptsNull(c) {
 			return orMissing(c, field)
@@ -53,14 +45,6 @@ func acceptsNull(c *rql.In) bool {
 func orMissing(c rql.Condition, field *rql.Path) rql.Condition {
 	at := field.Pos
 	return &rql.Or{Pos: at, Terms: []rql.Condition{c, &rql.Not{Pos: at, Term: &rql.Exists{Pos: at, Field: field}}}}
-}
-
-func termsMissingAsNull(terms []rql.Condition) []rql.Condition {
-	list := make([]rql.Condition, len(terms))
-	for i, t := range terms {
-		list[i] = missingAsNull(t)
-	}
-	return list
 }
 
 func equalWithMissingAsNull(left *rql.Path, right rql.Value) rql.Condition {
@@ -129,7 +113,7 @@ func (pl *planner) isReservedOrDeclared(name string) bool {
 
 // isDeclaredName reports whether the query defines name as an alias or a function.
 func (pl *planner) isDeclaredName(name string) bool {
-	return name == pl.alias || slices.ContainsFunc(pl.loads, func(l loadItem) bool { return l.alias == name }) ||
+	return name == pl.scope.Alias || slices.ContainsFunc(pl.loads, func(l loadItem) bool { return l.alias == name }) ||
 		slices.ContainsFunc(pl.declarations, func(d rql.Declaration) bool { return d.Name == name })
 }
 

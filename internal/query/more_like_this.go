@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/lucene"
@@ -310,7 +311,7 @@ func (r *Result) loadStopWords(m *moreLikeThisQuery) (map[string]bool, error) {
 	}
 	words := map[string]bool{}
 	for _, term := range (options{doc.Data.Root()}).stringList("StopWords") {
-		words[text.FoldCase(term)] = true
+		words[scalar.FoldCase(term)] = true
 		words[strings.Map(text.Default().FoldRune, term)] = true
 	}
 	return words, nil

@@ -1,6 +1,8 @@
 package query
 
 import (
+	"fmt"
+
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -17,12 +19,12 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 		switch by := item.By.(type) {
 		case *rql.Path:
 			o.Field = t.indexField(by, index.Plain)
-			if item.As == rql.OrderDefault && t.isCountOrSum(o.Field) {
+			if item.As == rql.OrderDefault && t.isGrouped() && t.groups.isCountOrSum(o.Field) {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
 			// the parser has checked the arguments only for built-ins
-			if t.rejectDeclaredFunction(by); t.err != nil {
+			if t.rejectDeclaredOrder(by); t.err != nil {
 				return nil
 			}
 			t.orderByCall(&o, by, item.As)
@@ -46,9 +48,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 	case "id":
 		t.checkID(c)
 		o.By = inverted.ByID
-		if sortType > rql.OrderString {
-			t.reject(c.Pos, "IDs are always sorted as strings", "remove the type")
-		}
+		t.checkIDOrder(c.Pos, sortType)
 	case "score":
 		o.By = inverted.ByScore
 	case "random":
@@ -70,5 +70,19 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 		}
 	default:
 		t.orderByDistance(o, c)
+	}
+}
+
+func (pl *planner) checkIDOrder(at rql.Pos, sortType rql.OrderType) {
+	if sortType > rql.OrderString {
+		pl.reject(at, "IDs are always sorted as strings", "remove the type")
+	}
+}
+
+// rejectDeclaredOrder rejects c if it calls a declared function.
+func (pl *planner) rejectDeclaredOrder(c *rql.Call) {
+	if pl.isDeclared(c) {
+		pl.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in order by", c.Name),
+			"select its result under a name, and order by that name")
 	}
 }

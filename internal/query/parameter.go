@@ -17,3 +17,8 @@ func (ps parameters) get(p *rql.Param) (jsondoc.Value, error) {
 	}
 	return jsondoc.Value{}, &ParameterError{Pos: p.Pos, Name: p.Name, Reason: "has no value"}
 }
+
+func (ps parameters) has(p *rql.Param) bool {
+	_, ok := ps.doc.Root().Field(p.Name)
+	return ok
+}

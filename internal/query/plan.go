@@ -1,24 +1,42 @@
 package query
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/lint"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Plan is an executable query: its parameters are bound and all of its clauses are validated.
+// Plan is an executable query: its names and parameters are bound and all of its clauses are validated.
 type Plan struct {
-	allDocs              bool    // from @all_docs
-	collection           string  // as written in the query; case-insensitive
-	index                string  // the name in "from index"; otherwise empty
-	lookup               *lookup // the index query; nil if the document store finds the rows
-	access               accessPath
-	order                rowOrder
+	allDocs    bool   // from @all_docs
+	collection string // as written in the query; case-insensitive
+	index      string // the name in "from index"; otherwise empty
+
+	// The rows come from an index, from a grouping or, if both are nil, from the document store.
+	lookup   *lookup
+	grouping *grouping
+	access   accessPath
+	order    rowOrder
+	// isScan is set if the document store takes the place of an auto-index. It then leaves out the
+	// archived documents that the index would not have.
+	isScan   bool
+	residual *filter // the terms of where that are tested on each row; nil if there are none
+	// resultFields lists the fields of a group that the query uses, if it can see whole groups. An
+	// auto-index also has the aggregates of other queries.
+	resultFields []string
+	sort         []sortKey // nil unless the rows are sorted in memory
+
 	limit                limitClause
 	includes             *includePlan // nil without an include clause
 	loads                []loadItem
@@ -27,11 +45,25 @@ type Plan struct {
 	totals               []total                // the aggregates of a query without group by
 	series               map[string]*seriesPlan // declared time series that scripts may call
 	readsCompareExchange bool                   // the query reads compare-exchange values
+	readsOtherData       bool                   // the result depends on more than the source
 	volatile             bool                   // the result depends on the time or on random numbers
 	extras               *searchExtras          // highlights, explanations and timings; nil if none are requested
 	revisions            bool                   // for a subscription whose rows are pairs of revisions
 	params               jsondoc.Doc
 	hash                 uint64 // hash of the query and its parameters, for the etag
+
+	// These fields are for hints.
+	linter        lint.Linter
+	mentions      Mentions
+	documentLoads []loadItem // the load clause for documents; differs from loads if the rows are groups
+	lostCondition bool       // all conditions of the query are optional, and have dropped out
+
+	// These fields are for scanPlan.
+	query       *rql.Query
+	env         PlanEnv
+	storedPaths map[string]bool
+	scanOnce    sync.Once
+	scan        *Plan
 }
 
 // rowOrder is the order of the rows of a query that uses no index.
@@ -62,22 +94,38 @@ type PlanEnv struct {
 	Database   string    // the name of the database
 	// Embeddings returns the embeddings tasks of a database; nil means there are none.
 	Embeddings func(database string) embedding.Generator
+	// IsStored reports whether a document of the source has a value at a path, or whether the index that
+	// the query names has that field. The planner asks only about names with a second meaning, such as
+	// Lines.Count. If IsStored is nil, none of them is stored.
+	IsStored func(fieldpath.Path) (bool, error)
 }
 
 // NewPlanWith is like NewPlan for queries that may depend on the data in env.
 func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
-	pl := planner{env: env, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: collectScripts(q)}
-	pl.rejectUnsupported(q)
-	p := &Plan{params: params}
-	pl.planFrom(&q.From, p)
-	p.loads = pl.planLoad(q.Load)
-	if pl.needsIndex(q) {
-		p.lookup = pl.planLookup(q)
-	} else {
-		p.access = pl.planAccessPath(q.Where)
-		p.order = pl.planStoreOrder(q.OrderBy)
+	if q.Update != nil {
+		return nil, &InvalidError{
+			Pos: q.Update.Pos, What: "a query cannot change documents", Hint: "to run the update clause, send the query with PATCH instead of POST",
+		}
 	}
-	p.filter = pl.planFilter(q.Filter, q.FilterLimit)
+	return newPlanner(q, params, env).plan(q)
+}
+
+// plan plans written, and ignores its update clause.
+func (pl *planner) plan(written *rql.Query) (*Plan, error) {
+	q := pl.resolveOptionalConditions(written)
+	p := &Plan{params: pl.params.doc, query: written, env: pl.env}
+	p.lostCondition = q.Where == nil && q.Filter == nil && (written.Where != nil || written.Filter != nil)
+	pl.planFrom(&q.From, p)
+	p.documentLoads = pl.planLoad(q.Load)
+	switch {
+	case len(q.GroupBy) == 0:
+		pl.planDocuments(p, q)
+	case pl.namesIndex:
+		pl.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
+			"group in the reduce of the index, or query the collection: from Orders group by Company")
+	default:
+		pl.planGroups(p, q)
+	}
 	switch {
 	case hasSummaries(q.Select):
 	case pl.selectsTotals(q):
@@ -85,25 +133,61 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
 	default:
 		p.selection = pl.planSelect(q.Select)
 	}
-	p.includes = pl.planIncludes(q.Include)
-	p.extras = pl.extras
+	p.includes = pl.planIncludes(q.Include, p.selection)
 	p.limit = pl.planLimit(q.Limit)
-	p.readsCompareExchange, p.series = pl.readsCompareExchange, pl.series
-	p.volatile = pl.volatile || pl.scriptsContain("Date()") || pl.scriptsContain("Date.now") || pl.scriptsContain("Math.random")
 	if pl.err != nil {
 		return nil, pl.err
 	}
-	p.hash = queryHash(q, env.Text, params, pl.externalValues)
+	if pl.groups != nil && (p.selection == nil || pl.readsRelated || p.selection.hasWholeRow()) {
+		p.resultFields = pl.groups.resultFields()
+	}
+	pl.lintLoads(p.documentLoads)
+	pl.finish(p)
 	return p, nil
+}
+
+// planDocuments plans the search of a query without group by.
+func (pl *planner) planDocuments(p *Plan, q *rql.Query) {
+	p.loads = p.documentLoads
+	order := pl.resolveOrder(q)
+	pl.planMatches(p, q, q.Where, order)
+	p.filter = pl.planFilter(q.Filter, binding.Filter, q.FilterLimit)
+	pl.lint(q.Where, binding.Search)
+	pl.lint(q.Filter, binding.Filter)
+	pl.lintOrder(order)
+}
+
+// finish copies what the steps of planning have found out into p.
+func (pl *planner) finish(p *Plan) {
+	p.extras, p.series = pl.extras, pl.series
+	p.readsCompareExchange = pl.readsCompareExchange
+	p.readsOtherData = pl.readsRelated || p.includes != nil || len(pl.loads) > 0
+	p.volatile = pl.volatile || pl.scriptsContain("Date()") || pl.scriptsContain("Date.now") || pl.scriptsContain("Math.random")
+	pl.readsScore = pl.readsScore || pl.scriptsContain("@index-score")
+	p.linter, p.storedPaths = pl.linter, pl.storedPaths
+	p.mentions = Mentions{collection: p.collection, requirements: p.Requirements(), fields: pl.mentions}
+	// A name can get another meaning when documents in any collection of an index change.
+	for _, path := range slices.Sorted(maps.Keys(pl.storedPaths)) {
+		pl.externalValues = strconv.AppendBool(pl.externalValues, pl.storedPaths[path])
+	}
+	p.hash = queryHash(p.query, pl.env.Text, p.params, pl.externalValues)
 }
 
 // planner holds the state shared by all steps of planning. It keeps only the first error.
 type planner struct {
-	env             PlanEnv
-	params          parameters
-	alias           string
-	loads           []loadItem
-	groupTranslator *translator // set for a query with group by
+	env            PlanEnv
+	params         parameters
+	namesIndex     bool // from index …
+	isSubscription bool
+	scans          bool // the plan must not use an auto-index; see Plan.scanPlan
+
+	scope       binding.Scope
+	loads       []loadItem      // parallel to scope.Loads
+	groups      *groupScope     // set while the rows are groups
+	storedPaths map[string]bool // the answers of env.IsStored
+	mentions    []binding.Field // the fields of documents that the query reads
+	linter      lint.Linter
+
 	// declarations holds the functions and time series that the query declares, scripts holds all
 	// of its JavaScript, and selectCalls holds the select clause's calls of declared functions.
 	declarations         []rql.Declaration
@@ -112,6 +196,7 @@ type planner struct {
 	series               map[string]*seriesPlan // declared time series that have been planned, by name
 	tagConditionCount    int                    // number of conditions on time series tags so far
 	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
+	readsScore           bool                   // set by any clause that reads the score of a row
 	extras               *searchExtras
 	lookupTranslator     *translator  // set for a query that needs an index
 	volatile             bool         // set by any clause whose result differs between runs
@@ -120,6 +205,14 @@ type planner struct {
 	revisions            bool         // see Plan.revisions
 	undeclaredCalls      []rql.Script // undeclared functions called by JavaScript conditions
 	err                  error
+}
+
+func newPlanner(q *rql.Query, params jsondoc.Doc, env PlanEnv) *planner {
+	pl := &planner{env: env, params: parameters{params}, declarations: q.Declarations, scripts: collectScripts(q)}
+	pl.namesIndex = q.From.Kind == rql.Index
+	pl.scope = binding.Scope{Alias: q.From.Alias, IsStored: pl.isStored, BindsSizesLate: pl.namesIndex}
+	pl.linter = lint.Linter{Query: q, TextBytes: len(env.Text)}
+	return pl
 }
 
 func (pl *planner) fail(err error) {
@@ -131,13 +224,6 @@ func (pl *planner) fail(err error) {
 // reject records an *InvalidError that describes the problem and what to write instead.
 func (pl *planner) reject(at rql.Pos, what, instead string) {
 	pl.fail(&InvalidError{Pos: at, What: what, Hint: instead})
-}
-
-// rejectUnsupported rejects clauses that a query cannot have at all.
-func (pl *planner) rejectUnsupported(q *rql.Query) {
-	if q.Update != nil {
-		pl.reject(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
-	}
 }
 
 func (pl *planner) planFrom(f *rql.From, p *Plan) {
@@ -153,35 +239,9 @@ func (pl *planner) planFrom(f *rql.From, p *Plan) {
 	}
 }
 
-// needsIndex reports whether the document store cannot evaluate q without an index.
-func (pl *planner) needsIndex(q *rql.Query) bool {
-	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !pl.isStoreCondition(q.Where) ||
-		!pl.isStoreOrder(q.OrderBy) || hasSummaries(q.Select)
-}
-
-// isStoreOrder reports whether the document store can produce the order: either none, or by ID.
-func (pl *planner) isStoreOrder(items []rql.OrderItem) bool {
-	if len(items) != 1 {
-		return len(items) == 0
-	}
-	by, ok := items[0].By.(*rql.Call)
-	return ok && pl.isID(by) && items[0].As <= rql.OrderString
-}
-
-// planStoreOrder plans an order by clause that isStoreOrder has accepted.
-func (pl *planner) planStoreOrder(items []rql.OrderItem) rowOrder {
-	switch {
-	case len(items) == 0:
-		return orderNatural
-	case items[0].Desc:
-		return orderIDDesc
-	}
-	return orderIDAsc
-}
-
 func (pl *planner) isAlias(v rql.SelectExpr) bool {
 	path, ok := v.(*rql.Path)
-	return ok && pl.alias != "" && path.Text() == pl.alias
+	return ok && pl.scope.Alias != "" && path.Text() == pl.scope.Alias
 }
 
 // isID reports whether c is id(), or id(alias) with the alias of the from clause.
@@ -192,17 +252,32 @@ func (pl *planner) isID(c *rql.Call) bool {
 // Index returns the name of the index that the query names, or "" if the server chooses.
 func (p *Plan) Index() string { return p.index }
 
+// Collection returns the collection as written in the query. It returns "" if the query reads all
+// documents or names an index.
+func (p *Plan) Collection() string { return p.collection }
+
+// indexLookup returns the query that p or the input of its grouping sends to an index, or nil.
+func (p *Plan) indexLookup() *lookup {
+	if p.grouping != nil {
+		return p.grouping.input.lookup
+	}
+	return p.lookup
+}
+
 // Requirements returns the fields and grouping that an index must provide to serve the query. It
 // returns nil if the query names its index or needs none.
 func (p *Plan) Requirements() *index.Requirements {
-	if p.lookup == nil {
-		return nil
+	if l := p.indexLookup(); l != nil {
+		return l.requirements
 	}
-	return p.lookup.requirements
+	return nil
 }
 
-// NeedsIndex reports whether Run must be given an index.
-func (p *Plan) NeedsIndex() bool { return p.lookup != nil }
+// NeedsIndex reports whether Run must be given an index, unless CanScan is true.
+func (p *Plan) NeedsIndex() bool { return p.indexLookup() != nil }
+
+// HasIndexEntries reports whether each row is an entry of an index; see Page.ReturnIndexEntries.
+func (p *Plan) HasIndexEntries() bool { return p.lookup != nil }
 
 // IndexName returns the index name that is reported to clients for a query without an index:
 // "AllDocs", or "collection/Orders" with the collection as written in the query.
@@ -220,6 +295,8 @@ func (r *Result) HasIncludes() bool { return r.plan.includes != nil }
 func (p *Plan) String() string {
 	var s strings.Builder
 	switch {
+	case p.grouping != nil:
+		s.WriteString(p.grouping.input.String() + ", grouped")
 	case p.lookup == nil:
 		s.WriteString(p.IndexName() + ": " + p.access.String())
 		s.WriteString([...]string{"", ", by id", ", by id descending"}[p.order])
@@ -227,6 +304,12 @@ func (p *Plan) String() string {
 		s.WriteString("an index for " + formatRequirements(p.lookup.requirements) + ": " + p.lookup.String())
 	default:
 		s.WriteString("index " + p.index + ": " + p.lookup.String())
+	}
+	if p.residual != nil {
+		s.WriteString(", testing each row")
+	}
+	if p.sort != nil {
+		s.WriteString(", sorted in memory")
 	}
 	if p.limit.present {
 		s.WriteString(", from " + strconv.Itoa(p.limit.offset))
@@ -236,7 +319,7 @@ func (p *Plan) String() string {
 	}
 	if p.includes != nil {
 		for i := range p.includes.documents {
-			s.WriteString(", including " + p.includes.documents[i].text())
+			s.WriteString(", including " + p.includes.documents[i].Label)
 		}
 	}
 	return s.String()

@@ -6,15 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
 // projector applies the select clause to the rows of one result. It copies fields as JSON text from
 // where they are stored, without decoding the document.
 type projector struct {
-	r      *Result
-	row    *Row
-	loaded []loadedDocs // one for each item of the load clause
+	r     *Result
+	row   *Row
+	slots binding.Row // the document of row, and what the load clause has found for it
 
 	callResults  jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
 	metadata     jsondoc.Value  // metadata that the projection added to the row
@@ -86,6 +87,7 @@ func (p *projector) returnedDocument(columns []byte) (doc *docstore.Document, er
 // moveTo makes row the current row and runs the load clause for it.
 func (p *projector) moveTo(r *Result, row *Row) error {
 	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
+	p.slots.Source, p.slots.Search = &row.Document, row
 	return p.load()
 }
 
@@ -150,62 +152,11 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 	return append(p.row.appendSearchMetadata(dst), '}')
 }
 
-// document returns the row's document if loadNumber is 0, and otherwise the first document found by
-// that load item (see field.loadNumber). It returns nil if there is none.
-func (p *projector) document(loadNumber int) *docstore.Document {
-	if loadNumber == 0 {
-		return &p.row.Document
-	}
-	return p.loaded[loadNumber-1].first()
-}
-
-// wholeDocument is a column that holds the row's document (0) or a loaded document, numbered like
-// field.loadNumber.
+// wholeDocument is a column that holds the documents in a slot of a binding.Row.
 type wholeDocument int
 
-func (loadNumber wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if loadNumber > 0 {
-		dst, ok := p.loaded[loadNumber-1].append(dst, func(dst []byte, doc *docstore.Document) ([]byte, bool) { return doc.AppendJSON(dst), true })
-		return dst, ok, nil
-	}
-	if !p.row.IsDocument() {
-		return p.row.Document.Data.AppendJSON(dst), true, nil
-	}
-	return p.row.Document.AppendJSON(dst), true, nil
-}
-
-// appendFromDocument appends the value of the field in doc. The whole @metadata object, and its
-// keys that are not stored, come from appendServerMetadata.
-func (f *field) appendFromDocument(dst []byte, doc *docstore.Document) ([]byte, bool) {
-	if dst, ok := f.appendFromValue(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
-		return dst, ok
-	}
-	if f.isMetadata() {
-		return appendServerMetadata(dst, doc, f.steps[1:])
-	}
-	return dst, false
-}
-
-// appendServerMetadata appends a metadata field that clients see but that is not part of the stored
-// document.
-func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]byte, bool) {
-	if len(steps) == 1 {
-		switch steps[0].name {
-		case "@id":
-			return jsondoc.AppendString(dst, doc.ID), true
-		case "@change-vector":
-			return jsondoc.AppendString(dst, doc.ChangeVector), true
-		case "@last-modified":
-			return append(timestamp.Append(append(dst, '"'), doc.LastModified), '"'), true
-		}
-		// skip the slow path: clients select this in every projection; few documents store it
-		if steps[0].name == "@nested-object-types" {
-			return dst, false
-		}
-	}
-	metadata, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
-	if err != nil {
-		return dst, false
-	}
-	return appendField(dst, metadata.Root().At(0), steps)
+func (slot wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
+	f := binding.Field{Slot: int(slot)}
+	dst, ok := f.AppendJSON(dst, &p.slots)
+	return dst, ok, nil
 }

@@ -65,7 +65,7 @@ func (h *scriptHost) Call(_ context.Context, name string, args []script.Value) (
 func (h *scriptHost) forEachString(args []script.Value, fn func(string)) {
 	for _, arg := range args {
 		if arg.Doc != nil {
-			walkPath(arg.Doc.Root(), nil, func(v jsondoc.Value) bool {
+			arg.Doc.Root().Flatten(func(v jsondoc.Value) bool {
 				if v.Kind() == jsondoc.String {
 					fn(v.Str())
 				}
@@ -109,11 +109,8 @@ func (h *scriptHost) metadata(function, id string) (script.Value, error) {
 	case function == "lastModified":
 		return parseScriptValue(strconv.AppendInt(nil, doc.LastModified.UnixMilli(), 10), nil)
 	}
-	metadata, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
-	if err != nil {
-		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
-	}
-	return script.Value{Doc: metadata.Root().At(0).Doc()}, nil
+	metadata, _ := h.p.slots.Metadata(doc).Field(metadataName)
+	return script.Value{Doc: metadata.Doc()}, nil
 }
 
 // counter returns the total of a counter or, for counterRaw, the contribution of each replica.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
@@ -51,8 +52,8 @@ func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, 
 		Host: &p.host, Now: r.db.Now, Seed: uint64(p.row.Document.Etag), UndefinedAsNull: true,
 	}
 	p.host.p = p
-	for i := range p.loaded {
-		in.ExtraArgs = append(in.ExtraArgs, p.loaded[i].scriptArgument())
+	for i := range p.slots.Loaded {
+		in.ExtraArgs = append(in.ExtraArgs, scriptArgument(&p.slots.Loaded[i]))
 	}
 	p.scriptArgs = in.ExtraArgs
 	result, err := r.runScript(compiled, in)
@@ -84,17 +85,17 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 
 // scriptArgument returns the loaded document as a program argument. For an alias with [], it
 // returns the IDs, and the program loads the documents itself.
-func (l *loadedDocs) scriptArgument() script.Value {
-	if l.array {
+func scriptArgument(l *binding.Loaded) script.Value {
+	if l.IsArray {
 		ids := []byte{'['}
-		for i := range l.docs {
-			ids = append(jsondoc.AppendString(ids, l.docs[i].ID), ',')
+		for i := range l.Documents {
+			ids = append(jsondoc.AppendString(ids, l.Documents[i].ID), ',')
 		}
 		doc, _ := jsondoc.Parse(append(bytes.TrimSuffix(ids, []byte{','}), ']'))
 		return script.Value{Doc: doc}
 	}
-	if doc := l.first(); doc != nil {
-		return script.Value{Doc: doc.Data, ID: doc.ID}
+	if len(l.Documents) > 0 {
+		return script.Value{Doc: l.Documents[0].Data, ID: l.Documents[0].ID}
 	}
 	return script.Value{Doc: jsonNull}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -31,7 +32,7 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 	id := ""
 	if i := s.from.argument; i >= 0 && i < len(args) {
 		id = args[i].Root().Str()
-	} else if doc := p.document(s.from.loadNumber); i < 0 && doc != nil {
+	} else if doc := p.slots.Document(s.from.slot); i < 0 && doc != nil {
 		id = doc.ID
 	}
 	var view timeseries.View
@@ -109,7 +110,7 @@ func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallb
 		if err != nil || !ok {
 			return fallback, err
 		}
-		b.field.forEachValue(doc.Data.Root(), func(found jsondoc.Value) bool { v = found; return false })
+		b.field.Any(&binding.Row{Source: &doc}, func(found jsondoc.Value) bool { v = found; return true })
 	}
 	return parseInstant("timeseries", v, fallback)
 }
@@ -148,7 +149,7 @@ func (sr *seriesReader) groupKey(tag string) (string, error) {
 	}
 	key := ""
 	if doc != nil {
-		walkPath(doc.Data.Root(), sr.plan.groupBy, func(v jsondoc.Value) bool {
+		sr.plan.groupBy.Walk(doc.Data.Root(), func(v jsondoc.Value) bool {
 			if key = v.Str(); v.Kind() != jsondoc.String {
 				key = string(v.Raw())
 			}

@@ -22,11 +22,9 @@ type queriedField struct {
 
 // checkFields rejects fields that the index cannot have, or only stores. An unknown field is
 // usually a typo, which an empty result would hide. A field counts as known if it ever appeared in
-// an index entry, even if the definition lacks it. An unknown optional field produces only a hint.
+// an index entry, even if the definition lacks it. An unknown field produces only a hint if it
+// is optional, or if the index can have any field and has entries.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
-	if x.Fields == nil {
-		return nil, nil
-	}
 	for _, f := range fields {
 		if strings.HasPrefix(f.name, "@") || f.name == inverted.FieldID {
 			continue
@@ -35,7 +33,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		if err != nil {
 			return nil, fmt.Errorf("look up field %s: %w", f.name, err)
 		}
-		if info != nil && info.Options.Indexing == entry.NotIndexed {
+		if x.Fields != nil && info != nil && info.Options.Indexing == entry.NotIndexed {
 			return nil, &InvalidError{
 				Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name),
 				Hint: "it can be selected, but not searched or ordered by: its Indexing is No",
@@ -45,8 +43,8 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 			continue
 		}
 		suggestion := spelling.Suggest(f.name, x.Fields...)
-		if f.optional {
-			if len(hints) < schema.HintsMax {
+		if f.optional || x.Fields == nil {
+			if len(hints) < schema.HintsMax && (x.Fields != nil || x.Reader.RowCount() > 0) {
 				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion,
 					fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
 			}

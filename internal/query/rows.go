@@ -36,12 +36,15 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 				return
 			}
 		}
-		if r.plan.lookup != nil && r.filtered == nil {
+		if r.plan.lookup != nil && r.filtered == nil && !r.isSorted {
 			r.yieldIndexPage(yield)
 			return
 		}
-		matchIndex := -1
-		for row, err := range r.allMatches() {
+		matches, matchIndex := r.allMatches(), -1
+		if r.isSorted && r.filtered == nil {
+			matches, skip = r.sortedMatches(skip), 0
+		}
+		for row, err := range matches {
 			if err != nil {
 				yield(Row{}, err)
 				return
@@ -66,15 +69,30 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// allMatches yields all matches, before the filter clause and select distinct are applied.
+// allMatches yields the matches in their order, before the filter clause and select distinct are
+// applied. The residual condition has been applied only if they are sorted in memory.
 func (r *Result) allMatches() iter.Seq2[Row, error] {
-	if r.plan.lookup != nil {
+	if r.isSorted {
+		return r.sortedMatches(0)
+	}
+	return r.candidates()
+}
+
+// candidates yields the rows that the index, the grouping or the document store provides.
+func (r *Result) candidates() iter.Seq2[Row, error] {
+	switch {
+	case r.plan.lookup != nil:
 		return r.hits()
+	case r.plan.grouping != nil:
+		return r.groupRows()
 	}
 	return func(yield func(Row, error) bool) {
 		for doc, err := range r.storeMatches() {
 			if err == nil {
 				err = r.ctx.Err()
+			}
+			if err == nil && r.plan.isScan && !r.db.Archived.Includes(doc.Flags) {
+				continue
 			}
 			if !yield(Row{Document: doc}, err) || err != nil {
 				return

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -26,7 +27,7 @@ type Result struct {
 	Etag      int64  // changes whenever the result may have changed; see Plan.etag
 	Stale     bool   // the index has not yet processed all written documents
 	IndexedAt time.Time
-	Hints     []schema.Hint // warnings about names that are probably misspelled; see AddHints
+	Hints     []schema.Hint // warnings about probable mistakes; see also AddDataHints
 
 	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
 	// highlights holds a list for each highlight of the query, with an element for each row that
@@ -43,8 +44,16 @@ type Result struct {
 	store          *docstore.Store
 	page           Page
 	docsByID       []docstore.Document // the documents for accessIDs, in result order
-	included       includeSet
-	filtered       *filteredMatches // nil if every match is in the result
+	source         sourceState
+	groups         []jsondoc.Doc // the results of Plan.grouping
+	sorted         []sortedMatch // the matches in order, if isSorted is set
+	isSorted       bool
+	// candidateCount is the number of documents that a vector search may take, and hasAllCandidates
+	// reports that it has taken that many.
+	candidateCount   int
+	hasAllCandidates bool
+	included         includeSet
+	filtered         *filteredMatches // nil if every match is in the result
 
 	program   *script.Program // the compiled program of the select clause; nil if there is none
 	projector projector
@@ -60,51 +69,73 @@ type Result struct {
 	skipsBodies       bool // see SkipUnusedBodies
 }
 
+func newResult(ctx context.Context, p *Plan, tx storage.Tx, db Database, page Page) *Result {
+	return &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), page: p.limit.apply(page)}
+}
+
 // Run counts the matches and prepares the result. page comes from the request; a limit clause in
 // the query takes precedence (see limitClause). If NeedsIndex is true, db.Index must be a snapshot
-// of the index.
+// of the index. If CanScan is true too, it may be nil.
 //
 // Run returns errors of the store and of the index, and an *InvalidError for fields that the index
 // cannot have.
-func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (*Result, error) {
-	store := db.Store.Documents()
-	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limit.apply(page)}
+func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (r *Result, err error) {
+	if db.Index == nil && p.NeedsIndex() && p.CanScan() {
+		return p.scan.Run(ctx, tx, db, page)
+	}
+	r = newResult(ctx, p, tx, db, page)
 	if p.extras != nil {
 		r.highlights = make([][]keyedTexts, len(p.extras.highlights))
 	}
-	if p.lookup != nil && db.Index != nil {
-		err := p.lookup.officialClientErr
-		if err != nil && page.OfficialClient {
-			return nil, err
-		}
-		if r.Hints, err = db.Index.checkFields(p.lookup.queriedFields); err != nil {
-			return nil, err
-		}
-		if in := p.includes; in != nil && in.groupErr != nil && db.Index.FindReduceResult != nil {
-			return nil, in.groupErr
-		}
-		if err := r.keepDuplicatesIfStored(); err != nil {
-			return nil, err
-		}
-	}
-	source, err := p.readSourceState(tx, &r.db)
-	if err != nil {
-		return nil, fmt.Errorf("read the state of %s: %w", r.IndexName, err)
-	}
-	if r.Total, err = r.count(source.documentCount); err != nil {
+	if err := r.checkAgainstIndex(); err != nil {
 		return nil, err
 	}
-	r.Etag = p.etag(source, r.page, db.Index)
+	if r.source, err = p.readSourceState(tx, &r.db); err != nil {
+		return nil, fmt.Errorf("read the state of %s: %w", r.IndexName, err)
+	}
+	if r.Total, err = r.count(r.source.documentCount); err != nil {
+		return nil, err
+	}
+	r.Etag ^= p.etag(r.source, r.page, db.Index)
+	r.addHints(p.linter.Hints()...)
 	if p.lookup != nil && p.lookup.summaries != nil {
 		return r, r.computeSummaries()
 	}
 	if err := r.compileSelection(); err != nil {
 		return nil, err
 	}
-	if err := r.applyFilter(); err != nil || p.totals == nil || page.ReturnIndexEntries {
-		return r, err
+	if p.sort != nil {
+		if err := r.sortMatches(); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.applyFilter(); err != nil {
+		return nil, err
+	}
+	if r.addCandidatesHint(); p.totals == nil || page.ReturnIndexEntries {
+		return r, nil
 	}
 	return r, r.computeTotals()
+}
+
+// checkAgainstIndex rejects what the rows cannot provide, and adapts r to the fields of the index.
+func (r *Result) checkAgainstIndex() error {
+	p, x := r.plan, r.db.Index
+	if in := p.includes; in != nil && in.groupErr != nil && (p.grouping != nil || x != nil && x.FindReduceResult != nil) {
+		return in.groupErr
+	}
+	if l := p.indexLookup(); l != nil && l.officialClientErr != nil && r.page.OfficialClient {
+		return l.officialClientErr
+	}
+	if p.lookup == nil || x == nil {
+		return nil
+	}
+	hints, err := x.checkFields(p.lookup.queriedFields)
+	if err != nil {
+		return err
+	}
+	r.addHints(hints...)
+	return r.keepDuplicatesIfStored()
 }
 
 // MatchesOnPage returns the number of matches on the requested page.
@@ -121,8 +152,11 @@ func (r *Result) IsPaged() bool { return r.page.Size < math.MaxInt32 }
 
 // count returns the number of matches. sourceCount is the number of documents in the source.
 func (r *Result) count(sourceCount int64) (int64, error) {
-	if r.plan.lookup != nil {
+	switch {
+	case r.plan.lookup != nil:
 		return r.countInIndex()
+	case r.plan.grouping != nil:
+		return r.computeGroups()
 	}
 	switch r.plan.access.kind {
 	case accessAll:

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -166,11 +167,11 @@ func buildEntry(doc jsondoc.Doc) entry.Entry {
 	var e entry.Entry
 	for _, f := range allFields() {
 		var values []string
-		doc.Root().Walk(f.Path, func(v jsondoc.Value) bool {
+		fieldpath.Parse(f.Path).Walk(doc.Root(), func(v jsondoc.Value) bool {
 			values = append(values, string(v.Raw()))
 			return true
 		})
-		if len(values) == 0 && !doc.Root().Has(f.Path) {
+		if len(values) == 0 && !fieldpath.Parse(f.Path).Exists(doc.Root()) {
 			continue
 		}
 		array, err := jsondoc.Parse([]byte("[" + strings.Join(values, ",") + "]"))

@@ -3,10 +3,12 @@ package query
 import (
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -150,18 +152,20 @@ func (pl *planner) scriptExpression(v rql.Value) string {
 }
 
 func (pl *planner) pathExpression(p *rql.Path) string {
-	if pl.groupTranslator != nil && !pl.isAlias(p) { // reduce results have no nested fields
-		return "this[" + string(jsondoc.AppendString(nil, pl.groupTranslator.groupField(p))) + "]"
+	var f binding.Field
+	if pl.groups != nil {
+		f = pl.groups.mustBind(p, binding.Output)
+	} else {
+		f = pl.bind(p, binding.Output)
 	}
-	f := pl.resolveField(p)
 	var w strings.Builder
-	w.WriteString("this")
-	if f.loadNumber > 0 {
-		w.Reset()
-		w.WriteString("arguments[" + string(appendNumber(nil, float64(f.loadNumber))) + "]")
+	if f.Slot == 0 {
+		w.WriteString("this")
+	} else {
+		w.WriteString("arguments[" + strconv.Itoa(f.Slot) + "]")
 	}
-	for _, s := range f.steps {
-		w.WriteString("?.[" + string(jsondoc.AppendString(nil, s.name)) + "]")
+	for _, s := range f.Written {
+		w.WriteString("?.[" + string(jsondoc.AppendString(nil, s.Name)) + "]")
 	}
 	return w.String()
 }

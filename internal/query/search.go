@@ -24,6 +24,11 @@ type Index struct {
 	Stale     bool      // some document changes are not indexed yet
 	Fields    []string  // the fields that entries can have; nil if they can have any field
 
+	// Building describes the progress of an index whose first build is not done. It is usually empty.
+	Building string
+	// Collections returns the collections that the index reads, where "" means all documents.
+	Collections func() []string
+
 	// DecimalFields lists the stored fields that official clients get as strings.
 	DecimalFields []string
 	VectorSearch  embedding.SearchOptions
@@ -50,7 +55,8 @@ func (r *Result) countInIndex() (int64, error) {
 		return 0, err
 	}
 	r.pendingSearch = matches
-	return int64(max(matches.Total, 0)), nil
+	r.hasAllCandidates = r.candidateCount > 0 && matches.Total >= r.candidateCount && index.Reader.RowCount() > matches.Total
+	return int64(max(matches.Total, 0)), r.addIndexHints()
 }
 
 // search runs the index query. A search result can be read only once, so the first call after
@@ -189,7 +195,9 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 // loadHitDocument reads the document or the reduce result that a hit names.
 func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err error) {
 	if findResult := r.db.Index.FindReduceResult; findResult != nil {
-		d.Data, ok, err = findResult(id)
+		if d.Data, ok, err = findResult(id); ok {
+			d.Data, err = r.plan.trimResult(d.Data)
+		}
 		return d, ok, err
 	}
 	return r.store.Get(r.tx, id)

@@ -4,7 +4,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -21,12 +23,12 @@ type searchExtras struct {
 
 // highlight requests the fragments of a field that contain search terms.
 type highlight struct {
-	name              string // field name in the query
-	field             string // field name in the index
-	path              string // path in the document
-	fragmentLength    int    // in characters
-	fragmentCount     int    // maximum number of fragments per row
-	groupKey          string // like searchExtras.explanationKey
+	name              string         // field name in the query
+	field             string         // field name in the index
+	path              fieldpath.Path // in the document
+	fragmentLength    int            // in characters
+	fragmentCount     int            // maximum number of fragments per row
+	groupKey          string         // like searchExtras.explanationKey
 	preTags, postTags []string
 }
 
@@ -57,10 +59,12 @@ func (pl *planner) planSearchExtra(item rql.Include) {
 }
 
 func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
-	h := highlight{name: x.Field.Text(), path: pl.relativePath(x.Field), postTags: highlightEndTag}
+	f := pl.scope.Bind(x.Field, binding.Search)
+	pl.checkIndexable(x.Field, &f)
+	h := highlight{name: x.Field.Text(), path: f.Path, postTags: highlightEndTag}
 	h.fragmentLength = int(pl.evalNumber(x.FragmentLength, "a positive number of characters", 1, 1<<20))
 	h.fragmentCount = int(pl.evalNumber(x.FragmentCount, "a positive number of fragments", 1, 1<<10))
-	h.field = h.path
+	h.field = writtenName(x.Field, &f)
 	if t := pl.lookupTranslator; t != nil && t.requirements != nil {
 		h.field = t.indexField(x.Field, index.Search)
 	}
@@ -87,7 +91,7 @@ type keyedTexts struct {
 // collectSearchExtras records the highlights and the explanation for a row of the page.
 func (r *Result) collectSearchExtras(row *Row) error {
 	extras := r.plan.extras
-	if extras == nil || r.db.Index == nil {
+	if extras == nil || r.plan.lookup == nil {
 		return nil
 	}
 	for i := range extras.highlights {
@@ -141,9 +145,9 @@ func (r *Result) findFragments(h *highlight, row *Row) (fragments []string, err 
 	if stored, ok, err := row.Stored.Field(h.field); err != nil {
 		return nil, err
 	} else if ok {
-		stored.Walk("", visit)
+		stored.Flatten(visit)
 	} else {
-		row.Document.Data.Root().Walk(h.path, visit)
+		h.path.Walk(row.Document.Data.Root(), visit)
 	}
 	return fragments, err
 }

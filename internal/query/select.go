@@ -1,16 +1,18 @@
 package query
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
 // selection is the plan of a select clause. A nil selection returns rows unchanged.
 type selection struct {
 	distinct            bool
-	readsRelated        bool // reads more than the row's document: counters, time series or other documents
 	columns             []column
 	isPlainObject       bool     // see planPlainObject; never reads the index's stored fields
 	program             *program // computes the whole row, or the columns that call declared functions
@@ -41,7 +43,7 @@ func (pl *planner) planSelect(s *rql.Select) *selection {
 		return nil
 	case s.Object != nil:
 		sel := pl.planObject(s.Object)
-		sel.distinct, sel.readsRelated = s.Distinct, pl.readsRelated
+		sel.distinct = s.Distinct
 		return sel
 	case s.All || len(s.Items) == 1 && s.Items[0].Alias == "" && pl.isAlias(s.Items[0].Value):
 		return nil
@@ -54,7 +56,6 @@ func (pl *planner) planSelect(s *rql.Select) *selection {
 	if len(sel.columns) == 1 && s.Items[0].Alias == "" {
 		_, sel.columnIsRow = sel.columns[0].value.(*seriesCall)
 	}
-	sel.readsRelated = pl.readsRelated
 	return sel
 }
 
@@ -84,7 +85,7 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 
 func isWholeMetadata(v columnValue) bool {
 	f, ok := v.(*field)
-	return ok && f.loadNumber == 0 && f.isMetadata() && len(f.steps) == 1
+	return ok && f.Slot == 0 && f.IsMetadata() && len(f.Path) == 1
 }
 
 // SeriesFields returns the names of the columns that hold time series results. Clients need them in
@@ -101,6 +102,14 @@ func (r *Result) SeriesFields() []string {
 	return names
 }
 
+// hasWholeRow reports whether a column is the row itself, or names its field without the planner.
+func (sel *selection) hasWholeRow() bool {
+	return sel.isPlainObject || slices.ContainsFunc(sel.columns, func(c column) bool {
+		slot, ok := c.value.(wholeDocument)
+		return ok && slot == 0
+	})
+}
+
 func (sel *selection) hasColumn(name string) bool {
 	for i := range sel.columns {
 		if sel.columns[i].name == name {
@@ -112,12 +121,16 @@ func (sel *selection) hasColumn(name string) bool {
 
 // planColumn returns the value and the default name of a column.
 func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name string) {
-	if pl.groupTranslator != nil {
-		return pl.groupTranslator.groupColumn(item.Value)
+	if pl.groups != nil {
+		return pl.groups.column(item.Value)
 	}
 	switch v := item.Value.(type) {
 	case *rql.Path:
-		return pl.fieldColumn(v)
+		value, name = pl.fieldColumn(v)
+		if pl.isStringConstant(item, v) {
+			return constant(jsondoc.AppendString(nil, v.Text())), name
+		}
+		return value, name
 	case *rql.Call:
 		return pl.callColumn(v)
 	case *rql.TimeSeries:
@@ -129,12 +142,22 @@ func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name str
 	return nil, ""
 }
 
+// isStringConstant reports whether a column is a string that the .NET client has written in double
+// quotes. It is a field if the source has that field, or if that cannot be known.
+func (pl *planner) isStringConstant(item *rql.SelectItem, p *rql.Path) bool {
+	if !item.IsDoubleQuoted || pl.isSubscription {
+		return false
+	}
+	f := pl.scope.Bind(p, binding.Output)
+	return f.Slot == 0 && !f.IsMetadata() && !pl.isStored(f.Path) && !pl.isStored(fieldpath.Path{{Name: p.Text()}})
+}
+
 func (pl *planner) fieldColumn(p *rql.Path) (value columnValue, name string) {
 	f := pl.resolveField(p)
-	if len(f.steps) == 0 {
-		return wholeDocument(f.loadNumber), p.Text()
+	if f.IsWholeDocument() {
+		return wholeDocument(f.Slot), p.Text()
 	}
-	return &f, f.text()
+	return &f, f.Label
 }
 
 func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
@@ -143,9 +166,8 @@ func (pl *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 		if len(c.Args) == 0 {
 			return documentID(0), "id()"
 		}
-		path, _ := c.Args[0].(*rql.Path)
-		if f := pl.resolveField(path); len(f.steps) == 0 {
-			return documentID(f.loadNumber), rql.FormatValue(c)
+		if f, ok := pl.scope.BindID(c); ok {
+			return documentID(f.Slot), rql.FormatValue(c)
 		}
 		pl.reject(c.Args[0].Position(), "id() works only on documents", "write id(), or pass it an alias from the from or load clause")
 	case "counter":

@@ -3,17 +3,19 @@ package query
 import (
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
 func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst, f, 'g', -1, 64) }
 
-// documentID is the column id(). The integer selects the document, like field.loadNumber.
+// documentID is the column id(). The integer is the slot of the document.
 type documentID int
 
-func (loadNumber documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(int(loadNumber))
+func (slot documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
+	doc := p.slots.Document(int(slot))
 	if doc == nil || doc.ID == "" {
 		return dst, false, nil
 	}
@@ -39,7 +41,12 @@ func (pl *planner) counterColumn(c *rql.Call) (value columnValue, name string) {
 		v.owner = pl.resolveField(path)
 	}
 	last := c.Args[len(c.Args)-1]
-	v.name = pl.stringOperand(last)
+	if path, ok := last.(*rql.Path); ok && len(path.Segments) == 1 {
+		// The .NET client writes the name without quotes. A document that has such a field means its value.
+		v.name = stringOperand{text: path.Text(), from: &field{pl.scope.Bind(path, binding.Output)}}
+	} else {
+		v.name = pl.stringOperand(last)
+	}
 	return v, v.name.columnName(last)
 }
 
@@ -58,7 +65,7 @@ func (c *counterValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 // compareExchangeValue is the column cmpxchg(key).path.
 type compareExchangeValue struct {
 	key  stringOperand
-	path []step
+	path fieldpath.Path
 }
 
 func (pl *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name string) {
@@ -66,7 +73,7 @@ func (pl *planner) compareExchangeColumn(c *rql.Call) (value columnValue, name s
 	pl.readsCompareExchange = true
 	name = v.key.columnName(c.Args[0])
 	for _, s := range c.Member {
-		v.path = append(v.path, step{s.Name, s.Array})
+		v.path = append(v.path, fieldpath.Step{Name: s.Name, EachItem: s.Array})
 		name = s.Name
 	}
 	return v, name
@@ -81,13 +88,13 @@ func (c *compareExchangeValue) append(dst []byte, p *projector) ([]byte, bool, e
 	if err != nil || !ok {
 		return dst, false, err
 	}
-	dst, ok = appendField(dst, found.Root(), c.path)
+	dst, ok = c.path.AppendJSON(dst, found.Root())
 	return dst, ok, nil
 }
 
 // stringOperand is a string that is either fixed in the query or read from a field of each row.
 type stringOperand struct {
-	text string
+	text string // if from is set, the string for a row without that field
 	from *field
 }
 
@@ -115,7 +122,7 @@ func (pl *planner) stringOperand(v rql.Value) stringOperand {
 // as written in the query.
 func (o *stringOperand) columnName(arg rql.Value) string {
 	if o.from != nil {
-		return o.from.text()
+		return o.from.Label
 	}
 	if p, ok := arg.(*rql.Param); ok && o.text == "" {
 		return p.Name
@@ -127,6 +134,8 @@ func (o *stringOperand) eval(p *projector) string {
 	if o.from == nil {
 		return o.text
 	}
-	v, _ := p.firstValue(o.from)
-	return v.Str()
+	if v, ok := p.firstValue(o.from); ok {
+		return v.Str()
+	}
+	return o.text
 }

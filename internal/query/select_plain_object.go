@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 )
 
 // planPlainObject is the fast path for the most common JavaScript projection: an object literal
@@ -31,6 +33,9 @@ func (pl *planner) planPlainObject(text string) *selection {
 	if len(sel.columns) == 0 || sel.hasColumn(metadataName) {
 		return nil
 	}
+	for i := 0; i < len(sel.columns) && pl.groups == nil; i++ {
+		pl.mention(sel.columns[i].value.(*plainField).asField())
+	}
 	return sel
 }
 
@@ -39,29 +44,31 @@ func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
 	}
-	f := &plainField{names: names[1:], loadNumber: -1}
-	if names[0] == pl.alias {
-		f.loadNumber = 0
-	}
-	for i, l := range pl.loads {
-		if l.alias == names[0] && !l.array {
-			f.loadNumber = i + 1
-		}
-	}
+	alias, ok := pl.scope.BindAlias(names[0])
 	// Leave "length" to the script engine: in JavaScript, strings and arrays have it too.
-	return f, f.loadNumber >= 0 && !slices.Contains(f.names, "length")
+	if !ok || alias.Slot > 0 && pl.loads[alias.Slot-1].array || slices.Contains(names[1:], "length") {
+		return nil, false
+	}
+	return &plainField{slot: alias.Slot, names: names[1:]}, true
 }
 
 // plainField is a document field with JavaScript semantics: its path passes only through objects,
 // never through arrays.
 type plainField struct {
-	// the document that has the field; see field.loadNumber
-	loadNumber int
-	names      []string
+	slot  int // of the document that has the field
+	names []string
+}
+
+func (f *plainField) asField() *binding.Field {
+	path := make(fieldpath.Path, len(f.names))
+	for i, name := range f.names {
+		path[i].Name = name
+	}
+	return &binding.Field{Slot: f.slot, Path: path, Written: path}
 }
 
 func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
-	doc := p.document(f.loadNumber)
+	doc := p.slots.Document(f.slot)
 	if doc == nil {
 		return dst, false, nil
 	}

@@ -44,8 +44,8 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 // the program (see scriptExpression). It omits parameters that no script mentions, because compiled
 // programs are cached by their text and parameter lists can be long.
 func (pl *planner) bindVariables(t *scriptText) {
-	if isIdentifier(pl.alias) {
-		t.add("const ", pl.alias, "=this;")
+	if isIdentifier(pl.scope.Alias) {
+		t.add("const ", pl.scope.Alias, "=this;")
 	}
 	if pl.revisions {
 		pl.wrapBuiltinsForRevisions(t)
@@ -117,6 +117,9 @@ func (pl *planner) findDeclaration(c *rql.Call) *rql.Declaration {
 	}
 	return nil
 }
+
+// isDeclared reports whether c calls a function that the query declares.
+func (pl *planner) isDeclared(c *rql.Call) bool { return pl.findDeclaration(c) != nil }
 
 // scriptColumn is a column that a declared function computes. The integer is the index of its value
 // in the array that the program returns.

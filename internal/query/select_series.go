@@ -6,10 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -24,15 +26,15 @@ type seriesPlan struct {
 	raw       bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
-	groupBy   []step
+	groupBy   fieldpath.Path
 	utcOffset timeseries.Instant // UTC offset added to the reported times
 }
 
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of
 // a declared time series.
 type seriesSource struct {
-	loadNumber int // see field.loadNumber; used if argument is -1
-	argument   int // index of the argument; -1 for none
+	slot     int // of the document; used if argument is -1
+	argument int // index of the argument; -1 for none
 }
 
 // seriesRange is the part of the series that is read.
@@ -92,8 +94,8 @@ func (pl *planner) resolveSeriesSource(p *rql.Path, params []string, s *seriesPl
 			return
 		}
 	}
-	if f := pl.stripAlias([]step{{name: owner}}); len(f.steps) == 0 {
-		s.from.loadNumber = f.loadNumber
+	if f, ok := pl.scope.BindAlias(owner); ok {
+		s.from.slot = f.Slot
 		return
 	}
 	pl.reject(p.Pos, quote(owner)+" is not a known alias",
@@ -109,12 +111,12 @@ func (pl *planner) planSeriesBound(v rql.Value, params []string, fallback timese
 	if i := slices.Index(params, owner); i >= 0 {
 		bound := seriesBound{argument: i}
 		if len(p.Segments) > 1 {
-			bound.field = &field{steps: pathSteps(p.WithoutAlias(owner))}
+			bound.field = &field{(&binding.Scope{Alias: owner}).Bind(p, binding.Output)}
 		}
 		return bound
 	}
-	if f := pl.resolveField(p); len(f.steps) > 0 && len(pl.stripAlias([]step{{name: owner}}).steps) == 0 {
-		return seriesBound{argument: -1, field: &f}
+	if _, ok := pl.scope.BindAlias(owner); ok && len(p.Segments) > 1 {
+		return seriesBound{argument: -1, field: new(pl.resolveField(p))}
 	}
 	return seriesBound{at: pl.evalInstant(v, fallback), argument: -1}
 }
@@ -185,7 +187,7 @@ func (pl *planner) planSeriesGroup(t *rql.TimeSeries, s *seriesPlan) {
 	case len(names) == 1 && strings.EqualFold(names[0].Name, "tag"):
 	case t.TagAlias != "" && len(names) > 1 && names[0].Name == t.TagAlias:
 		for _, n := range names[1:] {
-			s.groupBy = append(s.groupBy, step{n.Name, n.Array})
+			s.groupBy = append(s.groupBy, fieldpath.Step{Name: n.Name, EachItem: n.Array})
 		}
 	default:
 		pl.reject(g.By.Pos, "entries cannot be grouped by "+g.By.Text(),
@@ -293,7 +295,7 @@ func (c *seriesCall) append(dst []byte, p *projector) ([]byte, bool, error) {
 		text := []byte(c.constants[i])
 		if text == nil {
 			text = []byte("null")
-			if f := &c.args[i]; len(f.steps) == 0 {
+			if f := &c.args[i]; f.IsWholeDocument() {
 				text = jsondoc.AppendString(nil, p.referencedID(f))
 			} else if v, ok := p.firstValue(f); ok {
 				text = v.Raw()

@@ -84,22 +84,10 @@ func combinePredicates(predicates []seriesPredicate, requireAll bool) seriesPred
 
 // testedField returns the field that c tests, or nil if there is none.
 func testedField(c rql.Condition) *rql.Path {
-	var v rql.Value
-	switch c := c.(type) {
-	case *rql.Compare:
-		v = c.Left
-	case *rql.Between:
-		v = c.Operand
-	case *rql.In:
-		v = c.Operand
-	case *rql.Match:
-		v = c.Field
-	case *rql.Exists:
-		return c.Field
-	case *rql.Exact:
-		return testedField(c.Term)
+	if exact, ok := c.(*rql.Exact); ok {
+		return testedField(exact.Term)
 	}
-	path, _ := v.(*rql.Path)
+	path, _ := rql.Subject(c).(*rql.Path)
 	return path
 }
 

@@ -88,7 +88,7 @@ func (t *translator) spatialField(v rql.Value) string {
 			t.reject(v.Pos, fmt.Sprintf("%s is not a spatial field", v.Text()),
 				"write spatial.point(latitude, longitude) or spatial.wkt(field), or query an index with a spatial field")
 		}
-		return t.relativePath(v)
+		return t.indexedPath(v)
 	case *rql.Call:
 		f := index.RequiredField{Kind: index.WKT, Path: t.argumentPath(v.Args[0])}
 		if v.Name == "spatial.point" {
@@ -104,7 +104,7 @@ func (t *translator) spatialField(v rql.Value) string {
 
 func (t *translator) argumentPath(v rql.Value) string {
 	if p, ok := v.(*rql.Path); ok {
-		return t.relativePath(p)
+		return t.indexedPath(p)
 	}
 	return ""
 }

@@ -25,15 +25,12 @@ type suggestion struct {
 func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 	s := &suggestion{pos: c.Pos, name: alias, namedIndex: t.requirements == nil}
 	if path, ok := c.Args[0].(*rql.Path); ok {
-		s.field = t.relativePath(path)
+		s.field, s.name = t.indexedPath(path), cmp.Or(alias, t.writtenName(path))
 		if t.requirements != nil {
 			t.require(index.RequiredField{Path: s.field, Suggestions: true})
 		} else {
 			t.queriedFields = append(t.queriedFields, queriedField{Pos: path.Pos, name: s.field, optional: true})
 		}
-	}
-	if s.name == "" {
-		s.name = s.field
 	}
 	s.words = filterStrings(t.evalList(c.Args[1:2]))
 	var o options

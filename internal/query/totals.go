@@ -54,11 +54,13 @@ func (pl *planner) planTotals(q *rql.Query) (totals []total, arguments *selectio
 		}
 		if kind != index.Count {
 			t.argument, _ = pl.fieldColumn(aggregateArgument(call))
+			if f, ok := t.argument.(*field); ok {
+				pl.lintAggregate(kind, &f.Field)
+			}
 			arguments.columns = append(arguments.columns, column{value: t.argument})
 		}
 		totals = append(totals, t)
 	}
-	arguments.readsRelated = pl.readsRelated
 	return totals, arguments
 }
 
@@ -67,8 +69,8 @@ func (r *Result) computeTotals() (err error) {
 	accumulators := make([]reduce.Accumulator, len(r.plan.totals))
 	for i, t := range r.plan.totals {
 		accumulators[i].Op = t.kind.Operator()
-		if f, ok := t.argument.(*field); ok && f.loadNumber == 0 && r.db.Index != nil {
-			info, err := r.db.Index.Reader.Field(f.text())
+		if f, ok := t.argument.(*field); ok && f.Slot == 0 && r.db.Index != nil {
+			info, err := r.db.Index.Reader.Field(f.Label)
 			if err != nil {
 				return r.wrapIndexError(err)
 			}

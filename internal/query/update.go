@@ -1,10 +1,10 @@
 package query
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -22,16 +22,12 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 	if q.Update == nil {
 		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Hint: "add update { … } at the end"}
 	}
-	findQuery := *q
-	findQuery.Update, findQuery.Load, findQuery.Declarations = nil, nil, nil
-	if q.Filter != nil { // the filter may refer to loaded documents and declared functions
-		findQuery.Load, findQuery.Declarations = q.Load, q.Declarations
-	}
-	plan, err := NewPlanWith(&findQuery, params, env)
+	plan, err := newPlanner(q, params, env).plan(q)
 	if err != nil {
 		return nil, err
 	}
-	pl := planner{params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: append(collectScripts(q), q.Update)}
+	pl := newPlanner(q, params, PlanEnv{})
+	pl.scripts, pl.scope.BindsSizesLate = append(pl.scripts, q.Update), true
 	u := &Update{Plan: plan}
 	pl.bindVariables(&u.text)
 	for _, d := range q.Declarations {
@@ -55,14 +51,14 @@ func (u *Update) RelocateError(err error) error { return u.text.relocateError(er
 func (pl *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
 	for _, item := range items {
 		from := pl.loadExpression(item)
-		if !item.Array {
-			from = "[" + from + "].flat()[0]"
+		if from = "[" + from + "].flat()"; !item.Array {
+			from += ".find(d => d) ?? null"
 		}
 		if !isIdentifier(item.Alias) {
 			pl.reject(item.Pos, item.Alias+" is not a valid script variable name", "use only letters and digits")
 		}
 		t.add("const ", item.Alias, "=", from, ";\n")
-		pl.loads = append(pl.loads, loadItem{alias: item.Alias, array: item.Array})
+		pl.scope.Loads = append(pl.scope.Loads, item.Alias)
 	}
 }
 
@@ -72,12 +68,9 @@ func (pl *planner) loadExpression(item rql.LoadItem) string {
 		pl.evalValue(item.ID) // fails if the parameter has no value
 		return "[args[" + string(jsondoc.AppendString(nil, item.ID.Name)) + "]].flat().map(id => load(id))"
 	}
-	from := "this"
-	segments := item.Path.Segments
-	if name := segments[0].Name; len(segments) > 1 &&
-		(name == pl.alias || slices.ContainsFunc(pl.loads, func(l loadItem) bool { return l.alias == name })) {
-		from, segments = name, segments[1:]
+	from, f := "this", pl.scope.Bind(item.Path, binding.Output)
+	if f.Slot > 0 {
+		from = pl.scope.Loads[f.Slot-1]
 	}
-	path := &rql.Path{Pos: item.Path.Pos, Segments: segments}
-	return "loadPath(" + from + "," + string(jsondoc.AppendString(nil, path.Text())) + ")"
+	return "loadPath(" + from + "," + string(jsondoc.AppendString(nil, f.Path.String())) + ")"
 }

@@ -2,8 +2,6 @@ package query
 
 import (
 	"fmt"
-	"math"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -15,34 +13,25 @@ import (
 // evalValue evaluates the right side of an operator. After an error it returns null.
 func (pl *planner) evalValue(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
-	case *rql.StringLit:
-		return stringValue(v.Text)
-	case *rql.NumberLit:
-		return pl.numberValue(v)
-	case *rql.BoolLit:
-		return mustParse(fmt.Sprint(v.Value))
-	case *rql.NullLit:
-		return mustParse("null")
-	case *rql.Param:
-		value, err := pl.params.get(v)
-		if err != nil {
-			pl.fail(err)
-		}
-		return value
 	case *rql.Path:
-		pl.reject(v.Pos, fmt.Sprintf("a condition compares a field with a value, and %s is a field", v.Text()),
-			"put strings in quotes; to compare two fields, use a filter clause, or compute the comparison in an index")
+		pl.reject(v.Pos, fmt.Sprintf("found the field %s, expected a value", v.Text()),
+			"put strings in quotes; two fields can be compared with = != < <= > >=, and on an index only in filter")
+		return jsondoc.Value{}
 	case *rql.Call:
 		return pl.evalCall(v)
 	}
-	return jsondoc.Value{}
+	value, err := condition.Constant(v, pl.params.doc)
+	if err != nil {
+		pl.fail(err)
+	}
+	return value
 }
 
 // evalList evaluates the operands of the in operator. Arrays are flattened at any depth.
 func (pl *planner) evalList(operands []rql.Value) []jsondoc.Value {
 	values := make([]jsondoc.Value, 0, len(operands))
 	for _, v := range operands {
-		pl.evalValue(v).Walk("", func(item jsondoc.Value) bool {
+		pl.evalValue(v).Flatten(func(item jsondoc.Value) bool {
 			values = append(values, item)
 			return true
 		})
@@ -76,23 +65,6 @@ func (pl *planner) evalNumber(v rql.Value, want string, low, high float64) float
 	return n
 }
 
-// numberValue converts an RQL number, which may have forms that JSON does not allow: 007, 500_000.
-func (pl *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
-	if f, _ := v.Float64(); math.IsInf(f, 0) {
-		pl.reject(v.Pos, "the number "+v.Text+" is out of range", "the largest number is 1.7e308")
-		return jsondoc.Value{}
-	}
-	text := strings.ReplaceAll(v.Text, "_", "")
-	digits, negative := strings.CutPrefix(text, "-")
-	for len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
-		digits = digits[1:]
-	}
-	if negative {
-		digits = "-" + digits
-	}
-	return mustParse(digits)
-}
-
 func stringValue(s string) jsondoc.Value { return mustParse(string(jsondoc.AppendString(nil, s))) }
 
 // mustParse parses JSON text that this package generated.
@@ -107,10 +79,14 @@ func mustParse(text string) jsondoc.Value {
 // evalCall evaluates a function call on the right side of an operator. A missing compare-exchange
 // value is null. Other results are added to pl.externalValues, so that they affect the etag.
 func (pl *planner) evalCall(c *rql.Call) jsondoc.Value {
+	if pl.isDeclared(c) {
+		pl.reject(c.Pos, "the function "+c.Name+"() cannot be on the right side of the operator", "swap the two sides")
+		return jsondoc.Value{}
+	}
 	switch c.Name {
 	case "cmpxchg":
 	case "now":
-		return pl.evalTimeCall(c, pl.env.Now)
+		return pl.evalTimeCall(c, pl.evalNow(c))
 	case "today":
 		return pl.evalTimeCall(c, pl.env.Now.UTC().Truncate(24*time.Hour))
 	default:
@@ -137,6 +113,26 @@ func (pl *planner) evalCall(c *rql.Call) jsondoc.Value {
 	}
 	pl.externalValues = append(pl.externalValues, value.Raw()...)
 	return value
+}
+
+// evalNow returns the current time, with the offset that c may have.
+func (pl *planner) evalNow(c *rql.Call) time.Time {
+	if len(c.Args) == 0 {
+		return pl.env.Now
+	}
+	text := pl.evalValue(c.Args[0])
+	offset, ok := parseTimeOffset(text.Str())
+	if !ok {
+		pl.reject(c.Args[0].Position(), fmt.Sprintf("%.40s is not an offset for now()", text.AppendJSON(nil)),
+			"write a sign, and then amounts of y, mo, d, h, m and s in this order: '-7d', '+1y6mo'")
+		return pl.env.Now
+	}
+	instant, ok := offset.apply(pl.env.Now)
+	if !ok {
+		pl.reject(c.Args[0].Position(), "the offset leads beyond the years 1 to 9999", "")
+		return pl.env.Now
+	}
+	return instant
 }
 
 // evalTimeCall formats instant as a date of a document, or returns a part, as for now().Year.

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 // vectorQuery is a vector search whose vectors and defaults still depend on the index; see
@@ -157,7 +158,14 @@ func (r *Result) rewriteVectorSearch(q vectorQuery) (inverted.Query, error) {
 		return nil, err
 	}
 	defaults := r.db.Index.VectorSearch
-	q.K = cmp.Or(q.K, defaults.Candidates, embedding.DefaultCandidates)
+	if q.K == 0 {
+		q.K = cmp.Or(defaults.Candidates, embedding.DefaultCandidates)
+		// With order by, the candidates determine which documents are sorted, so pages must share them.
+		if end := r.expectedHits(); r.plan.lookup.order == nil && r.plan.sort == nil && end <= pagedCandidatesMax {
+			q.K = max(q.K, end)
+		}
+	}
+	r.candidateCount = max(r.candidateCount, q.K)
 	q.Effort = defaults.Effort
 	if !q.hasMinimum {
 		q.MinimumSimilarity = defaults.MinimumSimilarity
@@ -165,21 +173,79 @@ func (r *Result) rewriteVectorSearch(q vectorQuery) (inverted.Query, error) {
 	if field == nil {
 		return q.Nearest, nil
 	}
-	vectors, err := r.queryVectors(&q, field)
-	for _, v := range vectors {
-		if v.Dimensions != field.Dimensions {
-			return nil, q.invalid("the vector has %d dimensions, but the field has %d", v.Dimensions, field.Dimensions)
-		}
-		q.Vectors = append(q.Vectors, v.Convert(field.Destination))
+	variants, err := r.db.Index.Reader.VectorVariants(q.Field)
+	if err != nil {
+		return nil, err
 	}
-	return q.Nearest, err
+	variants = append(variants, &inverted.Field{Name: q.Field, Vector: field})
+	vectors, err := r.queryVectors(&q, variants)
+	if len(vectors) == 0 || err != nil {
+		return q.Nearest, err
+	}
+	chosen, err := r.chooseVariant(&q, variants, vectors[0].Dimensions)
+	if chosen == nil {
+		return inverted.None{}, err
+	}
+	q.Field = chosen.Name
+	for _, v := range vectors {
+		if v.Dimensions != chosen.Vector.Dimensions {
+			return nil, q.dimensionsError(v.Dimensions, chosen)
+		}
+		q.Vectors = append(q.Vectors, v.Convert(chosen.Vector.Destination))
+	}
+	return q.Nearest, nil
 }
 
-func (r *Result) queryVectors(q *vectorQuery, field *inverted.VectorField) (vectors []embedding.Vector, err error) {
+// chooseVariant returns the field that has the vectors of the given length, and adds a hint if there
+// are others. It fails if there are only others, and returns nil if there are no vectors at all.
+func (r *Result) chooseVariant(q *vectorQuery, variants []*inverted.Field, dimensions int) (chosen *inverted.Field, _ error) {
+	if len(variants) == 1 && variants[0].Vector.Dimensions == dimensions {
+		return variants[0], nil
+	}
+	var other *inverted.Field
+	otherRows := 0
+	for _, f := range variants {
+		rows, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: inverted.Exists{Field: f.Name}})
+		switch {
+		case err != nil:
+			return nil, err
+		case rows.Total == 0:
+		case f.Vector.Dimensions == dimensions:
+			chosen = f
+		default:
+			other, otherRows = f, otherRows+rows.Total
+		}
+	}
+	if other != nil && chosen == nil {
+		return nil, q.dimensionsError(dimensions, other)
+	}
+	if other != nil {
+		r.addHints(schema.NewHint(schema.InvalidValues, q.Field, "", fmt.Sprintf(
+			"The search has left out %s whose vectors do not have %d dimensions.", countDocuments(otherRows), dimensions)))
+	}
+	return chosen, nil
+}
+
+func (q *vectorQuery) dimensionsError(dimensions int, f *inverted.Field) error {
+	return q.invalid("the vector has %d dimensions, but the field has %d", dimensions, f.Vector.Dimensions)
+}
+
+// addCandidatesHint adds a hint if the page is short only because a vector search has too few candidates.
+func (r *Result) addCandidatesHint() {
+	if r.hasAllCandidates && r.IsPaged() && r.plan.totals == nil && r.Total < int64(r.expectedHits()) {
+		r.addHints(schema.NewHint(schema.FewCandidates, "vector.search", "", fmt.Sprintf(
+			"vector.search() has taken only the %d nearest documents, which do not fill the page. Pass more candidates as its fourth argument.",
+			r.candidateCount)))
+	}
+}
+
+// queryVectors returns the vectors to search for. The last of the variants is the field itself.
+func (r *Result) queryVectors(q *vectorQuery, variants []*inverted.Field) (vectors []embedding.Vector, err error) {
+	field := variants[len(variants)-1].Vector
 	if task := cmp.Or(q.task, field.Task); q.isForDoc || task != "" {
 		switch texts := onlyStrings(q.value); {
 		case texts != nil && q.isForDoc:
-			return r.documentVectors(q.Field, texts)
+			return r.documentVectors(q.Field, variants, texts)
 		case texts != nil && q.embeddings != nil:
 			return q.embeddings.Embed(r.ctx, task, texts)
 		case q.isForDoc || q.isText:
@@ -189,7 +255,11 @@ func (r *Result) queryVectors(q *vectorQuery, field *inverted.VectorField) (vect
 	if q.isText {
 		return nil, q.invalid("the field does not come from an embeddings generation task: name one with embedding.text(…, ai.task('…'))")
 	}
-	if vectors, err = field.Parse(nil, q.value); err != nil {
+	options := field.Options
+	if r.plan.lookup.requirements != nil { // An auto-index takes vectors of any length.
+		options.Dimensions = 0
+	}
+	if vectors, err = options.Parse(nil, q.value); err != nil {
 		return nil, q.invalid("%v", err)
 	}
 	if len(vectors) == 0 {
@@ -198,9 +268,12 @@ func (r *Result) queryVectors(q *vectorQuery, field *inverted.VectorField) (vect
 	return vectors, nil
 }
 
-func (r *Result) documentVectors(field string, ids []string) (all []embedding.Vector, err error) {
+func (r *Result) documentVectors(field string, variants []*inverted.Field, ids []string) (all []embedding.Vector, err error) {
 	for _, id := range ids {
-		vectors, err := r.db.Index.Reader.DocumentVectors(field, id)
+		var vectors []embedding.Vector
+		for i := 0; i < len(variants) && len(vectors) == 0 && err == nil; i++ {
+			vectors, err = r.db.Index.Reader.DocumentVectors(variants[i].Name, id)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -213,7 +286,7 @@ func (r *Result) documentVectors(field string, ids []string) (all []embedding.Ve
 
 // onlyStrings returns the strings in v, or nil if it holds anything else.
 func onlyStrings(v jsondoc.Value) (texts []string) {
-	v.Walk("", func(item jsondoc.Value) bool {
+	v.Flatten(func(item jsondoc.Value) bool {
 		if texts = append(texts, item.Str()); item.Kind() != jsondoc.String {
 			texts = nil
 		}

@@ -239,7 +239,7 @@ func (t *translator) translateProximity(c *rql.Proximity) inverted.Query {
 		t.fail(err)
 	}
 	if t.requirements != nil {
-		t.require(index.RequiredField{Kind: index.Search, Path: t.relativePath(c.Term.Field), Positions: true})
+		t.require(index.RequiredField{Kind: index.Search, Path: t.indexedPath(c.Term.Field), Positions: true})
 	}
 	if len(strings.Fields(s.Text)) < 2 && len(text.Default().Phrase(s.Text).Terms) < 2 {
 		t.officialClientErr = &InvalidError{

@@ -1,10 +1,6 @@
 package jsondoc
 
-import (
-	"iter"
-
-	"github.com/rookerydb/rookery/internal/base/timestamp"
-)
+import "github.com/rookerydb/rookery/internal/base/timestamp"
 
 // Member evaluates one element of a path as queries and index definitions write it, such as Year in
 // OrderedAt.Year. It is like Field, except that if v is a string that holds a date, it returns the
@@ -30,29 +26,4 @@ func (v Value) datePart(name string) (Value, bool) {
 		panic("BUG: " + string(text) + " is not valid JSON: " + err.Error())
 	}
 	return doc.Root(), true
-}
-
-// Special path elements that treat an object as a dictionary.
-const (
-	keysMember   = "$Keys"
-	valuesMember = "$Values"
-)
-
-// KeysOrValues yields all field names of an object if name is "$Keys", and all its values if name
-// is "$Values". It yields nothing for any other name, or if v is not an object.
-func (v Value) KeysOrValues(name string) iter.Seq[Value] {
-	return func(yield func(Value) bool) {
-		if v.Kind() != Object || name != keysMember && name != valuesMember {
-			return
-		}
-		for i := range v.Len() {
-			key, value := v.Entry(i)
-			if name == keysMember {
-				value = key
-			}
-			if !yield(value) {
-				return
-			}
-		}
-	}
 }

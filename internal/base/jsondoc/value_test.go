@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
@@ -249,71 +247,11 @@ func TestItems_StopsOnBreak(t *testing.T) {
 	}
 }
 
-func TestWalk(t *testing.T) {
-	doc := mustParse(t, `{"id":"x/1","a":{"b":"y","c.d":{"e":"z"},"it's":"q"},"none":null,"tags":["t1","t2"],`+
-		`"lines":[{"product":"p/1","parts":[{"id":1},{"id":2}]},{"other":0},{"product":"p/2","parts":[]},[{"product":"p/3"}]],"x y":[[1,[2]],3],"'":4,"":5}`)
-	check := func(path string, want ...string) {
-		t.Helper()
-		var got []string
-		doc.Root().Walk(path, func(v jsondoc.Value) bool {
-			got = append(got, string(v.Raw()))
-			return true
-		})
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("Walk(%q): (-want +got)\n%s", path, diff)
-		}
-	}
-	check("id", `"x/1"`)
-	check("a.b", `"y"`)
-	check("none", `null`)
-	check("missing")
-	check("id.b")
-	check("a.b.c")
-	// arrays, with brackets and without
-	check("tags", `"t1"`, `"t2"`)
-	check("tags[]", `"t1"`, `"t2"`)
-	check("lines[].product", `"p/1"`, `"p/2"`, `"p/3"`)
-	check("lines.product", `"p/1"`, `"p/2"`, `"p/3"`)
-	check("lines[].parts[].id", `1`, `2`)
-	check("'x y'[]", `1`, `2`, `3`)
-	check("x y", `1`, `2`, `3`)
-	check("lines[][].product", `"p/1"`, `"p/2"`, `"p/3"`)
-	// names in quotes; a quote that does not enclose a whole name is an ordinary character
-	check("a.'c.d'.e", `"z"`)
-	check("'a'.'b'", `"y"`)
-	check("a.'it''s'", `"q"`)
-	check("a.it's", `"q"`)
-	check("'", `4`)
-	check("''", `5`)
-	check("'a'b")
-	check("'a")
-	// $Keys and $Values select all names and all values of an object
-	check("a.'c.d'.$Keys", `"e"`)
-	check("a.'c.d'.$Values", `"z"`)
-	check("lines.$Values[].id", `1`, `2`)
-	check("tags.$Keys")
-
-	n := 0
-	doc.Root().Walk("lines[].parts[].id", func(jsondoc.Value) bool { n++; return false })
-	if n != 1 {
-		t.Errorf("Walk called fn %d more times after it returned false", n-1)
-	}
-	var items []string
-	mustParse(t, `[{"a":1},2]`).Root().Walk("[]", func(v jsondoc.Value) bool { items = append(items, string(v.Raw())); return true })
-	mustParse(t, `[{"a":3},2]`).Root().Walk("[].a", func(v jsondoc.Value) bool { items = append(items, string(v.Raw())); return true })
-	if diff := cmp.Diff([]string{`{"a":1}`, `2`, `3`}, items); diff != "" {
-		t.Error(diff)
-	}
-}
-
-func TestWalk_SelectsDateComponents(t *testing.T) {
+func TestMember_SelectsDateComponents(t *testing.T) {
 	check := func(date, part, want string) {
 		t.Helper()
-		var got string
-		mustParse(t, `{"at":["`+date+`"]}`).Root().Walk("at."+part, func(v jsondoc.Value) bool {
-			got += string(v.Raw())
-			return true
-		})
+		v, _ := mustParse(t, `"`+date+`"`).Root().Member(part)
+		got := string(v.Raw())
 		if got != want {
 			t.Errorf("%s of %s: got %s, want %s", part, date, got, want)
 		}

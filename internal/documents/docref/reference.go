@@ -10,7 +10,7 @@ import (
 
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
-	Path           string // in the syntax of Walk
+	Path           string // in the syntax of fieldpath.Parse
 	prefix, suffix string // put around a value to form the ID
 }
 
@@ -30,57 +30,18 @@ func Parse(text string) Reference {
 	return Reference{Path: text}
 }
 
-// ID returns the ID that a value refers to, or "" if there is none. A number is accepted only if r
-// has a prefix or a suffix to put around it.
-func (r *Reference) ID(v jsondoc.Value) string {
-	id := v.Str()
-	if v.Kind() == jsondoc.Number && r.prefix+r.suffix != "" {
-		id = string(v.Raw())
+// AppendIDs appends the IDs that a value may refer to. If r has a prefix or a suffix, these go around a
+// string or a number. A string is also an ID by itself, because the .NET client adds the prefix of the
+// collection even to a path whose values have it already.
+func (r *Reference) AppendIDs(dst []string, v jsondoc.Value) []string {
+	text := v.Str()
+	if text != "" {
+		dst = append(dst, text)
+	} else if v.Kind() == jsondoc.Number {
+		text = string(v.Raw())
 	}
-	if id == "" {
-		return ""
+	if text != "" && (r.prefix != "" || r.suffix != "") {
+		dst = append(dst, r.prefix+text+r.suffix)
 	}
-	return r.prefix + id + r.suffix
-}
-
-// Walk calls fn with each value at an include path in v. It is like jsondoc.Value.Walk,
-// except that [] after the name of a dictionary selects its values; see WalkDictionary. It stops
-// and returns false as soon as fn does.
-func Walk(v jsondoc.Value, path string, fn func(jsondoc.Value) bool) bool {
-	name, rest := jsondoc.CutPath(path)
-	segment := strings.TrimSuffix(path[:len(path)-len(rest)], ".")
-	walkRest := func(item jsondoc.Value) bool { return Walk(item, rest, fn) }
-	more := true
-	v.Walk("", func(item jsondoc.Value) bool {
-		if path == "" {
-			more = fn(item)
-		} else if member, ok := item.Field(name); ok && strings.HasSuffix(segment, "[]") {
-			nextName, _ := jsondoc.CutPath(rest)
-			more = WalkDictionary(member, nextName, walkRest)
-		} else {
-			item.Walk(segment, func(member jsondoc.Value) bool {
-				more = walkRest(member)
-				return more
-			})
-		}
-		return more
-	})
-	return more
-}
-
-// WalkDictionary calls fn with each value of v if v is a dictionary, and otherwise with v itself.
-// Nested dictionaries are flattened. JSON does not mark dictionaries, so any object counts as one
-// unless the path can continue in it with nextName, which is empty at the end of the path.
-// WalkDictionary stops and returns false as soon as fn does.
-func WalkDictionary(v jsondoc.Value, nextName string, fn func(jsondoc.Value) bool) bool {
-	_, hasNext := v.Field(nextName)
-	if v.Kind() != jsondoc.Object || hasNext && nextName != "" || nextName == "$Keys" || nextName == "$Values" {
-		return fn(v)
-	}
-	for _, item := range v.Fields() {
-		if !WalkDictionary(item, nextName, fn) {
-			return false
-		}
-	}
-	return true
+	return dst
 }

@@ -1,14 +1,16 @@
 package docref_test
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docref"
 )
 
-// Each case gives an include path and the IDs that it yields. Every value at the path adds its ID
-// and a space, so a value that is not a reference adds only the space.
+// Each case gives an include path and the IDs that it yields. Every value at the path adds its
+// IDs and a space, so a value that is not a reference adds only the space.
 func TestParse_DerivesIDs(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"A":"companies/1","N":7,"S":"x","L":[{"P":1},{"P":""},{"P":"2"}],"D":{"k/1":{"P":"v/1"}}}`))
 	if err != nil {
@@ -17,8 +19,8 @@ func TestParse_DerivesIDs(t *testing.T) {
 	check := func(include, want string) {
 		t.Helper()
 		r, got := docref.Parse(include), ""
-		doc.Root().Walk(r.Path, func(v jsondoc.Value) bool {
-			got += r.ID(v) + " "
+		fieldpath.Parse(r.Path).WalkReferences(doc.Root(), func(v jsondoc.Value) bool {
+			got += strings.Join(r.AppendIDs(nil, v), ",") + " "
 			return true
 		})
 		if got != want {
@@ -28,8 +30,8 @@ func TestParse_DerivesIDs(t *testing.T) {
 	check("A", "companies/1 ")
 	check("N", " ")
 	check("N(products/)", "products/7 ")
-	check("S[products/{0}-A]", "products/x-A ")
-	check("L[].P(products/)", "products/1  products/2 ")
+	check("S[products/{0}-A]", "x,products/x-A ")
+	check("L[].P(products/)", "products/1  2,products/2 ")
 	check("L[].P", "  2 ")
 	check("D.$Keys", "k/1 ")
 	check("D.$Values[].P", "v/1 ")

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
@@ -26,7 +27,7 @@ func (x *Index) tuples(d *docstore.Document) (tuples []tuple, isOversized bool) 
 	values := make([][]jsondoc.Value, len(x.Fields))
 	count := 1
 	for i, field := range x.Fields {
-		d.Data.Root().Walk(field, func(v jsondoc.Value) bool {
+		fieldpath.Parse(field).Walk(d.Data.Root(), func(v jsondoc.Value) bool {
 			if !v.IsNull() {
 				values[i] = append(values[i], v)
 			}

@@ -9,7 +9,7 @@ import (
 // if the field exists and none of its values is equal, so it never matches a missing field.
 func (b *builder) compare(c *rql.Compare) predicate {
 	f := b.operand(c.Left)
-	if isField(c.Right) {
+	if rql.IsField(c.Right) {
 		return b.compareFields(f, c.Op, b.operand(c.Right))
 	}
 	v := b.value(c.Right)
@@ -117,7 +117,7 @@ func (b *builder) in(c *rql.In) predicate {
 
 // appendFlattened appends v or, if v is an array, its items at any depth.
 func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
-	v.Walk("", func(item jsondoc.Value) bool {
+	v.Flatten(func(item jsondoc.Value) bool {
 		dst = append(dst, item)
 		return true
 	})
@@ -126,13 +126,12 @@ func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 
 // compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
 // The operator != follows the same rule as in builder.compare, and an object in g is neither less
-// nor greater than anything. Only the filter clause can compare two fields, because no index holds
-// pairs of fields.
+// nor greater than anything.
 func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
 	anyPair := func(matches func(v, other jsondoc.Value) bool) predicate {
 		return func(ec *evalContext) bool {
-			return g.anyValue(ec, func(other jsondoc.Value) bool {
-				return f.anyValue(ec, func(v jsondoc.Value) bool { return matches(v, other) })
+			return g.Any(ec.row, func(other jsondoc.Value) bool {
+				return f.Any(ec.row, func(v jsondoc.Value) bool { return matches(v, other) })
 			})
 		}
 	}

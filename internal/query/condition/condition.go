@@ -4,30 +4,37 @@ import (
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
 // Condition is a compiled condition with its parameters bound.
 type Condition struct{ predicate predicate }
 
-// Scope holds everything other than the document that a condition can refer to.
+// Scope holds everything other than the row that a condition can refer to.
 type Scope struct {
-	Alias  string      // the document's alias in the from clause; empty if there is none
+	Alias  string      // the document's alias in the from clause; used only if Bind is nil
 	Params jsondoc.Doc // an object with the values of the query parameters, or nil
-	// CompileCall compiles a condition that calls a declared function, which is a JavaScript
-	// function that the query defines with "declare function". If CompileCall is nil, such
-	// conditions are rejected.
-	CompileCall func(*rql.CallCondition) (CallFunc, error)
-	// OnPath, if not nil, is called for each path that the condition reads.
-	OnPath func(*rql.Path)
+	// Bind returns the operand that a field of the condition names. If it is nil, the condition can
+	// refer only to one document.
+	Bind func(rql.Value) (Operand, error)
+	// Evaluate returns the value of a function such as now(). If it is nil, such calls are rejected.
+	Evaluate func(*rql.Call) jsondoc.Value
+	// AllowsCalls admits conditions that call a declared function, which is a JavaScript function that
+	// the query defines with "declare function". Condition.Matches then needs a Caller.
+	AllowsCalls bool
 }
 
-// CallFunc reports whether a declared function returns true for a document.
-type CallFunc func(id string, doc jsondoc.Doc) (bool, error)
+// Caller runs declared functions.
+type Caller interface {
+	// Call reports whether the function returns true for the row that is being tested.
+	Call(*rql.CallCondition) (bool, error)
+}
 
 // New compiles c. A nil c matches every document.
 //
-// The error is an *InvalidError, a *ParameterError, or an error from scope.CompileCall.
+// The error is an *InvalidError, a *ParameterError, or an error from scope.Bind.
 func New(c rql.Condition, scope Scope) (*Condition, error) {
 	b := builder{scope: scope}
 	pred := b.condition(c)
@@ -37,19 +44,23 @@ func New(c rql.Condition, scope Scope) (*Condition, error) {
 	return &Condition{pred}, nil
 }
 
-// Holds reports whether the document with the given ID satisfies the condition. Only declared
-// functions can cause an error.
-func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
-	ec := evalContext{id: id, doc: doc}
+// Matches reports whether a row satisfies the condition. Only declared functions can cause an error.
+func (c *Condition) Matches(row *binding.Row, caller Caller) (bool, error) {
+	ec := evalContext{row: row, caller: caller}
 	holds := c.predicate(&ec)
 	return holds && ec.err == nil, ec.err
 }
 
-// evalContext holds the document being tested.
+// Holds is like Matches for a row that has only a document with the given ID.
+func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
+	return c.Matches(&binding.Row{Source: &docstore.Document{ID: id, Data: doc}}, nil)
+}
+
+// evalContext holds the row being tested.
 type evalContext struct {
-	id  string
-	doc jsondoc.Doc
-	err error // the first error of a declared function
+	row    *binding.Row
+	caller Caller
+	err    error // the first error of a declared function
 }
 
 // predicate reports whether a document satisfies a part of the condition.
@@ -90,7 +101,7 @@ func (b *builder) condition(c rql.Condition) predicate {
 		b.number(c.Factor, 0, math.MaxFloat64, "the factor")
 		return b.condition(c.Term)
 	case *rql.Exists:
-		return b.field(c.Field).exists
+		return b.operand(c.Field).exists
 	case *rql.Compare:
 		return b.compare(c)
 	case *rql.Between:
@@ -131,16 +142,14 @@ func (b *builder) exactCondition(c *rql.Exact) predicate {
 // call returns the predicate for a condition that consists of a call of a declared function, as in
 // "filter isLate(o)". Once a call has failed for a document, no further function is called for it.
 func (b *builder) call(c *rql.CallCondition) predicate {
-	if b.scope.CompileCall == nil {
+	if !b.scope.AllowsCalls {
 		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
 	}
-	call, err := b.scope.CompileCall(c)
-	b.fail(err)
 	return func(ec *evalContext) bool {
 		if ec.err != nil {
 			return false
 		}
-		holds, err := call(ec.id, ec.doc)
+		holds, err := ec.caller.Call(c)
 		ec.err = err
 		return holds
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -106,7 +108,7 @@ func TestHolds_Dates(t *testing.T) {
 	check(yes, "At between '2024' and '2025' and At < '2024-03-08T09:00:00.5'")
 	check(yes, "startsWith(At, '2024-03-08T09') and endsWith(At, 'Z')")
 	check(yes, "At.Year = 2024 and At.Hour = 9 and Day.Month < 4 and Day.DayOfWeek = 'friday' and exists(Day.Day) and not exists(Odd.Year)")
-	check(yes, "Day = '2024-03-08' and not Day = '2024-03-08T00:00:00' and Day < At")
+	check(yes, "Day = '2024-03-08' and Day = '2024-03-08T00:00:00' and not Day < '2024-03-08T01:00:00+01:00' and Day < At")
 	check(yes, "Odd = '2024-02-30t10:00:00' and not Odd = '2024-02-30T10:00:00Z'")
 	check(yes, "Early = '0000-01-01T00:00:00+01:00'")
 }
@@ -185,14 +187,12 @@ func TestHolds_DeclaredFunctions(t *testing.T) {
 	errCall := errors.New("refused")
 	check := func(result bool, callErr error, want bool) {
 		t.Helper()
-		call := func(*rql.CallCondition) (condition.CallFunc, error) {
-			return func(string, jsondoc.Doc) (bool, error) { return result, callErr }, nil
-		}
-		c, err := condition.New(q.Where, condition.Scope{Alias: "o", CompileCall: call})
+		c, err := condition.New(q.Where, condition.Scope{Alias: "o", AllowsCalls: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := c.Holds("orders/1-A", parse(t, `{"A":1}`)); got != want || !errors.Is(err, callErr) {
+		row := &binding.Row{Source: &docstore.Document{ID: "orders/1-A", Data: parse(t, `{"A":1}`)}}
+		if got, err := c.Matches(row, fixedCaller{result, callErr}); got != want || !errors.Is(err, callErr) {
 			t.Errorf("got %v, %v, want %v, %v", got, err, want, callErr)
 		}
 	}
@@ -221,3 +221,11 @@ func TestNew_RejectsInvalidConditions(t *testing.T) {
 		"line 1, column 24: moreLikeThis() cannot be evaluated on a single document; it requires an index: use it in the where clause")
 	check("A = cmpxchg('k')", "", "line 1, column 28: cmpxchg('k') is not allowed here; write a string, a number, true, false, null or a parameter")
 }
+
+// fixedCaller gives every declared function the same outcome.
+type fixedCaller struct {
+	result bool
+	err    error
+}
+
+func (c fixedCaller) Call(*rql.CallCondition) (bool, error) { return c.result, c.err }

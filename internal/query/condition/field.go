@@ -4,78 +4,70 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// field is the subject of a condition: the values at a path or, if mode is asID, the document ID.
+// Operand provides the values that a condition tests. It is usually a *binding.Field.
+type Operand interface {
+	// Any reports whether fn returns true for some value in the row. No value is an array.
+	Any(r *binding.Row, fn func(jsondoc.Value) bool) bool
+	// Exists reports whether the row has the operand. Null and an empty array count as present.
+	Exists(r *binding.Row) bool
+}
+
+// field is the subject of a condition, with the way in which its values are compared.
 type field struct {
-	path string // in the syntax of jsondoc.Value.Walk; unused for the document ID
+	Operand
 	mode compareMode
 }
 
 // operand returns the field that v names.
 func (b *builder) operand(v rql.Value) field {
-	switch v := v.(type) {
-	case *rql.Path:
-		return b.field(v)
-	case *rql.Call:
-		if v.Name == "id" && (len(v.Args) == 0 || b.isAlias(v.Args[0])) {
-			return field{mode: asID}
-		}
+	var f field
+	var err error
+	if b.scope.Bind != nil {
+		f.Operand, err = b.scope.Bind(v)
+	} else {
+		f.Operand, err = BindOperand(&binding.Scope{Alias: b.scope.Alias}, v, binding.Filter)
 	}
-	b.reject(v.Position(), fmt.Sprintf("%s is neither a field nor id()", rql.FormatValue(v)), "write the field first: Total > 5")
-	return field{}
-}
-
-// isField reports whether v is a path or id() rather than a value.
-func isField(v rql.Value) bool {
-	call, ok := v.(*rql.Call)
-	if ok {
-		return call.Name == "id"
-	}
-	_, ok = v.(*rql.Path)
-	return ok
-}
-
-// field returns the field at p, which may start with the document's alias.
-func (b *builder) field(p *rql.Path) field {
-	if b.scope.OnPath != nil {
-		b.scope.OnPath(p)
-	}
-	f := field{path: p.WithoutAlias(b.scope.Alias)}
 	if b.exact {
 		f.mode = matchCase
 	}
-	if b.isAlias(p) {
-		b.reject(p.Pos, fmt.Sprintf("%s is the whole document", f.path), fmt.Sprintf("name one of its fields: %s.Name", f.path))
+	if err != nil {
+		b.fail(err)
+		f.Operand = &binding.Field{}
+	} else if bound, ok := f.Operand.(*binding.Field); ok && bound.IsID {
+		f.mode = asID
 	}
 	return f
 }
 
-func (b *builder) isAlias(v rql.SelectExpr) bool {
-	p, ok := v.(*rql.Path)
-	return ok && b.scope.Alias != "" && p.Text() == b.scope.Alias
-}
-
-// anyValue reports whether fn holds for some value of f in the document.
-func (f field) anyValue(ec *evalContext, fn func(jsondoc.Value) bool) bool {
-	if f.mode == asID {
-		return fn(stringValue(ec.id))
+// BindOperand returns the field that the operand of a condition on documents names. The error is an
+// *InvalidError.
+func BindOperand(scope *binding.Scope, v rql.Value, clause binding.Clause) (*binding.Field, error) {
+	switch v := v.(type) {
+	case *rql.Path:
+		if alias := scope.Alias; alias != "" && len(v.Segments) == 1 && v.Segments[0].Name == alias {
+			return nil, &InvalidError{v.Pos, alias + " is the whole document", "name one of its fields: " + alias + ".Name"}
+		}
+		return new(scope.Bind(v, clause)), nil
+	case *rql.Call:
+		if v.Name != "id" {
+			break
+		}
+		if f, ok := scope.BindID(v); ok {
+			return &f, nil
+		}
 	}
-	found := false
-	ec.doc.Root().Walk(f.path, func(v jsondoc.Value) bool {
-		found = fn(v)
-		return !found
-	})
-	return found
+	return nil, &InvalidError{
+		v.Position(), fmt.Sprintf("%s is neither a field nor id()", rql.FormatValue(v)), "write the field first: Total > 5",
+	}
 }
 
-// exists reports whether the document has f. Null and an empty array count as present.
-func (f field) exists(ec *evalContext) bool {
-	return f.mode == asID || ec.doc.Root().Has(f.path)
-}
+func (f field) exists(ec *evalContext) bool { return f.Exists(ec.row) }
 
 // matching returns a predicate that holds if fn holds for some value of f.
 func (f field) matching(fn func(jsondoc.Value) bool) predicate {
-	return func(ec *evalContext) bool { return f.anyValue(ec, fn) }
+	return func(ec *evalContext) bool { return f.Any(ec.row, fn) }
 }

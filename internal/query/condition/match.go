@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
@@ -54,7 +55,7 @@ func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(str
 	if mode == matchCase {
 		flags = ""
 	} else {
-		pattern = text.FoldPattern(pattern, text.FoldRune)
+		pattern = text.FoldPattern(pattern, scalar.FoldRune)
 	}
 	re, err := regexp.Compile(flags + pattern)
 	if err != nil {

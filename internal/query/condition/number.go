@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/query/ticks"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 )
 
 // number is a number in canonical form. If the value is an integer that fits in an int64, it is in

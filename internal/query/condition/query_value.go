@@ -9,11 +9,18 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// value evaluates a literal or a parameter.
+// Constant evaluates a literal or a parameter. The error is an *InvalidError or a *ParameterError.
+func Constant(v rql.Value, params jsondoc.Doc) (jsondoc.Value, error) {
+	b := builder{scope: Scope{Params: params}}
+	value := b.value(v)
+	return value, b.err
+}
+
+// value evaluates a literal, a parameter, or a call with the same value for all rows.
 func (b *builder) value(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.NullLit:
-		return jsondoc.Value{}
+		return mustParse([]byte("null"))
 	case *rql.BoolLit:
 		return mustParse(strconv.AppendBool(nil, v.Value))
 	case *rql.StringLit:
@@ -22,6 +29,10 @@ func (b *builder) value(v rql.Value) jsondoc.Value {
 		return b.numberValue(v)
 	case *rql.Param:
 		return b.parameter(v)
+	case *rql.Call:
+		if b.scope.Evaluate != nil && !rql.IsField(v) {
+			return b.scope.Evaluate(v)
+		}
 	}
 	b.reject(v.Position(), rql.FormatValue(v)+" is not allowed here", "write a string, a number, true, false, null or a parameter")
 	return jsondoc.Value{}
@@ -36,15 +47,19 @@ func (b *builder) parameter(p *rql.Param) jsondoc.Value {
 }
 
 func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
-	if i, ok := n.Int64(); ok {
-		return mustParse(strconv.AppendInt(nil, i, 10))
-	}
-	f, ok := n.Float64()
-	if !ok {
+	if _, ok := n.Float64(); !ok {
 		b.reject(n.Pos, "the number "+n.Text+" is out of range", "the largest number is 1.7e308")
 		return jsondoc.Value{}
 	}
-	return mustParse(strconv.AppendFloat(nil, f, 'g', -1, 64))
+	// RQL allows forms that JSON does not: 007, 500_000.
+	digits, isNegative := strings.CutPrefix(strings.ReplaceAll(n.Text, "_", ""), "-")
+	for len(digits) > 1 && digits[0] == '0' && digits[1]-'0' <= 9 {
+		digits = digits[1:]
+	}
+	if isNegative {
+		digits = "-" + digits
+	}
+	return mustParse([]byte(digits))
 }
 
 // SearchText returns the text that the RQL functions search(…) and fuzzy(…) look for when their

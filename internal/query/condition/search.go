@@ -13,7 +13,7 @@ import (
 // search returns the predicate for search(field, words). It holds if the field contains any of the
 // words or, with the operator "and", all of them.
 func (b *builder) search(c *rql.Search) predicate {
-	f := b.field(c.Field)
+	f := b.operand(c.Field)
 	words := text.Default().Search(SearchText(b.value(c.Terms)))
 	predicates := make([]predicate, len(words))
 	for i, w := range words {
@@ -68,7 +68,7 @@ func hasPhrase(tokens []token, phrase *text.SearchClause, slop int) bool {
 // proximity returns a predicate that holds if one value of the field contains the search terms as a
 // phrase with a slop of c.Distance; see text.PhraseMatcher.
 func (b *builder) proximity(c *rql.Proximity) predicate {
-	f := b.field(c.Term.Field)
+	f := b.operand(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
 	words := SearchText(b.value(c.Term.Terms))
 	if strings.Contains(words, "*") {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -27,9 +29,9 @@ type fieldTest struct {
 }
 
 // NewMember compiles c like New. It rejects calls of declared functions, so that evaluating a
-// Member cannot fail.
+// Member cannot fail. All operands must be of type *binding.Field.
 func NewMember(c rql.Condition, scope Scope) (*Member, error) {
-	scope.CompileCall = nil
+	scope.AllowsCalls = false
 	compiled, err := New(c, scope)
 	if err != nil {
 		return nil, err
@@ -76,7 +78,7 @@ func (b *builder) clauses(c rql.Condition) []clause {
 			high: b.bound(b.value(c.High), c.High, "NULL", true),
 		})
 	case *rql.Compare:
-		if isField(c.Right) || c.Op == rql.NotEqual {
+		if rql.IsField(c.Right) || c.Op == rql.NotEqual {
 			return nil
 		}
 		f, v := b.operand(c.Left), b.value(c.Right)
@@ -128,6 +130,8 @@ type Set struct {
 	// round numbers the documents. The state of a member or a clause applies only to its round.
 	round      uint64
 	candidates []int // the members whose clauses the current document has all satisfied
+	document   docstore.Document
+	row        binding.Row
 }
 
 type memberState struct {
@@ -144,6 +148,7 @@ type clauseState struct {
 // fieldIndex holds the tests of one field. Its integers are indexes into Set.clauses.
 type fieldIndex struct {
 	field        field
+	lookUp       func(jsondoc.Value) bool // calls Set.lookUp, and returns false
 	nulls        []int
 	numbers      map[number][]int // includes the ticks of time spans
 	texts        map[string][]int
@@ -159,7 +164,11 @@ type indexedBound[T any] struct {
 // NewSet returns a Set of the given members.
 func NewSet(members []*Member) *Set {
 	s := &Set{}
-	indexes := map[field]*fieldIndex{}
+	type fieldKey struct {
+		field string
+		mode  compareMode
+	}
+	indexes := map[fieldKey]*fieldIndex{}
 	for i, m := range members {
 		s.members = append(s.members, memberState{Member: m})
 		if len(m.clauses) == 0 {
@@ -167,10 +176,15 @@ func NewSet(members []*Member) *Set {
 		}
 		for _, tests := range m.clauses {
 			for _, test := range tests {
-				index := indexes[test.field]
+				key := fieldKey{test.field.Operand.(*binding.Field).Key(), test.field.mode}
+				index := indexes[key]
 				if index == nil {
 					index = &fieldIndex{field: test.field, numbers: map[number][]int{}, texts: map[string][]int{}}
-					indexes[test.field] = index
+					index.lookUp = func(v jsondoc.Value) bool {
+						s.lookUp(index, v)
+						return false
+					}
+					indexes[key] = index
 					s.fields = append(s.fields, index)
 				}
 				index.add(test, len(s.clauses))
@@ -186,6 +200,11 @@ func (x *fieldIndex) add(test fieldTest, clause int) {
 		if n, ok := toNumber(test.bound); ok {
 			x.numberBounds = append(x.numberBounds, indexedBound[number]{n, test.sign, clause})
 		} else if text, ok := comparisonText(test.bound, x.field.mode); ok {
+			if date, instant, ok := midnightTexts(test.bound, x.field.mode); ok {
+				if text = instant; test.sign > 0 {
+					text = date // the lower of the two spellings
+				}
+			}
 			x.textBounds = append(x.textBounds, indexedBound[string]{text, test.sign, clause})
 		}
 		return
@@ -204,17 +223,17 @@ func (x *fieldIndex) add(test fieldTest, clause int) {
 	}
 }
 
-// Match returns the indexes of the members that the document with the given ID satisfies, in no
-// particular order. The result is valid until the next call.
-func (s *Set) Match(id string, doc jsondoc.Doc) []int {
+// Match returns the indexes of the members that doc satisfies, in no particular order. The result is
+// valid until the next call.
+func (s *Set) Match(doc *docstore.Document) []int {
 	s.round++
 	s.candidates = append(s.candidates[:0], s.unindexed...)
-	ec := evalContext{id: id, doc: doc}
+	s.document = *doc
+	s.row.Source = &s.document
+	defer func() { s.document = docstore.Document{} }() // The document points into a page.
+	ec := evalContext{row: &s.row}
 	for _, index := range s.fields {
-		index.field.anyValue(&ec, func(v jsondoc.Value) bool {
-			s.lookUp(index, v)
-			return false
-		})
+		index.field.Any(&s.row, index.lookUp)
 	}
 	return slices.DeleteFunc(s.candidates, func(i int) bool { return !s.members[i].condition.predicate(&ec) })
 }

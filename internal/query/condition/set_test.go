@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -61,7 +62,7 @@ func TestSet_AgreesWithHolds(t *testing.T) {
 		id := pick(r, "docs/1", "Docs/1", "a", "1", "00:01:00")
 		text := fmt.Sprintf(`{%q:%s,"B":%s,"C":{"D":%s}}`, pick(r, "A", "A", "Z"), value(), value(), value())
 		doc := parse(t, text)
-		matches := set.Match(id, doc)
+		matches := set.Match(&docstore.Document{ID: id, Data: doc})
 		if slices.Sort(matches); len(slices.Compact(slices.Clone(matches))) != len(matches) {
 			t.Fatalf("Match(%s, %s) returned a member twice: %v", id, text, matches)
 		}

@@ -2,17 +2,18 @@ package condition
 
 import (
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
-	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // compareMode determines how a value is converted to text for comparison.
 type compareMode uint8
 
 const (
-	ignoreCase compareMode = iota // see text.FoldCase
+	ignoreCase compareMode = iota // see scalar.FoldCase
 	matchCase                     // unchanged; used inside exact(…)
 	asID                          // for id(): lowercased, and only strings have a text
 )
@@ -45,6 +46,16 @@ func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	return foldCase(text, mode), true
 }
 
+// midnightTexts returns the texts of both spellings of v, if v is a date or a midnight.
+func midnightTexts(v jsondoc.Value, mode compareMode) (date, instant string, ok bool) {
+	if v.Kind() != jsondoc.String || mode == asID {
+		return "", "", false
+	}
+	var buf [64]byte
+	date, instant, ok = scalar.Midnight(v.Bytes(buf[:0]))
+	return date, foldCase(instant, mode), ok
+}
+
 // foldCase returns s in the form in which the mode compares it.
 func foldCase(s string, mode compareMode) string {
 	switch mode {
@@ -53,7 +64,7 @@ func foldCase(s string, mode compareMode) string {
 	case asID:
 		return strings.ToLower(s)
 	default:
-		return text.FoldCase(s)
+		return scalar.FoldCase(s)
 	}
 }
 
@@ -85,6 +96,9 @@ func (s *valueSet) add(v jsondoc.Value) {
 			s.texts = map[string]bool{}
 		}
 		s.texts[text] = true
+	}
+	if date, instant, ok := midnightTexts(v, s.mode); ok {
+		s.texts[date], s.texts[instant] = true, true
 	}
 	if n, ok := spanTicks(v); ok {
 		if s.spans == nil {
@@ -152,5 +166,11 @@ func compare(v, w jsondoc.Value, mode compareMode) (c int, ok bool) {
 	}
 	got, ok := comparisonText(v, mode)
 	want, ok2 := comparisonText(w, mode)
+	// Only a date and its own midnight are equal although their texts differ.
+	if len(got) != len(want) && min(len(got), len(want)) == len(time.DateOnly) {
+		if date, instant, isMidnight := midnightTexts(w, mode); isMidnight && (got == date || got == instant) {
+			return 0, true
+		}
+	}
 	return strings.Compare(got, want), ok && ok2
 }

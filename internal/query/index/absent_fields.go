@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
@@ -49,7 +50,8 @@ type FieldWatch struct {
 	set        *Set
 	collection string // lowercase; empty for all documents
 	paths      []string
-	seen       []atomic.Bool // parallel to paths
+	parsed     []fieldpath.Path // parallel to paths
+	seen       []atomic.Bool    // parallel to paths
 }
 
 // WatchFields starts watching the paths in req. The caller must call Close.
@@ -58,6 +60,7 @@ func (s *Set) WatchFields(req Requirements) *FieldWatch {
 	req.EachPath(func(path string) {
 		if !slices.Contains(w.paths, path) {
 			w.paths = append(w.paths, path)
+			w.parsed = append(w.parsed, fieldpath.Parse(path))
 		}
 	})
 	w.seen = make([]atomic.Bool, len(w.paths))
@@ -102,8 +105,8 @@ func (x *Index) notifyWatches(root jsondoc.Value) {
 		if w.collection != x.program.sources[0].Collection {
 			continue
 		}
-		for i, path := range w.paths {
-			if !w.seen[i].Load() && root.Has(path) {
+		for i, path := range w.parsed {
+			if !w.seen[i].Load() && path.Exists(root) {
 				w.seen[i].Store(true)
 			}
 		}

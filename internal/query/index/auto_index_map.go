@@ -2,8 +2,9 @@ package index
 
 import (
 	"context"
-	"strings"
+	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -31,12 +32,13 @@ type autoMap struct {
 // A spatial or vector field has an autoMapPath of its own; for all others, kind is Plain.
 // For a Point, path leads to the latitude, and longitude is the path of the longitude.
 type autoMapPath struct {
-	path         string
-	relativePath string // path relative to its root, which is the body or the metadata
-	longitude    string
-	task         string // the embeddings task of a Vector, or ""
-	kind         FieldKind
-	names        []string
+	text       string         // the path as the definition has it
+	path       fieldpath.Path // relative to its root, which is the body or the metadata
+	inMetadata bool
+	longitude  fieldpath.Path
+	task       string // the embeddings task of a Vector, or ""
+	kind       FieldKind
+	names      []string
 }
 
 func newAutoMap(req Requirements) *autoMap {
@@ -48,19 +50,17 @@ func newAutoMap(req Requirements) *autoMap {
 	pathPositions := map[string]int{}
 	for _, f := range req.Fields {
 		if f.Kind == Point || f.Kind == WKT || f.Kind == Vector {
-			m.paths = append(m.paths, autoMapPath{
-				path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()},
-				task: f.Vector.Task,
-			})
+			path := newAutoMapPath(f.Path, f.Name())
+			path.kind, path.task = f.Kind, f.Vector.Task
+			path.longitude, _ = cutMetadata(f.Longitude)
+			m.paths = append(m.paths, path)
 			continue
 		}
 		i, ok := pathPositions[f.Path]
 		if !ok {
 			i = len(m.paths)
 			pathPositions[f.Path] = i
-			m.paths = append(m.paths, autoMapPath{
-				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
-			})
+			m.paths = append(m.paths, newAutoMapPath(f.Path, f.Path))
 		}
 		if f.Kind != Plain {
 			m.paths[i].names = append(m.paths[i].names, f.Name())
@@ -70,6 +70,12 @@ func newAutoMap(req Requirements) *autoMap {
 		m.names = append(m.names, f.names...)
 	}
 	return m
+}
+
+func newAutoMapPath(text, name string) autoMapPath {
+	p := autoMapPath{text: text, names: []string{name}}
+	p.path, p.inMetadata = cutMetadata(text)
+	return p
 }
 
 // autoFieldOptions returns the field options of an auto-index.
@@ -84,9 +90,9 @@ func autoFieldOptions(req Requirements) map[string]entry.Options {
 		case Plain:
 			options[f.Name()] = entry.Options{Suggestions: f.Suggestions}
 		case Point, WKT:
-			options[f.Name()] = entry.Options{Spatial: &entry.Spatial{}}
+			options[f.Name()] = entry.Options{Spatial: &entry.Spatial{}, SkipsInvalid: true}
 		case Vector:
-			options[f.Name()] = entry.Options{Vector: autoVectorTypes[f.Vector.Function]}
+			options[f.Name()] = entry.Options{Vector: autoVectorTypes[f.Vector.Function], SkipsInvalid: true}
 		case Count, Sum, Avg, Min, Max:
 		}
 	}
@@ -106,7 +112,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 	for i := range m.paths {
 		f := &m.paths[i]
 		root := item.Value
-		if isMetadata(f.path) {
+		if f.inMetadata {
 			meta, err := mapCtx.Metadata(item.ID)
 			if err != nil {
 				return nil, err
@@ -114,7 +120,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			root = meta
 		}
 		if f.kind == Vector {
-			values, err := m.collectVectors(f, item, mapCtx)
+			values, err := m.collectVectors(f, item.ID, root, mapCtx)
 			if err != nil {
 				return nil, err
 			}
@@ -127,9 +133,9 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			fields = m.appendPoint(fields, f, root)
 			continue
 		}
-		values := m.collectValues(root, f.relativePath)
+		values := m.collectValues(root, f.path)
 		if len(values) == 0 {
-			if !root.Has(f.relativePath) {
+			if !f.path.Exists(root) {
 				continue
 			}
 			values = m.emptyArray[:]
@@ -142,57 +148,55 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 	return m.entries[:], nil
 }
 
-// metadataPath is the prefix of metadata paths. Such a path is resolved in the result of
-// entry.MapContext.Metadata and not in the stored body, because the body lacks the metadata fields
-// that the server maintains.
-const metadataPath = "@metadata."
+const metadataName = "@metadata"
 
-func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }
+// cutMetadata parses a path, and removes metadataName from its start. The rest of such a path is
+// resolved in the result of entry.MapContext.Metadata and not in the stored body, because the body
+// lacks the metadata fields that the server maintains.
+func cutMetadata(text string) (path fieldpath.Path, inMetadata bool) {
+	if path = fieldpath.Parse(text); len(path) > 0 && path[0].Name == metadataName {
+		return path[1:], true
+	}
+	return path, false
+}
 
 // collectValues returns the values at a path.
-func (m *autoMap) collectValues(root jsondoc.Value, path string) []jsondoc.Value {
+func (m *autoMap) collectValues(root jsondoc.Value, path fieldpath.Path) []jsondoc.Value {
 	start := len(m.values)
-	root.Walk(path, func(v jsondoc.Value) bool {
+	path.Walk(root, func(v jsondoc.Value) bool {
 		m.values = append(m.values, v)
 		return true
 	})
 	return m.values[start:len(m.values):len(m.values)]
 }
 
-// collectVectors returns the values of a vector field.
-func (m *autoMap) collectVectors(f *autoMapPath, item entry.Item, mapCtx entry.MapContext) ([]jsondoc.Value, error) {
+// collectVectors returns the values of a vector field of the document with the given ID.
+func (m *autoMap) collectVectors(f *autoMapPath, id string, root jsondoc.Value, mapCtx entry.MapContext) (values []jsondoc.Value, _ error) {
 	if f.task == "" {
-		return appendUnflattened(nil, item.Value, f.path), nil
+		f.path.Visit(root, func(v jsondoc.Value) bool {
+			values = append(values, v)
+			return true
+		})
+		return values, nil
 	}
-	stored, err := entry.LoadVectors(mapCtx, embedding.Stored{Task: f.task, Path: f.path, SourceID: item.ID, SourceCollection: m.collection})
+	stored, err := entry.LoadVectors(mapCtx, embedding.Stored{Task: f.task, Path: f.text, SourceID: id, SourceCollection: m.collection})
 	if err != nil {
 		return nil, err
 	}
 	return []jsondoc.Value{stored.Root()}, nil
 }
 
-// appendUnflattened appends the values at a path. Unlike jsondoc.Value.Walk, it keeps an array at the
-// end of the path whole.
-func appendUnflattened(dst []jsondoc.Value, v jsondoc.Value, path string) []jsondoc.Value {
-	if path == "" {
-		return append(dst, v)
-	}
-	name, rest := jsondoc.CutPath(path)
-	v.Walk("", func(parent jsondoc.Value) bool {
-		if child, ok := parent.Field(name); ok {
-			dst = appendUnflattened(dst, child, rest)
-		}
-		return true
-	})
-	return dst
-}
+var errCoordinateType = errors.New("its coordinates are not numbers")
 
 // appendPoint appends a spatial field built from a latitude path and a longitude path. It appends
-// nothing unless both hold numbers.
+// nothing if a coordinate is missing or null.
 func (m *autoMap) appendPoint(fields []entry.Field, f *autoMapPath, root jsondoc.Value) []entry.Field {
 	latitude, longitude := m.collectValues(root, f.path), m.collectValues(root, f.longitude)
-	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
+	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].IsNull() || longitude[0].IsNull() {
 		return fields
+	}
+	if latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
+		return append(fields, entry.Field{Name: f.names[0], Spatial: true, Problem: errCoordinateType})
 	}
 	m.pointJSON = append(latitude[0].AppendJSON(append(m.pointJSON[:0], '[')), ',')
 	m.pointJSON = append(longitude[0].AppendJSON(m.pointJSON), ']')

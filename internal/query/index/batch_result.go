@@ -48,9 +48,11 @@ func (x *Index) publishBatch(b *batch) {
 }
 
 // checkErrorRate returns an error if so many documents or groups have failed that the index must
-// enter the Error state. complete means that the index has processed everything that exists.
+// enter the Error state. complete means that the index has processed everything that exists. An
+// auto-index is exempt: it has no definition to fix, and serves unrelated queries.
 func (x *Index) checkErrorRate(p *progress, complete bool) error {
 	switch {
+	case x.spec.Load().automatic != nil:
 	case p.maps.exceedsErrorRate(complete):
 		return &TooManyFailuresError{Name: x.Name(), Unit: "documents", Attempts: p.maps.attempts, Failures: p.maps.failures}
 	case p.groups.exceedsErrorRate(complete):

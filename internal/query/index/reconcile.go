@@ -250,7 +250,7 @@ func (s *Set) openOutdated(d directory) *Index {
 		x.close()
 		return nil
 	}
-	if status, _ := x.currentStatus(); status.err != nil {
+	if a := x.spec.Load().automatic; x.hasFailed() || a != nil && a.Requirements.hasSizes() {
 		s.remove(x)
 		return nil
 	}

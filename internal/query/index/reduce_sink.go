@@ -3,7 +3,6 @@ package index
 import (
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -23,6 +22,7 @@ type reduceSink struct {
 	pending          []pendingOutput
 	names            []string // field names of the previous result, which the next one usually shares
 	entries          [1]entry.Entry
+	notations        keyNotations
 }
 
 // groupWriter adds the map results of documents to their groups. It is one of the writers of
@@ -126,7 +126,7 @@ func (s *reduceSink) buildEntries(result jsondoc.Doc) []entry.Entry {
 			fields = append(fields, entry.Field{Name: alias, Value: value})
 		}
 	}
-	s.entries[0].Fields = fields
+	s.entries[0].Fields = s.notations.appendField(fields, root)
 	return s.entries[:]
 }
 
@@ -156,7 +156,7 @@ func (p *program) compileAutoMapReduce(req Requirements) {
 		}
 		m.add(f.Name(), f.Path)
 	}
-	p.fields = m.names
+	p.fields, p.autoKeyCount = m.names, len(def.Keys)
 	p.add(m)
 	if req.needsRows() {
 		def := reduce.Aggregates{Keys: def.Keys, CountField: def.CountField, Fields: aggregates}
@@ -178,7 +178,8 @@ type autoReduceMap struct {
 
 func (m *autoReduceMap) add(name, path string) {
 	m.names = append(m.names, name)
-	m.needsMetadata = m.needsMetadata || isMetadata(path)
+	_, inMetadata := cutMetadata(path)
+	m.needsMetadata = m.needsMetadata || inMetadata
 }
 
 func (m *autoReduceMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
@@ -192,7 +193,7 @@ func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.Map
 		return nil, nil
 	}
 	meta, err := mapCtx.Metadata(item.ID)
-	m.entries[0].Fields = append(m.entries[0].Fields[:0], entry.Field{Name: strings.TrimSuffix(metadataPath, "."), Value: meta})
+	m.entries[0].Fields = append(m.entries[0].Fields[:0], entry.Field{Name: metadataName, Value: meta})
 	return m.entries[:], err
 }
 

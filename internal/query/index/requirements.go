@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
@@ -76,10 +77,34 @@ func (r Requirements) needsRows() bool {
 	return slices.ContainsFunc(r.Fields, func(f RequiredField) bool { return f.Kind.needsRows() })
 }
 
+// anyPath reports whether fn returns true for the path of any key or field.
+func (r Requirements) anyPath(fn func(fieldpath.Path) bool) (found bool) {
+	r.EachPath(func(text string) { found = found || fn(fieldpath.Parse(text)) })
+	return found
+}
+
+// hasSizes reports whether any path selects a size. Release 0.3.0 finds no values at such a path.
+func (r Requirements) hasSizes() bool {
+	return r.anyPath(func(p fieldpath.Path) bool { return len(p) > 0 && p[len(p)-1].Name == fieldpath.Size })
+}
+
+// revision extends entry.Version for the auto-indexes whose entries can differ from those that release
+// 0.3.0 builds, so that only these are rebuilt.
+func (r Requirements) revision() string {
+	readsDictionary := func(p fieldpath.Path) bool {
+		return len(p) > 1 && slices.ContainsFunc(p[:len(p)-1], func(s fieldpath.Step) bool { return s.EachItem })
+	}
+	skipsInvalid := func(f RequiredField) bool { return f.Kind == Point || f.Kind == WKT || f.Kind == Vector }
+	if len(r.GroupBy) > 0 || r.hasSizes() || r.anyPath(readsDictionary) || slices.ContainsFunc(r.Fields, skipsInvalid) {
+		return ".1"
+	}
+	return ""
+}
+
 // RequiredField is an index field that a query uses.
 type RequiredField struct {
 	Kind        FieldKind
-	Path        string     // path in the document, in the syntax of jsondoc.Value.Walk
+	Path        string     // path in the document, in the syntax of fieldpath.Parse
 	Longitude   string     // path of the longitude; only for Point
 	Positions   bool       // only for Search: term positions are needed, as for highlighting
 	Suggestions bool       // terms are looked up by similar spelling

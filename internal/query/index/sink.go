@@ -44,7 +44,10 @@ func (p *program) openSink(env *storage.Env, totalCache *inverted.TotalCache, tu
 		writer.UseCache(totalCache, tx)
 		writer.UseTuner(tuner)
 		if s = (mapSink{writer}); p.newGroupWriter != nil {
-			s = &reduceSink{groups: p.newGroupWriter(), results: writer, aliases: p.aliases, outputCollection: p.outputCollection, outputRefs: p.outputRefs}
+			s = &reduceSink{
+				groups: p.newGroupWriter(), results: writer, aliases: p.aliases, outputCollection: p.outputCollection,
+				outputRefs: p.outputRefs, notations: keyNotations{keyCount: p.autoKeyCount},
+			}
 		}
 		return nil
 	})

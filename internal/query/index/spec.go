@@ -3,6 +3,8 @@ package index
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -32,8 +34,20 @@ func (s spec) name() string {
 	return ""
 }
 
+// countProperty matches a map whose entries can differ from those that release 0.3.0 builds, in which a
+// dictionary has no Count.
+var countProperty = regexp.MustCompile(`\.Count\b($|[^(])`)
+
 // fingerprint returns a string that is equal for specs whose indexes have the same contents.
-func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.contentKey() }
+func (s spec) fingerprint() string {
+	version := strconv.Itoa(entry.Version)
+	if s.automatic != nil {
+		version += s.automatic.Requirements.revision()
+	} else if s.static != nil && slices.ContainsFunc(s.static.Maps, countProperty.MatchString) {
+		version += ".1"
+	}
+	return version + " " + s.contentKey()
+}
 
 // contentKey returns the part of the fingerprint that comes from the definition. The prefix "parts"
 // marks an index on counters or time series. Changing any of these strings rebuilds the indexes.
@@ -125,6 +139,8 @@ type program struct {
 	newGroupWriter   func() groupWriter       // nil unless this is a map-reduce index
 	// set for an auto map-reduce index, whose groups store only counts and sums
 	totals *reduce.Totals
+	// the number of keys of an auto map-reduce index, which are the first fields of its results
+	autoKeyCount int
 	// additional names under which fields of reduce results are indexed
 	aliases              map[string][]string
 	outputRefs           *outputRefPattern // nil if there are no reference documents

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
-	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // formatOrEmpty is like format, but returns "" for an unknown layout. Null is formatted as "".

@@ -65,13 +65,13 @@ func member(v value, m memberName) value {
 }
 
 // objectMember returns the built-in members of an object that has no field of that name: a
-// document's Id, and a dictionary's Keys and Values.
+// document's Id, and a dictionary's Count, Keys and Values.
 func objectMember(v value, name string) value {
 	isDocument := v.parts != nil && v.parts.id != ""
 	switch {
 	case isDocument && (name == "Id" || name == "__document_id"):
 		return textValue(v.parts.id)
-	case name == "Count" && v.parts != nil && v.parts.keys != nil:
+	case !isDocument && name == "Count":
 		return intValue(int64(v.len()))
 	case !isDocument && name == "Keys":
 		return listValue(dictionaryKeys(v))

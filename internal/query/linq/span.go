@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/query/ticks"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 )
 
 // Kind timeSpan represents TimeSpan, and kind timeOnly represents TimeOnly. Both hold ticks. A

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
@@ -29,7 +30,7 @@ func (m Model) IDs() []string {
 func (m Model) valuesAt(path string) []jsondoc.Value {
 	var values []jsondoc.Value
 	for _, id := range m.IDs() {
-		m[id].Root().Walk(path, func(v jsondoc.Value) bool {
+		fieldpath.Parse(path).Walk(m[id].Root(), func(v jsondoc.Value) bool {
 			values = append(values, v)
 			return true
 		})

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -16,7 +17,7 @@ import (
 type orderings []ordering
 
 type ordering struct {
-	path     string // empty to sort by ID
+	path     fieldpath.Path // empty to sort by ID
 	sortType rql.OrderType
 	desc     bool
 }
@@ -26,7 +27,7 @@ func newOrderings(q *rql.Query) orderings {
 	for _, item := range q.OrderBy {
 		o := ordering{sortType: item.As, desc: item.Desc}
 		if path, ok := item.By.(*rql.Path); ok {
-			o.path = strings.TrimPrefix(path.Text(), q.From.Alias+".")
+			o.path = fieldpath.Parse(strings.TrimPrefix(path.Text(), q.From.Alias+"."))
 		}
 		list = append(list, o)
 	}
@@ -50,7 +51,7 @@ func (list orderings) compare(a, b row) int {
 // order, numbers sort by value and before all other values, which sort by their text. Two rows that
 // share the memory of one document are equal without further work.
 func (o ordering) compare(a, b row) int {
-	if o.path == "" {
+	if o.path == nil {
 		return strings.Compare(a.id, b.id)
 	}
 	if &a.doc[0] == &b.doc[0] {
@@ -77,7 +78,7 @@ func (o ordering) compare(a, b row) int {
 // text returns the text by which r is sorted: the text of the first value at o.path for which
 // condition.Text returns one. Null and arrays have none.
 func (o ordering) text(r row) (text string, ok bool) {
-	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
+	o.path.Walk(r.doc.Root(), func(v jsondoc.Value) bool {
 		text, ok = condition.Text(v)
 		return !ok
 	})
@@ -87,7 +88,7 @@ func (o ordering) text(r row) (text string, ok bool) {
 // textValueAsNumber finds the same value as ordering.text, and returns it if it is a number.
 // Otherwise it returns nil, even if a later value at o.path is a number.
 func (o ordering) textValueAsNumber(r row) (n *big.Float) {
-	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
+	o.path.Walk(r.doc.Root(), func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
 		} else if f, ok := v.Float64(); ok {
@@ -102,7 +103,7 @@ func (o ordering) textValueAsNumber(r row) (n *big.Float) {
 // firstNumber returns the first number at o.path, skipping values of other types, or nil if there
 // is none. For the sort type long, it drops the fraction.
 func (o ordering) firstNumber(r row) (n *big.Float) {
-	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
+	o.path.Walk(r.doc.Root(), func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
 			n = new(big.Float).SetInt64(i)
 		} else if f, ok := v.Float64(); ok && o.sortType == rql.OrderLong {

@@ -29,13 +29,28 @@ var paths = []string{
 // DrawQuery draws a query over the model's documents. Most values in its conditions are taken from
 // those documents.
 func (m Model) DrawQuery(t *rapid.T) Query {
-	g := queryGenerator{t: t, model: m}
+	g := queryGenerator{t: t, model: m, paths: paths}
 	text := "from " + Collection + " as t"
 	if !oneIn(t, 10, "all") {
 		text += " where " + g.condition(2)
 	}
 	text += g.orderBy()
 	return g.build(text)
+}
+
+// Clauses holds parts from which a test can assemble several queries.
+type Clauses struct {
+	Condition string
+	OrderBy   string // the whole clause after a space; may be empty
+	Params    jsondoc.Doc
+}
+
+// DrawClauses is like DrawQuery, but also uses the given paths.
+func (m Model) DrawClauses(t *rapid.T, morePaths []string) Clauses {
+	g := queryGenerator{t: t, model: m, paths: slices.Concat(morePaths, paths)}
+	c := Clauses{Condition: g.condition(2), OrderBy: g.orderBy()}
+	c.Params = g.build("from " + Collection).Params
+	return c
 }
 
 // queryGenerator generates the text and the parameters of one query. The methods that are named
@@ -45,6 +60,7 @@ func (m Model) DrawQuery(t *rapid.T) Query {
 type queryGenerator struct {
 	t      *rapid.T
 	model  Model
+	paths  []string
 	params []string // JSON values of the parameters p0, p1, …
 }
 
@@ -89,7 +105,7 @@ func (g *queryGenerator) combineConditions(depth int, operator string) string {
 }
 
 func (g *queryGenerator) predicate() string {
-	path := oneOf(g.t, paths, "field")
+	path := oneOf(g.t, g.paths, "field")
 	forms := []func(string) string{g.compare, g.compare, g.compare, g.between, g.in, g.match, g.exists, g.exact, g.search, g.rarePredicate, g.byID}
 	return oneOf(g.t, forms, "form")(path)
 }
@@ -226,7 +242,7 @@ func quote(s string) string { return string(jsondoc.AppendString(nil, s)) }
 func (g *queryGenerator) orderBy() string {
 	var items []string
 	for range rapid.IntRange(0, 2).Draw(g.t, "orderings") {
-		by := oneOf(g.t, paths, "by") + oneOf(g.t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
+		by := oneOf(g.t, g.paths, "by") + oneOf(g.t, []string{"", " as string", " as long", " as double", " as alphaNumeric"}, "as")
 		if oneIn(g.t, 6, "by id") {
 			by = "id()"
 		}

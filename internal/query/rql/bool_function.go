@@ -4,6 +4,7 @@ package rql
 var boolFunctions = [...]string{
 	"exact", "boost", "search", "startsWith", "endsWith", "lucene", "regex", "exists", "fuzzy", "proximity", "intersect",
 	"moreLikeThis", "spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint", "vector.search",
+	"when",
 }
 
 // boolFunction parses a boolean function if one begins at the current token. A function's name that
@@ -41,6 +42,8 @@ func (p *parser) boolFunction() (Condition, bool) {
 		parse = (*parser).intersect
 	case p.isWord("morelikethis"):
 		parse = (*parser).moreLikeThis
+	case p.isWord("when") && !p.subscription && p.findDeclaration(p.tok.text) == nil:
+		parse = (*parser).when
 	default:
 		return nil, false
 	}
@@ -104,6 +107,12 @@ func (p *parser) boost(pos Pos) Condition {
 	term := p.condition()
 	p.comma()
 	return &Boost{pos, term, p.operand(valueOperand)}
+}
+
+func (p *parser) when(pos Pos) Condition {
+	test := p.condition()
+	p.comma()
+	return &When{pos, test, p.condition()}
 }
 
 func (p *parser) search(pos Pos) *Search {

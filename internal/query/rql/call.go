@@ -61,7 +61,7 @@ var (
 			{"min", onePath},
 			{"max", onePath},
 			{"cmpxchg", oneValue},
-			{"now", noArgs},
+			{"now", optionalValue},
 			{"today", noArgs},
 		},
 		boolFunctions[:],

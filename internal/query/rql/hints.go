@@ -23,7 +23,7 @@ var (
 	}
 	// afterClauseHints applies to a word that follows the last clause.
 	afterClauseHints = hintTable{
-		{"having", "use where to filter groups: group by Company where count() > 5"},
+		{"having", "write having once, after group by: group by Company having count() > 5"},
 		{"join left inner", "RQL has no joins: use load o.Company as c, or include o.Company"},
 		{"skip take", "write limit 20, 10 to skip 20 and take 10"},
 	}
@@ -31,6 +31,7 @@ var (
 	// the hint for the keyword "contains".
 	conditionFunctionHints = hintTable{
 		{"contains any", afterFieldHints[2].hint},
+		{"length len size", "write Name.Length or Lines.Count"},
 		{"lower upper", "comparisons ignore case; for a case-sensitive match, use exact(Name = 'Ann')"},
 	}
 	// selectFunctionHints applies to an unknown function in the select clause.

@@ -115,11 +115,13 @@ func parseUnicodeEscape(s string) (rune, bool) {
 }
 
 // appendQuoted appends s as a single-quoted literal, escaped so that scanString decodes it to s.
-func appendQuoted(dst []byte, s string) []byte {
-	dst = append(dst, '\'')
+func appendQuoted(dst []byte, s string) []byte { return appendQuotedWith(dst, s, '\'') }
+
+func appendQuotedWith(dst []byte, s string, quote byte) []byte {
+	dst = append(dst, quote)
 	for i := range len(s) {
 		switch c := s[i]; {
-		case c == '\'' || c == '\\':
+		case c == quote || c == '\\':
 			dst = append(dst, '\\', c)
 		case c >= ' ' && c != 0x7f:
 			dst = append(dst, c)
@@ -129,5 +131,5 @@ func appendQuoted(dst []byte, s string) []byte {
 			dst = append(dst, '\\', 'u', '0', '0', "0123456789abcdef"[c>>4], "0123456789abcdef"[c&15])
 		}
 	}
-	return append(dst, '\'')
+	return append(dst, quote)
 }

@@ -23,6 +23,10 @@ func (p *printer) query(q *Query) {
 		p.text(" where ")
 		p.condition(q.Where)
 	}
+	if q.Having != nil {
+		p.text(" having ")
+		p.condition(q.Having)
+	}
 	p.orderBy(q.OrderBy)
 	p.load(q.Load)
 	if q.Filter != nil {

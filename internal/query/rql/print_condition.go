@@ -106,6 +106,11 @@ func (p *printer) function(c Condition) {
 		p.text("boost(")
 		p.condition(c.Term)
 		p.nextArg(c.Factor)
+	case *When:
+		p.text("when(")
+		p.condition(c.Test)
+		p.text(", ")
+		p.condition(c.Term)
 	case *Fuzzy:
 		p.text("fuzzy(")
 		p.condition(c.Term)

@@ -16,9 +16,22 @@ func (p *printer) selectClause(s *Select) {
 	}
 	for i, item := range s.Items {
 		p.comma(i)
-		p.selected(item.Value)
+		if path, ok := item.Value.(*Path); ok && item.IsDoubleQuoted {
+			p.doubleQuoted(path.Segments[0].Name)
+		} else {
+			p.selected(item.Value)
+		}
 		p.alias(item.Alias)
 	}
+}
+
+// doubleQuoted prints a name that may be a string constant, and that a shape therefore hides.
+func (p *printer) doubleQuoted(name string) {
+	if p.hideValues {
+		p.text("<field>")
+		return
+	}
+	p.b = appendQuotedWith(p.b, name, '"')
 }
 
 func (p *printer) selected(v SelectExpr) {

@@ -76,6 +76,10 @@ func (p *parser) clauses(q *Query) {
 	var seen [clauseCount]Pos
 	for p.err == nil {
 		c := clauseStartedBy(&p.tok)
+		if c == noClause && q.GroupBy != nil && q.Having == nil && p.acceptWord("having") {
+			q.Having = p.condition() // The word is not a keyword anywhere else, so that it can be an alias.
+			continue
+		}
 		if c == noClause {
 			return
 		}

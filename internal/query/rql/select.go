@@ -25,9 +25,13 @@ func (p *parser) selectItems() []SelectItem {
 
 func (p *parser) selectItem() SelectItem {
 	item := SelectItem{Pos: p.tok.pos}
+	isDoubleQuoted := p.tok.kind == tokenString && p.lex.text[p.tok.pos.Off] == '"'
 	item.Value = p.selected()
 	if p.acceptWord("as") {
 		item.Alias = p.name("an alias")
+	}
+	if path, ok := item.Value.(*Path); ok && isDoubleQuoted && item.Alias != "" {
+		item.IsDoubleQuoted = len(path.Segments) == 1 && !path.Segments[0].Array
 	}
 	return item
 }

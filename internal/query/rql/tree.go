@@ -9,6 +9,7 @@ type Query struct {
 	From         From
 	GroupBy      []GroupKey
 	Where        Condition
+	Having       Condition // only with GroupBy
 	OrderBy      []OrderItem
 	Load         []LoadItem
 	Filter       Condition
@@ -115,6 +116,9 @@ type SelectItem struct {
 	Pos
 	Value SelectExpr
 	Alias string
+	// IsDoubleQuoted reports that Value is one name in double quotes and has an alias. That is how the
+	// .NET client writes a string constant.
+	IsDoubleQuoted bool
 }
 
 // SelectExpr is the expression of a SelectItem: any Value, a *Facet or a *TimeSeries.

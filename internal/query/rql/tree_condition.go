@@ -145,6 +145,13 @@ type Boost struct {
 	Factor Value
 }
 
+// When is when(test, condition). Term applies only if Test, a condition on parameters, is true.
+// Otherwise the When drops out of the operator around it.
+type When struct {
+	Pos
+	Test, Term Condition
+}
+
 // Fuzzy is fuzzy(field = value, similarity), which matches strings that are similar to the value.
 // Factor is the minimum similarity, where 1 means equal.
 type Fuzzy struct {
@@ -226,6 +233,7 @@ func (*Search) condition()        {}
 func (*Exists) condition()        {}
 func (*Exact) condition()         {}
 func (*Boost) condition()         {}
+func (*When) condition()          {}
 func (*Fuzzy) condition()         {}
 func (*Proximity) condition()     {}
 func (*Intersect) condition()     {}

@@ -111,38 +111,6 @@ func (p *Path) Text() string {
 	return b.String()
 }
 
-// WithoutAlias returns the path in the syntax of jsondoc.Value.Path, with a leading alias removed.
-// alias may be empty. A name is quoted if it contains a dot or a bracket that would otherwise be
-// taken for a separator.
-//
-// Client libraries put quotes around a whole path if it contains characters other than letters. If
-// p consists of one quoted segment, its text is therefore treated as a path, not as one name.
-func (p *Path) WithoutAlias(alias string) string {
-	segments := p.Segments
-	if len(segments) == 1 && segments[0].Quoted {
-		if alias == "" {
-			return segments[0].Name
-		}
-		return strings.TrimPrefix(segments[0].Name, alias+".")
-	}
-	if alias != "" && len(segments) > 1 && segments[0].Name == alias && !segments[0].Array {
-		segments = segments[1:]
-	}
-	var b strings.Builder
-	for i, s := range segments {
-		if i > 0 {
-			b.WriteByte('.')
-		}
-		if s.Quoted && strings.ContainsAny(s.Name, ".[]'") {
-			b.WriteString("'" + strings.ReplaceAll(s.Name, "'", "''") + "'")
-		} else {
-			b.WriteString(s.Name)
-		}
-		b.WriteString(s.subscript())
-	}
-	return b.String()
-}
-
 func (s *Segment) subscript() string {
 	switch {
 	case s.Array:

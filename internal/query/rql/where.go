@@ -127,6 +127,9 @@ func (p *parser) bareOperand(pos Pos, left Value) Condition {
 	switch p.tok.kind {
 	case tokenOpenParen:
 		hint = "put the field inside the parentheses: startsWith(Name, 'a')"
+		if foldEqual(p.last.text, "count") || foldEqual(p.last.text, "any") {
+			hint = "write Lines.Count without parentheses; a condition on Lines[].Price matches if any item does"
+		}
 	case tokenIdent:
 		hint = cmp.Or(afterFieldHints.lookup(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))
 	}

@@ -6,9 +6,10 @@
 // (presence.go) scans the whole collection once, and afterwards reads only the documents written
 // since. If a query refers to an absent field or an empty collection, Presence.Hints (hints.go)
 // returns a warning for the user, with the name that was probably meant (suggest.go). See
-// docs/internals/adr/0092-absent-fields.md for the reasons.
+// docs/internals/adr/0092-absent-fields.md for the reasons. Presence.Profile (profile.go) keeps a
+// recent sample of each queried collection, for hints about types.
 //
 // The package stores nothing on disk and starts no goroutines. The semaphore of a fieldState is
-// held while documents are read for that field. Presence.mu comes after it in the lock order, and
-// is held only briefly.
+// held while documents are read for that field. profileSlot.building comes before it in the lock
+// order. Presence.mu comes after it, and is held only briefly.
 package schema

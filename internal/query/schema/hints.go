@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,22 +11,57 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// Hint reports a name in a query that is probably a mistake. It is encoded as JSON, so the names of
-// its fields are part of the HTTP API.
+// Hint reports a part of a query that is probably a mistake, or that does less than it seems to. It is
+// encoded as JSON, so the names of its fields are part of the HTTP API.
 type Hint struct {
-	Kind string // UnknownCollection or UnknownField
-	// Name is the name of the collection, or the path of the field, that was not found.
+	Kind string // one of HintKinds
+	// Name is the collection, field or index that the hint is about.
 	Name string
 	// Suggestion is the existing name or path that was probably meant, if there is one.
 	Suggestion string `json:",omitempty"`
 	Message    string
+	// Query is the whole query as it was probably meant, if that is known. It takes the same parameters.
+	Query string `json:",omitempty"`
 }
 
-// The kinds of hints.
+// The kinds of hints. docs/reference/query-hints.md describes them.
 const (
 	UnknownCollection = "UnknownCollection"
 	UnknownField      = "UnknownField"
+	AmbiguousName     = "AmbiguousName"
+	OpenRange         = "OpenRange"
+	EmptyCondition    = "EmptyCondition"
+	TypeMismatch      = "TypeMismatch"
+	MissingField      = "MissingField"
+	Wildcard          = "Wildcard"
+	SeparateItems     = "SeparateItems"
+	ArchivedDocuments = "ArchivedDocuments"
+	InvalidValues     = "InvalidValues"
+	FewCandidates     = "FewCandidates"
+	IndexNotBuilt     = "IndexNotBuilt"
 )
+
+// HintKinds returns the kinds of hints.
+func HintKinds() []string {
+	return []string{
+		UnknownCollection, UnknownField, AmbiguousName, OpenRange, EmptyCondition, TypeMismatch, MissingField,
+		Wildcard, SeparateItems, ArchivedDocuments, InvalidValues, FewCandidates, IndexNotBuilt,
+	}
+}
+
+// AppendHints appends the hints that list does not have yet. Once it has HintsMax, it takes only hints
+// of other kinds, so that none of them goes unnoticed.
+func AppendHints(list []Hint, hints ...Hint) []Hint {
+	for _, hint := range hints {
+		isRedundant := func(other Hint) bool {
+			return other.Kind == hint.Kind && (len(list) >= HintsMax || other.Message == hint.Message)
+		}
+		if !slices.ContainsFunc(list, isRedundant) {
+			list = append(list, hint)
+		}
+	}
+	return list
+}
 
 // NewHint returns a hint with the given message, followed by "Did you mean …?" if suggestion is not
 // empty.
@@ -39,6 +75,7 @@ func NewHint(kind, name, suggestion, message string) Hint {
 // Mention is a field that a query refers to.
 type Mention struct {
 	Path string
+	Name string // the path as the query has it; empty if that is Path
 	// AltPath is a second path that the query's name may mean, and is usually empty. For example,
 	// the quoted name 'a.b' may be a path, or one field with a dot in its name. There is no hint if
 	// either path exists.
@@ -61,7 +98,7 @@ type QueryFields interface {
 // hints is repeated at most once in each.
 type cachedHints struct {
 	period int64
-	state  collectionState
+	state  CollectionState
 	hints  []Hint
 }
 
@@ -90,7 +127,7 @@ func (p *Presence) computeHints(
 	entry := cachedHints{period: period}
 	err := p.withCollection(source, func(c Collection) (err error) {
 		entry.state, err = c.currentState()
-		if isFresh = isFresh && entry.state == cached.state; err == nil && !isFresh && entry.state.documents == 0 {
+		if isFresh = isFresh && entry.state == cached.state; err == nil && !isFresh && entry.state.Documents == 0 {
 			entry.hints, err = collectionHints(c)
 		}
 		return err
@@ -98,7 +135,7 @@ func (p *Presence) computeHints(
 	if err == nil && isFresh {
 		return cached.hints, nil
 	}
-	if err == nil && entry.state.documents > 0 {
+	if err == nil && entry.state.Documents > 0 {
 		h := hintBuilder{Presence: p, source: source, period: period, scanBudget: queryScanMax}
 		entry.hints, err = h.fieldHints(ctx, queryFields.Mentions())
 	}
@@ -144,13 +181,14 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 		if len(hints) == HintsMax {
 			break
 		}
-		if len(m.Path) > pathBytesMax || slices.ContainsFunc(hints, func(existing Hint) bool { return existing.Name == m.Path }) {
+		m.Name = strings.Clone(cmp.Or(m.Name, m.Path))
+		if len(m.Path) > pathBytesMax || slices.ContainsFunc(hints, func(existing Hint) bool { return existing.Name == m.Name }) {
 			continue
 		}
-		hint, err := h.fieldHint(ctx, m.Path, m.Indexed)
+		hint, err := h.fieldHint(ctx, m.Path, m.Name, m.Indexed)
 		if err == nil && hint != nil && m.AltPath != "" {
 			var altHint *Hint
-			if altHint, err = h.fieldHint(ctx, m.AltPath, m.Indexed); altHint == nil {
+			if altHint, err = h.fieldHint(ctx, m.AltPath, m.Name, m.Indexed); altHint == nil {
 				hint = nil
 			}
 		}
@@ -171,7 +209,7 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 // that stops at its limit is not continued until the next period. If the scan proves the field
 // absent, there is a hint. If the scan is unfinished, there is a hint only if indexed is false, a
 // sample lacks the field too, and that sample suggests what was meant.
-func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
+func (h *hintBuilder) fieldHint(ctx context.Context, path, name string, indexed bool) (hint *Hint, err error) {
 	err = h.withField(ctx, h.source, path, func(c Collection, field *fieldState) error {
 		limit, readBefore := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
 		if field.limitReachedInPeriod == h.period {
@@ -185,28 +223,28 @@ func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) 
 		if err != nil || result == present || result == unknown && (indexed || !field.probed) {
 			return err
 		}
-		if err := h.updateSuggestion(ctx, c, field, path); err != nil {
+		if err := h.updateSuggestion(ctx, c, field, name); err != nil {
 			return err
 		}
 		if field.suggestion.dotted {
 			message := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s",
-				path, QuoteName(path))
-			hint = new(NewHint(UnknownField, strings.Clone(path), "", message))
+				name, QuoteName(name))
+			hint = new(NewHint(UnknownField, name, "", message))
 			return nil
 		}
 		inCollection := ""
 		if c.Name != "" {
 			inCollection = " in " + field.suggestion.collection
 		}
-		message := fmt.Sprintf("No document%s has the field %q.", inCollection, path)
+		message := fmt.Sprintf("No document%s has the field %q.", inCollection, name)
 		if result == unknown {
 			// Without a similar name, this is more likely a rare field than a mistake.
 			if field.suggestion.path == "" {
 				return nil
 			}
-			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, inCollection)
+			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", name, inCollection)
 		}
-		hint = new(NewHint(UnknownField, strings.Clone(path), field.suggestion.path, message))
+		hint = new(NewHint(UnknownField, name, field.suggestion.path, message))
 		return nil
 	})
 	return hint, err

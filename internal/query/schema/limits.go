@@ -54,4 +54,9 @@ const (
 	// recheckInterval is the minimum interval between repetitions of the work for a hint: resuming
 	// an unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
 	recheckInterval = time.Second
+	// A profile is rebuilt after every change of a collection with up to tinyDocumentsMax documents. It
+	// lasts for largeProfileInterval if there are more than fieldScanMax. A Presence keeps profilesMax.
+	tinyDocumentsMax     = 32
+	largeProfileInterval = 30 * time.Second
+	profilesMax          = 256
 )

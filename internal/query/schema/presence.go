@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -18,13 +19,17 @@ type Presence struct {
 
 	mu        sync.RWMutex
 	fields    map[fieldKey]*fieldState
-	hintCache map[uint64]cachedHints // by QueryFields.NamesHash; see hints.go
+	profiles  map[string]*profileSlot // by collection, as queries spell it
+	hintCache map[uint64]cachedHints  // by QueryFields.NamesHash; see hints.go
 }
 
 // NewPresence returns an empty Presence. view must run its argument on the latest snapshot of
 // store.
 func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) error) *Presence {
-	return &Presence{store: store, view: view, fields: map[fieldKey]*fieldState{}, hintCache: map[uint64]cachedHints{}}
+	return &Presence{
+		store: store, view: view,
+		fields: map[fieldKey]*fieldState{}, profiles: map[string]*profileSlot{}, hintCache: map[uint64]cachedHints{},
+	}
 }
 
 // Source identifies the documents to examine.
@@ -51,13 +56,13 @@ type scan struct {
 	absentUpToEtag  int64           // no document up to this etag has the field
 	matchEtag       int64           // etag of a document that had the field; 0 if none is known
 	probed          bool            // a sample of the collection has been searched, without finding the field
-	lastAbsentState collectionState // the last collection state in which no document had the field
+	lastAbsentState CollectionState // the last collection state in which no document had the field
 	documentsRead   int64           // total number of documents examined
 }
 
-// collectionState identifies a version of a collection. Every change alters one of the two numbers:
-// a put raises lastEtag, and if there are only deletes, the number of documents falls.
-type collectionState struct{ documents, lastEtag int64 }
+// CollectionState identifies a version of a collection. Every change alters one of the two numbers:
+// a put raises LastEtag, and if there are only deletes, the number of documents falls.
+type CollectionState struct{ Documents, LastEtag int64 }
 
 // scanResult is the result of a scan.
 type scanResult uint8
@@ -78,8 +83,8 @@ func (p *Presence) IsEmpty(source Source) (empty bool, err error) {
 	return empty, err
 }
 
-// IsAbsent reports whether no document has a value at path, as defined by jsondoc.Value.Has. The
-// first call for an absent field reads the whole collection. If ctx interrupts the scan, the next
+// IsAbsent reports whether no document has a value at path, as fieldpath.Path.Exists defines it.
+// The first call for an absent field reads the whole collection. If ctx interrupts the scan, the next
 // call resumes it.
 func (p *Presence) IsAbsent(ctx context.Context, source Source, path string) (missing bool, err error) {
 	err = p.withField(ctx, source, path, func(c Collection, field *fieldState) error {
@@ -134,8 +139,8 @@ func (p *Presence) withField(ctx context.Context, source Source, path string, fn
 	})
 }
 
-func (c Collection) currentState() (s collectionState, err error) {
-	s.documents, s.lastEtag, err = c.stats()
+func (c Collection) currentState() (s CollectionState, err error) {
+	s.Documents, s.LastEtag, err = c.stats()
 	return s, err
 }
 
@@ -169,15 +174,16 @@ func evictIfFull[K comparable, V any](m map[K]V, limit int) {
 }
 
 // resume continues the search, scanning at most limit documents.
-func (s *scan) resume(ctx context.Context, c Collection, path string, limit int64) (scanResult, error) {
+func (s *scan) resume(ctx context.Context, c Collection, text string, limit int64) (scanResult, error) {
 	current, err := c.currentState()
 	if err != nil {
 		return unknown, err
 	}
-	if current == s.lastAbsentState || current.lastEtag <= s.absentUpToEtag {
+	if current == s.lastAbsentState || current.LastEtag <= s.absentUpToEtag {
 		s.lastAbsentState = current
 		return absent, nil
 	}
+	path := fieldpath.Parse(text)
 	if found, err := s.probe(c, current, path); found || err != nil {
 		return present, err
 	}
@@ -200,8 +206,8 @@ func (s *scan) resume(ctx context.Context, c Collection, path string, limit int6
 // probe checks the documents most likely to have the field: the one that had it last time, and the
 // newest one. If the collection has more than fieldScanMax documents, it also checks a sample, but
 // not again once a sample has lacked the field.
-func (s *scan) probe(c Collection, current collectionState, path string) (found bool, err error) {
-	for _, etag := range [...]int64{s.matchEtag, current.lastEtag} {
+func (s *scan) probe(c Collection, current CollectionState, path fieldpath.Path) (found bool, err error) {
+	for _, etag := range [...]int64{s.matchEtag, current.LastEtag} {
 		if etag == 0 {
 			continue
 		}
@@ -211,10 +217,10 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 		}
 	}
 	s.matchEtag = 0
-	if s.probed || current.documents <= fieldScanMax {
+	if s.probed || current.Documents <= fieldScanMax {
 		return false, nil
 	}
-	for doc, err := range c.sample(current.documents, probeSize) {
+	for doc, err := range c.sample(current.Documents, probeSize) {
 		if err != nil || s.hasField(doc, path) {
 			return err == nil, err
 		}
@@ -224,9 +230,9 @@ func (s *scan) probe(c Collection, current collectionState, path string) (found 
 }
 
 // hasField reports whether doc has the field, and if so remembers its etag.
-func (s *scan) hasField(doc docstore.Document, path string) bool {
+func (s *scan) hasField(doc docstore.Document, path fieldpath.Path) bool {
 	s.documentsRead++
-	if !doc.Data.Root().Has(path) {
+	if !path.Exists(doc.Data.Root()) {
 		return false
 	}
 	s.matchEtag = doc.Etag

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
@@ -16,7 +17,7 @@ type suggestion struct {
 	// period and state are the period (see cachedHints) and the collection state for which the
 	// suggestion was computed.
 	period     int64
-	state      collectionState
+	state      CollectionState
 	collection string // the collection's name, in the letter case that its documents use
 	path       string // empty if no field is similar
 	// dotted is true if the absent path, such as a.b, is the name of a single top-level field,
@@ -49,6 +50,17 @@ func (h *hintBuilder) updateSuggestion(ctx context.Context, c Collection, field 
 //   - a field at any level whose name is exactly the last segment of path;
 //   - path with its spelling corrected, nested below any other field.
 func (d *Description) nearest(path string) string {
+	if parsed := fieldpath.Parse(path); len(parsed) > 1 && parsed.AsSize() != nil {
+		last := len(parsed) - 1
+		if f, _ := d.find(parsed[:last]); f == nil {
+			if parent := d.nearest(parsed[:last].String()); parent != "" {
+				return parent + "." + parsed[last].Name
+			}
+		}
+	}
+	if strings.EqualFold(strings.TrimLeft(path, "_@"), "id") {
+		return "id()"
+	}
 	var names []string
 	for rest := path; rest != ""; {
 		var name string

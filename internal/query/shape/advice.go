@@ -177,7 +177,7 @@ func isOwnField(q *rql.Query, v rql.Value) bool {
 	if !ok {
 		return false
 	}
-	root, _, _ := strings.Cut(path.WithoutAlias(q.From.Alias), ".")
+	root, _, _ := strings.Cut(strings.TrimPrefix(path.Text(), q.From.Alias+"."), ".")
 	root = strings.TrimSuffix(root, "[]")
 	return !slices.ContainsFunc(q.Load, func(item rql.LoadItem) bool { return item.Alias == root })
 }

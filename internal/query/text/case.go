@@ -9,20 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// FoldRune returns the form in which r is compared when case is ignored. That is its lower case,
-// except that lower-case letters with a common capital, such as σ and ς, get the same form. As in
-// Unicode's simple case folding, the dotless ı remains distinct from i.
-func FoldRune(r rune) rune {
-	if r == 'ı' {
-		return r
-	}
-	return foldWordRune(r)
-}
-
-// FoldCase applies FoldRune to each character of s.
-func FoldCase(s string) string { return strings.Map(FoldRune, s) }
-
-// foldWordRune is the case folding of analyzers. Unlike FoldRune, it turns ı into i, so that a
+// foldWordRune is the case folding of analyzers. Unlike scalar.FoldRune, it turns ı into i, so that a
 // search for the Turkish word kırmızı finds KIRMIZI.
 func foldWordRune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }
 

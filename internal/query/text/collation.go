@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
+
+	"github.com/rookerydb/rookery/internal/base/scalar"
 )
 
 // Collation is the alphabetical order of a language. It is immutable.
@@ -77,7 +79,7 @@ func (c *Collation) foldRune(r rune) rune {
 	if c.turkishCase {
 		r = unicode.TurkishCase.ToLower(r)
 	}
-	return FoldRune(r)
+	return scalar.FoldRune(r)
 }
 
 // Collator computes the sort keys of a Collation. It is not safe for concurrent use.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -42,7 +43,7 @@ func TestFindCollation_OrdersByAlphabet(t *testing.T) {
 
 func TestFoldRune_JoinsUpperAndLowerCase(t *testing.T) {
 	for r := range rune(0x20000) {
-		if r != 'ı' && text.FoldRune(r) != text.FoldRune(unicode.ToUpper(r)) || text.FoldRune(r) != text.FoldRune(unicode.ToLower(r)) {
+		if r != 'ı' && scalar.FoldRune(r) != scalar.FoldRune(unicode.ToUpper(r)) || scalar.FoldRune(r) != scalar.FoldRune(unicode.ToLower(r)) {
 			t.Errorf("%c and its other case are folded differently", r)
 		}
 	}

@@ -80,7 +80,7 @@ func TestAdvice_StreamResultsSkipsNothing(t *testing.T) {
 		}
 	})
 	after := n.measure("", func() {
-		q, err := n.Query(n.source(), executor.NewRequest(before.Advice[0].Query, nil))
+		q, err := n.Query(t.Context(), n.source(), executor.NewRequest(before.Advice[0].Query, nil))
 		n.must(err)
 		q.Stream = true
 		n.must(q.Run(t.Context(), func(result *query.Result) error {
@@ -108,9 +108,9 @@ func TestAdvice_StopWaitingEndsWaits(t *testing.T) {
 			// As in a multi_get, the index is opened before the query is planned again and runs.
 			var snapshots executor.IndexSnapshotSet
 			defer snapshots.Close()
-			q, err := n.Query(n.source(), request)
+			q, err := n.Query(t.Context(), n.source(), request)
 			n.must(err)
-			q, err = n.Query(executor.Source{DB: n.db, Index: snapshots.Open(t.Context(), q)}, request)
+			q, err = n.Query(t.Context(), executor.Source{DB: n.db, Index: snapshots.Open(t.Context(), q)}, request)
 			n.must(err)
 			n.must(q.Run(t.Context(), func(*query.Result) error { return nil }))
 		}

@@ -26,7 +26,7 @@ type BulkOperation struct {
 	// OnChanged, if not nil, is called with the result for each document after its batch is
 	// written. Calls are serialized.
 	OnChanged func(BulkResult)
-	// Hints is set by Run. It warns of nonexistent collections and fields in the query.
+	// Hints is set by Run. It warns of probable mistakes in the query.
 	Hints []schema.Hint
 
 	query *Query
@@ -45,11 +45,12 @@ type Progress struct{ Processed, Total int64 }
 
 // Delete returns a BulkOperation that deletes all documents that a query matches. It returns the
 // errors of Executor.Query.
-func (e *Executor) Delete(source Source, req Request) (*BulkOperation, error) {
-	q, err := e.Query(source, req)
+func (e *Executor) Delete(ctx context.Context, source Source, req Request) (*BulkOperation, error) {
+	q, err := e.Query(ctx, source, req)
 	if err != nil {
 		return nil, err
 	}
+	q.changesDocuments = true
 	return &BulkOperation{
 		StaleTimeout: WaitMax, query: q, kind: shape.Delete,
 		command:     func(id string) database.Command { return &database.Delete{ID: id} },
@@ -67,17 +68,17 @@ type Update struct {
 
 // Update returns the operation for a query with an update clause. It returns the errors of
 // rql.Parse and query.NewUpdate.
-func (e *Executor) Update(source Source, req Request) (*Update, error) {
+func (e *Executor) Update(ctx context.Context, source Source, req Request) (*Update, error) {
 	q, err := e.parse(source, req)
 	if err != nil {
 		return nil, err
 	}
-	planned, err := query.NewUpdate(q.parsed, req.Parameters, q.planEnv())
+	planned, err := query.NewUpdate(q.parsed, req.Parameters, q.planEnv(ctx))
 	if err != nil {
 		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
-	q.Plan = planned.Plan
+	q.Plan, q.changesDocuments = planned.Plan, true
 	u := &Update{patchTemplate: patch.Request{Change: patch.Change{Script: planned.Script, Args: req.Parameters}, Values: e.Values(source.DB)}}
 	u.BulkOperation = BulkOperation{
 		StaleTimeout: WaitMax, query: q, kind: shape.Patch,
@@ -197,6 +198,7 @@ func (r *bulkRun) collectMatches(ctx context.Context) error {
 	q := r.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
+	q.requiresIndex = !r.AllowStale
 	defer q.observeResult() // releases the result's memory before the documents are changed
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
 		result, err := q.run(ctx, tx, db)

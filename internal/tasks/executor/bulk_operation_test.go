@@ -20,7 +20,7 @@ func TestUpdate_PatchesMatchingDocuments(t *testing.T) {
 	n.must(err)
 	_, err = n.Propose(t.Context(), "", put)
 	n.must(err)
-	u, err := n.Update(n.source(), executor.NewRequest("from Shops where City = 'Ulm' update { this.Size += cmpxchg('growth') }", nil))
+	u, err := n.Update(t.Context(), n.source(), executor.NewRequest("from Shops where City = 'Ulm' update { this.Size += cmpxchg('growth') }", nil))
 	n.must(err)
 	dryRun, err := u.DryRun(t.Context(), "")
 	n.must(err)
@@ -52,7 +52,7 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 	n.queryIDs(request)
 	n.db.Indexes().Pause()
 	n.put("shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
-	c, err := n.Delete(n.source(), request)
+	c, err := n.Delete(t.Context(), n.source(), request)
 	n.must(err)
 	c.StaleTimeout = time.Millisecond
 	_, err = c.Run(t.Context(), ignoreProgress)
@@ -75,7 +75,7 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 func TestBulkOperation_SharesMemoryLimit(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	c, err := n.Delete(n.source(), executor.NewRequest("from Shops", nil))
+	c, err := n.Delete(t.Context(), n.source(), executor.NewRequest("from Shops", nil))
 	n.must(err)
 	matchBytes := n.MatchBytes()
 	// leave 20 bytes, which is too little for the IDs of all three shops
@@ -96,7 +96,7 @@ func TestBulkOperation_SharesMemoryLimit(t *testing.T) {
 func TestUpdate_SplitsBatchWithLargeOutput(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	u, err := n.Update(n.source(), executor.NewRequest("from Shops update { this.Text = 'x'.repeat(3e6) }", nil))
+	u, err := n.Update(t.Context(), n.source(), executor.NewRequest("from Shops update { this.Text = 'x'.repeat(3e6) }", nil))
 	n.must(err)
 	var processed []int64
 	_, err = u.Run(t.Context(), func(p executor.Progress) { processed = append(processed, p.Processed) })

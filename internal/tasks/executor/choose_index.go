@@ -18,6 +18,14 @@ type Freshness struct {
 	Timeout time.Duration // after this time, the query uses the stale index
 }
 
+// timeout returns how long a query may wait.
+func (f Freshness) timeout() time.Duration {
+	if !f.Wait {
+		return 0
+	}
+	return f.Timeout
+}
+
 // waitForIndex waits until idx has indexed everything that was written before the call. fresh is
 // false if the wait timed out, or if f.Wait is false.
 func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bool, err error) {
@@ -49,6 +57,13 @@ func (q *Query) readIndex(ctx context.Context, opened *IndexSnapshot, past *stor
 			return
 		}
 		if opened.err == nil {
+			opened.archived = idx.Archived()
+			opened.scans, opened.err = q.waitForBuild(ctx, idx)
+		}
+		if opened.scans {
+			return
+		}
+		if opened.err == nil {
 			opened.snapshot, opened.err = openSnapshot(idx)
 		}
 		// A field that was absent has appeared in a document. Retry with that field indexed. This
@@ -63,33 +78,69 @@ func (q *Query) readIndex(ctx context.Context, opened *IndexSnapshot, past *stor
 		tries++
 	}
 	opened.omitsFields = len(absent.paths) > 0
+	if need := q.Plan.Requirements(); opened.err == nil && need != nil && len(need.GroupBy) > 0 {
+		isExact, err := opened.snapshot.HasExactGroups(ctx)
+		if err != nil || !isExact && !q.Page.ReturnIndexEntries && q.Plan.CanScan() {
+			opened.snapshot.Close()
+			opened.snapshot, opened.scans, opened.err = nil, err == nil, err
+		}
+	}
+}
+
+// waitForBuild waits for the first build of an auto-index, which until then has only a part of the
+// results. If the build takes too long, it reports that the query must scan instead, or returns a
+// *NotBuiltError if the query cannot do that.
+func (q *Query) waitForBuild(ctx context.Context, idx *index.Index) (mustScan bool, err error) {
+	// Always wait for a temporary index (see createAutoIndex). It takes the place of a scan of the
+	// collection, and so must not miss any write.
+	if q.Plan.Index() != "" || idx.InitialBuildDone() && !idx.IsTemporary() {
+		return false, nil
+	}
+	progress, err := idx.BuildProgress()
+	if err != nil {
+		return false, err
+	}
+	mayScan := !q.requiresIndex && !q.Page.ReturnIndexEntries
+	wait := Freshness{Wait: true, Timeout: WaitDefault}
+	switch {
+	case q.requiresIndex:
+	case !mayScan || !q.Plan.CanScan():
+		mayScan, wait.Timeout = false, max(WaitDefault, q.Freshness.timeout())
+	case q.Freshness.Wait:
+		wait.Timeout = q.Freshness.Timeout
+	case progress.IsStopped:
+		return true, nil
+	case progress.Documents >= scanDocumentsMin:
+		wait.Timeout = min(buildWaitMax-idx.Age(), buildWaitMax)
+	}
+	if isFresh, err := wait.waitForIndex(ctx, idx); isFresh || err != nil || q.requiresIndex {
+		return false, err
+	}
+	if mayScan {
+		return true, nil
+	}
+	if progress, err = idx.BuildProgress(); err != nil || progress.IsUsable {
+		return false, err
+	}
+	return false, &NotBuiltError{progress}
 }
 
 // chooseIndex returns the index that the query names, or an auto-index that covers the query,
-// creating one if necessary. It waits up to WaitDefault for the initial build of an auto-index,
-// because a new index has only a small part of the results. No index is created for an empty
-// collection: chooseIndex then returns nil, and sets absent.isEmpty.
+// creating one if necessary. No index is created for an empty collection: chooseIndex then returns nil,
+// and sets absent.isEmpty.
 func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *index.Index, err error) {
 	set := q.Source.DB.Indexes()
 	if q.Plan.Index() != "" {
 		return set.IndexForQuery(q.Plan.Index())
 	}
 	need := *q.Plan.Requirements()
-	if idx = set.FindCovering(need); idx == nil {
-		if err := absent.check(ctx, set, need); err != nil || absent.isEmpty {
-			return nil, err
-		}
-		if idx, err = q.findOrCreateIndex(ctx, need, absent); err != nil {
-			return nil, err
-		}
-	}
-	// Always wait for a temporary index (see createAutoIndex). It takes the place of a scan of the
-	// collection, and so must not miss any write.
-	if idx.InitialBuildDone() && !idx.IsTemporary() {
+	if idx = set.FindCovering(need); idx != nil {
 		return idx, nil
 	}
-	_, err = Freshness{Wait: true, Timeout: WaitDefault}.waitForIndex(ctx, idx)
-	return idx, err
+	if err := absent.check(ctx, set, need); err != nil || absent.isEmpty {
+		return nil, err
+	}
+	return q.findOrCreateIndex(ctx, need, absent)
 }
 
 // findOrCreateIndex finds or creates an index for the needed fields. It leaves out the absent

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/query/index"
 )
 
 // StaleError reports an index that did not catch up within the timeout.
@@ -17,6 +18,16 @@ func (*StaleError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *StaleError) Error() string {
 	return fmt.Sprintf("index %q is still stale after %s", e.Index, e.Timeout)
+}
+
+// NotBuiltError reports an auto-index that a query cannot do without, and whose first build has not
+// ended within the timeout.
+type NotBuiltError struct{ Progress index.BuildProgress }
+
+func (*NotBuiltError) Kind() fault.Kind { return fault.Timeout }
+
+func (e *NotBuiltError) Error() string {
+	return e.Progress.String() + "; the query needs it, so try again later, or wait longer for non-stale results"
 }
 
 // MapReduceError reports a patch or delete by a query that returns map-reduce results instead of

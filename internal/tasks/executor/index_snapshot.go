@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -24,6 +25,9 @@ type IndexSnapshot struct {
 	// name that is reported to clients.
 	emptyIndexName  string
 	emptyCollection string // the collection that had no documents
+	// scans is set instead of snapshot if the query must read the documents in place of its auto-index.
+	scans    bool
+	archived docstore.ArchivedBehavior // of the chosen index
 
 	openTime  time.Duration // the time to choose, create, wait for and open the index
 	staleWait time.Duration // the part of openTime that Freshness.Wait caused
@@ -57,8 +61,11 @@ func (q *Query) openIndex(ctx context.Context, now time.Time) *IndexSnapshot {
 	return opened
 }
 
+// isOpen reports whether s has a snapshot.
+func (s *IndexSnapshot) isOpen() bool { return s.err == nil && s.emptyIndexName == "" && !s.scans }
+
 func (s *IndexSnapshot) close() {
-	if s.err == nil && s.emptyIndexName == "" {
+	if s.isOpen() {
 		s.snapshot.Close()
 	}
 }
@@ -81,6 +88,9 @@ func (s *IndexSnapshot) view(
 			db.Index = &query.Index{Name: s.emptyIndexName, Reader: new(inverted.Reader), Stale: written && !s.fresh}
 			return fn(tx, db)
 		}
+		if db.Archived = s.archived; s.scans {
+			return fn(tx, db)
+		}
 		stale, err := s.snapshot.IsStale(tx)
 		if err != nil {
 			return err
@@ -93,6 +103,17 @@ func (s *IndexSnapshot) view(
 			Fields: s.snapshot.Fields(), IndexesExtensions: s.snapshot.IndexesExtensions(), Temporary: s.snapshot.IsTemporary(),
 			DecimalFields: s.snapshot.DecimalFields(), VectorSearch: s.snapshot.VectorSearchOptions(),
 		}
+		idx := s.snapshot.Index()
+		if db.Index.Stale && !idx.InitialBuildDone() {
+			progress, err := idx.BuildProgress()
+			if err != nil {
+				return err
+			}
+			if !progress.IsUsable {
+				db.Index.Building = progress.String()
+			}
+		}
+		db.Index.Collections = idx.Collections
 		if s.snapshot.IsMapReduce() {
 			db.Index.FindReduceResult = s.snapshot.ResultFinder()
 		}
@@ -120,7 +141,7 @@ func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 		return nil
 	}
 	opened := q.openIndex(ctx, q.executor.now())
-	if opened.err != nil || opened.emptyIndexName != "" {
+	if !opened.isOpen() {
 		return opened
 	}
 	if opened.omitsFields {

@@ -7,6 +7,11 @@ const (
 	WaitDefault = 15 * time.Second
 	// WaitMax is the longest wait for an index. A request that specifies more waits this long.
 	WaitMax = 24 * time.Hour
+	// buildWaitMax is how long after the start of its first build queries wait for an auto-index, before
+	// they scan instead. Below scanDocumentsMin documents, a build is so short that they wait for its
+	// end, up to WaitDefault.
+	buildWaitMax     = time.Second
+	scanDocumentsMin = 10_000
 	// indexProposalTimeout is how long a query waits for the cluster to commit the auto-index that
 	// it needs. It is longer than an election takes.
 	indexProposalTimeout = 3 * time.Second

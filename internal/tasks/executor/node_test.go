@@ -31,6 +31,12 @@ type node struct {
 
 func startNode(t *testing.T) *node {
 	t.Helper()
+	return startNodeUntil(t, t.Cleanup)
+}
+
+// startNodeUntil is like startNode, but registers the steps that stop the node with cleanup.
+func startNodeUntil(t *testing.T, cleanup func(func())) *node {
+	t.Helper()
 	disk, log, random := memfs.New(memfs.WithoutCrashTracking()), slog.New(slog.DiscardHandler), func() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 	n := &node{t: t}
 	n.Executor = executor.New(executor.Options{Node: n, Now: time.Now})
@@ -39,19 +45,19 @@ func startNode(t *testing.T) *node {
 		FS: disk, Dir: "System", Now: time.Now, Rand: random(), Logger: log, Ticks: make(chan time.Time), NodeURL: "http://a",
 	})
 	n.must(err)
-	t.Cleanup(func() { n.must(n.cluster.Close()) })
+	cleanup(func() { n.must(n.cluster.Close()) })
 	_, err = n.cluster.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "db1"}})
 	n.must(err)
 	record, _ := n.cluster.State().Database("db1")
 	scripts := script.New(script.Options{})
-	t.Cleanup(scripts.Close)
+	cleanup(scripts.Close)
 	n.dbOptions = database.Options{
 		Name: "db1", Dir: "db1", FS: disk, NodeTag: "A", DatabaseID: record.ID, Now: time.Now, Rand: random(), Logger: log,
 		Scripts: scripts, Values: executor.NewValues(n.cluster, "db1", record.ID),
 	}
 	n.db, err = database.Open(n.dbOptions)
 	n.must(err)
-	t.Cleanup(func() { n.must(n.db.Close()) })
+	cleanup(func() { n.must(n.db.Close()) })
 	return n
 }
 
@@ -109,7 +115,7 @@ func (n *node) source() executor.Source { return executor.Source{DB: n.db} }
 // queryIDs runs a request and returns the IDs of the matching documents.
 func (n *node) queryIDs(request executor.Request) (ids []string) {
 	n.t.Helper()
-	q, err := n.Query(n.source(), request)
+	q, err := n.Query(n.t.Context(), n.source(), request)
 	n.must(err)
 	n.must(q.Run(n.t.Context(), func(result *query.Result) error {
 		for row, err := range result.Rows() {

@@ -85,7 +85,7 @@ func (q *Query) endSpan(span *trace.Span, kind shape.Kind) {
 func (q *Query) observeIndex(s *IndexSnapshot) {
 	q.execution.IndexTime = s.openTime
 	q.execution.StaleWait = s.staleWait
-	if s.err == nil && s.emptyIndexName == "" {
+	if s.isOpen() {
 		q.execution.Index = s.snapshot.Name
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
@@ -73,6 +74,10 @@ type Query struct {
 	Stream  bool
 	Unblock func()
 
+	// changesDocuments is set for the query of a BulkOperation. If that must not use stale results,
+	// requiresIndex is set too, and the query waits for a new auto-index instead of scanning.
+	changesDocuments, requiresIndex bool
+
 	executor   *Executor
 	parsed     *rql.Query
 	receivedAt time.Time       // when parsing began; zero once the first run has counted that time
@@ -80,13 +85,14 @@ type Query struct {
 	result     *query.Result   // the latest result of the current run, or nil
 }
 
-// Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlanWith.
-func (e *Executor) Query(source Source, req Request) (*Query, error) {
+// Query parses and plans a request. Planning may have to read the documents, which ctx
+// can interrupt. Query returns the errors of rql.Parse and query.NewPlanWith.
+func (e *Executor) Query(ctx context.Context, source Source, req Request) (*Query, error) {
 	q, err := e.parse(source, req)
 	if err != nil {
 		return nil, err
 	}
-	if q.Plan, err = query.NewPlanWith(q.parsed, req.Parameters, q.planEnv()); err != nil {
+	if q.Plan, err = query.NewPlanWith(q.parsed, req.Parameters, q.planEnv(ctx)); err != nil {
 		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
@@ -104,7 +110,7 @@ func (e *Executor) parse(source Source, req Request) (q *Query, err error) {
 }
 
 // planEnv returns the planner's inputs other than the syntax tree and the parameters.
-func (q *Query) planEnv() query.PlanEnv {
+func (q *Query) planEnv(ctx context.Context) query.PlanEnv {
 	e, source := q.executor, &q.Source
 	loadDocument := func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = source.view(func(tx *storage.ReadTx) error {
@@ -118,7 +124,42 @@ func (q *Query) planEnv() query.PlanEnv {
 		Text: q.Text, Now: q.receivedAt, CompareExchange: e.Values(source.DB),
 		FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: loadDocument,
 		Database: source.DB.Name(), Embeddings: e.embeddings,
+		IsStored: func(path fieldpath.Path) (bool, error) { return q.isStored(ctx, path) },
 	}
+}
+
+// isStored reports whether the index that the query names has a field for path, or a document of its
+// source has a value there.
+func (q *Query) isStored(ctx context.Context, path fieldpath.Path) (bool, error) {
+	indexes := q.Source.DB.Indexes()
+	collections := []string{q.parsed.From.Name}
+	if q.parsed.From.Kind == rql.Index {
+		idx, err := indexes.IndexForQuery(q.parsed.From.Name)
+		if err != nil {
+			return false, nil //nolint:nilerr // Running the query reports a missing index; a dry run has its own.
+		}
+		if hasField, err := idx.HasField(path.Label()); hasField || err != nil {
+			return hasField, err
+		}
+		collections = idx.Collections()
+	}
+	for _, collection := range collections {
+		var isAbsent bool
+		prove := func(snapshot *storage.ReadTx) (err error) {
+			isAbsent, err = indexes.FieldPresence().IsAbsent(ctx, schema.Source{Collection: collection, Snapshot: snapshot}, path.String())
+			return err
+		}
+		var err error
+		if q.Source.IsHistorical {
+			err = q.Source.view(prove)
+		} else {
+			err = prove(nil)
+		}
+		if !isAbsent || err != nil {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // View holds the snapshots that a query runs on. It is valid until the callback that received it
@@ -143,21 +184,18 @@ func (v View) Run() (*query.Result, error) {
 	return result, nil
 }
 
-// run executes the plan. Unless the query names its index, run adds hints about nonexistent
-// collections and fields.
+// run executes the plan, and adds the hints that depend on the documents.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	q.result = result
-	if err != nil || q.Plan.Index() != "" {
-		return result, err
+	if err != nil {
+		return nil, err
 	}
-	source := schema.Source{Collection: q.Plan.Collection()}
+	source := query.HintSource{Presence: q.Source.DB.Indexes().FieldPresence(), ChangesDocuments: q.changesDocuments}
 	if q.Source.IsHistorical {
 		source.Snapshot = tx
 	}
-	hints, err := q.Source.DB.Indexes().FieldPresence().Hints(ctx, source, q.Plan, db.Now)
-	result.AddHints(hints)
-	return result, err
+	return result, result.AddDataHints(ctx, source)
 }
 
 // Warnings returns warnings for the user about how the query was executed. Usually there are none.
@@ -222,6 +260,7 @@ func (q *Query) viewRegistered(ctx context.Context, fn func(View) error) (err er
 func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Database) error) error {
 	source := &q.Source
 	db := q.executor.queryDatabase(source.DB, q.execution.StartedAt)
+	db.Archived = source.DB.Indexes().AutoArchived()
 	switch {
 	case !q.Plan.NeedsIndex():
 		return source.view(func(tx *storage.ReadTx) error { return fn(tx, db) })

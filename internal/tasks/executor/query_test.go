@@ -70,7 +70,7 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 func TestQuery_CanBeKilled(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
-	q, err := n.Query(n.source(), executor.NewRequest("from Shops where City = 'Ulm'", nil))
+	q, err := n.Query(t.Context(), n.source(), executor.NewRequest("from Shops where City = 'Ulm'", nil))
 	n.must(err)
 	unblocked := false
 	q.Unblock = func() { unblocked = true }
@@ -105,7 +105,7 @@ func TestIndexSnapshotSet_SharesNewestSnapshotOfEachIndex(t *testing.T) {
 	for i, text := range []string{"from Shops where Size > 10", "from Shops", "from Shops where Size < 10"} {
 		request := executor.NewRequest(text, nil)
 		request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-		q, err := n.Query(n.source(), request)
+		q, err := n.Query(t.Context(), n.source(), request)
 		n.must(err)
 		q.Source.Index = snapshots.Open(t.Context(), q)
 		queries = append(queries, q)

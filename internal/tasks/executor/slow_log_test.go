@@ -19,7 +19,7 @@ func TestSlowLog_HasTraceID(t *testing.T) {
 	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
 	tracer := trace.NewTracer(trace.Options{Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
 	span := tracer.StartRequest(trace.ParseTraceparent("00-"+id+"-00f067aa0ba902b7-01"), "request")
-	q, err := n.Query(n.source(), executor.NewRequest("from Shops", nil))
+	q, err := n.Query(t.Context(), n.source(), executor.NewRequest("from Shops", nil))
 	n.must(err)
 	discard := func(*query.Result) error { return nil }
 	n.must(q.Run(trace.NewContext(t.Context(), span), discard))

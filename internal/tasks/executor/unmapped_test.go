@@ -15,7 +15,7 @@ import (
 func (n *node) resultText(text string) (string, error) {
 	request := executor.NewRequest(text, nil)
 	request.Freshness = executor.Freshness{Wait: true, Timeout: time.Minute}
-	q, err := n.Query(n.source(), request)
+	q, err := n.Query(n.t.Context(), n.source(), request)
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +91,7 @@ func TestQuery_ScansMoreThanTransactionMayPin(t *testing.T) {
 		}
 	}
 
-	update, err := n.Update(n.source(), executor.NewRequest("from Orders filter N >= 2995 update { this.Done = true }", nil))
+	update, err := n.Update(n.t.Context(), n.source(), executor.NewRequest("from Orders filter N >= 2995 update { this.Done = true }", nil))
 	n.must(err)
 	if total, err := update.Run(t.Context(), ignoreProgress); total != 5 || err != nil {
 		t.Errorf("patched %d documents, %v; want 5", total, err)

@@ -185,7 +185,7 @@ func (r *router) listRowLocked(row *feed.Row, isOptional bool) {
 		}
 		r.filters = condition.NewSet(members)
 	}
-	for _, i := range r.filters.Match(row.ID, row.Data) {
+	for _, i := range r.filters.Match(&row.Document) {
 		r.routes[i].addLocked(row.Etag)
 	}
 }

@@ -100,7 +100,7 @@ func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) err
 // collection are filtered when they are written; see filteredCounters.
 func (imp *importer) exclusionReason(item *dump.Item) string {
 	reason := imp.filter.ExclusionReason(item.Kind, item.Doc)
-	if reason == dump.ExcludedCollection && item.Kind == dump.CounterGroups && !item.Doc.Root().Has("Collection") {
+	if reason == dump.ExcludedCollection && item.Kind == dump.CounterGroups && !namesCollection(item.Doc.Root()) {
 		return ""
 	}
 	return reason

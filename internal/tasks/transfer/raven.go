@@ -38,7 +38,7 @@ func (imp *importer) prepareExtension(item jsondoc.Value, e *entry) error {
 	case hasOnlyDeletes:
 		e.command = nil
 		imp.batch.exclude(e.kind, "they were deleted in the source")
-	case isCounters && len(imp.filter.Collections) > 0 && !item.Has("Collection"):
+	case isCounters && len(imp.filter.Collections) > 0 && !namesCollection(item):
 		e.command = &filteredCounters{RestoreCounters: counters, filter: imp.filter}
 	}
 	return nil
@@ -80,4 +80,10 @@ func (c *filteredCounters) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	return c.RestoreCounters.Run(tx, store)
+}
+
+// namesCollection reports whether a group of counters has the collection of its document.
+func namesCollection(group jsondoc.Value) bool {
+	_, ok := group.Field("Collection")
+	return ok
 }

@@ -24,6 +24,8 @@ type Field struct {
 	// Vector reports that the values hold vectors, in a form that embedding.Options.Parse accepts.
 	Vector bool
 	Boost  float64 // multiplies the scores from this field; 0 means 1
+	// Problem, if not nil, is the reason why the document's value cannot be indexed.
+	Problem error
 	// Options is set for a dynamic field, whose name the map computes while it runs. If it is nil,
 	// the index's options for Name apply.
 	Options *Options

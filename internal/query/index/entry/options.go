@@ -28,6 +28,9 @@ type Options struct {
 	Suggestions bool
 	Spatial     *Spatial          // for spatial fields; nil means geographic coordinates with default settings
 	Vector      embedding.Options // for vector fields
+	// SkipsInvalid makes an invalid location or vector cost only this field instead of all entries of
+	// its document, and admits vectors of different lengths. It is not stored in the index.
+	SkipsInvalid bool
 }
 
 // Spatial specifies how a spatial field is indexed. MinX, MaxX, MinY and MaxY are the bounds of the

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/scalar"
 )
 
 // Bucket summarizes the matching rows that have one value in common.
@@ -43,9 +45,9 @@ func (a *Aggregate) add(x float64) {
 }
 
 // Buckets returns one bucket for each distinct value of field among the matching rows, sorted by
-// text. If any rows have null or no value, one bucket for all of them comes first. A row with
-// several values is in several buckets. Each bucket has one Aggregate for each name in
-// aggregateFields.
+// text. The spellings of a date or a time span share a bucket, which has the least of their texts.
+// If any rows have null or no value, one bucket for all of them comes first. A row with several
+// values is in several buckets. Each bucket has one Aggregate for each name in aggregateFields.
 func (r *Result) Buckets(field string, aggregateFields ...string) ([]Bucket, error) {
 	f, err := r.search.field(field)
 	if err != nil {
@@ -56,7 +58,10 @@ func (r *Result) Buckets(field string, aggregateFields ...string) ([]Bucket, err
 		return nil, err
 	}
 	if f != nil && len(aggregateFields) == 0 && r.search.prefersTermScan(found.count) {
-		return r.search.countByTerms(f, found)
+		buckets, err := r.search.countByTerms(f, found)
+		if err != nil || !hasEqualBuckets(buckets) {
+			return buckets, err
+		}
 	}
 	c, err := r.search.newFacetCollector(aggregateFields)
 	if err != nil {
@@ -76,6 +81,9 @@ func (r *Result) Bucket(q Query, aggregateFields ...string) (Bucket, error) {
 	}
 	found, err := r.matchSet()
 	if err != nil {
+		return Bucket{}, err
+	}
+	if q, err = r.search.resolveDates(q); err != nil {
 		return Bucket{}, err
 	}
 	rows, err := r.search.filterRows(found, q)
@@ -199,12 +207,34 @@ func (c *facetCollector) ensureBucket(text []byte, hasValue bool) *Bucket {
 		}
 		return c.null
 	}
-	b := c.buckets[string(text)]
+	var buf [64]byte
+	key, isTemporal := scalar.AppendCanonical(buf[:0], text)
+	if !isTemporal {
+		key = text
+	}
+	b := c.buckets[string(key)]
 	if b == nil {
 		b = &Bucket{Text: string(text), Aggregates: make([]Aggregate, len(c.aggregated))}
-		c.buckets[b.Text] = b
+		c.buckets[string(key)] = b
+	} else if isTemporal && string(text) < b.Text {
+		b.Text = string(text)
 	}
 	return b
+}
+
+// hasEqualBuckets reports whether the texts of two buckets are spellings of the same value.
+func hasEqualBuckets(buckets []Bucket) bool {
+	seen := map[string]bool{}
+	var buf [64]byte
+	for i := range buckets {
+		if key, ok := scalar.AppendCanonical(buf[:0], []byte(buckets[i].Text)); ok {
+			if seen[string(key)] {
+				return true
+			}
+			seen[string(key)] = true
+		}
+	}
+	return false
 }
 
 // addRow adds a row and its numbers to the given buckets.

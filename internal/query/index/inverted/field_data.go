@@ -30,11 +30,16 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	var err error
 	start := len(body)
 	switch {
+	case v.Problem != nil:
+		err = v.Problem
 	case f.Options.Indexing == entry.NotIndexed:
 	case v.Vector:
 		body, err = w.appendVectorTerm(body, f, v)
 	case f.Options.Spatial != nil:
 		body, err = f.appendSpatialTerms(body, v.Value)
+		for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
+			body, err = f.appendSpatialTerms(body, v.ExtraValues[i])
+		}
 	case f.isFullText():
 		flags |= flagPositions
 		w.analyzed.analyze(f.analyzer, v)

@@ -5,6 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -12,7 +13,7 @@ import (
 func appendFolded(dst, id []byte) []byte { return appendLower(dst, id, unicode.ToLower) }
 
 // appendFoldedText appends a value in the form in which it is compared when case is ignored.
-func appendFoldedText(dst, s []byte) []byte { return appendLower(dst, s, text.FoldRune) }
+func appendFoldedText(dst, s []byte) []byte { return appendLower(dst, s, scalar.FoldRune) }
 
 // foldRune returns the form that r has in the terms of f.
 func (f *Field) foldRune(r rune) rune {
@@ -24,7 +25,7 @@ func (f *Field) foldRune(r rune) rune {
 	case f.analyzer != nil:
 		return f.analyzer.FoldRune(r)
 	}
-	return text.FoldRune(r)
+	return scalar.FoldRune(r)
 }
 
 // FoldCase returns s with the case that it would have in a term of f.

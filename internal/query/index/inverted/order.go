@@ -90,24 +90,36 @@ func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 func (o ordering) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	for i := range o {
 		start := len(dst)
-		if o[i].Nulls != NullsDefault {
-			dst = append(dst, 0)
-			start++
-		}
 		var err error
-		if dst, err = o[i].appendKey(dst, row, r); err != nil {
+		if dst, err = o[i].appendKey(o[i].beginPart(dst), row, r); err != nil {
 			return dst, err
 		}
-		if o[i].Nulls != NullsDefault && o[i].hasValue(dst[start:]) == (o[i].Nulls == NullsFirst) {
-			dst[start-1] = 1
-		}
-		if o[i].Descending {
-			for k := start; k < len(dst); k++ {
-				dst[k] = ^dst[k]
-			}
-		}
+		o[i].finishPart(dst[start:])
 	}
 	return dst, nil
+}
+
+// beginPart reserves the byte that precedes the ascending key in the part of o, if it has one.
+func (o *preparedOrder) beginPart(dst []byte) []byte {
+	if o.Nulls == NullsDefault {
+		return dst
+	}
+	return append(dst, 0)
+}
+
+// finishPart applies Nulls and Descending to a part that has an ascending key.
+func (o *preparedOrder) finishPart(part []byte) {
+	if o.Nulls != NullsDefault {
+		if o.hasValue(part[1:]) == (o.Nulls == NullsFirst) {
+			part[0] = 1
+		}
+		part = part[1:]
+	}
+	if o.Descending {
+		for k := range part {
+			part[k] = ^part[k]
+		}
+	}
 }
 
 // visitKeys calls visit with the sort key of each row. The key is valid only during the call.

@@ -32,8 +32,11 @@ type Result struct {
 //
 // The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
 // too expensive.
-func (r *Reader) Search(ctx context.Context, req Request) (*Result, error) {
+func (r *Reader) Search(ctx context.Context, req Request) (_ *Result, err error) {
 	s := newSearcher(ctx, r, req.TermsMax)
+	if req.Query, err = s.resolveDates(req.Query); err != nil {
+		return nil, err
+	}
 	if containsQuery[Nearest](req.Query) {
 		return s.searchWithVectors(req)
 	}
@@ -163,6 +166,10 @@ func (r *Result) Duplicates() int { return r.duplicates }
 func (r *Result) ClauseScorer(q Query) (func(row uint64) (float64, error), error) {
 	if r.scores == nil {
 		return nil, nil
+	}
+	q, err := r.search.resolveDates(q)
+	if err != nil {
+		return nil, err
 	}
 	if r.search.resolvedQuery != nil {
 		q = r.search.resolvedQuery

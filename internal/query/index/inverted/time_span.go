@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/query/ticks"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 )
 
 // A time span is a string in a document, but a number of ticks if a map has computed it, and
@@ -84,9 +84,10 @@ func (f *Field) equivalentSpanTerms(term []byte) [][]byte {
 	return slices.DeleteFunc(terms, func(other []byte) bool { return bytes.Equal(other, term) })
 }
 
-// sortsSpans reports whether o must convert time spans to ticks, which rules out a term scan.
+// sortsSpans reports whether o must convert time spans to ticks, which rules out a term scan. A scan
+// would suffice for some fields, but the order must not depend on rows that have been deleted.
 func (o *preparedOrder) sortsSpans() bool {
-	return o.field != nil && (o.field.hasSpans && (o.By == ByLong || o.By == ByDouble) || o.field.hasDaySpans && o.By == ByValue)
+	return o.field != nil && o.field.hasSpans && (o.By == ByLong || o.By == ByDouble || o.By == ByValue)
 }
 
 // spanRange is a range that compares numbers and time spans by their ticks.

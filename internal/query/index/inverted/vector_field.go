@@ -1,11 +1,14 @@
 package inverted
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/zeebo/xxh3"
 
@@ -53,7 +56,7 @@ type pendingVectors struct {
 
 // appendVectorTerm validates and buffers the vectors of v, and appends their term if there are any.
 func (w *Writer) appendVectorTerm(dst []byte, f *Field, v *entry.Field) ([]byte, error) {
-	options := w.fieldOptions[f.Name].Vector
+	options := w.fieldOptions[v.Name].Vector
 	if f.Vector != nil {
 		options.Destination = f.Vector.Destination
 	}
@@ -76,8 +79,7 @@ func (w *Writer) appendVectorTerm(dst []byte, f *Field, v *entry.Field) ([]byte,
 	_, _ = hasher.WriteString(f.Name) // equal bytes may have another type in another field
 	for i := range vectors {
 		if vectors[i].Dimensions != description.Dimensions {
-			return dst, fmt.Errorf("the vector has %d dimensions, but the first vector of the field had %d; "+
-				"after a change of the model, reset the index", vectors[i].Dimensions, description.Dimensions)
+			return dst, &dimensionsError{first: vectors[0].Dimensions, got: vectors[i].Dimensions, want: description.Dimensions}
 		}
 		vectors[i] = vectors[i].Convert(description.Destination)
 		_, _ = hasher.Write(vectors[i].Data)
@@ -95,6 +97,54 @@ func (w *Writer) appendVectorTerm(dst []byte, f *Field, v *entry.Field) ([]byte,
 	w.vectors.byTerm[vectorTerm(dst[len(dst)-vectorTermBytes:])] = vectors
 	w.vectors.bytes += len(vectors) * len(vectors[0].Data)
 	return dst, nil
+}
+
+// dimensionsError reports a vector whose length differs from that of its field. first is the length of
+// the first vector of the value.
+type dimensionsError struct{ first, got, want int }
+
+func (e *dimensionsError) Error() string {
+	if e.first != e.got {
+		return fmt.Sprintf("its vectors have %d and %d dimensions", e.first, e.got)
+	}
+	return fmt.Sprintf("the vector has %d dimensions, but the first vector of the field had %d; "+
+		"after a change of the model, reset the index", e.got, e.want)
+}
+
+// variantSeparator joins the name of a field and a number of dimensions to the name of a variant. A
+// field with entry.Options.SkipsInvalid keeps the vectors of each further length in such a field, so
+// that no search depends on which vector came first.
+const variantSeparator = "#"
+
+// appendVectorVariant appends v to the current record, in the variant for the given dimensions.
+func (w *Writer) appendVectorVariant(v *entry.Field, dimensions int) error {
+	f, rowErr := w.field(&entry.Field{Name: v.Name + variantSeparator + strconv.Itoa(dimensions)})
+	if rowErr != nil {
+		return errors.New(rowErr.Reason)
+	}
+	start := len(w.arena)
+	err := w.appendFieldData(f, v)
+	if err != nil {
+		w.arena = w.arena[:start]
+	}
+	return err
+}
+
+// VectorVariants returns the fields that hold the vectors of other lengths for the named field. They
+// may have no rows.
+func (r *Reader) VectorVariants(name string) (variants []*Field, err error) {
+	prefix := []byte(name + variantSeparator)
+	cursor := r.fields.Cursor()
+	for ok := cursor.Seek(prefix); ok && bytes.HasPrefix(cursor.Key(), prefix); ok = cursor.Next() {
+		f, err := decodeField(cursor.Key(), cursor.Value())
+		if err != nil {
+			return nil, err
+		}
+		if f.Vector != nil && string(cursor.Key()[len(prefix):]) == strconv.Itoa(f.Vector.Dimensions) {
+			variants = append(variants, f)
+		}
+	}
+	return variants, cursor.Err()
 }
 
 // addVectorChange notes that a row gains or loses the vectors of a term. If it does both, the loss

@@ -135,20 +135,26 @@ func (w *Writer) at(s span) []byte { return w.arena[s.off : s.off+s.bytes : s.of
 // foldedID, the lowercase document ID. id is the original ID, for errors.
 func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 	w.arena = appendRecordHead(w.arena, w.at(foldedID), e.Boost)
+	var skipped []jsondoc.Value
 	for i := range e.Fields {
 		f, err := w.field(&e.Fields[i])
 		if err != nil {
 			err.ID = id
 			return err
 		}
+		start := len(w.arena)
 		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
-			return &RowError{ID: id, Field: f.Name, Reason: err.Error()}
+			if !w.fieldOptions[f.Name].SkipsInvalid {
+				return &RowError{ID: id, Field: f.Name, Reason: err.Error()}
+			}
+			w.arena = w.arena[:start]
+			skipped = w.handleInvalid(skipped, &e.Fields[i], err)
 		}
 		if w.Bytes() > BatchBytesMax {
 			return &RowError{ID: id, Reason: "the batch is full", TooLarge: true}
 		}
 	}
-	return nil
+	return w.appendSkipped(id, skipped)
 }
 
 // field returns the Field for v, creating it if there is none with that name. It fails if the

@@ -7,16 +7,16 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
-	"github.com/rookerydb/rookery/internal/query/text"
-	"github.com/rookerydb/rookery/internal/query/ticks"
 )
 
 // Operator is an aggregate function over the values of a field.
 type Operator uint8
 
-// OpSum and OpAvg use only numbers. OpMin and OpMax also use strings, which sort after all numbers,
-// except that a time span sorts as its number of ticks. Other values are ignored.
+// A time span counts as its number of ticks. OpSum and OpAvg use only numbers. OpMin and OpMax also
+// use strings, which sort after all numbers. Other values are ignored.
 const (
 	OpSum Operator = iota
 	OpAvg
@@ -48,11 +48,29 @@ func (a *Accumulator) Add(v jsondoc.Value) {
 		}
 	case kind == jsondoc.Number && isExtreme:
 		a.offerNumber(parseDecimal(v.Raw()), nil)
-	case kind == jsondoc.Number:
-		a.addPartialSum(v, 1)
 	case kind == jsondoc.String && isExtreme:
 		a.offerString(v.Bytes(nil))
+	case !isExtreme:
+		if n, ok := summand(v); ok {
+			a.number = a.number.add(n)
+			a.count++
+		}
 	}
+}
+
+// summand returns the value of a number, or the ticks of a time span.
+func summand(v jsondoc.Value) (n decimal, ok bool) {
+	switch v.Kind() {
+	case jsondoc.Number:
+		return parseDecimal(v.Raw()), true
+	case jsondoc.String:
+		var buf [64]byte
+		if length, ok := ticks.Parse(v.Bytes(buf[:0])); ok {
+			return parseDecimal(strconv.AppendInt(buf[:0], length, 10)), true
+		}
+	default:
+	}
+	return n, false
 }
 
 // addPartialSum adds the sum of count numbers.
@@ -89,7 +107,7 @@ func (a *Accumulator) offerString(s []byte) {
 	if a.StringKey != nil {
 		sortKey = a.StringKey(s)
 	} else {
-		sortKey = bytes.Map(text.FoldRune, sortKey)
+		sortKey = bytes.Map(scalar.FoldRune, sortKey)
 	}
 	order := 1
 	if a.isString {

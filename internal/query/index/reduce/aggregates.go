@@ -40,14 +40,14 @@ func NewAggregatesWriter(def Aggregates) *AggregatesWriter {
 	for _, field := range def.Fields {
 		paths = append(paths, field.Path)
 	}
-	w.expander = newRowExpander(def.Keys, paths, w.emitRow)
+	w.expander = newDocumentExpander(def.Keys, paths, w.emitRow)
 	return w
 }
 
 // PutDocument is like TotalsWriter.Put.
 func (w *AggregatesWriter) PutDocument(ctx context.Context, id string, doc, meta jsondoc.Value) (rows int, err error) {
 	err = w.replaceDocumentRows(ctx, id, func() (err error) {
-		rows, err = w.expander.run(doc, meta)
+		rows, err = w.expander.runDocument(doc, meta)
 		return err
 	})
 	return rows, err
@@ -58,11 +58,7 @@ func (w *AggregatesWriter) emitRow(key []byte) error {
 	f := w.function
 	f.reset()
 	for i := range f.accumulators {
-		root, path := w.expander.field(i)
-		root.Walk(path, func(v jsondoc.Value) bool {
-			f.accumulators[i].Add(v)
-			return true
-		})
+		w.expander.walk(w.expander.fieldSources[i], f.accumulators[i].Add)
 	}
 	data, err := f.appendResult(w.data.reserve(2*len(f.text)), key, 1)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
@@ -20,8 +21,27 @@ const (
 // but fewer would fit in a page.
 const keyBytesMax = 480
 
-// AppendKey appends v as one component of a group key. Values that belong to the same group have
-// the same encoding. Strings are compared case-sensitively, and numbers by value.
+// AppendCanonicalKey is like AppendKey, but gives all spellings of a temporal string one encoding.
+func AppendCanonicalKey(dst []byte, v jsondoc.Value) []byte {
+	switch v.Kind() {
+	case jsondoc.String:
+		var text, buf [64]byte
+		if canonical, ok := scalar.AppendCanonical(buf[:0], v.Bytes(text[:0])); ok {
+			return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.String), canonical)
+		}
+	case jsondoc.Array:
+		dst = appendArrayHeader(dst, v.Len())
+		for item := range v.Items() {
+			dst = AppendCanonicalKey(dst, item)
+		}
+		return dst
+	default:
+	}
+	return AppendKey(dst, v)
+}
+
+// AppendKey appends v as one component of a group key. Values that belong to the same group of an
+// index have the same encoding. Strings are compared as they are written, and numbers by value.
 func AppendKey(dst []byte, v jsondoc.Value) []byte {
 	switch v.Kind() {
 	case jsondoc.Bool:

@@ -16,7 +16,7 @@ type Totals struct {
 	Sums       []Sum
 }
 
-// Key is a path by whose values documents are grouped, in the syntax of jsondoc.Value.Walk.
+// Key is a path by whose values documents are grouped, in the syntax of fieldpath.Parse.
 //
 // An array on the path produces one row per item. Keys that pass through the same array take their
 // values from the same item. A missing value gives a null key. If WholeArray is set, all values at
@@ -26,8 +26,8 @@ type Key struct {
 	WholeArray bool
 }
 
-// Sum adds the numbers at a path and ignores other values. If a key produces one row per array
-// item, a path through that array sums only the row's item.
+// Sum adds the numbers and time spans at a path, and ignores other values. If a key produces one row
+// per array item, a path through that array sums only the row's item.
 type Sum struct{ Name, Path string }
 
 // The state in a group's record is the row count followed by one decimal for each Sum. The

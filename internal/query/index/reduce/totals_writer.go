@@ -23,7 +23,7 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 	for _, s := range def.Sums {
 		paths = append(paths, s.Path)
 	}
-	w.expander = newRowExpander(def.Keys, paths, w.emitRow)
+	w.expander = newDocumentExpander(def.Keys, paths, w.emitRow)
 	return w
 }
 
@@ -36,7 +36,7 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 // document then keeps its previous contributions.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
 	firstRow := len(w.rows)
-	if rows, err = w.expander.run(doc, meta); err != nil {
+	if rows, err = w.expander.runDocument(doc, meta); err != nil {
 		w.rows = w.rows[:firstRow]
 		return 0, err
 	}
@@ -52,18 +52,17 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 func (w *TotalsWriter) emitRow(key []byte) error {
 	data := appendUint(w.data.reserve(16*(len(w.totals.def.Sums)+1)), 1)
 	for i := range w.totals.def.Sums {
-		data = appendEncodedDecimal(data, sumAtPath(w.expander.field(i)))
+		data = appendEncodedDecimal(data, w.sumField(i))
 	}
 	w.addRow(key, w.data.commit(data))
 	return nil
 }
 
-func sumAtPath(v jsondoc.Value, path string) (total decimal) {
-	v.Walk(path, func(v jsondoc.Value) bool {
-		if v.Kind() == jsondoc.Number {
-			total = total.add(parseDecimal(v.Raw()))
+func (w *TotalsWriter) sumField(i int) (total decimal) {
+	w.expander.walk(w.expander.fieldSources[i], func(v jsondoc.Value) {
+		if n, ok := summand(v); ok {
+			total = total.add(n)
 		}
-		return true
 	})
 	return total
 }

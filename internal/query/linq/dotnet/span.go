@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/query/ticks"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 )
 
 const (

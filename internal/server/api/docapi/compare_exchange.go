@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
-	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -231,7 +231,7 @@ func stringsAtPaths(loaded []render.LoadedDocument, paths []string) iter.Seq[str
 			}
 			for _, path := range paths {
 				more := true
-				docref.Walk(loaded[i].Doc.Data.Root(), path, func(v jsondoc.Value) bool {
+				fieldpath.Parse(path).WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
 					more = v.Kind() != jsondoc.String || yield(v.Str())
 					return more
 				})

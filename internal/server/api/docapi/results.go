@@ -10,6 +10,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -52,40 +53,50 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.Loade
 		}
 	}
 	var related []render.LoadedDocument
-	var loadErr error
-	for i := range loaded {
-		if !loaded[i].Found {
+	for id := range referencedIDs(loaded, paths) {
+		key := strings.ToLower(id)
+		if seen[key] {
 			continue
 		}
-		for _, path := range paths {
-			reference := docref.Parse(path)
-			docref.Walk(loaded[i].Doc.Data.Root(), reference.Path, func(v jsondoc.Value) bool {
-				id := reference.ID(v)
-				key := strings.ToLower(id)
-				if id == "" || seen[key] {
-					return true
-				}
-				seen[key] = true
-				var included render.LoadedDocument
-				loadErr = included.Load(tx, store, id)
-				if c, ok := errors.AsType[*docstore.InConflictError](loadErr); ok {
-					included = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
-					loadErr = nil
-				}
-				if loadErr != nil {
-					return false
-				}
-				if included.Found {
-					related = append(related, included)
-				}
-				return true
-			})
-			if loadErr != nil {
-				return nil, loadErr
-			}
+		seen[key] = true
+		var included render.LoadedDocument
+		err := included.Load(tx, store, id)
+		if c, ok := errors.AsType[*docstore.InConflictError](err); ok {
+			included = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
+		} else if err != nil {
+			return nil, err
+		}
+		if included.Found {
+			related = append(related, included)
 		}
 	}
 	return related, nil
+}
+
+// referencedIDs yields the IDs that the loaded documents have at the include paths.
+func referencedIDs(loaded []render.LoadedDocument, paths []string) iter.Seq[string] {
+	references, parsed := make([]docref.Reference, len(paths)), make([]fieldpath.Path, len(paths))
+	for i, path := range paths {
+		references[i] = docref.Parse(path)
+		parsed[i] = fieldpath.Parse(references[i].Path)
+	}
+	return func(yield func(string) bool) {
+		var ids []string
+		for i := range loaded {
+			ids = ids[:0]
+			for k := 0; k < len(paths) && loaded[i].Found; k++ {
+				parsed[k].WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
+					ids = references[k].AppendIDs(ids, v)
+					return true
+				})
+			}
+			for _, id := range ids {
+				if !yield(id) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // combinedEtag returns a hash of the IDs and change vectors of all returned documents. Missing

@@ -1,9 +1,9 @@
 package docapi
 
 import (
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
-	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -30,7 +30,7 @@ func includeRevisions(
 			continue
 		}
 		for _, path := range params.All("revisions") {
-			docref.Walk(loaded[i].Doc.Data.Root(), path, func(v jsondoc.Value) bool {
+			fieldpath.Parse(path).WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
 				if v.Kind() != jsondoc.String || seen[v.Str()] {
 					return true
 				}

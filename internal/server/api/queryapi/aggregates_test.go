@@ -56,13 +56,11 @@ func TestQueries_ComputeAggregates(t *testing.T) {
 	wantResults(grouped, `[{"K":"b","avg(N)":3,"min(N)":3,"max(N)":3}]`)
 
 	for query, want := range map[string]string{
-		"from Orders select K, count()":                            "cannot be combined",
-		"from Orders order by K select count()":                    "do not support order by",
-		"from Orders select max(N), max(N)":                        "duplicate column",
-		"from Orders group by K filter A > 1 select avg(N) as A":   "move the condition to where",
-		"from Orders group by K filter N > 1 select sum(N)":        "move the condition to where",
-		"from Orders group by Next load Next as n select sum(n.N)": "cannot read a loaded document",
-		"from Orders limit $signed":                                "non-negative integer",
+		"from Orders select K, count()":                         "cannot be combined",
+		"from Orders order by K select count()":                 "do not support order by",
+		"from Orders select max(N), max(N)":                     "duplicate column",
+		"from Orders group by K filter Next > 1 or count() > 1": "one condition cannot test both",
+		"from Orders limit $signed":                             "non-negative integer",
 	} {
 		if got := run(http.StatusBadRequest, query); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want an error with %q", query, got, want)

@@ -13,7 +13,7 @@ import (
 
 // byQueryResult is the result of a completed patch or delete by query. Total is the number of
 // documents processed. Details is filled only if the request sets the parameter "details". Hints
-// points out names of collections and fields in the query that are probably misspelled.
+// points out probable mistakes in the query.
 // ShouldPersist is always false; it exists because RavenDB's result has that property.
 type byQueryResult struct {
 	Total         int64
@@ -46,7 +46,7 @@ func (h *handler) readUpdate(r *web.Request) (update *executor.Update, err error
 		return nil, err
 	}
 	r.QueryText = req.Text
-	if update, err = h.executor.Update(executor.Source{DB: r.DB}, req); err != nil {
+	if update, err = h.executor.Update(r.HTTP.Context(), executor.Source{DB: r.DB}, req); err != nil {
 		return nil, err
 	}
 	update.IgnoreStepLimit, err = r.BoolParam("ignoreMaxStepsForScript")
@@ -99,7 +99,7 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 		return err
 	}
 	r.QueryText = req.Text
-	change, err := h.executor.Delete(executor.Source{DB: r.DB}, req)
+	change, err := h.executor.Delete(r.HTTP.Context(), executor.Source{DB: r.DB}, req)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func TestHints_SuggestCorrections(t *testing.T) {
 	wantHints("from Shops where spatial.within(spatial.point(Size, Lng), spatial.circle(1, 0, 0))", "Lng>")
 	wantHints("from @all_docs where Nmae = 'Ada'", "Nmae>Name")
 	// Correct queries get no hints.
-	wantHints("from shops where City = 'nowhere' and Closed = null and Opened.Year = 1 and exists(Tags) and '@metadata.@id' = 'x' select 'a.b', Lines.Price, id()", "")
+	wantHints("from shops where City = 'nowhere' and Closed != null and Opened.Year = 1 and exists(Tags) and '@metadata.@id' = 'x' select 'a.b', Lines.Price, id()", "")
 	wantHints("from Shops as s select s.Owner as Boss include Boss", "")
 	wantHints("from Shops group by City where Total > 1 order by Count select City, sum(Size) as Total", "")
 

@@ -110,7 +110,7 @@ func querySource(r *web.Request) executor.Source {
 func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
 	r.QueryText = req.Text
 	req.Page.OfficialClient = r.FromOfficialClient()
-	return env.Executor.Query(querySource(r), req)
+	return env.Executor.Query(r.HTTP.Context(), querySource(r), req)
 }
 
 // withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
@@ -153,7 +153,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	case "explain":
 		return writeExplanation(r, q)
 	case "entries":
-		if !q.Plan.NeedsIndex() {
+		if !q.Plan.HasIndexEntries() {
 			return &web.InvalidError{
 				What: "parameter debug", Value: debug, Want: "a query that uses an index; this one reads the documents directly",
 			}
@@ -197,8 +197,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	})
 }
 
-// writeHints appends the property Hints to an open JSON object, unless list is empty. A hint points
-// out a collection or field name in the query that is probably misspelled.
+// writeHints appends the property Hints to an open JSON object, unless list is empty.
 func writeHints(r *web.Response, list []schema.Hint) {
 	if len(list) == 0 {
 		return
@@ -215,6 +214,10 @@ func writeHints(r *web.Response, list []schema.Hint) {
 		}
 		r.Str(`,"Message":`)
 		r.Quote(hint.Message)
+		if hint.Query != "" {
+			r.Str(`,"Query":`)
+			r.Quote(hint.Query)
+		}
 		prefix = `},{"Kind":`
 	}
 	r.Str(`}]`)

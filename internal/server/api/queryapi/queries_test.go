@@ -123,7 +123,7 @@ func TestQueries_ReportErrorsOfIndexQueries(t *testing.T) {
 		n.Want(status, "POST", "/databases/db1/streams/queries", `{"Query":"`+query+`"}`).WantError(t, class, substring)
 	}
 	wantError(http.StatusNotFound, "from index 'Shops/ByCity'", "IndexDoesNotExistException", "Shops/ByCity")
-	wantError(http.StatusBadRequest, "from Shops where City = Owner", "InvalidQueryException", "line 1, column 25")
+	wantError(http.StatusBadRequest, "from Shops where City = Ulm", "InvalidQueryException", "line 1, column 25")
 	wantError(http.StatusBadRequest, "from Shops select City as c, Owner as c", "InvalidQueryException", "line 1, column 30")
 	wantError(http.StatusBadRequest,
 		`from Shops where moreLikeThis(id() = 'shops/1', '{\"Fields\":[\"City\"],\"StopWordsDocumentId\":\"none\"}')`,

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/query/querytest"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -168,12 +169,12 @@ func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema
 	}
 	for _, h := range hints {
 		for id, doc := range d.model {
-			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
+			if h.Kind == schema.UnknownCollection || h.Kind == schema.UnknownField && fieldpath.Parse(h.Name).Exists(doc.Root()) {
 				t.Fatalf("%s: got the hint %s which document %s contradicts: %s", q.Text, h.Message, id, doc.Text())
 			}
 		}
 	}
-	if slices.ContainsFunc(hints, func(h schema.Hint) bool { return h.Name != "Gone" }) {
+	if slices.ContainsFunc(hints, func(h schema.Hint) bool { return h.Name != "Gone" && strings.HasPrefix(h.Kind, "Unknown") }) {
 		d.hinted = append(d.hinted, q)
 	}
 }

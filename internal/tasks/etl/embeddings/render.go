@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/jsonerror"
 	"github.com/rookerydb/rookery/internal/query/embedding"
@@ -70,7 +71,7 @@ func addRefusal(refused *load.RefusedError, position int, err error) {
 // the argument of embeddings.generate.
 func (d *destination) addRow(doc *document, row jsondoc.Value) (err error) {
 	for _, p := range d.task.Paths {
-		row.Walk(p.Path, func(value jsondoc.Value) bool {
+		fieldpath.Parse(p.Path).Walk(row, func(value jsondoc.Value) bool {
 			err = cmp.Or(err, d.addText(doc, p.Path, value, p.ChunkingOptions))
 			return err == nil
 		})

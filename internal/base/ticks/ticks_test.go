@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/query/ticks"
+	"github.com/rookerydb/rookery/internal/base/ticks"
 )
 
 func TestParse(t *testing.T) {
