@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -31,6 +32,10 @@ func (h *host) counter(c call) (script.Value, error) {
 		return h.readCounterParts(id, name)
 	case "incrementCounter":
 		op.Kind, op.Value = counter.Increment, 1
+		if len(c.args) > 2 && c.args[2].Doc == nil && h.plan.isStrict {
+			return script.Value{}, fault.Errorf(fault.Invalid,
+				"%s(): the amount is undefined: check its name, or omit it to add 1", c.name)
+		}
 		if len(c.args) > 2 && c.args[2].Doc != nil {
 			var isInteger bool
 			if op.Value, isInteger = c.args[2].Doc.Root().Int64(); !isInteger {

@@ -53,6 +53,7 @@ type Plan struct {
 	outcome  Outcome
 
 	changesArchival bool // the script schedules or undoes the archival of the target
+	isStrict        bool // see script.Input.Strict; set for patches, but not by PlanScript
 }
 
 // Plan computes the effect of request on the state that tx reads.
@@ -61,7 +62,7 @@ type Plan struct {
 // document does not match request.Expected. Script time is deducted from state.TimeLeft; when that
 // runs out, the error is a *script.LimitError.
 func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, state *PlanState) (*Plan, error) {
-	p := &Plan{request: request, writeTx: asWriteTx(tx)}
+	p := &Plan{request: request, writeTx: asWriteTx(tx), isStrict: true}
 	doc, exists, err := state.getLazily(tx, r.Store, request.ID, p)
 	defer doc.Release()
 	if err == nil && request.Show != (Show{}) {
@@ -230,6 +231,7 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: state.Urgent,
 		Background: state.Background,
 		Now:        now, Seed: uint64(now.UnixNano()),
+		Strict: p.isStrict,
 	})
 	if err != nil {
 		return nil, err

@@ -22,7 +22,8 @@
 // the binary document. In this package, the origin of an engine value is the part of a document
 // from which it was converted. The first modification materializes the object, that is, turns all
 // of its fields into ordinary properties. Printing (print.go) converts values back to JSON. It
-// copies unmodified parts as text, so numbers keep their original spelling.
+// copies unmodified parts as text, so numbers keep their original spelling. For patches, it rejects
+// values that JSON cannot represent (strict.go).
 //
 // Programs that only assign to fields, delete them, do simple arithmetic on them or push onto arrays
 // run without the engine (fast_path.go).

@@ -329,6 +329,9 @@ func (s *fastStatement) apply(doc, args jsondoc.Doc, checked bool) (jsondoc.Doc,
 	if !ok {
 		return nil, false
 	}
+	if operand.Kind() == jsondoc.Number && string(text) == "null" {
+		return nil, false // The result is not finite; see Input.Strict.
+	}
 	if exists && string(text) == string(old.Raw()) {
 		return doc, true
 	}

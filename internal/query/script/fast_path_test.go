@@ -84,7 +84,7 @@ func fastPathMatchesEngine(tb testing.TB) func(*rapid.T) {
 			source = draw([]string{"", "o.e = 1", "const o=args.a;"}) + "{" + source + draw([]string{"", ";const o=this"}) + "}"
 		}
 		source = "const o=this;const $p=args.a;\n" + source
-		in := script.Input{Document: parse(object()), Args: parse(object())}
+		in := script.Input{Document: parse(object()), Args: parse(object()), Strict: rapid.Bool().Draw(t, "strict")}
 		got, err := run(source, in)
 		want, wantErr := run("0;"+source, in)
 		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || got.Changed != want.Changed {

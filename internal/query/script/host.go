@@ -182,7 +182,7 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 		rn.stopErr = rn.limitError(HostCalls)
 		return r.throwFatal(rn.stopErr.Error())
 	}
-	values, err := rn.hostValues(args[1:])
+	values, err := rn.hostValues(name, args[1:])
 	if err == nil {
 		var result Value
 		if result, err = rn.callHost(name, values); err == nil {
@@ -200,10 +200,10 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 
 // hostValues converts args by printing and parsing them, so that the host gets no references to the
 // engine's memory.
-func (rn *run) hostValues(args []lib.TJSValue) ([]Value, error) {
+func (rn *run) hostValues(function string, args []lib.TJSValue) ([]Value, error) {
 	values := make([]Value, len(args))
 	for i, arg := range args {
-		text, err := rn.print(arg, false)
+		text, err := rn.printArgument(function, arg)
 		if err != nil {
 			return nil, err
 		}

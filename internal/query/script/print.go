@@ -17,6 +17,12 @@ type printer struct {
 	depth           int
 	valueCount      int  // values printed so far
 	undefinedAsNull bool // print undefined properties as null instead of omitting them
+
+	strict bool // fail with a *valueError for a value without a JSON form; see strict.go
+	// stored is the value that the document had at the place of the value that is printed next, or
+	// the zero Value. Unlike an origin, it is also known inside objects that the script has created.
+	// Only a strict printer uses it.
+	stored jsondoc.Value
 }
 
 // print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
@@ -63,7 +69,11 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 				return true, nil
 			}
 		}
+		start := len(p.out)
 		p.number(f, origin, hasOrigin, !tracksNumberSources)
+		if p.strict && string(p.out[start:]) == "null" {
+			return false, notFiniteError(f)
+		}
 	case lib.EJS_TAG_STRING, lib.EJS_TAG_STRING_ROPE:
 		return true, p.string(v)
 	case lib.EJS_TAG_BIG_INT, lib.EJS_TAG_SHORT_BIG_INT:
@@ -71,6 +81,9 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 	case lib.EJS_TAG_OBJECT:
 		return p.object(v)
 	default:
+		if p.strict && !isUndefined(v) {
+			return false, &valueError{value: "a symbol", cure: "store a string"}
+		}
 		return false, nil
 	}
 	return true, nil
@@ -159,6 +172,7 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 		if !o.materialized {
 			return true, p.lazyObject(o)
 		}
+		p.stored = o.value
 		return true, p.fields(v, o.value)
 	}
 	switch int(lib.XJS_GetClassID(r.tls, v)) {
@@ -167,6 +181,9 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	case lib.EJS_CLASS_ARRAY:
 		return true, p.array(v)
 	default:
+		if p.strict {
+			return true, p.strictObject(v)
+		}
 		return p.stringify(v)
 	}
 }
@@ -189,8 +206,10 @@ func (p *printer) lazyObject(o *lazyObject) error {
 				continue
 			}
 			p.out = append(p.out, raw[copied:from-start]...)
+			p.stored = value.At(i)
 			if _, err := p.value(c.v, jsondoc.Value{}, false); err != nil {
-				return err
+				name, _ := value.Entry(i)
+				return inField(err, name.Str())
 			}
 			copied = to - start
 		}
@@ -210,6 +229,7 @@ type field struct {
 // the text of numbers that are unchanged.
 func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 	r := p.rn.runtime
+	stored := p.stored
 	list, free, err := p.rn.properties(v)
 	if err != nil {
 		return err
@@ -228,12 +248,19 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 		if isException(item) {
 			return p.rn.takeException()
 		}
+		isStored := hasOrigin
+		p.stored = original
+		if p.strict && !hasOrigin {
+			p.stored, isStored = stored.Field(f.name)
+		}
 		ok, err := p.value(item, original, hasOrigin)
 		printAsNull := p.undefinedAsNull && isUndefined(item)
 		r.free(item)
 		switch {
 		case err != nil:
-			return err
+			return inField(err, f.name)
+		case !ok && p.strict && isStored:
+			return inField(&valueError{value: "undefined"}, f.name)
 		case printAsNull:
 			p.out = append(p.out, "null"...)
 		case !ok:
@@ -298,11 +325,16 @@ func sortByOriginalOrder(list []field, origin jsondoc.Value) []field {
 	return sorted
 }
 
-// array appends an array. Elements that have no JSON form are printed as null.
+// array appends an array. Elements that have no JSON form are printed as null, unless the printer
+// is strict.
 func (p *printer) array(v lib.TJSValue) error {
 	r := p.rn.runtime
-	origin := p.rn.arrays[pointerOf(v)]
+	origin, stored := p.rn.arrays[pointerOf(v)], p.stored
 	n, err := p.rn.length(v)
+	replacesItems := false
+	if err == nil && p.strict {
+		replacesItems, err = p.rn.replacesItems(v, n, stored)
+	}
 	if err != nil {
 		return err
 	}
@@ -317,10 +349,17 @@ func (p *printer) array(v lib.TJSValue) error {
 			return p.rn.takeException()
 		}
 		original, hasOrigin := originalElement(origin, int(i), item, &numbers)
+		p.stored = jsondoc.Value{}
+		if replacesItems {
+			p.stored = stored.At(int(i))
+		}
 		ok, err := p.value(item, original, hasOrigin)
 		r.free(item)
+		if err == nil && !ok && p.strict {
+			err = &valueError{value: "undefined", cure: "give a default with ??, or remove the item with splice or filter"}
+		}
 		if err != nil {
-			return err
+			return inItem(err, i)
 		}
 		if !ok {
 			p.out = append(p.out, "null"...)

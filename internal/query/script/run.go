@@ -37,6 +37,10 @@ type Input struct {
 	// 1.50 stays 1.50. Long numbers always keep their text. The option works only on 64-bit
 	// systems.
 	PreserveNumberText bool
+	// Strict makes it an error to leave a value without a JSON form, such as NaN, in `this`, or to
+	// pass one to a host function that writes. An undefined property is omitted as usual, unless it
+	// takes the place of a field of the document. The returned value is not checked.
+	Strict bool
 }
 
 // Result is the result of a run. It owns all of its memory.
@@ -319,7 +323,7 @@ func (rn *run) instantiate(p *Program, factory lib.TJSValue) (lib.TJSValue, erro
 // script, subject to the run's limits.
 func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Result, err error) {
 	if p.kind == PatchBody {
-		if result.Document, err = rn.print(this, false); err != nil {
+		if result.Document, err = rn.printDocument(this); err != nil {
 			return Result{}, err
 		}
 		result.Changed = !bytes.Equal(result.Document, rn.in.Document.Text())
