@@ -10,7 +10,7 @@
 // They are not global, so scripts reach them only through what the prelude defines. The last three
 // parameters are limits from limits.go, where textEasyMax is called textUncheckedMax. The prelude
 // returns nativeVisit, which runtime.prepare keeps for printing values as JSON.
-(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, nativeHasHost, elementsMax, textWorkMax, textEasyMax) {
+(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, nativeHasHost, nativeReferences, elementsMax, textWorkMax, textEasyMax) {
   'use strict';
   const { apply, construct, ownKeys, getPrototypeOf, defineProperty, getOwnPropertyDescriptor } = Reflect;
   const { freeze, create } = Object;
@@ -321,22 +321,9 @@
       return timeSpan((((d * 24 + h) * 60 + m) * 60 + s) * 1e7 + ms * 1e4);
     },
     // loadPath loads the documents whose IDs are at path, such as 'Lines[].Product', in the object
-    // `what`. It returns one document, or an array of them if the path leads through an array.
-    loadPath(what, path) {
-      // After a name with [], an object that lacks the next name is a dictionary.
-      const walk = (value, names, eachItem) => {
-        if (isArray(value)) return value.flatMap((item) => walk(item, names) ?? []);
-        if (value === null || value === undefined) return value;
-        const name = names[0]?.replaceAll('[]', '');
-        if (typeof value === 'object' && value[name] === undefined) {
-          if (name === '$Keys') return walk(Object.keys(value), names.slice(1));
-          if (name === '$Values') return walk(Object.values(value), names.slice(1));
-          if (eachItem) return Object.values(value).flatMap((item) => walk(item, names, true) ?? []);
-        }
-        return names.length === 0 ? value : walk(value[name], names.slice(1), name !== names[0]);
-      };
-      return globalThis.load(walk(what, `${path}`.split('.')) ?? null);
-    },
+    // `what`. It returns one document, or an array of them if the path leads through an array or a
+    // dictionary.
+    loadPath(what, path) { return globalThis.load(nativeReferences(what, `${path}`)); },
   });
   // spatial.distance returns the great-circle distance between two points, by the haversine
   // formula. It treats the earth as a sphere with the mean radius defined by the IUGG, 6371.0088
