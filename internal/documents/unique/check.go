@@ -10,7 +10,8 @@ import (
 )
 
 // Check compares each index with the documents that it has indexed, and yields the first problem of
-// each. Duplicates are not a problem, because an index does not know whether it is enforced.
+// each. Duplicates are not a problem, because an index does not know whether it is enforced. An
+// obsolete index is skipped, because it is rebuilt before it is used.
 func Check(tx storage.Tx, store *docstore.Store) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		indexes, err := List(tx)
@@ -28,7 +29,7 @@ func Check(tx storage.Tx, store *docstore.Store) iter.Seq[error] {
 
 func (x *Index) check(tx storage.Tx, store *docstore.Store) error {
 	h, _, err := x.loadHeader(tx)
-	if err != nil || h.isDeleting {
+	if err != nil || h.isObsolete {
 		return err
 	}
 	want, err := x.checkDocuments(tx, store, h.writtenEtag)

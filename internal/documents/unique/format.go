@@ -20,8 +20,12 @@ const (
 
 	offsetRemovedEtag = 8
 	offsetDuplicates  = 16
-	offsetDeleting    = 24
+	offsetFlag        = 24
 	offsetDefinition  = 25
+
+	// keyVersion ends the stored definition of an index whose entries are usable. It identifies the
+	// way in which key.go computes keys.
+	keyVersion = `,"KeyVersion":2}`
 )
 
 // The kinds of entries, and what follows the kind in their tree keys.
@@ -42,28 +46,36 @@ type header struct {
 	writtenEtag int64 // the position among the collection's documents
 	removedEtag int64 // the position among its tombstones and departures
 	duplicates  int64 // the number of entries of kind duplicateEntry
-	isDeleting  bool  // some entries may be gone, so the others must be deleted too
+	// isObsolete means that the entries must be deleted, because some of them may be gone already, or
+	// because their keys are of another version.
+	isObsolete bool
 }
 
-func appendHeader(dst []byte, h header) []byte {
+// appendHeader appends h and a definition, which is a JSON object.
+//
+// Releases without key versions ignore KeyVersion, and omit it when they write a header. They read
+// the flag as "being deleted". The flag is therefore always set: after a rollback, such a release
+// rebuilds the index instead of comparing its keys with ours.
+func appendHeader(dst []byte, h header, definition []byte) []byte {
 	for _, n := range [...]int64{h.writtenEtag, h.removedEtag, h.duplicates} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(n))
 	}
-	if h.isDeleting {
-		return append(dst, 1)
+	dst = append(append(dst, 1), definition...)
+	if h.isObsolete {
+		return dst
 	}
-	return append(dst, 0)
+	return append(dst[:len(dst)-len("}")], keyVersion...)
 }
 
-func decodeHeader(src []byte) (h header, rest []byte, err error) {
-	if len(src) < offsetDefinition || src[offsetDeleting] > 1 {
+func decodeHeader(src []byte) (h header, definition []byte, err error) {
+	if len(src) < offsetDefinition || src[offsetFlag] > 1 {
 		return h, nil, corruptf("a header is invalid")
 	}
 	return header{
 		writtenEtag: int64(binary.BigEndian.Uint64(src)),
 		removedEtag: int64(binary.BigEndian.Uint64(src[offsetRemovedEtag:])),
 		duplicates:  int64(binary.BigEndian.Uint64(src[offsetDuplicates:])),
-		isDeleting:  src[offsetDeleting] == 1,
+		isObsolete:  !bytes.HasSuffix(src[offsetDefinition:], []byte(keyVersion)),
 	}, src[offsetDefinition:], nil
 }
 
@@ -80,7 +92,7 @@ func (x *Index) putHeader(tx *storage.WriteTx, h header) error {
 	if err != nil {
 		return err
 	}
-	return tree.Put(x.id[:], append(appendHeader(nil, h), x.encoded...))
+	return tree.Put(x.id[:], appendHeader(nil, h, x.encoded))
 }
 
 // List returns the stored indexes. Their definitions have no names.

@@ -1,17 +1,19 @@
 package unique
 
-import (
-	"bytes"
-	"testing"
-)
+import "testing"
 
 func FuzzDecodeHeader(f *testing.F) {
-	f.Add(append(appendHeader(nil, header{writtenEtag: 1, removedEtag: 2, duplicates: 3, isDeleting: true}), "{}"...))
+	definition := []byte(`{"Collection":"a"}`)
+	f.Add(appendHeader(nil, header{writtenEtag: 1, removedEtag: 2, duplicates: 3, isObsolete: true}, definition))
+	f.Add(appendHeader(nil, header{writtenEtag: 1}, definition))
 	f.Add([]byte{0})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		h, rest, err := decodeHeader(data)
-		if got := append(appendHeader(nil, h), rest...); err == nil && !bytes.Equal(got, data) {
-			t.Errorf("the header encodes as %x, want %x", got, data)
+		want, _, err := decodeHeader(data)
+		if err != nil {
+			return
+		}
+		if got, _, err := decodeHeader(appendHeader(nil, want, definition)); err != nil || got != want {
+			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -15,7 +17,7 @@ import (
 type Definition struct {
 	Name          string `json:",omitempty"`
 	Collection    string
-	Fields        []string // paths, as for jsondoc.Value.Walk
+	Fields        []string // paths, as for fieldpath.Parse
 	CaseSensitive bool
 }
 
@@ -23,13 +25,17 @@ type Definition struct {
 // differ only in their names share their entries.
 type Index struct {
 	Definition
-	encoded []byte // the stored form of the definition
+	paths   []fieldpath.Path // of Fields
+	encoded []byte           // the definition as JSON, from which id is derived
 	id      [idBytes]byte
 }
 
 // NewIndex returns the index of d. The first Update creates it in storage.
 func NewIndex(d Definition) *Index {
 	x := &Index{Definition: d}
+	for _, field := range d.Fields {
+		x.paths = append(x.paths, fieldpath.Parse(field))
+	}
 	d.Name = ""
 	d.Collection = string(docstore.FoldCase(d.Collection))
 	x.encoded, _ = json.Marshal(d) // Strings and booleans always encode.
@@ -54,10 +60,10 @@ func (x *Index) IsUpToDate(tx storage.Tx, store *docstore.Store) (bool, error) {
 	return !hasChanges, err
 }
 
-// mustRebuild reports whether the index is partly deleted, or has missed a purged tombstone.
+// mustRebuild reports whether the index is obsolete, or has missed a purged tombstone.
 func (x *Index) mustRebuild(tx storage.Tx, store *docstore.Store, h header) (bool, error) {
 	purged, err := store.CollectionPurgedEtag(tx, x.Collection)
-	return h.isDeleting || purged > h.removedEtag, err
+	return h.isObsolete || purged > h.removedEtag, err
 }
 
 // Update indexes a bounded number of changes, and reports whether the index is then up to date. It
@@ -91,6 +97,9 @@ func (x *Index) Enforce(tx *storage.WriteTx, store *docstore.Store) error {
 	w, err := x.newWriter(tx, store)
 	if err != nil {
 		return err
+	}
+	if w.header.isObsolete {
+		return fault.Errorf(fault.Unavailable, "the index of unique constraint %q must be rebuilt first", x.Name)
 	}
 	for isUpToDate := false; !isUpToDate; {
 		if isUpToDate, err = w.applyChunk(); err != nil {
@@ -148,7 +157,7 @@ func (x *Index) Delete(tx *storage.WriteTx) error {
 		}
 	}
 	if len(suffixes) == updateEntriesMax {
-		return x.putHeader(tx, header{isDeleting: true})
+		return x.putHeader(tx, header{isObsolete: true})
 	}
 	indexes, err := tx.WriteTree(indexesTree)
 	if err != nil {

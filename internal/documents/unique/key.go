@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
@@ -26,8 +26,8 @@ func (x *Index) tuples(d *docstore.Document) (tuples []tuple, isOversized bool) 
 	}
 	values := make([][]jsondoc.Value, len(x.Fields))
 	count := 1
-	for i, field := range x.Fields {
-		fieldpath.Parse(field).Walk(d.Data.Root(), func(v jsondoc.Value) bool {
+	for i, path := range x.paths {
+		path.Walk(d.Data.Root(), func(v jsondoc.Value) bool {
 			if !v.IsNull() {
 				values[i] = append(values[i], v)
 			}
@@ -73,14 +73,19 @@ func (x *Index) key(t tuple) []byte {
 	return key
 }
 
-// appendValue appends the canonical encoding of v. No encoding is a prefix of another.
+// appendValue appends the canonical encoding of v. No encoding is a prefix of another. Any change
+// to the keys of a document needs a new keyVersion.
 func (x *Index) appendValue(dst []byte, v jsondoc.Value) []byte {
 	switch v.Kind() {
 	case jsondoc.String:
-		if x.CaseSensitive {
-			return appendString(dst, v.Bytes(nil))
+		text := v.Bytes(nil)
+		if canonical, isTemporal := scalar.AppendCanonical(nil, text); isTemporal {
+			text = canonical
 		}
-		return appendString(dst, docstore.FoldCase(v.Str()))
+		if !x.CaseSensitive {
+			text = []byte(scalar.FoldCase(string(text)))
+		}
+		return appendString(dst, text)
 	case jsondoc.Number:
 		return appendNumber(dst, string(v.Raw()))
 	case jsondoc.Array:

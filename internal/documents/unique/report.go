@@ -25,6 +25,16 @@ type Duplicate struct {
 	HasMoreIDs bool     `json:"HasMoreIds"`
 }
 
+// CountDuplicates returns the number of values that several of the indexed documents have. It reads
+// only the index's header, and returns 0 if the index is missing or obsolete.
+func (x *Index) CountDuplicates(tx storage.Tx) (int64, error) {
+	h, _, err := x.loadHeader(tx)
+	if h.isObsolete {
+		return 0, err
+	}
+	return h.duplicates, err
+}
+
 // Report returns the duplicates in an index that is up to date. It returns a *ViolationError if a
 // document has too many keys to be compared.
 func (x *Index) Report(tx storage.Tx, store *docstore.Store) (Report, error) {
