@@ -7,4 +7,7 @@ const (
 	// violationsMax and textRunesMax keep an error readable.
 	violationsMax = 20
 	textRunesMax  = 200
+
+	// warningsMax keeps the warnings about one schema readable.
+	warningsMax = 50
 )

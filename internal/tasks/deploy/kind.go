@@ -45,6 +45,8 @@ type Kind struct {
 	// Prepare rejects a change that cannot be applied; its second argument holds every change of
 	// the plan. Prepare may also amend c.Desired and c.Note, or set c.Action to Locked.
 	Prepare func(c *Change, all []*Change) error
+	// Warn, if not nil, describes the parts of a new or changed definition that have no effect.
+	Warn func(c *Change) ([]string, error)
 	// Apply applies a prepared change.
 	Apply func(c *Change) error
 }

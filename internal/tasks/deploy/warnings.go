@@ -42,7 +42,25 @@ func (p Plan) Warnings(files []File, loadSchema func(kind string) ([]byte, error
 		checker.types, _ = schemas[kind]["$defs"].(Object)
 		checker.check("", definition, schemas[kind])
 	}
-	return checker.warnings, nil
+	kindWarnings, err := p.kindWarnings()
+	return append(checker.warnings, kindWarnings...), err
+}
+
+// kindWarnings returns the results of Kind.Warn, each with the name of its file.
+func (p Plan) kindWarnings() (all []string, _ error) {
+	for _, c := range p {
+		if !c.isApplicable() || c.Action == Delete || c.kind.Warn == nil {
+			continue
+		}
+		warnings, err := c.kind.Warn(c)
+		if err != nil {
+			return nil, fmt.Errorf("check %s: %w", c.File, err)
+		}
+		for _, text := range warnings {
+			all = append(all, c.File+": "+text)
+		}
+	}
+	return all, nil
 }
 
 // schemaChecker finds the properties that a JSON Schema forbids, and invalid booleans. It is not a

@@ -43,6 +43,7 @@ func newValidationCommand() *cobra.Command {
 // changeSchemas edits the schemas by collection, and saves them.
 func changeSchemas(cmd *cobra.Command, db cli.Remote, change func(validators cli.Object) error) error {
 	isDisabled := false
+	var saved struct{ Warnings []string }
 	err := updateRecord(cmd.Context(), db, func(record recordSnapshot) error {
 		var configuration cli.Object
 		if err := db.Get(cmd.Context(), validationPath, nil, &configuration); err != nil {
@@ -52,8 +53,9 @@ func changeSchemas(cmd *cobra.Command, db cli.Remote, change func(validators cli
 			return err
 		}
 		isDisabled = configuration["Disabled"] == true
-		return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, record.precondition(), configuration, nil)
+		return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, record.precondition(), configuration, &saved)
 	})
+	cli.PrintWarnings(cli.TerminalSafe(cmd.ErrOrStderr()), saved.Warnings)
 	if isDisabled {
 		cli.Notef(cmd, "Schema validation is disabled for the whole database, so no schema has an effect.")
 	}

@@ -217,8 +217,8 @@ func (h *handler) putRecordField(r *web.Request, name string, value []byte) erro
 }
 
 // putRecordFieldIfMatch is like putRecordField, with the precondition
-// state.PutRecordFields.Expected.
-func (h *handler) putRecordFieldIfMatch(r *web.Request, name string, value []byte, etag uint64) error {
+// state.PutRecordFields.Expected. It adds the warnings to the response.
+func (h *handler) putRecordFieldIfMatch(r *web.Request, name string, value []byte, etag uint64, warnings ...string) error {
 	if len(value) == 0 {
 		value = []byte("null")
 	}
@@ -229,6 +229,7 @@ func (h *handler) putRecordFieldIfMatch(r *web.Request, name string, value []byt
 		return err
 	}
 	r.IntField(`{"RaftCommandIndex":`, int64(result.Index))
+	r.Warnings(warnings)
 	r.Str(`}`)
 	return nil
 }

@@ -33,7 +33,7 @@ func (h *handler) postSchemaValidation(r *web.Request) error {
 		return err
 	}
 	return h.env.WithRecordEtag(r, func(expected uint64) error {
-		return h.putRecordFieldIfMatch(r, state.SchemaValidationProperty, text, expected)
+		return h.putRecordFieldIfMatch(r, state.SchemaValidationProperty, text, expected, validation.Warnings(text)...)
 	})
 }
 

@@ -20,7 +20,7 @@ func (h *handler) validationRoutes() []web.Route {
 			Summary:   "Replaces the schemas of all collections.",
 			Query:     []openapi.Param{web.RequestIDParam, web.RecordEtagParam},
 			Bodies:    []string{"SchemaValidation"},
-			Responses: []string{"200 Decided"},
+			Responses: []string{"200 {RaftCommandIndex: int, Warnings?: string[]}"},
 		},
 		{
 			// The work that a schema demands for one document has no limit, so only administrators may send one.

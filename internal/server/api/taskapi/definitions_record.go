@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
@@ -41,6 +42,12 @@ func (d deployment) policyKind() *deploy.Kind {
 				return d.r.Caller.Check(access.Operate, "")
 			}
 			return nil
+		},
+		Warn: func(c *deploy.Change) ([]string, error) {
+			if dbdef.PolicyFields[c.Name] != state.SchemaValidationProperty {
+				return nil, nil
+			}
+			return validation.Warnings(c.Text()), nil
 		},
 		Apply: func(c *deploy.Change) (err error) {
 			if c.Name == dbdef.ConsistencyFile {
