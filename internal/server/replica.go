@@ -300,7 +300,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	r.clusterTx = s.clusterTx.NewReplica(&r.Replica)
 	r.constraints = constraint.NewReplica(constraint.Options{
 		Replica: &r.Replica, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout,
-		Logger: withhold.For(r.Record).Logger(s.log),
+		Logger: withhold.For(r.Record).Logger(s.log), Hints: &s.hints, Now: s.now,
 	})
 	r.strict = strict.NewReplica(strict.Options{
 		Replica: r.clusterTx, Cluster: s.cluster, Timeout: s.config.Cluster.OperationTimeout, Now: s.now,

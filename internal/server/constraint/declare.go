@@ -21,6 +21,7 @@ import (
 type DuplicatesError struct {
 	Constraint state.UniqueDefinition
 	unique.Report
+	isActive bool // the constraint is in force nevertheless
 }
 
 func (e *DuplicatesError) Kind() fault.Kind { return fault.Conflict }
@@ -30,8 +31,12 @@ func (e *DuplicatesError) Error() string {
 	if e.TotalDuplicates == 1 {
 		noun = "value"
 	}
-	return fmt.Sprintf("collection %q has %d duplicate %s of %s: change or delete the documents, then add the constraint again",
-		e.Constraint.Collection, e.TotalDuplicates, noun, strings.Join(e.Constraint.Fields, " and "))
+	next := ", then add the constraint again"
+	if e.isActive {
+		next = "; the constraint remains active"
+	}
+	return fmt.Sprintf("collection %q has %d duplicate %s of %s: change or delete the documents%s",
+		e.Constraint.Collection, e.TotalDuplicates, noun, strings.Join(e.Constraint.Fields, " and "), next)
 }
 
 // ParseDefinition parses and checks a definition in JSON. It rejects unknown properties, which may
@@ -135,7 +140,10 @@ func (r *Replica) DryRun(ctx context.Context, d state.UniqueDefinition) error {
 	if err := r.db.Do(ctx, &find); err != nil || find.Out.TotalDuplicates == 0 {
 		return err
 	}
-	return &DuplicatesError{Constraint: d, Report: find.Out}
+	isActive := slices.ContainsFunc(r.List(), func(c state.UniqueConstraint) bool {
+		return c.State == state.UniqueActive && x.Equal(newIndex(c.UniqueDefinition))
+	})
+	return &DuplicatesError{Constraint: d, Report: find.Out, isActive: isActive}
 }
 
 // Remove removes the named constraint in any state. It needs a majority, but no current replica.

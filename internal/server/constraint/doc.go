@@ -3,5 +3,6 @@
 // docs/internals/adr/0156 explains the design.
 //
 // Start at Replica.Declare. A Replica starts one goroutine when it first has a unique index. That
-// goroutine updates and deletes indexes, and completes declarations whose request has ended.
+// goroutine updates and deletes indexes, reports duplicates in active constraints, and completes
+// declarations whose request has ended.
 package constraint

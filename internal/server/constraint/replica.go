@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -21,6 +22,8 @@ type Options struct {
 	Cluster *cluster.Cluster
 	Timeout time.Duration // limits each proposal
 	Logger  *slog.Logger
+	Hints   *alert.Hints
+	Now     func() time.Time
 }
 
 // Replica manages the unique constraints of one open replica. It is safe for concurrent use.
@@ -30,6 +33,10 @@ type Replica struct {
 	cluster *cluster.Cluster
 	timeout time.Duration
 	log     *slog.Logger
+	hints   *alert.Hints
+	now     func() time.Time
+
+	duplicates map[string]int64 // the last reported counts, by constraint; the goroutine owns it
 
 	enforced database.UniqueConstraints // a cache that the committer owns
 	wake     chan struct{}              // wakes the goroutine; capacity 1
@@ -50,6 +57,8 @@ func NewReplica(o Options) *Replica {
 		cluster: o.Cluster,
 		timeout: o.Timeout,
 		log:     o.Logger.With("db", o.Replica.Record.Name),
+		hints:   o.Hints,
+		now:     o.Now,
 		wake:    make(chan struct{}, 1),
 	}
 	r.db.SetUniqueConstraints(r.enforcedConstraints)
@@ -135,7 +144,11 @@ func (r *Replica) run(ctx context.Context) {
 	var pending []state.UniqueConstraint // the unfinished declarations when takeover was started
 	for ctx.Err() == nil {
 		committed := r.db.NextCommit()
-		if err := r.updateIndexes(ctx); err != nil && ctx.Err() == nil {
+		err := r.updateIndexes(ctx)
+		if err == nil {
+			err = r.reportDuplicates()
+		}
+		if err != nil && ctx.Err() == nil {
 			r.log.Warn("failed to update unique indexes", "err", err)
 			sleep(ctx, retryDelay)
 			continue
@@ -147,7 +160,12 @@ func (r *Replica) run(ctx context.Context) {
 				takeover = time.After(takeoverDelay)
 			}
 		}
+		var renewHint <-chan time.Time
+		if len(r.duplicates) > 0 {
+			renewHint = time.After(alert.HintLifetime / 2)
+		}
 		select {
+		case <-renewHint:
 		case <-committed:
 			sleep(ctx, updateInterval)
 		case <-takeover:

@@ -19,7 +19,9 @@ type uniqueConstraint struct {
 	Name, Collection string
 	Fields           []string
 	CaseSensitive    bool
-	State            string `json:",omitempty"`
+	State            string                     `json:",omitempty"`
+	TotalDuplicates  int64                      `json:",omitempty"`
+	Hints            []struct{ Message string } `json:",omitempty"`
 }
 
 func newUniqueCommand() *cobra.Command {
@@ -72,6 +74,9 @@ func newUniqueAddCommand() *cobra.Command {
 			if remote, ok := errors.AsType[*cli.RemoteError](err); ok && len(remote.Duplicates) > 0 {
 				return errors.Join(err, showDuplicates(cmd, remote.Duplicates))
 			}
+			for _, hint := range added.Hints {
+				fmt.Fprintln(cmd.ErrOrStderr(), "hint:", cli.OneLine(hint.Message))
+			}
 			if isDryRun {
 				return cli.PrintIfOK(cmd, err, "No duplicates found. Nothing was changed.")
 			}
@@ -115,6 +120,7 @@ func listUniqueConstraints(cmd *cobra.Command, db cli.Remote, _ []string) error 
 			Name, Collection, Fields string
 			CaseSensitive            bool
 			State                    string
-		}{c.Name, c.Collection, strings.Join(c.Fields, ", "), c.CaseSensitive, c.State}
+			Duplicates               int64
+		}{c.Name, c.Collection, strings.Join(c.Fields, ", "), c.CaseSensitive, c.State, c.TotalDuplicates}
 	}, cli.FullTable)
 }

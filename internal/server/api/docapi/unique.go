@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/constraint"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -17,11 +18,16 @@ func (h *handler) getUniqueConstraints(r *web.Request) error {
 	}
 	type result struct {
 		state.UniqueDefinition
-		State state.UniqueState
+		State           state.UniqueState
+		TotalDuplicates int64
 	}
 	results := []result{}
 	for _, c := range constraints.List() {
-		results = append(results, result{c.UniqueDefinition, c.State})
+		duplicates, err := constraints.CountDuplicates(c.UniqueDefinition)
+		if err != nil {
+			return err
+		}
+		results = append(results, result{c.UniqueDefinition, c.State, duplicates})
 	}
 	return r.JSON(struct{ Results []result }{results})
 }
@@ -43,6 +49,10 @@ func (h *handler) putUniqueConstraint(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	hints, err := constraints.Hints(r.HTTP.Context(), definition)
+	if err != nil {
+		return err
+	}
 	run := constraints.Declare
 	if isDryRun {
 		run = constraints.DryRun
@@ -50,7 +60,10 @@ func (h *handler) putUniqueConstraint(r *web.Request) error {
 	if err := run(r.HTTP.Context(), definition); err != nil {
 		return err
 	}
-	return r.JSON(definition)
+	return r.JSON(struct {
+		state.UniqueDefinition
+		Hints []schema.Hint `json:",omitempty"`
+	}{definition, hints})
 }
 
 func (h *handler) deleteUniqueConstraint(r *web.Request) error {

@@ -13,7 +13,7 @@ func (h *handler) uniqueRoutes() []web.Route {
 			Handler: h.getUniqueConstraints,
 			Summary: "Lists the unique constraints.",
 			Responses: []string{"200 {Results: {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, " +
-				"State: 'Building' | 'Validating' | 'Active'}[]}"},
+				"State: 'Building' | 'Validating' | 'Active', TotalDuplicates: int}[]}"},
 		},
 		{
 			Method: "PUT", Path: "/databases/{db}/admin/unique-constraints", Permission: access.AdminDatabase,
@@ -21,7 +21,7 @@ func (h *handler) uniqueRoutes() []web.Route {
 			Summary:   "Adds a unique constraint to a strict database, unless documents violate it.",
 			Query:     []openapi.Param{{"dryRun", "bool", "only look for duplicates"}},
 			Bodies:    []string{"UniqueConstraint"},
-			Responses: []string{"200 UniqueConstraint"},
+			Responses: []string{"200 {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, Hints?: Hint[]}"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/unique-constraints", Permission: access.AdminDatabase,

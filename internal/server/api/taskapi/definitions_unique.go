@@ -38,6 +38,7 @@ func (d deployment) uniqueConstraintKind() *deploy.Kind {
 			}
 			return d.record.CheckNewUniqueConstraint(definition)
 		},
+		Warn: d.uniqueConstraintWarnings,
 		Apply: func(c *deploy.Change) error {
 			ctx := d.r.HTTP.Context()
 			constraints, err := d.server.Constraints(ctx, d.record.Name)
@@ -51,4 +52,18 @@ func (d deployment) uniqueConstraintKind() *deploy.Kind {
 			return constraints.Declare(ctx, definition)
 		},
 	}
+}
+
+func (d deployment) uniqueConstraintWarnings(c *deploy.Change) (warnings []string, _ error) {
+	ctx := d.r.HTTP.Context()
+	constraints, err := d.server.Constraints(ctx, d.record.Name)
+	if err != nil {
+		return nil, err
+	}
+	definition, _ := constraint.ParseDefinition(c.Text())
+	hints, err := constraints.Hints(ctx, definition)
+	for _, hint := range hints {
+		warnings = append(warnings, hint.Message)
+	}
+	return warnings, err
 }

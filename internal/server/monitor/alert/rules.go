@@ -48,6 +48,7 @@ const (
 	SpaceHeldBack       Name = "SpaceHeldBack"
 	TaskBehind          Name = "TaskBehind"
 	TaskFailing         Name = "TaskFailing"
+	UniqueDuplicates    Name = "UniqueDuplicates"
 	UnsafeSetting       Name = "UnsafeSetting"
 	UnusedIndex         Name = "UnusedIndex"
 	WriteStall          Name = "WriteStall"
@@ -352,6 +353,13 @@ var rules = []Rule{
 		Condition: "A query took longer than `Monitoring.SlowQueryInMs`.",
 		Cause:     "The query scans or skips many documents, or waits for an index.",
 		Cure:      "Follow the advice of `rookery operation shapes URL/DATABASE`.",
+	},
+	{
+		Name: UniqueDuplicates, Severity: Hint, scope: clusterScope, check: checkHint,
+		Condition: "Documents share a value although a unique constraint is active.",
+		Cause:     "They were restored, or were written by a version that told their values apart.",
+		Cure: "Find the constraint with `rookery unique list URL/DATABASE`, and list the documents by adding it " +
+			"again with `--dry-run`. Then change or delete them.",
 	},
 	{
 		Name: UnusedIndex, Severity: Hint, scope: clusterScope, check: checkHint,
