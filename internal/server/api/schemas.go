@@ -41,7 +41,8 @@ func sharedTypes() []openapi.Type {
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]},
 			TimeSeriesIncludes?: {[id]: {[name]: Range[]}}, CompareExchangeValueIncludes?: {[key]: CompareExchange}}`},
 		{Name: "RevisionInclude", Definition: `{Id: string, ChangeVector: string, Revision: Document, Before?: time}`},
-		{Name: "Put", Definition: `{Id: string, ChangeVector: string}`},
+		{Name: "Put", Definition: `{Id: string, ChangeVector: string,
+			Hints?: {Kind: 'MissingCollection' | 'DisabledFeature', Name: string, Suggestion?: string, Message: string}[]}`},
 		{Name: "Script", Description: "A script, and the values that it gets as args.", Definition: `{Script: string, Values?: object | null}`},
 		{
 			Name: "JsonPatch", Description: "Operations of RFC 6902.",

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server/api/render"
@@ -289,16 +290,26 @@ func (h *handler) putDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if r.Params.Has("collection") {
+		if doc, err = withCollection(doc, r.Params.Get("collection")); err != nil {
+			return err
+		}
+	}
 	cmd := database.Put{In: docstore.Put{ID: r.Params.Get("id"), Expected: readPrecondition(r), Data: doc}}
 	if err := h.executor.Do(r.HTTP.Context(), r.DB, &cmd); err != nil {
 		return err
 	}
+	hints := h.putHints(r, &cmd)
 	bufpool.Put(doc)
 	r.Status = http.StatusCreated
 	r.Str(`{"Id":`)
 	r.Quote(cmd.Out.ID)
 	r.Str(`,"ChangeVector":`)
 	r.Quote(cmd.Out.ChangeVector)
+	if len(hints) > 0 {
+		r.Str(`,"Hints":`)
+		r.Raw(state.MustMarshal(hints))
+	}
 	r.Str(`}`)
 	return nil
 }

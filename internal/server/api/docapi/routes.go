@@ -178,6 +178,7 @@ func (h *handler) documentRoutes() []web.Route {
 			Summary: "Stores a document.",
 			Query: []openapi.Param{
 				{"id", "string", "the document ID: empty for a GUID; ending with / for a number from the server, with | for an identity"},
+				{"collection", "string", "the collection, if the document's metadata names none"},
 			},
 			Headers:   []string{"If-Match"},
 			Bodies:    []string{"Document"},
