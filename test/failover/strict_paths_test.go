@@ -56,7 +56,7 @@ func TestStrict_OperationsSplitLargeTransactions(t *testing.T) {
 		f("POST /admin/restore/documents", `{"BackupLocation":"/b","Into":"shop","Collection":"Items"}`, http.StatusOK)
 
 		c.mustDo("a", "POST", "/databases/shop/admin/revisions/config", `{"Default":{}}`)
-		f("PATCH /databases/shop/queries", `{"Query":{"Query":"from Items update { this.N++ }"}}`, http.StatusOK)
+		f("PATCH /databases/shop/queries", `{"Query":{"Query":"from Items update { this.N = (this.N ?? 0) + 1 }"}}`, http.StatusOK)
 		beforeDeletion := time.Now().Add(time.Second).UTC().Format(time.RFC3339)
 		deleteAll()
 		f("POST /databases/shop/revisions/revert", `{"Time":"`+beforeDeletion+`"}`, http.StatusOK)

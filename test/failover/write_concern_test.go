@@ -80,7 +80,7 @@ func writeSamples() []writeSample {
 		{"GET /hilo/next", "?tag=items", ""},
 		{"POST /smuggler/import", "?format=lines", `{"@metadata":{"@id":"items/3","@collection":"Items"}}`},
 		{"POST /transactions/replay", "", "{recording}"},
-		{"PATCH /queries", "", `{"Query":{"Query":"from Items update { this.N++ }"}}`},
+		{"PATCH /queries", "", `{"Query":{"Query":"from Items update { this.N = (this.N ?? 0) + 1 }"}}`},
 		{"POST /revisions/revert/docs", "", `{"IdToChangeVector":{"items/1":"{vector}"}}`},
 		{"POST /revisions/revert", "", `{"Time":"2000-01-01T00:00:01Z"}`},
 		{"POST /admin/revisions/config/enforce", "", `{}`},
@@ -236,7 +236,7 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 		// database's settings, after which a write needs no majority either.
 		c.wantAcknowledged("a", "GET /databases/broken/stats", "")
 		c.wantAcknowledged("a", "PUT /databases/broken/cmpxchg?key=k&index=0", `{"Object":1}`)
-		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N++"}}`)
+		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N = 1"}}`)
 		c.wantAcknowledged("a", "POST /databases/broken/smuggler/import?format=lines&dryRun=true", itemDoc)
 		c.wantAcknowledged("a", "PUT /databases/broken/admin/configuration/settings", `{"Consistency.WriteConcern":null}`)
 		c.wantAcknowledged("a", "PUT /databases/broken/docs?id=local", itemDoc)
