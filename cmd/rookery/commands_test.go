@@ -144,7 +144,7 @@ func TestUnique_SwitchesTheModeOnRequest(t *testing.T) {
 	expect(2, "--make-strict", "unique add", "Nests", "Number")
 	expect(0, "added", "unique add", "Nests", "Number", "--make-strict")
 	expect(0, "removed", "unique remove", "Nests/Number")
-	expect(0, `Did you mean "LastName"?`, "unique add", "Employees", "Lastname", "--dry-run")
+	expect(0, `Did you mean "Name"?`, "unique add", "Herons", "name", "--dry-run")
 	expect(0, "saved", "settings unset", "Consistency.Mode", "--force")
 	expect(0, "Available", "settings get", "Consistency.Mode")
 }

@@ -53,7 +53,8 @@ func changeSchemas(cmd *cobra.Command, db cli.Remote, change func(validators cli
 			return err
 		}
 		isDisabled = configuration["Disabled"] == true
-		return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, record.precondition(), configuration, &saved)
+		return db.SendJSON(cmd.Context(), http.MethodPost, "/admin"+validationPath, record.precondition(),
+			configuration, &saved)
 	})
 	cli.PrintWarnings(cli.TerminalSafe(cmd.ErrOrStderr()), saved.Warnings)
 	if isDisabled {
