@@ -3,6 +3,7 @@ package shape
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -18,6 +19,14 @@ type Counters struct {
 	Skipped    int64
 	StaleCalls int64 // calls that read a stale index
 	Waits      int64 // calls that waited longer than staleWaitMax for a stale index
+	HintCalls  int64 // calls that had a hint
+}
+
+// HintCount counts the executions of a shape that had a hint of one kind.
+type HintCount struct {
+	Kind       string
+	Calls      int64
+	LastSeenAt time.Time
 }
 
 // Stats holds the statistics of a shape.
@@ -31,6 +40,7 @@ type Stats struct {
 	Index         string // the index that the shape read last; empty if it read none
 	Marks         []Mark
 	Advice        []Advice
+	Hints         []HintCount // in the order of their first occurrence
 }
 
 // entry is the state of a shape in a Table, whose mutex guards it.
@@ -46,6 +56,7 @@ type entry struct {
 	indexChanged *Mark
 	slower       *Mark
 	advice       []Advice // at most one of each kind; Text is empty if the kind cannot help the shape
+	hints        []HintCount
 }
 
 func (e *entry) count(x *Execution) {
@@ -60,6 +71,12 @@ func (e *entry) count(x *Execution) {
 	if x.StaleWait > staleWaitMax {
 		c.Waits++
 	}
+	if len(x.HintKinds) > 0 {
+		c.HintCalls++
+	}
+	for _, kind := range x.HintKinds {
+		e.addHints(HintCount{Kind: kind, Calls: 1, LastSeenAt: x.StartedAt.UTC()})
+	}
 	if x.Err != nil {
 		c.Errors++
 		e.lastError = errorKind(x.Err)
@@ -67,6 +84,19 @@ func (e *entry) count(x *Execution) {
 	e.durations.Observe(x.Duration)
 	e.longest = max(e.longest, x.Duration)
 	e.lastCalledAt = x.StartedAt
+}
+
+// addHints adds count to the count of its kind.
+func (e *entry) addHints(count HintCount) {
+	i := slices.IndexFunc(e.hints, func(other HintCount) bool { return other.Kind == count.Kind })
+	if i < 0 {
+		e.hints = append(e.hints, count)
+		return
+	}
+	e.hints[i].Calls += count.Calls
+	if count.LastSeenAt.After(e.hints[i].LastSeenAt) {
+		e.hints[i].LastSeenAt = count.LastSeenAt
+	}
 }
 
 // merge adds the counts of other to e.
@@ -79,6 +109,10 @@ func (e *entry) merge(other *entry) {
 	c.Skipped += other.counters.Skipped
 	c.StaleCalls += other.counters.StaleCalls
 	c.Waits += other.counters.Waits
+	c.HintCalls += other.counters.HintCalls
+	for _, count := range other.hints {
+		e.addHints(count)
+	}
 	e.durations.Merge(&other.durations)
 	e.longest = max(e.longest, other.longest)
 	if other.lastCalledAt.After(e.lastCalledAt) {
@@ -99,6 +133,7 @@ func (e *entry) stats(cutoff time.Time) Stats {
 		LastError:    e.lastError,
 		Index:        e.index,
 		Advice:       e.adviceSince(cutoff),
+		Hints:        slices.Clone(e.hints),
 	}
 	for _, mark := range [...]*Mark{e.indexChanged, e.slower} {
 		if mark != nil && !mark.At.Before(cutoff) {

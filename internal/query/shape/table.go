@@ -41,6 +41,8 @@ type Execution struct {
 	PageMatches int64 // matches on the requested page, even if the client had them in its cache
 	Scanned     int64 // matches that the filter clause read
 	Skipped     int64 // matches before the requested page
+
+	HintKinds []string // the distinct kinds of the query's hints
 }
 
 // Table holds the query statistics of one database on one node. It is safe for concurrent use.

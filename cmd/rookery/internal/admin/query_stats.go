@@ -18,7 +18,8 @@ func newQueryStatsCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.WithLongHelp(
 			newQueryListCommand("shapes", "List the queries that took the most time", "/debug/queries/shapes", (*shapeInfo).row),
-			"A shape is a query without its values. Each node counts its own queries, since it opened the database."),
+			"A shape is a query without its values. Each node counts its own queries, since it opened the database.\n"+
+				"A note such as OpenRange:3 means that three calls had a hint of that kind."),
 		cli.WithLongHelp(
 			newQueryListCommand("slow-queries", "List the latest slow queries", "/debug/queries/slow", (*slowQueryInfo).row),
 			"Each node keeps the last 256 queries that took at least Monitoring.SlowQueryInMs, without their values."),
@@ -50,12 +51,21 @@ type shapeInfo struct {
 	Calls, Errors, Results, Scanned int64
 	TotalInMs, P50InMs, P99InMs     float64
 	Marks, Advice                   []struct{ Kind, Text, Query string }
+	Hints                           []hintCount
+}
+
+type hintCount struct {
+	Kind  string
+	Calls int64
 }
 
 func (s *shapeInfo) row() any {
 	var notes []string
 	for _, note := range slices.Concat(s.Marks, s.Advice) {
 		notes = append(notes, note.Kind)
+	}
+	for _, hint := range s.Hints {
+		notes = append(notes, hint.Kind+":"+strconv.FormatInt(hint.Calls, 10))
 	}
 	return struct{ TotalInMs, Calls, P50InMs, P99InMs, Errors, Results, Scanned, Notes, Kind, Shape any }{
 		s.TotalInMs, s.Calls, s.P50InMs, s.P99InMs, s.Errors, s.Results, s.Scanned, strings.Join(notes, " "), s.Kind, s.Shape,

@@ -29,7 +29,8 @@ func (h *handler) shapeRoutes() []web.Route {
 			Responses: []string{`200 {NodeTag: string, Since: time, Calls: int, TotalInMs: number, TotalResults: int, ` +
 				`Results: {Id: string, ` + kind + `, Shape: string, Calls: int, Errors: int, LastError?: string, ` +
 				`TotalInMs: number, P50InMs: number, P99InMs: number, MaxInMs: number, LastCalledAt: time, ` + work +
-				`, StaleCalls: int, Waits: int, Marks?: {Kind: 'IndexChanged' | 'Slower', At: time, Text: string}[], ` + advice + `}[]}`},
+				`, StaleCalls: int, Waits: int, HintCalls: int, Hints?: {Kind: string, Calls: int, LastSeenAt: time}[], ` +
+				`Marks?: {Kind: 'IndexChanged' | 'Slower', At: time, Text: string}[], ` + advice + `}[]}`},
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/debug/queries/slow", Permission: access.ReadDatabase,
@@ -60,10 +61,11 @@ type shapeStats struct {
 	TotalInMs, P50InMs, P99InMs, MaxInMs float64
 
 	LastCalledAt time.Time
-	LastError    string         `json:",omitempty"`
-	IndexName    string         `json:",omitempty"`
-	Marks        []shape.Mark   `json:",omitempty"`
-	Advice       []shape.Advice `json:",omitempty"`
+	LastError    string            `json:",omitempty"`
+	IndexName    string            `json:",omitempty"`
+	Marks        []shape.Mark      `json:",omitempty"`
+	Advice       []shape.Advice    `json:",omitempty"`
+	Hints        []shape.HintCount `json:",omitempty"`
 }
 
 // slowQuery is the JSON form of shape.SlowQuery.
@@ -109,7 +111,7 @@ func (h *handler) getShapes(r *web.Request) error {
 			TotalInMs: roundedMs(s.TotalSeconds), MaxInMs: roundedMs(s.Max.Seconds()),
 			P50InMs: roundedMs(s.P50.Seconds()), P99InMs: roundedMs(s.P99.Seconds()),
 			LastCalledAt: s.LastCalledAt.UTC(), LastError: s.LastError,
-			IndexName: s.Index, Marks: s.Marks, Advice: s.Advice,
+			IndexName: s.Index, Marks: s.Marks, Advice: s.Advice, Hints: s.Hints,
 		})
 	}
 	return r.JSON(struct {
