@@ -215,7 +215,7 @@ func Open(o Options) (*Server, error) {
 	s.pageMemory = secret.NewArena(secret.Options{})
 	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Now: o.Now})
 	s.executor = executor.New(executor.Options{
-		Node: s, Now: o.Now,
+		Node: s, Now: o.Now, FailOnHints: o.Config.Queries.FailOnHintsFor,
 		Embeddings: func(database string) embedding.Generator { return s.ongoing.Embeddings(database) },
 	})
 	ctx, cancel := context.WithCancel(context.Background())

@@ -136,6 +136,7 @@ func statusFor(err error) web.ErrorStatus {
 		web.IsError[*query.ParameterError](err),
 		web.IsError[*query.InvalidError](err),
 		web.IsError[*query.MissingFieldError](err),
+		web.IsError[*executor.HintError](err),
 		web.IsError[*inverted.QueryError](err):
 		status.Type = exceptionPrefix + "InvalidQueryException"
 	case web.IsError[*query.UnknownSorterError](err):
@@ -316,6 +317,10 @@ func appendError(r *web.Request, typ, message string, err error) {
 	}
 	if changed, ok := errors.AsType[*database.ReadSetChangedError](err); ok {
 		docapi.WriteReadSetConflict(r, changed)
+	}
+	if refused, ok := errors.AsType[*executor.HintError](err); ok {
+		r.Str(`,"Hints":`)
+		r.Raw(state.MustMarshal(refused.Hints))
 	}
 	docapi.WriteUniqueViolation(r, err)
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {

@@ -2,7 +2,9 @@ package api
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/server/api/queryapi"
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -19,7 +21,7 @@ func sharedTypes() []openapi.Type {
 			type: string, title: string, status: int, detail: string, TraceId?: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object,
 			Output?: string[], Constraint?: UniqueConstraint, OtherId?: string,
-			TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
+			Hints?: Hint[], TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
 		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool}`},
 		{
 			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",
@@ -68,8 +70,10 @@ func sharedTypes() []openapi.Type {
 			Definition: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`,
 		},
 		{
-			Name: "Hint", Description: "A name in a query that is probably a mistake.",
-			Definition: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`,
+			Name: "Hint", Description: "A part of a query that is probably a mistake. Query is the whole query as it was " +
+				"probably meant, and takes the same parameters.",
+			Definition: `{Kind: '` + strings.Join(schema.HintKinds(), "' | '") +
+				`', Name: string, Suggestion?: string, Message: string, Query?: string}`,
 		},
 		{Name: "Rows", Definition: `{Results: Document[], TotalResults: int, LongTotalResults: int, CappedMaxResults?: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},

@@ -1,10 +1,20 @@
 package config
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
 
-// Queries holds the settings of the query statistics.
+	"github.com/rookerydb/rookery/internal/query/schema"
+)
+
+// FailOnHintsKey is the key of the setting that turns hints into errors.
+const FailOnHintsKey = "Query.FailOnHints"
+
+// Queries holds the settings of queries and their statistics.
 type Queries struct {
-	SlowAfter time.Duration // a query that takes at least this long is logged; 0 logs all queries
+	SlowAfter   time.Duration // a query that takes at least this long is logged; 0 logs all queries
+	FailOnHints []string      // the kinds of hints for which a query is refused
 }
 
 func querySettings() []Setting {
@@ -13,5 +23,53 @@ func querySettings() []Setting {
 		Default: "100", Min: 0, Max: 86_400_000,
 		Doc:   "A query that takes at least this long enters the [slow-query log](../operate/slow-queries.md). 0 logs every query.",
 		store: func(c *Config, v value) { c.Queries.SlowAfter = v.duration() },
+	}, {
+		Key: FailOnHintsKey, IfMisconfigured: Loud, Type: Text, PerDatabase: true, Default: "false",
+		Doc: "Refuses a query, patch or delete that has a [hint](query-hints.md#turn-hints-into-errors): `true` for " +
+			"every hint, or kinds separated by commas, such as `AmbiguousName,OpenRange`. " +
+			"Changing it for a database needs no reload.",
+		check: func(text string) string {
+			if _, ok := parseHintKinds(text); ok {
+				return ""
+			}
+			return "true, false, or kinds of hints separated by commas: " + strings.Join(schema.HintKinds(), ", ")
+		},
+		store: func(c *Config, v value) { c.Queries.FailOnHints, _ = parseHintKinds(v.text) },
 	}}
+}
+
+// parseHintKinds returns the kinds that a value of Query.FailOnHints selects, in their usual
+// spelling. It also accepts semicolons, with which an array in a settings file is joined.
+func parseHintKinds(text string) (kinds []string, ok bool) {
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "", "false":
+		return nil, true
+	case "true":
+		return schema.HintKinds(), true
+	}
+	known := schema.HintKinds()
+	for name := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == ';' || r == ' ' }) {
+		i := slices.IndexFunc(known, func(kind string) bool { return strings.EqualFold(kind, name) })
+		if i < 0 {
+			return nil, false
+		}
+		kinds = append(kinds, known[i])
+	}
+	return kinds, len(kinds) > 0
+}
+
+// FailOnHintsFor returns FailOnHints for a database with the given overrides. It agrees with
+// Config.ForDatabase, but is cheap enough to call for a query. The caller must not modify the result.
+func (q Queries) FailOnHintsFor(overrides map[string]string) []string {
+	kinds, chosenKey := q.FailOnHints, ""
+	for key, text := range overrides {
+		// Of several spellings of the key, the one that sorts last wins.
+		if text == "" || key < chosenKey || !strings.EqualFold(key, FailOnHintsKey) {
+			continue
+		}
+		if own, ok := parseHintKinds(text); ok {
+			kinds, chosenKey = own, key
+		}
+	}
+	return kinds
 }

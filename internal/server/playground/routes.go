@@ -92,7 +92,7 @@ var databaseRoutes = map[string]string{
 	"/admin/timeseries/policy":          "PUT DELETE",
 
 	"/queries":                  "GET POST PATCH DELETE",
-	"/queries/test":             "PATCH",
+	"/queries/test":             "PATCH DELETE",
 	"/streams/queries":          "GET POST",
 	"/indexes":                  "GET PUT DELETE RESET",
 	"/indexes/has-changed":      "POST",

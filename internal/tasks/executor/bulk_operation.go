@@ -1,9 +1,7 @@
 package executor
 
 import (
-	"cmp"
 	"context"
-	"strings"
 	"sync"
 	"time"
 
@@ -91,50 +89,6 @@ func (u *Update) newPatch(id string) *database.Patch {
 	c := &database.Patch{In: u.patchTemplate}
 	c.In.ID, c.In.IgnoreStepLimit = id, u.IgnoreStepLimit
 	return c
-}
-
-// DryRunResult describes what an update would do.
-type DryRunResult struct {
-	Total     int64 // number of documents that the query matches
-	IndexName string
-	Stale     bool
-	Hints     []schema.Hint
-	ID        string        // the document that Outcome describes; empty if there is none
-	Outcome   patch.Outcome // includes the document before and after the patch
-}
-
-// DryRun reports what the update would do to the document with the given ID or, if id is empty, to
-// the first match of the query. It writes nothing.
-func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, err error) {
-	q := *u.query
-	q.Page.ForceDocuments = true
-	q.SkipStats = true
-	err = q.Run(ctx, func(result *query.Result) error {
-		for row, err := range result.Rows() {
-			if err == nil && !row.IsDocument() {
-				err = &MapReduceError{Index: result.IndexName}
-			}
-			if err != nil {
-				return err
-			}
-			if id == "" {
-				id = strings.Clone(row.Document.ID)
-			}
-			break
-		}
-		dryRun = DryRunResult{Total: result.MatchesOnPage(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
-		return nil
-	})
-	if err != nil || id == "" {
-		return dryRun, err
-	}
-	c := u.newPatch(id)
-	c.In.Show = patch.Show{Modified: true, Original: true}
-	if err := u.query.Source.DB.DryRunPatch(ctx, c); err != nil {
-		return dryRun, u.locateError(err)
-	}
-	dryRun.ID, dryRun.Outcome = cmp.Or(c.Out.ID, id), c.Out
-	return dryRun, nil
 }
 
 // Run changes the documents, and returns how many it has processed, including documents that were

@@ -9,6 +9,8 @@
 //     no document has are left out of an auto-index (absent_fields.go).
 //   - Executor.Update and Executor.Delete (bulk_operation.go) prepare a BulkOperation: an operation that patches
 //     or deletes all documents that a query matches, and reports its progress.
+//   - BulkOperation.Count and Update.DryRun (dry_run.go) report what an operation would do.
+//   - Query.checkHints (hints.go) refuses a query that has a hint of Options.FailOnHints.
 //   - Query.observe (observe.go) measures each query and BulkOperation, and records it in the shape.Table
 //     of its database.
 //   - Executor.Do (ids.go) completes IDs such as "users|" with the next value of an identity, which

@@ -37,21 +37,27 @@ type Options struct {
 	Now  func() time.Time
 	// Embeddings returns the embeddings tasks of a database. It may be nil.
 	Embeddings func(database string) embedding.Generator
+	// FailOnHints returns the kinds of hints for which a query is refused, in a database that has the
+	// given settings. If it is nil, no query is refused.
+	FailOnHints func(settings map[string]string) []string
 }
 
 // Executor runs queries and commands on the databases of one node. It is safe for concurrent use.
 type Executor struct {
-	node       Node
-	now        func() time.Time
-	embeddings func(database string) embedding.Generator
-	queries    running.Registry
-	shapes     sync.Map // *shape.Table by *database.DB; see Track
+	node        Node
+	now         func() time.Time
+	embeddings  func(database string) embedding.Generator
+	failOnHints func(settings map[string]string) []string
+	queries     running.Registry
+	shapes      sync.Map // *shape.Table by *database.DB; see Track
 
 	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
 
 // New returns an executor. It starts no goroutines.
-func New(o Options) *Executor { return &Executor{node: o.Node, now: o.Now, embeddings: o.Embeddings} }
+func New(o Options) *Executor {
+	return &Executor{node: o.Node, now: o.Now, embeddings: o.Embeddings, failOnHints: o.FailOnHints}
+}
 
 // Running returns the registry of running queries, for listing and killing them.
 func (e *Executor) Running() *running.Registry { return &e.queries }

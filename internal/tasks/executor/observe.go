@@ -101,6 +101,7 @@ func (q *Query) observeResult() {
 	x.Scanned = q.result.Scanned
 	x.Skipped = q.result.MatchesBeforePage()
 	x.Stale = q.result.Stale
+	x.HintKinds = hintKinds(q.result.Hints)
 	q.result = nil
 }
 

@@ -30,6 +30,8 @@ type Request struct {
 	// SkipStatistics means that the client does not need the total. A caller that does not need it
 	// either sets Page.SkipTotal.
 	SkipStatistics bool
+	// AllowHints exempts the request from Options.FailOnHints.
+	AllowHints bool
 }
 
 // NewRequest returns a request for all results that does not wait for a stale index.
@@ -195,7 +197,10 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 	if q.Source.IsHistorical {
 		source.Snapshot = tx
 	}
-	return result, result.AddDataHints(ctx, source)
+	if err := result.AddDataHints(ctx, source); err != nil {
+		return nil, err
+	}
+	return result, q.checkHints(result.Hints)
 }
 
 // Warnings returns warnings for the user about how the query was executed. Usually there are none.

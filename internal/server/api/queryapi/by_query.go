@@ -74,12 +74,9 @@ func (h *handler) dryRunPatchByQuery(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	r.IntField(`{"TotalResults":`, result.Total)
-	r.Str(`,"IndexName":`)
-	r.Quote(result.IndexName)
-	r.Str(`,"IsStale":`)
-	r.Bool(result.Stale)
-	writeHints(r.Response, result.Hints)
+	if err := writeMatches(r, &result.Matches); err != nil {
+		return err
+	}
 	if result.ID == "" {
 		r.Str(`,"Id":null,"Patched":null}`)
 		return nil
@@ -92,18 +89,56 @@ func (h *handler) dryRunPatchByQuery(r *web.Request) error {
 	return nil
 }
 
-// deleteByQuery starts an operation that deletes every document that a query matches.
-func (h *handler) deleteByQuery(r *web.Request) error {
+// writeMatches appends the matches of a dry run as a JSON object, without the closing brace.
+func writeMatches(r *web.Request, matches *executor.Matches) error {
+	r.IntField(`{"TotalResults":`, matches.Total)
+	r.Str(`,"IndexName":`)
+	r.Quote(matches.IndexName)
+	r.Str(`,"IsStale":`)
+	r.Bool(matches.Stale)
+	writeHints(r.Response, matches.Hints)
+	if len(matches.RefusedKinds) == 0 {
+		return nil
+	}
+	r.Str(`,"RefusedKinds":`)
+	return r.JSON(matches.RefusedKinds)
+}
+
+// readDelete reads and plans the query in the body of a delete.
+func (h *handler) readDelete(r *web.Request) (*executor.BulkOperation, error) {
 	req, err := ReadQueryFromBody(r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r.QueryText = req.Text
-	change, err := h.executor.Delete(r.HTTP.Context(), executor.Source{DB: r.DB}, req)
+	return h.executor.Delete(r.HTTP.Context(), executor.Source{DB: r.DB}, req)
+}
+
+// deleteByQuery starts an operation that deletes every document that a query matches.
+func (h *handler) deleteByQuery(r *web.Request) error {
+	change, err := h.readDelete(r)
 	if err != nil {
 		return err
 	}
 	return h.startByQuery(r, change, "DeleteByQuery")
+}
+
+// dryRunDeleteByQuery is a dry run of deleteByQuery. It returns the number of documents that would
+// be deleted, and the hints of the delete.
+func (h *handler) dryRunDeleteByQuery(r *web.Request) error {
+	change, err := h.readDelete(r)
+	if err != nil {
+		return err
+	}
+	matches, err := change.Count(r.HTTP.Context())
+	if err != nil {
+		return err
+	}
+	if err := writeMatches(r, &matches); err != nil {
+		return err
+	}
+	r.Str(`}`)
+	return nil
 }
 
 // startByQuery starts a background operation that runs the given executor.BulkOperation, which is a
@@ -124,6 +159,9 @@ func (h *handler) startByQuery(r *web.Request, change *executor.BulkOperation, k
 		if change.StaleTimeout, err = parseTimeout("staleTimeout", text); err != nil {
 			return err
 		}
+	}
+	if err := change.CheckHints(r.HTTP.Context()); err != nil {
+		return err
 	}
 	return h.env.StartOperation(r, kind, r.QueryText, func(ctx context.Context, report func(any)) (any, error) {
 		var result byQueryResult

@@ -69,7 +69,7 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 	if err != nil {
 		return request, err
 	}
-	queryRequest.SkipStats = true
+	queryRequest.SkipStats, queryRequest.AllowHints = true, true
 	if request.query, err = PlanQuery(h.env, r, queryRequest); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
 		err = &web.InvalidError{
 			What: "property Query", Value: queryRequest.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",

@@ -109,6 +109,11 @@ func querySource(r *web.Request) executor.Source {
 // clients that watch the node's requests can see it.
 func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Query, error) {
 	r.QueryText = req.Text
+	allowHints, err := r.BoolParam("allowHints")
+	if err != nil {
+		return nil, err
+	}
+	req.AllowHints = req.AllowHints || allowHints
 	req.Page.OfficialClient = r.FromOfficialClient()
 	return env.Executor.Query(r.HTTP.Context(), querySource(r), req)
 }

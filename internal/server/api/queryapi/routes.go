@@ -119,12 +119,16 @@ func (h *handler) queryRoutes() []web.Route {
 		{"details", "bool", "include details for each document in the result"},
 	}
 	ignoreMaxSteps := openapi.Param{"ignoreMaxStepsForScript", "bool", "ignore the maximum number of script steps"}
+	allowHints := openapi.Param{"allowHints", "bool", "run the query even if Query.FailOnHints refuses one of its hints"}
+	const matches = "TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], RefusedKinds?: string[]"
 	return web.InGroup("Queries", []web.Route{
 		{
 			Method: "GET", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
-			Handler:   h.getQuery,
-			Summary:   "Runs a query from the URL.",
-			Query:     []openapi.Param{queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, web.MetadataOnlyParam, debug},
+			Handler: h.getQuery,
+			Summary: "Runs a query from the URL.",
+			Query: []openapi.Param{
+				queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, web.MetadataOnlyParam, debug, allowHints,
+			},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Responses: []string{"200 Rows | Explained", "304"},
 		},
@@ -134,6 +138,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Summary: "Runs a query.",
 			Query: []openapi.Param{
 				queryHashParam, web.MetadataOnlyParam, {"addTimeSeriesNames", "bool", "accepted and ignored"}, debug,
+				allowHints,
 			},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Bodies:    []string{"Query"},
@@ -151,11 +156,11 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
 			Handler: h.dryRunPatchByQuery,
 			Summary: "Tests a patch by query on one document, without saving anything.",
-			Query:   []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps},
-			Bodies:  []string{"{Query: Query}"},
-			Responses: []string{
-				"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}",
+			Query: []openapi.Param{
+				{"id", "string", "ID of the document to test on (default: the first match)"}, ignoreMaxSteps,
 			},
+			Bodies:    []string{"{Query: Query}"},
+			Responses: []string{"200 {" + matches + ", Id: string | null, Patched: Patched | null}"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
@@ -166,11 +171,19 @@ func (h *handler) queryRoutes() []web.Route {
 			Responses: []string{"202 Begun"},
 		},
 		{
+			Method: "DELETE", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
+			Handler:   h.dryRunDeleteByQuery,
+			Summary:   "Counts the documents that a delete by query would delete, without deleting them.",
+			Bodies:    []string{"Query"},
+			Responses: []string{"200 {" + matches + "}"},
+		},
+		{
 			Method: "GET", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
 			Handler: h.getQueryStream,
 			Summary: "Streams all results of a query that is given in the URL.",
 			Query: []openapi.Param{
 				queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam,
+				allowHints,
 			},
 			Headers:   []string{"Rookery-Snapshot"},
 			Responses: streamResponses,
@@ -179,7 +192,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "POST", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
 			Handler:   h.postQueryStream,
 			Summary:   "Streams all results of a query from one snapshot.",
-			Query:     []openapi.Param{format, field, render.SpreadsheetParam, render.DecimalParam},
+			Query:     []openapi.Param{format, field, render.SpreadsheetParam, render.DecimalParam, allowHints},
 			Headers:   []string{"Rookery-Snapshot"},
 			Bodies:    []string{"Query"},
 			Responses: streamResponses,
