@@ -101,17 +101,19 @@ type QueryStats struct {
 	hints *[]QueryHint // a pointer, so that QueryStats is comparable
 }
 
-// A QueryHint reports that a query refers to a nonexistent collection or field. Such a query still
-// succeeds.
+// A QueryHint reports a part of a query that is probably a mistake, such as a misspelled field. The
+// query still succeeds, unless the database's setting Query.FailOnHints names the kind.
 type QueryHint struct {
-	Kind       string // "UnknownCollection" or "UnknownField"
-	Name       string
+	Kind       string // such as "UnknownField" or "OpenRange"; see docs/reference/query-hints.md
+	Name       string // the collection, field or index that the hint is about
 	Suggestion string // the most similar existing name; empty if none is similar
 	Message    string
+	// Query is the whole query as it was probably meant, or empty if that is not known. It takes the
+	// same parameters.
+	Query string
 }
 
-// Hints returns a hint for each name in the query that is probably misspelled. It usually returns
-// nil.
+// Hints returns a hint for each probable mistake in the query. It usually returns nil.
 func (s QueryStats) Hints() []QueryHint {
 	if s.hints == nil {
 		return nil

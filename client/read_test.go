@@ -128,6 +128,10 @@ func TestQuery_TracksResultsAndReportsStatistics(t *testing.T) {
 	if hints := stats.Hints(); err != nil || len(hints) != 1 || hints[0].Suggestion != "Users" {
 		t.Errorf("Hints = %+v, %v, want one that suggests Users", hints, err)
 	}
+	_, err = client.All(client.Query[user](t.Context(), s, "from Users where Age > '1'", client.Statistics(&stats)))
+	if hints := stats.Hints(); err != nil || len(hints) != 1 || hints[0].Query == "" {
+		t.Errorf("Hints = %+v, %v, want one that proposes a query", hints, err)
+	}
 	if n, err := client.Count(t.Context(), s, "from Users"); n != 5 || err != nil {
 		t.Errorf("Count = %d, %v, want 5", n, err)
 	}
