@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
@@ -147,7 +148,7 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
-		if strings.HasPrefix(setting.Key, "Consistency.") {
+		if strings.HasPrefix(setting.Key, "Consistency.") || setting.Key == config.FailOnHintsKey {
 			return cli.PrintIfOK(cmd, nil, "Setting %s saved. It needs no reload.", setting.Key)
 		}
 		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", setting.Key)

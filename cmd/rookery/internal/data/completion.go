@@ -27,14 +27,15 @@ var (
 	keywords = []string{
 		"all in", "and", "asc", "as alphaNumeric", "as double", "as long", "as string", "between", "declare function",
 		"desc", "distinct", "false", "filter", "from",
-		"from index", "group by", "in (", "include", "limit", "load", "not", "null", "nulls first", "nulls last",
+		"from index", "group by", "having", "in (", "include", "limit", "load", "not", "null", "nulls first", "nulls last",
 		"offset", "or", "order by", "select",
 		"true", "where",
 	}
 	functions = []string{
 		"boost(", "count()", "exact(", "exists(", "facet(", "fuzzy(", "id()", "intersect(", "key()", "moreLikeThis(",
-		"now()", "regex(", "score()", "search(",
+		"now()", "now('-7d')", "regex(", "score()", "search(",
 		"spatial.circle(", "spatial.distance(", "spatial.within(", "startsWith(", "endsWith(", "suggest(", "sum(", "today()",
+		"when(",
 	}
 )
 
@@ -160,7 +161,8 @@ func (c *completer) indexFields(ctx context.Context, name string) (paths []strin
 	qr := queryRunner{db: c.db}
 	var resp struct{ Results []map[string]json.RawMessage }
 	query := "from index '" + strings.ReplaceAll(name, "'", "''") + "' limit 5"
-	if qr.post(ctx, "/queries", url.Values{"debug": {"entries"}}, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&resp) }) != nil {
+	params := url.Values{"debug": {"entries"}, "allowHints": {"true"}}
+	if qr.post(ctx, "/queries", params, query, func(body io.Reader) error { return json.NewDecoder(body).Decode(&resp) }) != nil {
 		return nil
 	}
 	for _, entry := range resp.Results {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -114,20 +115,29 @@ func (flags *byQueryFlags) newCommand(
 read QUERY from a file, or "-" for standard input.`)
 }
 
-// confirmAndRun asks the user to confirm the number of matching documents, unless --yes is set. It
-// then starts the operation o, and waits for it unless --no-wait is set.
+// confirmAndRun shows the hints of the query, and asks the user to confirm the number of matching
+// documents unless --yes is set. It then starts the operation o, and waits for it unless --no-wait
+// is set.
 //
 // confirmAndRun sets o.Path and o.Params itself. o.Name is the verb in the question, such as
 // "patch", and pastVerb is the verb in the final message, such as "patched".
-func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, countMatches func() (int64, error), pastVerb string) error {
-	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
-		n, err := countMatches()
+func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, trial byQueryTrial, pastVerb string) error {
+	var shown []queryHint
+	if yes, _ := cmd.Flags().GetBool("yes"); yes {
+		shown = trial.showHints(cmd)
+	} else {
+		preview, err := trial.show(cmd)
 		if err != nil {
 			return err
 		}
-		if err := cli.Confirm(cmd, "%s the documents that match the query (now %d)", o.Name, n); err != nil {
+		if len(preview.RefusedKinds) > 0 {
+			return cli.Usagef("nothing was changed: %s", preview.refusal())
+		}
+		err = cli.Confirm(cmd, "%s the documents that match the query (now %d)", o.Name, preview.TotalResults)
+		if err != nil {
 			return err
 		}
+		shown = preview.Hints
 	}
 	o.Path, o.Params = "/queries", url.Values{"allowStale": {strconv.FormatBool(flags.allowStale)}}
 	if flags.rate > 0 {
@@ -137,8 +147,13 @@ func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, co
 		id, err := o.Start(cmd.Context())
 		return cli.PrintIfOK(cmd, err, "%s", id)
 	}
-	var result struct{ Total int64 }
+	var result struct {
+		Total int64
+		Hints []queryHint
+	}
 	err := o.Run(cmd, &result)
+	wasShown := func(hint queryHint) bool { return slices.Contains(shown, hint) }
+	printHints(cli.TerminalSafe(cmd.ErrOrStderr()), slices.DeleteFunc(result.Hints, wasShown))
 	return cli.PrintIfOK(cmd, err, "Documents %s: %d.", pastVerb, result.Total)
 }
 
@@ -148,21 +163,16 @@ func newPatchByQueryCommand() *cobra.Command {
 		flags.newCommand("patch-by-query", "Change all documents that match a query",
 			"count the matches and print the first one as changed, without saving",
 			func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
-				var preview struct {
-					TotalResults int64
-					Patched      *patchResult
-				}
-				runPreview := func() (int64, error) {
-					err := db.SendJSON(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
-					return preview.TotalResults, err
-				}
+				trial := byQueryTrial{db: db, query: query, allowStale: flags.allowStale, send: sendPatchTrial}
 				if !flags.dryRun {
-					return flags.confirmAndRun(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
-						runPreview, "patched")
+					o := cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}
+					return flags.confirmAndRun(cmd, o, trial, "patched")
 				}
-				if _, err := runPreview(); err != nil {
+				preview, err := trial.show(cmd)
+				if err != nil {
 					return err
 				}
+				preview.warnIfRefused(cmd)
 				if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", preview.TotalResults); preview.Patched == nil {
 					return nil
 				}
@@ -176,19 +186,13 @@ func newDeleteByQueryCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/queries",
 		flags.newCommand("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them",
 			func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
-				count := func() (int64, error) {
-					var resp struct{ TotalResults int64 }
-					countQuery := cli.Object{
-						"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
-						"WaitForNonStaleResults": !flags.allowStale,
-					}
-					err := db.SendJSON(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
-					return resp.TotalResults, err
+				trial := byQueryTrial{db: db, query: query, allowStale: flags.allowStale, send: sendDeleteTrial}
+				if !flags.dryRun {
+					o := cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}
+					return flags.confirmAndRun(cmd, o, trial, "deleted")
 				}
-				if flags.dryRun {
-					n, err := count()
-					return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
-				}
-				return flags.confirmAndRun(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
+				preview, err := trial.show(cmd)
+				preview.warnIfRefused(cmd)
+				return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", preview.TotalResults)
 			}))
 }

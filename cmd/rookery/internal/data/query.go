@@ -40,7 +40,7 @@ func newQueryCommand() *cobra.Command {
 standard input.
 
 Results are printed as a table in a terminal, otherwise as one JSON object per line. Large results are streamed.
-A collection or field that no document has gets a hint with the nearest name.`,
+A probable mistake, such as a misspelled field, gets a hint, often with a corrected query.`,
 		Example: `  rookery query http://127.0.0.1:8080/Northwind "from Orders where Freight > 100 order by Freight as double desc limit 10"
   rookery query http://127.0.0.1:8080/Northwind 'from Orders where Company = $c select OrderedAt, Freight' -p c=companies/1-A -o csv
   rookery query http://127.0.0.1:8080/Northwind --explain "from Orders where ShipTo.City = 'London'"`,
@@ -145,8 +145,11 @@ type queryResponse struct {
 // queryNotes holds the warnings and hints that the server returns with a query.
 type queryNotes struct {
 	Warnings []string
-	Hints    []struct{ Message string }
+	Hints    []queryHint
 }
+
+// queryHint is a probable mistake in a query. Query is the proposed query, or empty.
+type queryHint struct{ Kind, Message, Query string }
 
 // timing is the duration of a query step, with the timings of its substeps.
 type timing struct {
@@ -194,8 +197,17 @@ func withTimings(text string) string {
 
 func (n *queryNotes) printNotes(w io.Writer) {
 	cli.PrintWarnings(w, n.Warnings)
-	for _, hint := range n.Hints {
+	printHints(w, n.Hints)
+}
+
+// printHints prints each hint with its proposed query, unless the previous hint proposed the same.
+func printHints(w io.Writer, hints []queryHint) {
+	for i, hint := range hints {
 		fmt.Fprintln(w, "hint:", cli.OneLine(hint.Message))
+		if hint.Query != "" && (i == 0 || hint.Query != hints[i-1].Query) {
+			// The line breaks stay, because one may end a comment in a script.
+			fmt.Fprintln(w, "  try:", hint.Query)
+		}
 	}
 }
 
