@@ -41,7 +41,10 @@ suite("cluster", () => {
     await createDialog.getByRole("radio", { name: "Strict" }).check();
     await createDialog.getByRole("button", { name: "Create" }).click();
     await page.waitForURL(/Shop/);
-    assert.deepEqual((await studio.call("GET", "/admin/databases?name=Shop")).Settings, { "Consistency.Mode": "Strict" });
+    assert.deepEqual((await studio.call("GET", "/admin/databases?name=Shop")).Settings, {
+      "Consistency.Mode": "Strict",
+      "Query.FailOnHints": "AmbiguousName,OpenRange",
+    });
     assert.equal((await studio.call("GET", "/admin/databases?name=Shop")).Topology.Members.length, 2);
     await page.goto(`${studio.url}/studio/#/cluster`);
 

@@ -12,6 +12,7 @@
     confirmLabel,
     confirmText = "",
     cancelLabel = "Cancel",
+    ready = true,
     onConfirm,
     close,
     children,
@@ -20,6 +21,7 @@
     confirmLabel: string; // for example "Delete 3 documents"
     confirmText?: string;
     cancelLabel?: string; // label of the button that closes the dialog without acting
+    ready?: boolean; // false while the action must not be confirmed
     // onConfirm may return a promise. If it fails, the dialog stays open and shows the error.
     onConfirm: () => unknown;
     close: () => void;
@@ -31,7 +33,7 @@
   let failure = $state("");
 
   async function submit() {
-    if (busy || inputText !== confirmText) return;
+    if (busy || !ready || inputText !== confirmText) return;
     busy = true;
     failure = "";
     try {
@@ -55,6 +57,6 @@
   {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>{cancelLabel}</button>
-    <button type="submit" class="button danger" disabled={busy || inputText !== confirmText}>{confirmLabel}</button>
+    <button type="submit" class="button danger" disabled={busy || !ready || inputText !== confirmText}>{confirmLabel}</button>
   {/snippet}
 </Dialog>

@@ -16,7 +16,7 @@ const SAMPLE_SIZE = 20;
 const keywordCompletion = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
 const functionCompletion = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
 
-const clauses = ["where", "order by", "group by", "select", "include", "load", "filter", "limit", "update"].map((word) =>
+const clauses = ["where", "order by", "group by", "having", "select", "include", "load", "filter", "limit", "update"].map((word) =>
   keywordCompletion(word),
 );
 const operators = [
@@ -34,6 +34,7 @@ const operators = [
   "as alphaNumeric",
   "distinct",
 ].map((word) => keywordCompletion(word));
+const aggregates = [functionCompletion("count", ""), ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field"))];
 // functions holds the functions to offer in each clause, by the keyword of the clause.
 const functions: Record<string, Completion[]> = {
   where: [
@@ -49,6 +50,8 @@ const functions: Record<string, Completion[]> = {
     functionCompletion("lucene", "field, 'query'"),
     functionCompletion("intersect", "condition, condition"),
     functionCompletion("moreLikeThis", "condition"),
+    functionCompletion("when", "test, condition"),
+    functionCompletion("now", "'-7d'"),
     functionCompletion("id", ""),
     functionCompletion("spatial.within", "place, shape"),
     functionCompletion("spatial.intersects", "place, shape"),
@@ -59,8 +62,7 @@ const functions: Record<string, Completion[]> = {
     functionCompletion("spatial.wkt", "'shape'"),
   ],
   select: [
-    functionCompletion("count", ""),
-    ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field")),
+    ...aggregates,
     functionCompletion("key", ""),
     functionCompletion("id", ""),
     functionCompletion("facet", "field, sum(field)"),
@@ -81,9 +83,9 @@ const functions: Record<string, Completion[]> = {
     functionCompletion("score", ""),
     functionCompletion("random", ""),
     functionCompletion("spatial.distance", "place, point"),
-    functionCompletion("count", ""),
-    ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field")),
+    ...aggregates,
   ],
+  having: aggregates,
 };
 functions.filter = functions.where!;
 // A vector search needs an index, so the filter clause does not offer it.
@@ -121,7 +123,7 @@ function loadFields(source: string, isIndex: boolean): Promise<string[]> {
     const fetchFields = async () => {
       const text = `from ${isIndex ? "index " : ""}${quoteRql(source)}`;
       const { Results } = await post(databasePath(currentDatabase.name, "queries"), {
-        query: isIndex ? { debug: "entries" } : {},
+        query: { debug: isIndex ? "entries" : "", allowHints: true },
         body: { Query: text, PageSize: SAMPLE_SIZE },
       });
       const paths = new Set<string>();
@@ -141,7 +143,7 @@ function loadFields(source: string, isIndex: boolean): Promise<string[]> {
 
 // LAST_CLAUSE matches the keyword of the last clause in a text.
 const LAST_CLAUSE =
-  /\b(from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b)/is;
+  /\b(from|where|order\s+by|group\s+by|having|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|having|select|include|load|filter|limit|update)\b)/is;
 
 // STRING_LITERAL matches a string literal, terminated or not. Group 1 or 2 holds the closing single
 // or double quote; neither has any text if the literal is unterminated.
@@ -178,7 +180,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
 
   const word = context.matchBefore(/[\w@.[\]]*/)!;
   const before = text.slice(0, word.from).replace(STRING_LITERAL, "''");
-  const followsKeyword = /\b(from|index|where|and|or|not|order|group|by|select|include)\s+$/i.test(before);
+  const followsKeyword = /\b(from|index|where|and|or|not|order|group|by|having|select|include)\s+$/i.test(before);
   if (!context.explicit && word.from === word.to && !followsKeyword) return null;
 
   const result = (options: Completion[]): CompletionResult => ({ from: word.from, options, validFor: /^[\w@.[\]]*$/ });
@@ -202,7 +204,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   // The list shows its sections in ascending rank, regardless of how well their options match.
   // Keywords come last where a field is expected, and otherwise first, as after a value or a
   // complete field name.
-  const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
+  const wantsField = /(\b(where|and|or|not|by|having|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
   const literals = currentClause === "from" ? [] : [keywordCompletion("null"), keywordCompletion("true"), keywordCompletion("false")];
@@ -216,7 +218,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
 // A subscription does not support these keywords, because it reads a collection in the order in
 // which the documents changed, without an index.
 const UNSUPPORTED_SUBSCRIPTION_KEYWORDS = new Set([
-  ...["order by", "group by", "filter", "limit", "update", "index", "from index"],
+  ...["order by", "group by", "having", "filter", "limit", "update", "index", "from index"],
   ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],
 ]);
 const SUBSCRIPTION_FUNCTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);

@@ -18,6 +18,7 @@ export class Configuration<Stored, Draft> {
   failure = $state.raw<unknown>(null);
   outdated = $state(false); // save() found that the server's version has changed since loading
   busy = $state(false);
+  saveResponse = $state.raw<any>(null); // the response to the last save; null if it failed or had no body
 
   #savedJson = $state(""); // the draft as it was loaded, to detect changes
   #database = currentRoute.database; // constant, because switching databases recreates the view
@@ -48,11 +49,13 @@ export class Configuration<Stored, Draft> {
   // save reports whether it saved the draft. It does not overwrite changes that were saved
   // elsewhere while the form was open.
   async save(): Promise<boolean> {
-    [this.busy, this.failure] = [true, null];
+    [this.busy, this.failure, this.saveResponse] = [true, null, null];
     try {
       this.outdated = JSON.stringify(await this.#read()) !== JSON.stringify(this.stored);
       if (this.outdated) return false;
-      await post(databasePath(this.#database, `admin/${this.#options.path}/config`), { body: this.#options.toStored(this.draft!) });
+      this.saveResponse = await post(databasePath(this.#database, `admin/${this.#options.path}/config`), {
+        body: this.#options.toStored(this.draft!),
+      });
       await this.load();
       return true;
     } catch (e) {

@@ -15,10 +15,13 @@
 
   let { close }: { close: () => void } = $props();
 
+  const REFUSED_HINTS = "AmbiguousName,OpenRange"; // the recommended value of Query.FailOnHints
+
   let nameInput = $state("");
   const name = $derived(nameInput.trim());
   let replicas = $state<number>();
   let mode = $state("Available");
+  let failsOnHints = $state(true);
   let key = $state(""); // set if the database will be encrypted
   let keySaved = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
@@ -44,10 +47,13 @@
     try {
       const replicationFactor = replicas ?? defaultReplicas(await countNodes());
       if (key) await post("admin/secrets", { query: { name }, body: key });
-      const settings = mode === "Strict" ? { Settings: { "Consistency.Mode": "Strict" } } : {};
+      const settings = {
+        ...(mode === "Strict" && { "Consistency.Mode": "Strict" }),
+        ...(failsOnHints && !isPlayground() && { "Query.FailOnHints": REFUSED_HINTS }),
+      };
       await put("admin/databases", {
         query: { name, replicationFactor },
-        body: { DatabaseName: name, Encrypted: key !== "", ...settings },
+        body: { DatabaseName: name, Encrypted: key !== "", ...(Object.keys(settings).length > 0 && { Settings: settings }) },
       });
       await refreshDatabases();
       close();
@@ -75,6 +81,12 @@
         </label>
         <p class="muted" id="mode-{value}">{description}</p>
       {/each}
+    </div>
+    <div class="field">
+      <label class="checkbox-label">
+        <input type="checkbox" bind:checked={failsOnHints} aria-describedby="fail-on-hints" /> Refuse misleading queries
+      </label>
+      <p class="muted" id="fail-on-hints">Sets Query.FailOnHints to <code>{REFUSED_HINTS}</code>.</p>
     </div>
     <label class="checkbox-label"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
   {/if}

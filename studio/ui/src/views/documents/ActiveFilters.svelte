@@ -5,7 +5,7 @@
   import X from "@lucide/svelte/icons/x";
 
   import { pluralize } from "../../lib/format";
-  import { link, setQuery } from "../../lib/router.svelte";
+  import { link, navigate, setQuery } from "../../lib/router.svelte";
   import Hints from "../query/Hints.svelte";
   import { isIndex, shortIndexName } from "../query/run.svelte";
   import { parsePath } from "../../editor/rql-names";
@@ -89,7 +89,12 @@
 <Hints
   hints={search.hints}
   fix={({ Kind, Name, Suggestion }) =>
-    Kind === "UnknownField" ? () => replaceField(Name, Suggestion!) : () => setQuery({ collection: Suggestion })}
+    Kind === "UnknownField"
+      ? () => replaceField(Name, Suggestion!)
+      : Kind === "UnknownCollection"
+        ? () => setQuery({ collection: Suggestion })
+        : undefined}
+  useQuery={(q) => navigate(link("query", { q, p: search.query.p }))}
 />
 
 <style>

@@ -24,6 +24,7 @@
   import { currentDatabase, refreshState } from "../../lib/state.svelte";
   import ActiveFilters from "./ActiveFilters.svelte";
   import ColumnsDialog from "./ColumnsDialog.svelte";
+  import DeleteAllDialog from "./DeleteAllDialog.svelte";
   import EmptyDatabase from "./EmptyDatabase.svelte";
   import ExportDialog from "./ExportDialog.svelte";
   import { METADATA_COLUMNS, buildQuery, parseFilter, serializeFilter } from "./filter";
@@ -314,13 +315,7 @@
     <p class="ids">{[...selected].slice(0, 5).join(", ")}{selected.size > 5 ? ` and ${selected.size - 5} more` : ""}</p>
   </Confirm>
 {:else if dialog === "delete all"}
-  <Confirm
-    title="Delete all documents in {collection}?"
-    confirmLabel="Delete {pluralize(pages.count, 'document')}"
-    confirmText={collection}
-    onConfirm={removeAll}
-    {close}
-  />
+  <DeleteAllDialog {db} {collection} onConfirm={removeAll} {close} />
 {/if}
 {#if previewId}<DocumentPreview id={previewId} close={() => (previewId = "")} />{/if}
 

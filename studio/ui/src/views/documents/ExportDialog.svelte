@@ -44,6 +44,7 @@
     const link = document.createElement("a");
     link.href = apiUrl(databasePath(currentRoute.database, "streams/queries"), {
       query: documentsQuery(collection, onlySelected ? ids : []),
+      allowHints: true,
       ...{ spreadsheet: spreadsheetParams, csv: { format: "csv" }, json: { format: "array" }, jsonl: { format: "lines" } }[format],
       field:
         extension === "csv" && onlyVisible

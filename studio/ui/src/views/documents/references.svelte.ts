@@ -62,7 +62,7 @@ export class References {
       try {
         // Use a query, because a load by IDs fails entirely if one of the documents is in conflict.
         const { Results } = await post(databasePath(this.db, "queries"), {
-          query: { metadataOnly: true },
+          query: { metadataOnly: true, allowHints: true },
           body: { Query: "from @all_docs where id() in ($ids)", QueryParameters: { ids }, PageSize: BATCH_SIZE },
           signal: this.#controller.signal,
         });

@@ -20,7 +20,7 @@ export class Search {
   // to confirm it. It is 0 at all other times.
   documentsToIndex = $state(0);
   isStale = $state(false);
-  hints = $state.raw<Hint[]>([]); // the server's suggestions for misspelled names
+  hints = $state.raw<Hint[]>([]); // the server's hints about probable mistakes
 
   #isPlanned = false; // the query may run: it needs no new index, or creating one is allowed
   #pendingRequests = 0;
@@ -85,7 +85,7 @@ export class Search {
       if (!this.#isPlanned) return { results: [], total: 0 };
       const body = queryRequestBody(this.query.q, this.query.p, { Start, PageSize });
       const response = rawProperties(
-        await (await send("POST", databasePath(this.db, "queries"), { query: { metadataOnly }, body, signal })).text(),
+        await (await send("POST", databasePath(this.db, "queries"), { query: { metadataOnly, allowHints: true }, body, signal })).text(),
       );
       const parseProperty = (name: string) => JSON.parse(response.get(name) ?? "null");
       [this.index, this.isStale, this.hints] = [parseProperty("IndexName"), parseProperty("IsStale"), parseProperty("Hints") ?? []];

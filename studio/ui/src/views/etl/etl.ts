@@ -120,7 +120,9 @@ async function scalarFields(collection: string): Promise<string[]> {
   const Query = `from ${JSON.stringify(collection)} limit 1`;
   // If the query fails or finds nothing, use a placeholder field, because the script is only a
   // starting point.
-  const first = (await post(apiPath("queries"), { body: { Query } }).catch(() => null))?.Results[0] ?? { Name: "" };
+  const first = (await post(apiPath("queries"), { query: { allowHints: true }, body: { Query } }).catch(() => null))?.Results[0] ?? {
+    Name: "",
+  };
   return Object.keys(first)
     .filter((name) => /^[A-Za-z_]\w*$/.test(name) && name !== "Id" && typeof first[name] !== "object")
     .slice(0, STARTER_FIELDS_MAX);

@@ -22,7 +22,7 @@
   $effect(() => {
     if (!name) return; // the user is navigating to another view
     const body = { Query: indexQuery(name), PageSize: 50 };
-    post(databasePath(currentRoute.database, "queries"), { query: { debug: "entries" }, body }).then(
+    post(databasePath(currentRoute.database, "queries"), { query: { debug: "entries", allowHints: true }, body }).then(
       ({ Results }) => (fields = [...new Set<string>(Results.flatMap(Object.keys))].filter((f) => f !== "@metadata").sort()),
       (e) => (failure = e),
     );

@@ -83,6 +83,13 @@
     return fixed === undefined ? undefined : () => ((text = fixed), test());
   }
 
+  // useQuery replaces the patch with one that a hint proposes, and tests it.
+  function useQuery(query: string) {
+    text = query;
+    confirming = null;
+    void test();
+  }
+
   // confirmRun tests the patch, and then asks the user to confirm the run on all documents. If no
   // document matches, it shows the test result instead.
   async function confirmRun() {
@@ -116,7 +123,7 @@
     hint={"from Orders where Freight > 100 update { this.Heavy = true; }  // Ctrl+Enter to test"}
   />
   {#if failure}<ErrorMessage error={failure.error} />{/if}
-  <Hints hints={testResult?.hints ?? []} {fix} />
+  <Hints hints={testResult?.hints ?? []} {fix} useQuery={testResult?.text === text ? useQuery : undefined} />
   {#if startedOperation}<div class="running"><OperationStatus operation={startedOperation} /></div>{/if}
   {#if testResult}
     <PatchTestResult result={testResult} />
@@ -130,6 +137,7 @@
     testResult={confirming}
     {text}
     {parameters}
+    {useQuery}
     close={() => (confirming = null)}
     onStart={(operation) => {
       recordRecent("patches", currentRoute.database, text, parameters);

@@ -7,17 +7,26 @@
   import { notifySuccess, waitForOperation, notifyError } from "../../lib/notifications.svelte";
   import { currentRoute } from "../../lib/router.svelte";
   import { queryRequestBody } from "../../lib/rql";
+  import MatchNotes from "../query/MatchNotes.svelte";
   import type { PatchTest } from "./patch";
 
   // text is the patch, and parameters holds its query parameters as JSON. onStart receives the ID
-  // of the operation that the server has started.
+  // of the operation that the server has started, and useQuery a query that a hint proposes.
   let {
     testResult,
     text,
     parameters,
     onStart,
+    useQuery,
     close,
-  }: { testResult: PatchTest; text: string; parameters: string; onStart: (operation: number) => void; close: () => void } = $props();
+  }: {
+    testResult: PatchTest;
+    text: string;
+    parameters: string;
+    onStart: (operation: number) => void;
+    useQuery: (query: string) => void;
+    close: () => void;
+  } = $props();
 
   let rateLimit = $state<number | null>(null); // in documents per second
 
@@ -35,12 +44,18 @@
   }
 </script>
 
-<Confirm title="Apply the patch?" confirmLabel="Patch {pluralize(testResult.total, 'document')}" onConfirm={run} {close}>
+<Confirm
+  title="Apply the patch?"
+  confirmLabel="Patch {pluralize(testResult.total, 'document')}"
+  ready={testResult.refusedKinds.length === 0}
+  onConfirm={run}
+  {close}
+>
   <p>
     The query matches <b>{pluralize(testResult.total, "document")}</b>. Documents are patched in batches. If you cancel the operation, those
     that are already patched stay patched.
   </p>
-  {#if testResult.isStale}<p class="warning">The index is stale, so more than {pluralize(testResult.total, "document")} may match.</p>{/if}
+  <MatchNotes matches={testResult} {useQuery} />
   <label class="field">
     <span>Max documents per second</span>
     <input class="input" type="number" min="1" placeholder="no limit" bind:value={rateLimit} />

@@ -3,7 +3,7 @@
 import { databasePath, send } from "../../lib/api";
 import { rawElements, formatJson, rawProperties, rawObject, displayValue } from "../../lib/json";
 import { queryRequestBody } from "../../lib/rql";
-import type { Hint } from "../query/hints";
+import type { Matches } from "../query/hints";
 
 // PatchAction is a call of a script function that writes something other than the tested document.
 export interface PatchAction {
@@ -11,10 +11,8 @@ export interface PatchAction {
   arguments: string[]; // raw JSON values
 }
 
-export interface PatchTest {
-  total: number; // the number of documents that the patch would run on
-  isStale: boolean; // the index is stale, so total may be too low
-  hints: Hint[];
+export interface PatchTest extends Matches {
+  text: string; // the tested patch
   id: string; // the ID of the tested document, or "" if none matched
   status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist"; // "" if no document was tested
   before: string; // the document's JSON, or "" if it does not exist
@@ -44,6 +42,8 @@ export async function testPatch(database: string, text: string, parameters: stri
     total: Number(payload.get("TotalResults")),
     isStale: payload.get("IsStale") === "true",
     hints: JSON.parse(payload.get("Hints") ?? "[]"),
+    refusedKinds: JSON.parse(payload.get("RefusedKinds") ?? "[]"),
+    text,
     id: JSON.parse(payload.get("Id")!) ?? "",
     status: displayValue(patched.get("Status")) as PatchTest["status"],
     before: formatDocument("OriginalDocument"),

@@ -19,6 +19,8 @@
     Errors: number;
     LastError?: string;
     StaleCalls: number;
+    HintCalls?: number;
+    Hints?: { Kind: string; Calls: number; LastSeenAt: string }[];
     TotalInMs: number;
     P50InMs: number;
     P99InMs: number;
@@ -58,7 +60,8 @@
   let shapeLimit = $state(FIRST_ROWS);
   let slowLimit = $state(FIRST_ROWS);
 
-  const matches = (q: QueryInfo) => `${q.Shape} ${q.IndexName ?? ""}`.toLowerCase().includes(search.trim().toLowerCase());
+  const matches = (q: QueryInfo & Pick<Shape, "Hints">) =>
+    [q.Shape, q.IndexName, ...(q.Hints ?? []).map((hint) => hint.Kind)].join(" ").toLowerCase().includes(search.trim().toLowerCase());
   const shapeRows = $derived((shapes.value?.Results ?? []).filter(matches).sort((a, b) => b[sortKey] - a[sortKey]));
   const slowRows = $derived((slow.value?.Results ?? []).filter(matches));
   const failed = $derived([shapes, slow, indexAdvice].find((resource) => resource.failure));
@@ -105,6 +108,10 @@
                   {@render query(shape)}
                   {#if shape.Errors}<span class="tag error" title={shape.LastError}>{pluralize(shape.Errors, "error")}</span>{/if}
                   {#if shape.StaleCalls}<span class="tag">{formatCount(shape.StaleCalls)} stale</span>{/if}
+                  {#if shape.HintCalls}<span class="tag warning">{formatCount(shape.HintCalls)} with hints</span>{/if}
+                  {#each shape.Hints ?? [] as hint (hint.Kind)}
+                    <div class="warning small">{hint.Kind} in {pluralize(hint.Calls, "call")}, last at {formatTime(hint.LastSeenAt)}</div>
+                  {/each}
                   {#each shape.Marks ?? [] as mark (mark.Kind)}
                     <div class="warning small">{formatTime(mark.At)}: {mark.Text}</div>
                   {/each}

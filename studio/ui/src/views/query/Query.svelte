@@ -20,7 +20,7 @@
   import CodeDialog from "./CodeDialog.svelte";
   import Facets from "./Facets.svelte";
   import Highlights from "./Highlights.svelte";
-  import { applyHint, type Hint } from "./hints";
+  import { applyHint, refusedHints, type Hint } from "./hints";
   import Hints from "./Hints.svelte";
   import { findLocations } from "./locations";
   import ResultTable from "./ResultTable.svelte";
@@ -97,6 +97,7 @@
   $effect(() => () => run?.cancel());
 
   const response = $derived(run?.response);
+  const refused = $derived(refusedHints(run?.failure));
   // facets holds the results of a facet query, and is null for any other query. The query text is
   // checked too, because an ordinary result may also have a property named Values.
   const facets = $derived(response?.Results[0]?.Values !== undefined && /\bfacet\s*\(/i.test(run!.text) ? response.Results : null);
@@ -150,8 +151,15 @@
     submit={() => runQuery()}
     hint="from Orders where Freight > 100  // Ctrl+Enter to run"
   />
-  <Hints hints={response?.Hints ?? []} {fix} />
-  {#if run?.failure}<ErrorMessage error={run.failure} />{/if}
+  {#if run?.failure}
+    <ErrorMessage error={refused.length ? "The setting Query.FailOnHints refuses this query because of these hints:" : run.failure} />
+  {/if}
+  <!-- A proposed query replaces the whole text, so it is not offered once the user has edited that. -->
+  <Hints
+    hints={refused.length ? refused : (response?.Hints ?? [])}
+    {fix}
+    useQuery={run?.text === text ? (query) => runText(query, parameters) : undefined}
+  />
   {#if run?.busy}
     {#await slowNoticeDelay() then}
       <p class="empty-state muted" role="status">

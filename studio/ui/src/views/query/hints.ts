@@ -1,13 +1,27 @@
-// The server's hints about unknown names in a query, and a function that applies their suggestions.
+// The server's hints about probable mistakes in a query, and a function that applies their
+// suggestions.
 
 import { fieldToRql, quoteName, parsePath } from "../../editor/rql-names";
+import { ApiError } from "../../lib/api";
 
 export interface Hint {
-  Kind: "UnknownCollection" | "UnknownField";
-  Name: string; // the unknown collection name or field path
+  Kind: string; // for example "UnknownField"
+  Name: string; // the collection, field path or index that the hint is about
   Suggestion?: string; // the closest existing name, if there is one
   Message: string;
+  Query?: string; // the whole query as it was probably meant; it takes the same parameters
 }
+
+// Matches is the result of the dry run of a patch or a delete by query.
+export interface Matches {
+  total: number; // the number of documents that the operation would change
+  isStale: boolean; // the index is stale, so total may be wrong
+  hints: Hint[];
+  refusedKinds: string[]; // the kinds of hints for which the server would refuse the operation
+}
+
+// refusedHints returns the hints for which the setting Query.FailOnHints has caused an error.
+export const refusedHints = (error: unknown): Hint[] => (error instanceof ApiError ? (error.body?.Hints ?? []) : []);
 
 // NAME matches a name, either bare or in single or double quotes. A quoted name looks the same as a
 // string value. PATH matches names that are joined by dots, such as Lines[].Product.

@@ -137,7 +137,8 @@
     setting={changing}
     close={() => (changing = null)}
     onChange={() => {
-      if (changing?.Key.startsWith("Consistency.")) notifySuccess("Setting saved. It needs no reload.");
+      if (changing?.Key.startsWith("Consistency.") || changing?.Key === "Query.FailOnHints")
+        notifySuccess("Setting saved. It needs no reload.");
       else if (may("operator")) confirmingReload = true;
       else notifySuccess("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");
       void load();

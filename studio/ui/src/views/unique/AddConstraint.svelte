@@ -8,7 +8,7 @@
   import { findDatabase } from "../../lib/state.svelte";
   import { putSetting } from "../settings/put-setting";
 
-  let { onAdded, close }: { onAdded: () => Promise<unknown>; close: () => void } = $props();
+  let { onAdded, close }: { onAdded: (response: any) => Promise<unknown>; close: () => void } = $props();
 
   const definition = $state({ Name: "", Collection: "", Fields: [] as string[], CaseSensitive: false });
   let duplicates = $state<{ Values: unknown[]; Ids: string[]; HasMoreIds: boolean }[]>([]);
@@ -17,6 +17,7 @@
 
   async function add() {
     duplicates = [];
+    let added;
     try {
       const database = currentRoute.database;
       const path = databasePath(database, "admin/unique-constraints");
@@ -25,13 +26,13 @@
         await put(path, { query: { dryRun: true }, body: definition });
         await putSetting(database, "Consistency.Mode", "Strict");
       }
-      const added = await put(path, { body: definition });
+      added = await put(path, { body: definition });
       notifySuccess(`Constraint ${added.Name} added.`);
     } catch (e) {
       if (e instanceof ApiError) duplicates = e.body?.Duplicates ?? [];
       throw e;
     }
-    await onAdded();
+    await onAdded(added);
     close();
   }
 </script>

@@ -10,6 +10,8 @@
   import { PolledResource } from "../../lib/polled.svelte";
   import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
+  import type { Hint } from "../query/hints";
+  import Hints from "../query/Hints.svelte";
   import AddConstraint from "./AddConstraint.svelte";
 
   interface Constraint {
@@ -23,8 +25,15 @@
   const constraints = new PolledResource<{ Results: Constraint[] }>(databasePath(currentRoute.database, "unique-constraints"));
   let isAdding = $state(false);
   let nameToRemove = $state("");
+  let added = $state.raw<{ Hints?: Hint[]; Warnings?: string[] }>({}); // the response for the last new constraint
+
+  async function onAdded(response: typeof added) {
+    added = response;
+    await constraints.refresh();
+  }
 
   async function remove() {
+    added = {};
     await del(databasePath(currentRoute.database, "admin/unique-constraints"), { query: { name: nameToRemove } });
     notifySuccess(`Constraint ${nameToRemove} removed.`);
     await constraints.refresh();
@@ -38,6 +47,7 @@
     </div>
   {/if}
   {#if constraints.failure}<ErrorMessage error={constraints.failure} />{/if}
+  <Hints hints={added.Hints ?? []} warnings={added.Warnings ?? []} />
   {#if constraints.value?.Results.length}
     <div class="body no-padding">
       <HorizontalScroll>
@@ -75,7 +85,7 @@
   {/if}
 </div>
 
-{#if isAdding}<AddConstraint onAdded={constraints.refresh} close={() => (isAdding = false)} />{/if}
+{#if isAdding}<AddConstraint {onAdded} close={() => (isAdding = false)} />{/if}
 {#if nameToRemove}
   <Confirm title="Remove constraint?" confirmLabel="Remove constraint" onConfirm={remove} close={() => (nameToRemove = "")}>
     <p><b>{nameToRemove}</b> will no longer reject duplicates.</p>

@@ -5,6 +5,7 @@
   import { Configuration } from "../../lib/configuration.svelte";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { may } from "../../lib/session.svelte";
+  import Hints from "../query/Hints.svelte";
   import SchemaEditor, { type Validator } from "./SchemaEditor.svelte";
 
   interface Stored {
@@ -40,6 +41,7 @@
       {draft.entries.length ? "" : "No schemas yet."} A write fails if its document does not match the JSON Schema of the collection. Stored documents
       stay as they are, so try a schema on them before you save it.
     </p>
+    <Hints hints={configuration.saveResponse?.Hints ?? []} warnings={configuration.saveResponse?.Warnings ?? []} />
     <label class="checkbox-label"><input type="checkbox" bind:checked={draft.enabled} /> Validate writes</label>
     {#if may("admin")}
       <AddCollection
