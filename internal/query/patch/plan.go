@@ -148,7 +148,7 @@ func (r *Runner) planOverwrite(ctx context.Context, p *Plan, body *docstore.Segm
 	}
 	started := time.Now()
 	defer func() { state.TimeLeft -= time.Since(started) }()
-	program, err := r.compile(change.Script)
+	program, err := r.compile(change.source())
 	if err != nil {
 		return false, err
 	}
@@ -220,7 +220,7 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 // runScript runs the script of c and returns the resulting document. The script's other writes are
 // recorded in p.
 func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Change, state *PlanState) (jsondoc.Doc, error) {
-	program, err := r.compile(c.Script)
+	program, err := r.compile(c.source())
 	if err != nil {
 		return nil, err
 	}
