@@ -24,6 +24,7 @@ const ALERTS_BY_VIEW: Record<string, string[]> = {
   replicas: ["ReplicaMissing"],
   settings: ["UnsafeSetting"],
   tasks: ["TaskFailing", "TaskBehind", "DeadLetters"],
+  "unique-fields": ["UniqueDuplicates"],
 };
 
 // These views, and the corresponding commands, show only the node that serves them.
