@@ -59,6 +59,8 @@ func TestIncludes_Documents(t *testing.T) {
 	wantIncluded("from Orders include Company, 'Lines[].Product'", "companies/1", "products/1", "products/2", "companies/2")
 	wantIncluded("from Orders as o load o.Company as c include c", "companies/1", "companies/2")
 	wantIncluded("from Orders include 'Refs.$Values', 'Refs.$Keys', 'Number(products/)'", "products/2", "companies/2", "products/1")
+	// A prefix does not hide a whole ID.
+	wantIncluded("from Orders include 'Company(companies/)'", "companies/1", "companies/2")
 	// An include path that the document does not have is looked up in the projected row.
 	wantIncluded("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
 	wantIncluded("from Orders as o select o.Company as who include who limit 1", "companies/1")
@@ -75,6 +77,8 @@ func TestIncludes_ExtensionsAndCompareExchangeKeys(t *testing.T) {
 		_, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Kind: counter.Increment, Value: 3}})
 		return err
 	})
+	// The .NET client sends the name of a counter without quotes.
+	d.wantRows(t, "from People as p where id() = 'people/1' select counter(p, likes) as N", "", `{"N":3}`)
 	wantIncluded := func(include, params string, want query.Included) {
 		t.Helper()
 		if _, in := d.runIncludes(t, "from People as p where id() = 'people/1' include "+include, params); !gocmp.Equal(in, want) {

@@ -121,6 +121,8 @@ var conditionCases = [][2]string{
 	{"from Users where exact(Name = 'ann')", ""},
 	{"from Users where not (Age between 18 and 40) and startsWith(Name, 'b')", "3"},
 	{"from Users as u where id(u) = 'USERS/2' or exists(@metadata.seen)", "12"},
+	{"from Users where Tags.Count = 0 or Name.Length = 3 and Age > 40", "23"},
+	{"from Users where @metadata.@id = 'users/3'", "3"},
 	// A missing field is null.
 	{"from Users where Done != true", "23"},
 	{"from Users where Boss = null", "23"},

@@ -49,6 +49,18 @@ func TestRun_Facets(t *testing.T) {
 		`{"Name":"@AllResults","Values":[{"Name":"n","Range":"@AllResults","Count":4,"Sum":10,"Min":null,"Max":null,"Average":null}`+end)
 }
 
+func TestRun_FacetsMergeSpellings(t *testing.T) {
+	d := newIndexedDatabase(t)
+	d.write(t, "a", `{"at":"2024-03-08","took":"01:00:00"}`)
+	d.write(t, "b", `{"at":"2024-03-08T01:00:00+01:00","took":"0.01:00:00.000"}`)
+	for _, field := range []string{"at", "took"} {
+		got := d.querySummaries(t, "from Shops select facet("+field+")", "")[0]
+		if strings.Count(got, `"Range"`) != 1 || !strings.Contains(got, `"Count":2`) {
+			t.Errorf("facet(%s) = %s, want one value with a count of 2", field, got)
+		}
+	}
+}
+
 func TestRun_Suggestions(t *testing.T) {
 	d := newIndexedDatabase(t)
 	d.write(t, "a", `{"name":"John"}`)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -347,4 +349,65 @@ func TestQuery_ReportsProgressIfItCannotScan(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestQuery_HintsAtUnbuiltNamedIndex(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.putIn(shop...)
+	n.db.Indexes().Pause()
+	n.must(n.db.Indexes().ApplyDefinitions([]byte(`{"X":{"Name":"X","Maps":["from o in docs.Orders select new { o.Via }"]}}`), nil))
+	const text = "from index X where Via = 'sea'"
+	if got := n.ask(text, nil); got.hintKinds() != schema.IndexNotBuilt || !strings.Contains(got.hints[0].Message, "0 of 4 documents") {
+		t.Errorf("before the build: got %s with %v, want a hint with the progress", got, got.hints)
+	}
+	n.db.Indexes().Resume()
+	if got := n.ask(text, nil); got.String() != "o1 o2" || got.hints != nil {
+		t.Errorf("after the build: got %s with %v, want o1 o2", got, got.hints)
+	}
+}
+
+// deleteByQuery runs a delete, and returns the number of deleted documents and the kinds of its hints.
+func (n *node) deleteByQuery(text string) string {
+	operation, err := n.Delete(n.t.Context(), n.source(), executor.NewRequest(text, n.parse(`{"none":null}`)))
+	n.must(err)
+	total, err := operation.Run(n.t.Context(), ignoreProgress)
+	n.must(err)
+	return fmt.Sprint(total, " ", answer{hints: operation.Hints}.hintKinds())
+}
+
+func TestDelete_HintsAtWhatItSelects(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.putIn(shop...)
+	archived := docstore.Put{
+		ID: "o5", Data: n.parse(`{"Via":"sea","@metadata":{"@collection":"Orders"}}`), Source: version.Archival,
+	}
+	n.must(n.db.Do(t.Context(), &database.Put{In: archived}))
+	if got := n.ask("from Orders where Via = 'sea'", nil); got.String() != "o1 o2" || got.hintKinds() != schema.ArchivedDocuments {
+		t.Errorf("the query gives %s with %v, want o1 o2 and a hint", got, got.hints)
+	}
+	for _, c := range [][2]string{
+		{"from Orders where Via = 'sea'", "2 ArchivedDocuments"},
+		{"from Orders filter Via = 'sea'", "1 "},
+		{"from Orders where when($none != null, Via = $none)", "2 EmptyCondition"},
+	} {
+		if got := n.deleteByQuery(c[0]); got != c[1] {
+			t.Errorf("%s: got %q, want %q", c[0], got, c[1])
+		}
+	}
+}
+
+func TestUpdate_BindsLoadedDocuments(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.putIn(shop...)
+	const text = "from Orders as o load o.Company as c where not c.Country = 'Spain' and Lines.Count > 0 update { o.To = c.Name }"
+	update, err := n.Update(t.Context(), n.source(), executor.NewRequest(text, nil))
+	n.must(err)
+	_, err = update.Run(t.Context(), ignoreProgress)
+	n.must(err)
+	if got := n.ask("from Orders filter exists(To) select id() as ID, To", nil); got.String() != "{ID:o1,To:Zeta}" {
+		t.Errorf("got %s, want only o1 patched", got)
+	}
 }
