@@ -2,6 +2,7 @@ package client
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,6 +35,7 @@ type BulkInsert struct {
 	commandCount int // number of commands written
 	err          error
 
+	contextErr func() error  // the Err method of the caller's context
 	done       chan struct{} // closed when the request has finished
 	requestErr error         // result of the request; valid once done is closed
 }
@@ -43,6 +45,7 @@ type BulkInsert struct {
 func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 	in, pipe := io.Pipe()
 	b := &BulkInsert{store: s, out: bufio.NewWriterSize(pipe, insertBufferBytes), pipe: pipe, done: make(chan struct{})}
+	b.contextErr = ctx.Err
 	send := func(storeCtx context.Context) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -221,6 +224,11 @@ func (b *BulkInsert) Close() error {
 		if errors.Is(b.err, errInsertClosed) {
 			return nil
 		}
+		return b.err
+	}
+	if b.contextErr() != nil { // The request may not have noticed yet, and must not complete.
+		<-b.done
+		b.err = cmp.Or(b.requestErr, b.contextErr())
 		return b.err
 	}
 	end := "]"
