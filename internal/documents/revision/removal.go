@@ -301,13 +301,17 @@ func (h *History) coveredRevisions(covered *scope) (etags []int64, err error) {
 	} else if isExact {
 		return h.revisionsWithVector(covered.vector)
 	}
+	// The scan ends after upTo once it has found all versions that the record's writer removed. A
+	// missing one may have a higher key here: only its importer knows when a version was imported.
+	var found changevector.Vector
 	for row, err := range h.store.ordered(h.tx, h.prefix, oldestFirst) {
 		if err != nil {
 			return nil, err
 		}
 		if covered.covers(row.Field(docrow.FieldVector), docrow.Ticks(&row.Row), row.key) {
 			etags = append(etags, docrow.Etag(&row.Row))
-		} else if covered.isRetention() && row.key.Compare(covered.upTo) > 0 {
+			found = changevector.Merge(found, vectorOf(&row.Row).Version())
+		} else if covered.isRetention() && row.key.Compare(covered.upTo) > 0 && changevector.IncludesWrites(found, covered.known) {
 			break
 		}
 	}
