@@ -10,6 +10,8 @@ package scalar
 
 import (
 	"bytes"
+	"cmp"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -53,6 +55,27 @@ func AppendInstant(dst, text []byte) (_ []byte, ok bool) {
 	}
 	var buf [timestamp.TextBytes]byte
 	return timestamp.AppendCanonical(dst, append(append(buf[:0], text...), midnight...))
+}
+
+var otherNotation = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(?:([Zz])|([+-]\d\d):?(\d\d)?)?$`)
+
+// Respell converts a date and time that is not a temporal string into one. It accepts a space for the T,
+// omitted seconds, and an offset without a colon or minutes. Conditions compare such strings as text.
+func Respell(text []byte) (instant []byte, ok bool) {
+	if len(text) <= dateBytes || text[4] != '-' {
+		return nil, false
+	}
+	parts := otherNotation.FindStringSubmatch(string(text))
+	if parts == nil {
+		return nil, false
+	}
+	zone := parts[4]
+	if parts[5] != "" {
+		zone = parts[5] + ":" + cmp.Or(parts[6], "00")
+	}
+	instant = []byte(parts[1] + "T" + parts[2] + cmp.Or(parts[3], ":00") + zone)
+	_, ok = AppendInstant(nil, instant)
+	return instant, ok && !bytes.EqualFold(instant, text)
 }
 
 // Midnight reports whether text is a date, or the first instant of a day in UTC. If so, it returns

@@ -54,3 +54,19 @@ func TestAppendNotation_DistinguishesEqualStrings(t *testing.T) {
 		}
 	})
 }
+
+func TestRespell(t *testing.T) {
+	for text, want := range map[string]string{
+		"2024-03-08T10:00Z":           "2024-03-08T10:00:00Z",
+		"2024-03-08 10:00":            "2024-03-08T10:00:00",
+		"2024-03-08 12:00:00.5+02":    "2024-03-08T12:00:00.5+02:00",
+		"2024-03-08T12:00:00 -0230":   "2024-03-08T12:00:00-02:30",
+		"2024-03-08T10:00:00Z":        "",
+		"2024-02-30 10:00":            "",
+		"2024-03-08 10:00 in Hamburg": "",
+	} {
+		if got, ok := scalar.Respell([]byte(text)); ok != (want != "") || ok && string(got) != want {
+			t.Errorf("Respell(%q) = %q, %t; want %q", text, got, ok, want)
+		}
+	}
+}

@@ -81,6 +81,8 @@ func (x *Index) appendValue(dst []byte, v jsondoc.Value) []byte {
 		text := v.Bytes(nil)
 		if canonical, isTemporal := scalar.AppendCanonical(nil, text); isTemporal {
 			text = canonical
+		} else if instant, ok := scalar.Respell(text); ok { // When in doubt, a constraint refuses.
+			text, _ = scalar.AppendInstant(nil, instant)
 		}
 		if !x.CaseSensitive {
 			text = []byte(scalar.FoldCase(string(text)))
