@@ -3,6 +3,7 @@ package inverted
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/ticks"
 )
@@ -53,15 +54,18 @@ func (w *Writer) flagTimeSpans(f *Field, terms []byte) {
 	}
 }
 
-// spanTerms returns the string terms of a time span with the fewest and with all seven fractional
-// digits. Its other spellings sort between the two.
-func spanTerms(length int64) (shortest, longest []byte) {
-	text := ticks.Append(nil, length)
+// fractionDigitsMax is the longest fraction of a second for which searches look: that of nanoseconds.
+// dayDigitsMax is the longest number of days that ticks.Parse accepts.
+const fractionDigitsMax, dayDigitsMax = 9, 8
+
+// spanTexts returns a time span with the fewest fractional digits, and with fractionDigitsMax.
+func spanTexts(length int64) (shortest, longest []byte) {
+	longest = ticks.Append(nil, length)
 	if length%ticks.PerSecond == 0 {
-		text = append(text, ".0000000"...)
+		longest = append(longest, ".0000000"...)
 	}
-	trimmed := bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
-	return appendStringTerm(nil, trimmed, true), appendStringTerm(nil, text, true)
+	longest = append(longest, "00"...)
+	return bytes.TrimSuffix(bytes.TrimRight(longest, "0"), []byte(".")), longest
 }
 
 // equivalentSpanTerms returns the other terms that f may have for the same time span as term.
@@ -74,14 +78,36 @@ func (f *Field) equivalentSpanTerms(term []byte) [][]byte {
 	if !ok {
 		return nil
 	}
-	shortest, longest := spanTerms(length)
-	terms := [][]byte{appendTicksTerm(nil, length), shortest}
-	for text, _ := termText(nil, longest); len(text) > len(shortest)-stringTermOverhead; text = text[:len(text)-1] {
-		if _, ok := ticks.Parse(text); ok {
-			terms = append(terms, appendStringTerm(nil, text, true))
+	shortest, longest := spanTexts(length)
+	terms := [][]byte{appendTicksTerm(nil, length)}
+	for end := len(shortest); end <= len(longest); end++ {
+		if longest[end-1] == '.' {
+			continue
+		}
+		terms = append(terms, appendStringTerm(nil, longest[:end], true))
+		if f.hasDaySpans {
+			terms = appendPaddedSpanTerms(terms, string(longest[:end]), length == 0)
 		}
 	}
 	return slices.DeleteFunc(terms, func(other []byte) bool { return bytes.Equal(other, term) })
+}
+
+// appendPaddedSpanTerms appends the spellings of a time span with leading zeros in its days, and those
+// of zero with a sign.
+func appendPaddedSpanTerms(terms [][]byte, text string, isZero bool) [][]byte {
+	unsigned := strings.TrimPrefix(text, "-")
+	sign := text[:len(text)-len(unsigned)]
+	if isZero {
+		terms = appendPaddedSpanTerms(append(terms, appendStringTerm(nil, []byte("-"+text), true)), "-"+text, false)
+	}
+	if unsigned[len("hh")] == ':' {
+		unsigned = "." + unsigned
+	}
+	for strings.IndexByte(unsigned, '.') < dayDigitsMax {
+		unsigned = "0" + unsigned
+		terms = append(terms, appendStringTerm(nil, []byte(sign+unsigned), true))
+	}
+	return terms
 }
 
 // sortsSpans reports whether o must convert time spans to ticks, which rules out a term scan. A scan
@@ -124,10 +150,11 @@ func (r *spanRange) prepareBound(written, numeric *[]byte, useLongest bool) bool
 	}
 	r.convert = r.convert || !isClockTerm(*written)
 	*numeric = appendTicksTerm(nil, length)
-	shortest, longest := spanTerms(length)
-	if *written = shortest; useLongest {
-		*written = longest
+	text, longest := spanTexts(length)
+	if useLongest {
+		text = append(longest[:len(longest)-len("00")], "99"...) // The digits below a tick do not count.
 	}
+	*written = appendStringTerm(nil, text, true)
 	return true
 }
 
