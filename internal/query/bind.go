@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/lint"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
@@ -54,6 +55,9 @@ func (pl *planner) mention(f *binding.Field) {
 	if f.HidesAlias {
 		pl.linter.Add(schema.NewHint(schema.AmbiguousName, f.Label, "", fmt.Sprintf(
 			"%s is read as a stored field, because a document has it. To read the loaded document, give it another alias.", f.Label)))
+	}
+	if len(f.Path) > 1 && f.Path.AsSize() != nil {
+		pl.linter.AddUse(lint.SizeName, f, "")
 	}
 	isDocumentCount := f.Slot > 0 && len(f.Path) == 1 && f.BindsSizeLate() && pl.loads[f.Slot-1].array
 	if len(f.Path) > 0 && !isDocumentCount && !f.IsServerMetadata() {

@@ -71,6 +71,9 @@ func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 		}
 		result.addAggregation(a.Func, t.indexField(a.Path, index.Plain), name)
 	}
+	if t.err == nil {
+		t.lintFacet(f)
+	}
 	result.finish(alias)
 	return []summary{result}
 }

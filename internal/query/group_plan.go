@@ -46,6 +46,7 @@ func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 	} else {
 		pl.planMatches(p, q, groupCondition, order)
 	}
+	g.lintKeys()
 	p.loads = g.planLoads(q)
 	p.filter = pl.planFilter(rql.Conjoin(filter.groups), binding.Filter, filterLimit)
 	pl.lint(groupCondition, binding.Search)
@@ -114,6 +115,12 @@ func (g *groupScope) classify(v rql.Value, clause binding.Clause) operandKind {
 func (g *groupScope) readsLoadedDocuments() bool {
 	return slices.ContainsFunc(g.keys, func(k groupKey) bool { return !k.source.IsIndexable() }) ||
 		slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return !a.argument.IsIndexable() })
+}
+
+// readsSlot reports whether a key or an aggregate reads the documents of a slot.
+func (g *groupScope) readsSlot(slot int) bool {
+	return slices.ContainsFunc(g.keys, func(k groupKey) bool { return k.source.Slot == slot }) ||
+		slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return a.argument.Slot == slot })
 }
 
 // planLoads returns the load clause for the groups. An item that does not depend only on keys loads

@@ -49,10 +49,49 @@ func (pl *planner) lintOrder(order []orderTerm) {
 func (pl *planner) lintLoads(loads []loadItem) {
 	for i := range loads {
 		use := lint.LoadFirst
-		if loads[i].array || pl.groups != nil && pl.groups.loadsByKey[i] {
+		if loads[i].array || pl.groups != nil && pl.groups.loadsByKey[i] && !pl.groups.readsSlot(i+1) {
 			use = lint.LoadAll
 		}
 		pl.linter.AddUse(use, &loads[i].from.Field, loads[i].alias)
+	}
+}
+
+// lintKeys passes the keys to the linter. It adds a hint if a key is in documents that the items of an
+// array refer to, and an aggregate reads those items, because the two are not paired.
+func (g *groupScope) lintKeys() {
+	for i := range g.keys {
+		key := &g.keys[i]
+		if key.Array {
+			continue
+		}
+		g.pl.linter.AddUse(lint.GroupKey, &key.source, "")
+		if key.source.Slot == 0 || !g.pl.loads[key.source.Slot-1].array {
+			continue
+		}
+		ids := &g.pl.loads[key.source.Slot-1].from.Field
+		for _, a := range g.aggregates {
+			if n := a.argument.Path.CommonSteps(ids.Path); a.argument.Slot == ids.Slot && n > 0 && n < len(ids.Path) {
+				g.pl.linter.Add(schema.NewHint(schema.SeparateItems, ids.Label, "", fmt.Sprintf(
+					"Each loaded document counts all values of %s, and not only that of its own item. "+
+						"Group by %s instead, or load the documents in a map-reduce index.", a.argument.Label, ids.Label)))
+			}
+		}
+	}
+}
+
+// lintFacet passes a facet to the linter.
+func (pl *planner) lintFacet(f *rql.Facet) {
+	for _, c := range f.Ranges {
+		pl.linter.AddRange(c, lintResolver{pl, binding.Search})
+	}
+	if pl.namesIndex {
+		return
+	}
+	if f.Field != nil && len(f.Aggregations) > 0 {
+		pl.linter.AddUse(lint.FacetKey, new(pl.scope.Bind(f.Field, binding.Search)), "")
+	}
+	for _, a := range f.Aggregations {
+		pl.linter.AddUse(lint.Sum, new(pl.scope.Bind(a.Path, binding.Search)), "")
 	}
 }
 
@@ -74,19 +113,47 @@ func (r lintResolver) Field(v rql.Value) (_ binding.Field, kind lint.OperandKind
 	case r.pl.isDeclaredCall(v):
 		return binding.Field{}, lint.ScriptOperand
 	case r.pl.groups != nil:
-		return binding.Field{}, lint.GroupOperand
-	case !isPath, r.pl.namesIndex && r.clause == binding.Search:
+		return r.groupField(v)
+	case !isPath:
 		return binding.Field{}, lint.OtherOperand
 	}
-	return r.pl.scope.Bind(path, r.clause), lint.DocumentOperand
+	f := r.pl.scope.Bind(path, r.clause)
+	if f.Slot == 0 && r.pl.namesIndex && r.clause == binding.Search {
+		return binding.Field{}, lint.OtherOperand
+	}
+	return f, lint.DocumentOperand
+}
+
+func (r lintResolver) groupField(v rql.Value) (binding.Field, lint.OperandKind) {
+	g := r.pl.groups
+	f, ok := g.bind(v, r.clause)
+	if ok && f.Slot > 0 {
+		return f, lint.DocumentOperand
+	}
+	for i := range g.keys {
+		if k := &g.keys[i]; ok && k.name == f.Label && !k.Array {
+			return k.source, lint.KeyOperand
+		}
+	}
+	for i := range g.aggregates {
+		if a := &g.aggregates[i]; a.Kind != index.Min && a.Kind != index.Max && a.Name() == f.Label {
+			return binding.Field{}, lint.NumberOperand
+		}
+	}
+	return binding.Field{}, lint.GroupOperand
 }
 
 // HintSource provides what hints need to know about the documents.
 type HintSource struct {
 	Presence *schema.Presence
 	Snapshot *storage.ReadTx // the snapshot of the result if it may be old; otherwise nil
-	// ChangesDocuments is set for a delete or a patch. It justifies a scan for archived documents.
+	// ChangesDocuments is set for a delete or a patch. It justifies scans for unknown fields and archived
+	// documents.
 	ChangesDocuments bool
+}
+
+func (from HintSource) source(collection string) schema.Source {
+	return schema.Source{Collection: collection, Snapshot: from.Snapshot, IsExhaustive: from.ChangesDocuments}
 }
 
 // AddDataHints adds the hints that depend on the documents: those about unknown names, about types,
@@ -98,17 +165,13 @@ func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
 			"Every when() of the condition has dropped out, so the operation applies to all documents."))
 	}
 	if p.index != "" {
-		if !from.ChangesDocuments {
-			return nil // The definition of the index says what it covers.
-		}
-		return r.addArchivedHints(ctx, from, r.db.Index.Collections(), nil)
+		return r.addNamedIndexHints(ctx, from)
 	}
-	source := schema.Source{Collection: p.collection, Snapshot: from.Snapshot}
-	hints, err := from.Presence.Hints(ctx, source, &p.mentions, r.db.Now)
+	hints, err := from.Presence.Hints(ctx, from.source(p.collection), &p.mentions, r.db.Now)
 	if r.addHints(hints...); err != nil {
 		return err
 	}
-	if err := r.addLoadedFieldHints(ctx, from); err != nil {
+	if err := r.addLoadedFieldHints(ctx, from, p.collection); err != nil {
 		return err
 	}
 	if !p.linter.NeedsSample() && !r.skipsArchived() {
@@ -118,8 +181,50 @@ func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
 	if err != nil {
 		return err
 	}
-	r.addHints(p.linter.CheckSample(profile.Sample)...)
+	r.addHints(p.linter.CheckSample(0, profile.Sample)...)
 	return r.addArchivedHints(ctx, from, []string{p.collection}, profile)
+}
+
+// addNamedIndexHints is AddDataHints for a query that names its index. It checks the fields that filter
+// and select read from the documents.
+func (r *Result) addNamedIndexHints(ctx context.Context, from HintSource) error {
+	p, x := r.plan, r.db.Index
+	if len(p.mentions.fields) == 0 && !from.ChangesDocuments {
+		return nil
+	}
+	collections := x.Collections()
+	if len(collections) == 1 && x.FindReduceResult == nil && !x.IndexesExtensions && r.page.FieldSource == FromIndexOrDocument {
+		mentions := &Mentions{collection: collections[0]}
+		for i, f := range p.mentions.fields {
+			info, err := x.Reader.Field(f.Label)
+			if err != nil {
+				return r.wrapIndexError(err)
+			}
+			if isFiltered := i < p.conditionMentions; isFiltered || info == nil || !info.Options.Stored {
+				mentions.fields = append(mentions.fields, f)
+			}
+		}
+		hints, err := from.Presence.Hints(ctx, from.source(collections[0]), mentions, r.db.Now)
+		for _, hint := range hints {
+			if slices.Contains(x.Fields, hint.Name) {
+				hint = schema.NewHint(hint.Kind, hint.Name, "", fmt.Sprintf(
+					"Only the index has the field %q. filter reads the documents, and so does select unless the index stores the field.", hint.Name))
+			}
+			if hint.Kind == schema.UnknownField && x.Reader.RowCount() > 0 {
+				r.addHints(hint)
+			}
+		}
+		if err == nil {
+			err = r.addLoadedFieldHints(ctx, from, collections[0])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !from.ChangesDocuments {
+		return nil // The definition of the index says which documents it covers.
+	}
+	return r.addArchivedHints(ctx, from, collections, nil)
 }
 
 // skipsArchived reports whether the query leaves out the archived documents of its source.
@@ -150,29 +255,41 @@ func (r *Result) addArchivedHints(ctx context.Context, from HintSource, collecti
 }
 
 // addLoadedFieldHints checks the names that the query reads in loaded documents. The first documents of
-// the source tell which collections these are in.
-func (r *Result) addLoadedFieldHints(ctx context.Context, from HintSource) error {
+// the source collection tell which collections these are in.
+func (r *Result) addLoadedFieldHints(ctx context.Context, from HintSource, source string) error {
 	p := r.plan
 	if !slices.ContainsFunc(p.mentions.fields, func(f binding.Field) bool { return f.Slot > 0 }) {
 		return nil
 	}
-	collections, err := r.probeLoads()
-	for i := 0; i < len(collections) && err == nil; i++ {
-		if collections[i] == "" {
+	collections, err := r.probeLoads(source)
+	if err != nil {
+		return err
+	}
+	for i, collection := range collections {
+		if collection == "" {
 			continue
 		}
-		var hints []schema.Hint
-		mentions := &Mentions{collection: collections[i], fields: p.mentions.fields, slot: i + 1}
-		hints, err = from.Presence.Hints(ctx, schema.Source{Collection: collections[i], Snapshot: from.Snapshot}, mentions, r.db.Now)
-		r.addHints(hints...)
+		mentions := &Mentions{collection: collection, fields: p.mentions.fields, slot: i + 1}
+		hints, err := from.Presence.Hints(ctx, from.source(collection), mentions, r.db.Now)
+		if r.addHints(hints...); err != nil {
+			return err
+		}
+		if !p.linter.NeedsSample() {
+			continue
+		}
+		profile, err := from.Presence.LatestProfile(ctx, collection, r.db.Now)
+		if err != nil {
+			return err
+		}
+		r.addHints(p.linter.CheckSample(i+1, profile.Sample)...)
 	}
-	return err
+	return nil
 }
 
 // probeLoads returns, for each item of the load clause, the collection of a document that it finds, or
 // "" if it finds none for the first documents of the source.
-func (r *Result) probeLoads() ([]string, error) {
-	plan := &Plan{allDocs: r.plan.allDocs, collection: r.plan.collection, loads: r.plan.documentLoads}
+func (r *Result) probeLoads(source string) ([]string, error) {
+	plan := &Plan{allDocs: source == "", collection: source, loads: r.plan.documentLoads}
 	tx := r.tx
 	if readTx, ok := tx.(*storage.ReadTx); ok { // The scan must not release the pages of the result.
 		clone := readTx.Clone()

@@ -82,7 +82,7 @@ func (pl *planner) isIndexable(v rql.Value) bool {
 	case call != nil && call.Name == "id":
 		f, _ = pl.scope.BindID(call)
 	}
-	return f.IsIndexable()
+	return f.IsIndexable() && !(pl.namesIndex && len(f.Path) > 1 && f.IsMetadata())
 }
 
 // checkResidual rejects residual terms where their result would be misleading.
@@ -110,7 +110,7 @@ func (pl *planner) checkResidual(q *rql.Query, p *Plan, residual rql.Condition) 
 	}
 	rql.InspectOperands(residual, pl.isDeclared, func(v rql.Value) {
 		if path, ok := v.(*rql.Path); ok && pl.isIndexable(v) {
-			pl.reject(path.Pos, fmt.Sprintf("the index field %s cannot be in one term with a loaded document", path.Text()),
+			pl.reject(path.Pos, fmt.Sprintf("the index field %s cannot be in one term with metadata or a loaded document", path.Text()),
 				"join the two with and, or use filter, which reads the fields of the documents")
 		}
 	})

@@ -5,6 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 // resolveOptionalConditions returns q without when(): each is replaced by its condition if its test
@@ -45,6 +46,7 @@ func (pl *planner) testParameters(test rql.Condition) bool {
 	params := pl.params.doc
 	test = rql.Rewrite(test, func(c rql.Condition) rql.Condition {
 		if compare, ok := c.(*rql.Compare); ok {
+			pl.lintParameterTest(compare)
 			if param, ok := compare.Right.(*rql.Param); ok && !pl.params.has(param) {
 				return &rql.Compare{Pos: compare.Pos, Left: compare.Left, Op: compare.Op, Right: &rql.NullLit{Pos: param.Pos}}
 			}
@@ -72,6 +74,15 @@ func (pl *planner) testParameters(test rql.Condition) bool {
 	}
 	holds, _ := compiled.Matches(nil, nil) // Only calls can fail.
 	return holds
+}
+
+// lintParameterTest adds a hint if the test of a when() compares a string parameter with a number.
+func (pl *planner) lintParameterTest(c *rql.Compare) {
+	param, isParam := c.Left.(*rql.Param)
+	if _, isNumber := c.Right.(*rql.NumberLit); isNumber && isParam && pl.params.has(param) && pl.evalValue(param).Kind() == jsondoc.String {
+		pl.linter.Add(schema.NewHint(schema.TypeMismatch, rql.FormatValue(param), "",
+			"In the test "+rql.FormatCondition(c)+", the parameter is a string, which never matches a number."))
+	}
 }
 
 // constantOperand is an operand that has the same value in every row.

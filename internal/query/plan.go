@@ -58,6 +58,9 @@ type Plan struct {
 	documentLoads []loadItem // the load clause for documents; differs from loads if the rows are groups
 	lostCondition bool       // all conditions of the query are optional, and have dropped out
 
+	// conditionMentions is the number of leading mentions that precede the select clause.
+	conditionMentions int
+
 	// These fields are for scanPlan.
 	query       *rql.Query
 	env         PlanEnv
@@ -152,6 +155,7 @@ func (pl *planner) planDocuments(p *Plan, q *rql.Query) {
 	order := pl.resolveOrder(q)
 	pl.planMatches(p, q, q.Where, order)
 	p.filter = pl.planFilter(q.Filter, binding.Filter, q.FilterLimit)
+	p.conditionMentions = len(pl.mentions)
 	pl.lint(q.Where, binding.Search)
 	pl.lint(q.Filter, binding.Filter)
 	pl.lintOrder(order)

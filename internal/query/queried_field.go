@@ -23,10 +23,10 @@ type queriedField struct {
 // checkFields rejects fields that the index cannot have, or only stores. An unknown field is
 // usually a typo, which an empty result would hide. A field counts as known if it ever appeared in
 // an index entry, even if the definition lacks it. An unknown field produces only a hint if it
-// is optional, or if the index can have any field and has entries.
+// is optional or starts with @, or if the index can have any field and has entries.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	for _, f := range fields {
-		if strings.HasPrefix(f.name, "@") || f.name == inverted.FieldID {
+		if f.name == inverted.FieldID {
 			continue
 		}
 		info, err := x.Reader.Field(f.name)
@@ -43,7 +43,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 			continue
 		}
 		suggestion := spelling.Suggest(f.name, x.Fields...)
-		if f.optional || x.Fields == nil {
+		if f.optional || x.Fields == nil || strings.HasPrefix(f.name, "@") {
 			if len(hints) < schema.HintsMax && (x.Fields != nil || x.Reader.RowCount() > 0) {
 				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion,
 					fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))

@@ -39,14 +39,19 @@ func (pl *planner) planPlainObject(text string) *selection {
 	return sel
 }
 
+var scriptMembers = []string{"Count", "Length", "Year", "Month", "Day", "Hour", "Minute", "Second"}
+
 // resolvePlainField resolves an alias followed by one or more field names, such as o.ShipTo.City.
 func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
 	}
 	alias, ok := pl.scope.BindAlias(names[0])
-	// Leave "length" to the script engine: in JavaScript, strings and arrays have it too.
 	if !ok || alias.Slot > 0 && pl.loads[alias.Slot-1].array || slices.Contains(names[1:], "length") {
+		return nil, false
+	}
+	// Leave the names to the script engine that strings and arrays have there too.
+	if slices.ContainsFunc(names[2:], func(name string) bool { return slices.Contains(scriptMembers, name) }) {
 		return nil, false
 	}
 	return &plainField{slot: alias.Slot, names: names[1:]}, true

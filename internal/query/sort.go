@@ -69,7 +69,7 @@ func (pl *planner) planSortField(term orderTerm) *binding.Field {
 	case f.IsWholeDocument():
 		name := rql.FormatValue(term.By)
 		pl.reject(term.Pos, name+" is the whole document", "name one of its fields: "+name+".Name")
-	case pl.namesIndex && f.IsIndexable():
+	case pl.namesIndex && pl.isIndexable(term.By):
 		pl.reject(term.Pos, "the index field "+f.Label+" cannot be sorted together with a column or a loaded document",
 			"select it under another name, and order by that name")
 	}

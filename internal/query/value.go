@@ -2,12 +2,14 @@ package query
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 // evalValue evaluates the right side of an operator. After an error it returns null.
@@ -126,6 +128,9 @@ func (pl *planner) evalNow(c *rql.Call) time.Time {
 		pl.reject(c.Args[0].Position(), fmt.Sprintf("%.40s is not an offset for now()", text.AppendJSON(nil)),
 			"write a sign, and then amounts of y, mo, d, h, m and s in this order: '-7d', '+1y6mo'")
 		return pl.env.Now
+	}
+	if offset.amounts[unitMinute] != 0 && strings.HasSuffix(text.Str(), "M") {
+		pl.linter.Add(schema.NewHint(schema.AmbiguousName, "now", "", "In an offset of now(), M means minutes. Write mo for months, or m for minutes."))
 	}
 	instant, ok := offset.apply(pl.env.Now)
 	if !ok {

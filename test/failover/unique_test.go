@@ -117,7 +117,7 @@ func TestUnique_OtherNodesCompleteADeclaration(t *testing.T) {
 		c.nodes["a"].stop()
 		<-time.After(20 * time.Second)
 		c.wantContains("b", "/databases/shop/unique-constraints",
-			`[{"Name":"Balance","Collection":"Accounts","Fields":["Balance"],"CaseSensitive":false,"State":"Active"}]`)
+			`[{"Name":"Balance","Collection":"Accounts","Fields":["Balance"],"CaseSensitive":false,"State":"Active","TotalDuplicates":0}]`)
 	})
 }
 

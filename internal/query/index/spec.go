@@ -34,16 +34,16 @@ func (s spec) name() string {
 	return ""
 }
 
-// countProperty matches a map whose entries can differ from those that release 0.3.0 builds, in which a
-// dictionary has no Count.
-var countProperty = regexp.MustCompile(`\.Count\b($|[^(])`)
+// sizeProperty matches a map whose entries can differ from those that release 0.3.0 builds, in which a
+// dictionary, and in JavaScript an array or a string, has no such property.
+var sizeProperty = regexp.MustCompile(`\.(Count|Length)\b($|[^(])`)
 
 // fingerprint returns a string that is equal for specs whose indexes have the same contents.
 func (s spec) fingerprint() string {
 	version := strconv.Itoa(entry.Version)
 	if s.automatic != nil {
 		version += s.automatic.Requirements.revision()
-	} else if s.static != nil && slices.ContainsFunc(s.static.Maps, countProperty.MatchString) {
+	} else if s.static != nil && slices.ContainsFunc(s.static.Maps, sizeProperty.MatchString) {
 		version += ".1"
 	}
 	return version + " " + s.contentKey()

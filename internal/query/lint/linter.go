@@ -29,19 +29,33 @@ type Linter struct {
 	tests        []test
 	uses         []use
 	conjunctions int
+	terms        int
 }
 
-// test is a condition on one field of the source.
+// test is a condition on one field of documents.
 type test struct {
 	condition rql.Condition
+	place     place
 	field     binding.Field
-	operand   rql.Value // the first value that the field is compared with; nil if there is none
+	isKey     bool           // the condition tests the groups by field
+	right     *binding.Field // the field that it is compared with, if any
+	operand   rql.Value      // the first value that the field is compared with; nil if there is none
 	value     jsondoc.Value
-	// conjunction numbers the "and" of which the condition is a term, from 1. It is 0 if there is none.
-	conjunction int
+	lastDay   string // the date at which the matching values end, as the query has it; usually empty
 }
 
-// use is a field of the source outside of conditions.
+// place locates a condition among the others. Its numbers start at 1, and are 0 below a "not".
+type place struct {
+	term        int // of the top-level "and" that joins where and filter
+	conjunction int // the nested "and" of which the condition is a term; 0 if there is none
+}
+
+// isJoinedWith reports whether an "and" joins the conditions in two places.
+func (p place) isJoinedWith(other place) bool {
+	return p.conjunction > 0 && p.conjunction == other.conjunction || p.term > 0 && other.term > 0 && p.term != other.term
+}
+
+// use is a field of documents outside of conditions.
 type use struct {
 	field binding.Field
 	kind  Use
@@ -59,6 +73,9 @@ const (
 	NumericOrder            // as long or as double
 	LoadFirst               // for an alias without []
 	LoadAll
+	GroupKey
+	FacetKey
+	SizeName // any use of a stored field with a name such as Count
 )
 
 // OperandKind is the kind of the left side of a condition.
@@ -68,13 +85,16 @@ type OperandKind uint8
 const (
 	OtherOperand    OperandKind = iota
 	DocumentOperand             // a field of a document
-	GroupOperand                // a key or an aggregate
+	KeyOperand                  // a key of groups
+	NumberOperand               // a count, a sum or an average
+	GroupOperand                // any other value of a group
 	ScriptOperand               // the result of a declared function
 )
 
 // Resolver gives the operands of conditions their meaning.
 type Resolver interface {
-	// Field returns the kind of the left side of a condition, and the field of a DocumentOperand.
+	// Field returns the kind of the left side of a condition, and the field of a DocumentOperand or a
+	// KeyOperand.
 	Field(rql.Value) (binding.Field, OperandKind)
 	// Value returns the value of a right side, or false if it depends on the row.
 	Value(rql.Value) (jsondoc.Value, bool)
@@ -111,35 +131,47 @@ func (l *Linter) proposeInstead(old, replacement rql.Condition) string {
 }
 
 // AddCondition checks c, which may be nil, and remembers its parts for CheckSample.
-func (l *Linter) AddCondition(c rql.Condition, r Resolver) { l.addCondition(c, r, 0) }
+func (l *Linter) AddCondition(c rql.Condition, r Resolver) {
+	if and, ok := c.(*rql.And); ok {
+		for _, term := range and.Terms {
+			l.AddCondition(term, r)
+		}
+		return
+	}
+	l.terms++
+	l.addCondition(c, r, place{term: l.terms})
+}
 
-func (l *Linter) addCondition(c rql.Condition, r Resolver, conjunction int) {
+// AddRange is like AddCondition for a range of a facet, which is independent of other conditions.
+func (l *Linter) AddRange(c rql.Condition, r Resolver) { l.addCondition(c, r, place{}) }
+
+func (l *Linter) addCondition(c rql.Condition, r Resolver, at place) {
 	switch c := c.(type) {
 	case *rql.And:
-		if conjunction == 0 {
+		if at.conjunction == 0 {
 			l.conjunctions++
-			conjunction = l.conjunctions
+			at.conjunction = l.conjunctions
 		}
 		for _, term := range c.Terms {
-			l.addCondition(term, r, conjunction)
+			l.addCondition(term, r, at)
 		}
 	case *rql.Or:
 		for _, term := range c.Terms {
-			l.addCondition(term, r, 0)
+			l.addCondition(term, r, place{term: at.term})
 		}
 	case *rql.Intersect:
 		for _, term := range c.Terms {
-			l.addCondition(term, r, 0)
+			l.addCondition(term, r, place{})
 		}
 	case *rql.Not:
-		l.addCondition(c.Term, r, 0)
+		l.addCondition(c.Term, r, place{})
 	case *rql.Exact:
-		l.addCondition(c.Term, r, conjunction)
+		l.addCondition(c.Term, r, at)
 	case *rql.Boost:
-		l.addCondition(c.Term, r, conjunction)
+		l.addCondition(c.Term, r, at)
 	default:
 		if subject := rql.Subject(c); subject != nil {
-			l.addTest(test{condition: c, conjunction: conjunction}, subject, r)
+			l.addTest(test{condition: c, place: at}, subject, r)
 		}
 	}
 }
@@ -149,36 +181,77 @@ func (l *Linter) addTest(t test, subject rql.Value, r Resolver) {
 	if t.field, kind = r.Field(subject); kind == ScriptOperand {
 		return
 	}
-	var isConstant bool
 	switch c := t.condition.(type) {
 	case *rql.Compare:
-		if t.value, isConstant = r.Value(c.Right); isConstant {
-			t.operand = c.Right
-			l.checkComparison(c, t.value, kind)
+		if value, isConstant := r.Value(c.Right); isConstant {
+			t.operand, t.value = c.Right, value
+			l.checkComparison(c, value, kind)
+			if c.Op == rql.Equal || c.Op == rql.LessOrEqual {
+				t.lastDay = formatIfDate(c.Right, value)
+			}
+		} else if right, kind := r.Field(c.Right); kind == DocumentOperand {
+			t.right = new(right)
 		}
 	case *rql.Between:
-		low, _ := r.Value(c.Low)
-		high, _ := r.Value(c.High)
-		if isOpen(low, "*") && isOpen(high, "NULL") {
-			l.addOpenRange(c, subject)
-		}
-		if t.operand, t.value = c.Low, low; isOpen(low, "*") {
-			t.operand, t.value = c.High, high
-		}
+		l.checkBetween(&t, c, r)
 	case *rql.In:
-		if len(c.List) > 0 {
-			list, _ := r.Value(c.List[0])
-			list.Flatten(func(first jsondoc.Value) bool {
-				t.operand, t.value = c.List[0], first
-				return false
-			})
-		}
+		l.checkList(&t, c, r)
+	case *rql.Match:
+		l.checkPatternInText(c)
 	}
 	if call, ok := subject.(*rql.Call); ok && call.Name == "id" && t.value.Kind() == jsondoc.Number {
 		l.Add(mismatch("id()", "An ID is a string such as 'orders/1-A', and never matches the number %s.", rql.FormatValue(t.operand)))
 	}
-	if kind == DocumentOperand && t.field.Slot == 0 && !t.field.IsMetadata() && len(l.tests) < testsMax {
+	if t.isKey = kind == KeyOperand; t.isKey {
+		t.place = place{}
+	}
+	switch {
+	case kind == NumberOperand && t.value.Kind() == jsondoc.String:
+		t.field.Label = rql.FormatValue(subject)
+		if hint, ok := l.checkTypes(&t, new(schema.Numbers())); ok {
+			l.Add(hint)
+		}
+	case (kind == DocumentOperand || t.isKey) && len(t.field.Path) > 0 && !t.field.IsMetadata() && len(l.tests) < testsMax:
 		l.tests = append(l.tests, t)
+	}
+}
+
+// formatIfDate returns the text of an operand whose value is a date without a time, and otherwise "".
+func formatIfDate(operand rql.Value, value jsondoc.Value) string {
+	if raw := value.Raw(); value.Kind() != jsondoc.String || len(raw) != len(`"2024-03-08"`) || !isInstant(raw[1:len(raw)-1]) {
+		return ""
+	}
+	return rql.FormatValue(operand)
+}
+
+func (l *Linter) checkBetween(t *test, c *rql.Between, r Resolver) {
+	low, _ := r.Value(c.Low)
+	high, _ := r.Value(c.High)
+	if isOpen(low, "*") && isOpen(high, "NULL") {
+		l.addOpenRange(c, c.Operand)
+	}
+	if t.operand, t.value = c.Low, low; isOpen(low, "*") {
+		t.operand, t.value = c.High, high
+	}
+	t.lastDay = formatIfDate(c.High, high)
+	from, isNumber := low.Float64()
+	if to, ok := high.Float64(); ok && isNumber && from > to {
+		l.Add(schema.NewHint(schema.EmptyCondition, rql.FormatValue(c.Operand), "",
+			rql.FormatCondition(c)+" matches nothing, because its lower bound is above its upper bound."))
+	}
+}
+
+func (l *Linter) checkList(t *test, c *rql.In, r Resolver) {
+	for i := 0; i < len(c.List) && t.operand == nil; i++ {
+		list, _ := r.Value(c.List[i])
+		list.Flatten(func(first jsondoc.Value) bool {
+			t.operand, t.value = c.List[i], first
+			return false
+		})
+	}
+	if c.All && t.operand == nil {
+		l.Add(schema.NewHint(schema.OpenRange, rql.FormatValue(c.Operand), "",
+			rql.FormatCondition(c)+" matches every document, because its list is empty."))
 	}
 }
 
@@ -199,7 +272,7 @@ func (l *Linter) checkComparison(c *rql.Compare, value jsondoc.Value, kind Opera
 		}
 	case rql.Equal, rql.NotEqual:
 		l.checkWildcard(c)
-		if value.Kind() != jsondoc.Array || kind == GroupOperand {
+		if value.Kind() != jsondoc.Array || kind == GroupOperand || kind == KeyOperand {
 			return
 		}
 		var instead rql.Condition = &rql.In{Operand: c.Left, List: []rql.Value{c.Right}}
@@ -250,6 +323,20 @@ func (l *Linter) checkWildcard(c *rql.Compare) {
 	l.Add(hint)
 }
 
+// checkPatternInText finds a wildcard in the literal of startsWith or endsWith.
+func (l *Linter) checkPatternInText(c *rql.Match) {
+	literal, ok := c.Text.(*rql.StringLit)
+	if !ok || c.Func != rql.StartsWith && c.Func != rql.EndsWith || !strings.ContainsAny(literal.Text, "%*") {
+		return
+	}
+	if parts := wildcards.FindStringSubmatch(literal.Text); parts != nil && parts[2] != "" {
+		hint := schema.NewHint(schema.Wildcard, rql.FormatValue(c.Field), "",
+			rql.FormatValue(literal)+" is compared character by character, and needs no wildcard.")
+		hint.Query = l.proposeInstead(c, &rql.Match{Func: c.Func, Field: c.Field, Text: &rql.StringLit{Text: parts[2]}})
+		l.Add(hint)
+	}
+}
+
 func (l *Linter) addOpenRange(c rql.Condition, subject rql.Value) {
 	name := rql.FormatValue(subject)
 	l.Add(schema.NewHint(schema.OpenRange, name, "", fmt.Sprintf(
@@ -259,7 +346,7 @@ func (l *Linter) addOpenRange(c rql.Condition, subject rql.Value) {
 
 // AddUse remembers a use of a field for CheckSample. alias is that of a loaded document, or empty.
 func (l *Linter) AddUse(kind Use, f *binding.Field, alias string) {
-	if f.Slot == 0 && len(f.Path) > 0 && len(l.uses) < testsMax {
+	if len(f.Path) > 0 && len(l.uses) < testsMax {
 		l.uses = append(l.uses, use{*f, kind, alias})
 	}
 }

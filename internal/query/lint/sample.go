@@ -8,9 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
+	"time"
 
-	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/ticks"
@@ -21,8 +20,8 @@ import (
 // NeedsSample reports whether CheckSample has anything to check.
 func (l *Linter) NeedsSample() bool { return len(l.tests)+len(l.uses) > 0 }
 
-// CheckSample returns the hints that follow from a sample of the collection.
-func (l *Linter) CheckSample(sample *schema.Description) (hints []schema.Hint) {
+// CheckSample returns the hints that follow from a sample of the documents in a slot; see binding.Field.
+func (l *Linter) CheckSample(slot int, sample *schema.Description) (hints []schema.Hint) {
 	add := func(hint schema.Hint, ok bool) {
 		if ok {
 			hints = schema.AppendHints(hints, hint)
@@ -30,18 +29,37 @@ func (l *Linter) CheckSample(sample *schema.Description) (hints []schema.Hint) {
 	}
 	for i := range l.tests {
 		t := &l.tests[i]
-		values := sample.Values(t.field.Path)
-		if t.operand != nil {
-			add(l.checkTypes(t, &values))
-			add(l.checkMissing(t, &values, sample.Sampled))
+		if t.field.Slot != slot {
+			continue
 		}
-		add(checkItemCount(t, sample))
+		values := sample.Values(t.field.Path)
+		switch {
+		case t.operand != nil:
+			add(l.checkTypes(t, &values))
+			add(l.checkDates(t, &values))
+			add(l.checkMissing(t, &values, sample.Sampled))
+		case t.right != nil && t.right.Slot == slot:
+			add(checkFieldTypes(t, &values, new(sample.Values(t.right.Path))))
+			add(l.checkComparedItems(t, sample))
+		}
+		add(checkItemCount(&t.field, sample))
 		for k := range i {
-			add(checkSameItem(&l.tests[k], t, sample))
+			add(l.checkSameItem(&l.tests[k], t, sample))
+		}
+		for k := 0; k < len(l.uses) && t.place.term > 0; k++ {
+			add(l.checkAggregatedItems(&l.uses[k], &t.field, sample))
 		}
 	}
 	for i := range l.uses {
-		add(l.checkUse(&l.uses[i], new(sample.Values(l.uses[i].field.Path))))
+		u := &l.uses[i]
+		if u.field.Slot != slot {
+			continue
+		}
+		add(l.checkUse(u, new(sample.Values(u.field.Path))))
+		add(checkItemCount(&u.field, sample))
+		for k := 0; k < len(l.uses) && u.kind == FacetKey; k++ {
+			add(l.checkAggregatedItems(&l.uses[k], &u.field, sample))
+		}
 	}
 	return hints
 }
@@ -55,7 +73,7 @@ func (l *Linter) checkUse(u *use, values *schema.Values) (_ schema.Hint, ok bool
 	var problem string
 	switch {
 	case u.kind == Sum && isNotNumber:
-		problem = "sum() and avg() ignore everything but numbers"
+		problem = "sum() and avg() ignore everything but numbers and time spans such as 1.06:00:00"
 	case u.kind == Extreme && (isObject || values.AreAll(jsondoc.Bool)):
 		problem = "min() and max() ignore everything but numbers and strings"
 	case u.kind == NumericOrder && isNotNumber:
@@ -66,6 +84,9 @@ func (l *Linter) checkUse(u *use, values *schema.Values) (_ schema.Hint, ok bool
 		problem = "load needs whole IDs, such as 'companies/1-A'"
 	case isOrder && values.IsInArray:
 		return mismatch(name, "%s has several values, and is sorted by the first of them.", name), true
+	case u.kind == LoadFirst && values.IsInArray && l.Query.GroupBy != nil:
+		return mismatch(name, "%s has several IDs, but %s gets only the first document. Group by %[1]s alone, and select from %[2]s.",
+			name, u.alias), true
 	case u.kind == LoadFirst && values.IsInArray:
 		hint := mismatch(name, "%s has several IDs, but %s gets only the first document. Write %[2]s[] for all.", name, u.alias)
 		hint.Query = l.Propose(func(q *rql.Query) {
@@ -157,6 +178,8 @@ func (l *Linter) checkTypes(t *test, values *schema.Values) (_ schema.Hint, ok b
 		}
 	case kind == jsondoc.Number && values.AreAll(jsondoc.Bool), kind == jsondoc.Bool && values.AreAll(jsondoc.Number):
 		problem = "True and false are not numbers."
+	case kind == jsondoc.String && values.AreAll(jsondoc.Bool) && !isBoolean(text):
+		problem = "Write true or false."
 	case kind == jsondoc.Bool && values.AreAll(jsondoc.String) && !allStrings(values, isBoolean):
 		problem = "It matches only the string 'true' or 'false'."
 	case kind == jsondoc.String && values.AreAll(jsondoc.Number) && !isSpan(text):
@@ -172,7 +195,7 @@ func (l *Linter) checkTypes(t *test, values *schema.Values) (_ schema.Hint, ok b
 	case kind == jsondoc.String && values.AreAll(jsondoc.String) && !isInstant(text) && allStrings(values, isInstant):
 		if !startsPeriod(t) {
 			problem = "It is compared as text; write it like 2024-03-08 or 2024-03-08T10:30:00Z."
-			instead, operandType = instantLiteral(string(text)), "not a date"
+			instead, operandType = instantLiteral(text), "not a date"
 		}
 	}
 	if problem == "" {
@@ -199,15 +222,46 @@ func numberLiteral(text string) *rql.NumberLit {
 	return nil
 }
 
-// instantLiteral returns a time in the notation of SQL as an instant, or nil if text is not such a time.
-func instantLiteral(text string) rql.Value {
-	text = strings.Replace(text, " ", "T", 1)
-	for _, candidate := range [...]string{text, text + ":00"} {
-		if isInstant([]byte(candidate)) {
-			return &rql.StringLit{Text: candidate}
-		}
+// instantLiteral returns a time in a notation such as that of SQL as an instant, or nil if text is none.
+func instantLiteral(text []byte) rql.Value {
+	if instant, ok := scalar.Respell(text); ok {
+		return &rql.StringLit{Text: string(instant)}
 	}
 	return nil
+}
+
+// checkFieldTypes finds a comparison of numbers with strings in two fields.
+func checkFieldTypes(t *test, left, right *schema.Values) (_ schema.Hint, ok bool) {
+	isText := func(v *schema.Values) bool { return v.AreAll(jsondoc.String) && !areSpans(v) }
+	if !(left.AreAll(jsondoc.Number) && isText(right) || isText(left) && right.AreAll(jsondoc.Number)) {
+		return schema.Hint{}, false
+	}
+	return mismatch(t.field.Label, "%s holds %s, but %s holds %s.", t.field.Label, describe(left), t.right.Label, describe(right)), true
+}
+
+// checkDates finds a date that stands for its whole day, and an instant that is compared with text.
+func (l *Linter) checkDates(t *test, values *schema.Values) (_ schema.Hint, ok bool) {
+	if t.value.Kind() != jsondoc.String || !values.AreAll(jsondoc.String) {
+		return schema.Hint{}, false
+	}
+	isMidnight := func(text []byte) bool { _, _, ok := scalar.Midnight(text); return ok }
+	isOtherNotation := func(text []byte) bool { _, ok := scalar.Respell(text); return ok }
+	var buf [64]byte
+	switch text, name := t.value.Bytes(buf[:0]), t.field.Label; {
+	case t.lastDay != "" && allStrings(values, isInstant) && !allStrings(values, isMidnight):
+		hint := mismatch(name, "%s holds times of day, but %s means only its midnight in UTC. For whole days, compare %[1]s.Date.",
+			name, t.lastDay)
+		if c, ok := t.condition.(*rql.Compare); ok {
+			if path, ok := c.Left.(*rql.Path); ok && !path.Segments[0].Quoted {
+				day := &rql.Path{Segments: append(slices.Clip(path.Segments), rql.Segment{Name: "Date"})}
+				hint.Query = l.proposeInstead(c, &rql.Compare{Left: day, Op: c.Op, Right: c.Right})
+			}
+		}
+		return hint, true
+	case (t.lastDay != "" || len(text) > len(time.DateOnly)) && isInstant(text) && allStrings(values, isOtherNotation):
+		return mismatch(name, "%s holds %s, which are compared as text. Store times like 2024-03-08T10:30:00Z.", name, describe(values)), true
+	}
+	return schema.Hint{}, false
 }
 
 var instantPrefix = regexp.MustCompile(`^\d{4}(-\d\d(-\d\dT\d\d(:\d\d)?)?)?$`)
@@ -222,7 +276,7 @@ func startsPeriod(t *test) bool {
 // checkMissing finds the comparisons in which users of other databases expect a missing field to count.
 func (l *Linter) checkMissing(t *test, values *schema.Values, sampled int) (_ schema.Hint, ok bool) {
 	compare, ok := t.condition.(*rql.Compare)
-	if !ok || values.Documents == 0 || values.Documents == sampled || values.IsInArray && len(t.field.Path) > 1 || l.testsExistence(t) {
+	if !ok || t.isKey || values.Documents == 0 || values.Documents == sampled || values.IsInArray && len(t.field.Path) > 1 || l.testsExistence(t) {
 		return schema.Hint{}, false
 	}
 	var instead rql.Condition
@@ -248,48 +302,4 @@ func (l *Linter) testsExistence(t *test) bool {
 		_, ok := other.condition.(*rql.Exists)
 		return ok && other.field.Equal(&t.field)
 	})
-}
-
-// checkItemCount finds a name such as Lines.Count that is a field of the items instead of their number.
-func checkItemCount(t *test, sample *schema.Description) (_ schema.Hint, ok bool) {
-	path := t.field.Path
-	if len(path) < 2 || path[len(path)-2].EachItem || path.AsSize() == nil || !sample.IsArray(path[:len(path)-1]) {
-		return schema.Hint{}, false
-	}
-	parent := path[:len(path)-1].String()
-	return schema.NewHint(schema.AmbiguousName, t.field.Label, "", fmt.Sprintf(
-		"%s is read as the field that items of %s have. Write %[2]s[].%s for that field, or '%[2]s.%[4]s' for the number of items.",
-		t.field.Label, parent, path[len(path)-1].Name, fieldpath.Size)), true
-}
-
-// checkSameItem finds two terms of an "and" that look as if they test the same item of an array.
-func checkSameItem(a, b *test, sample *schema.Description) (_ schema.Hint, ok bool) {
-	if a.conjunction == 0 || a.conjunction != b.conjunction {
-		return schema.Hint{}, false
-	}
-	isSameField := a.field.Equal(&b.field)
-	if isSameField && !(isRange(a.condition) && isRange(b.condition)) { // Tags = 'a' and Tags = 'b' needs two items.
-		return schema.Hint{}, false
-	}
-	for n := a.field.Path.CommonSteps(b.field.Path); n > 0; n-- {
-		array := slices.Clone(a.field.Path[:n])
-		if isSizeOf(a.field.Path, n) || isSizeOf(b.field.Path, n) || !sample.IsArray(array) {
-			continue
-		}
-		array[n-1].EachItem = false
-		cure := "use between"
-		if !isSameField {
-			cure = fmt.Sprintf("use a function: declare function hasItem(d) { return d.%s.some(item => …); } "+
-				"from … as d where … filter hasItem(d)", strings.ReplaceAll(array.Label(), "[]", ""))
-		}
-		return schema.NewHint(schema.SeparateItems, array.Label(), "", fmt.Sprintf(
-			"%s and %s can be true for different items of %s. To test one item, %s.",
-			rql.FormatCondition(a.condition), rql.FormatCondition(b.condition), array.Label(), cure)), true
-	}
-	return schema.Hint{}, false
-}
-
-// isSizeOf reports whether path selects the size of the array that its first n steps lead to.
-func isSizeOf(path fieldpath.Path, n int) bool {
-	return len(path) == n+1 && path[n].Name == fieldpath.Size && !path[n-1].EachItem
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -111,7 +112,7 @@ func (p *Presence) Hints(ctx context.Context, source Source, queryFields QueryFi
 	p.mu.RLock()
 	cached, ok := p.hintCache[hash]
 	p.mu.RUnlock()
-	ok = ok && cached.period == period
+	ok = ok && cached.period == period && !source.IsExhaustive
 	if ok && cached.hints == nil {
 		return nil, nil
 	}
@@ -214,6 +215,9 @@ func (h *hintBuilder) fieldHint(ctx context.Context, path, name string, indexed 
 		limit, readBefore := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead
 		if field.limitReachedInPeriod == h.period {
 			limit = 0
+		}
+		if h.source.IsExhaustive {
+			limit = math.MaxInt64
 		}
 		result, err := field.resume(ctx, c, path, limit)
 		h.scanBudget -= field.documentsRead - readBefore

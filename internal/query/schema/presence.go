@@ -36,6 +36,8 @@ func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) e
 type Source struct {
 	Collection string          // case-insensitive; empty for all documents
 	Snapshot   *storage.ReadTx // the snapshot to read, which need not be the latest; nil means the latest
+	// IsExhaustive makes Hints read as many documents as it takes to find every unknown field.
+	IsExhaustive bool
 }
 
 // fieldKey identifies a field of a collection, with both spelled as in the query.

@@ -66,6 +66,19 @@ func (p *Presence) Profile(ctx context.Context, collection string, state Collect
 	return next, nil
 }
 
+// LatestProfile is like Profile for a collection whose state the caller does not know.
+func (p *Presence) LatestProfile(ctx context.Context, collection string, now time.Time) (*Profile, error) {
+	var state CollectionState
+	err := p.withCollection(Source{Collection: collection}, func(c Collection) (err error) {
+		state, err = c.currentState()
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p.Profile(ctx, collection, state, now)
+}
+
 // isUsable reports whether p, which may be nil, need not be rebuilt. Sampling takes longer in larger
 // collections, and single writes matter less there.
 func (p *Profile) isUsable(state CollectionState, now time.Time) bool {
@@ -116,10 +129,13 @@ type Values struct {
 // AreAll reports whether there are values of the given kind, and no others apart from null.
 func (v *Values) AreAll(kind jsondoc.Kind) bool { return v.kinds == 1<<kind }
 
+// Numbers returns the summary of values that are all numbers.
+func Numbers() Values { return Values{kinds: 1 << jsondoc.Number} }
+
 // Values returns the values of the sample at a path. It knows nothing about paths through dictionaries.
 func (d *Description) Values(path fieldpath.Path) (v Values) {
 	if len(path) > 0 && path[len(path)-1].Name == fieldpath.Size {
-		return Values{kinds: 1 << jsondoc.Number}
+		return Numbers()
 	}
 	f, isInArray := d.find(path)
 	if f == nil && len(path) > 1 {

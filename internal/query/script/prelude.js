@@ -375,6 +375,10 @@
       return /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/.test(this) ? Number(this.slice(from, to)) : undefined;
     }, enumerable: false, configurable: false });
   }
+  // The same goes for the names that C# has for sizes.
+  for (const [proto, name] of [[Array.prototype, 'Count'], [Array.prototype, 'Length'], [String.prototype, 'Length']]) {
+    defineProperty(proto, name, { get() { return this.length; }, enumerable: false, configurable: false });
+  }
   own(String.prototype, 'format', { format(...args) {
     return `${this}`.replace(/\{(\d+)\}/g, (whole, i) => (i < args.length ? `${args[i]}` : whole));
   } }.format);

@@ -178,6 +178,7 @@ func TestQuery_BindsSizesAndDictionaries(t *testing.T) {
 		check("from Orders group by Lines.Count order by key() select key(), count()",
 			"{Lines.Count:0,Count:2} {Lines.Count:1,Count:1} {Lines.Count:2,Count:1}")
 		check("from Orders group by Via where Via = 'sea' select sum(Lines.Count)", "{Lines.Count:3}")
+		check("from Orders as o where id() = 'o3' select { N: o.Lines.Count, Y: o.Due.Year }", "{N:0,Y:2024}")
 		check("from Orders where Linez.Count > 0", "", schema.UnknownField)
 		check("from Orders where Stock[].Key = 'b'", "o1")
 		check("from Orders where Stock[].N > 2 select Stock[].Key as K", "{K:[a]}")
@@ -185,6 +186,7 @@ func TestQuery_BindsSizesAndDictionaries(t *testing.T) {
 
 		n.putIn(`o5 {"Lines":[{"Count":7}]}`)
 		check("from Orders where Lines.Count > 0", "o5", schema.AmbiguousName)
+		check("from Orders where id() = 'o2' select Lines.Count as N", "{N:[]}", schema.AmbiguousName)
 		check("from Orders where 'Lines.$Count' = 1", "o2 o5")
 		n.must(n.db.Do(n.t.Context(), &database.Delete{ID: "o5"}))
 		check("from Orders where Lines.Count > 0", "o1 o2")
@@ -219,13 +221,19 @@ func TestQuery_GroupsDocumentsThatMatch(t *testing.T) {
 func TestQuery_HasOneDefinitionOfValues(t *testing.T) {
 	forIndexAndScan(t, func(_ *node, check func(text, rows string, hints ...string)) {
 		for _, day := range []string{"'2024-03-08'", "'2024-03-08T00:00:00Z'"} {
-			check("from Orders where Due = "+day, "o1 o2")
+			var hints []string
+			if day == "'2024-03-08'" {
+				hints = []string{schema.TypeMismatch} // The author may mean the whole day.
+			}
+			check("from Orders where Due = "+day, "o1 o2", hints...)
 			check("from Orders where Due != "+day, "o3 o4")
 			check("from Orders where Due > "+day, "o3")
 			check("from Orders where Due >= "+day, "o1 o2 o3")
 			check("from Orders where Due < "+day, "o4")
-			check("from Orders where Due between '2024-03-01' and "+day, "o1 o2 o4")
+			check("from Orders where Due between '2024-03-01' and "+day, "o1 o2 o4", hints...)
 		}
+		check("from Orders where Took = '01:00:00'", "o1 o2")
+		check("from Orders where Took in (36000000000, '00.00:30:00.000000000')", "o1 o2 o3")
 		check("from Orders where endsWith(Due, '-08')", "o1")
 		check("from Orders group by Due where count() > 1 select Due, count()", "{Due:2024-03-08,Count:2}")
 		check("from Orders where Via = 'sea' select distinct Due, Took", "{Due:2024-03-08,Took:01:00:00}")
@@ -244,6 +252,7 @@ func TestQuery_AppliesOptionalConditions(t *testing.T) {
 		check("from Orders where when($none != null, Via = $none)", "o1 o2 o3 o4")
 		check("from Orders where when(Via = 'sea', Paid = true)", "error: the test of when() can use only parameters")
 		check("from Orders where Due > now($day)", "")
+		check("from Orders where Due > now('-1M')", "", schema.AmbiguousName)
 		check("from Orders where Due > now('-1w')", `error: "-1w" is not an offset for now()`)
 	})
 }
@@ -272,6 +281,22 @@ func TestQuery_HintsAtSurprisingAnswers(t *testing.T) {
 		check("from Orders where Lines[].P = 'p1' and Lines.Q > 5", "o1 o2", schema.SeparateItems)
 		check("from Orders where Lines[].Q > 2 and Lines[].Q < 5", "o1", schema.SeparateItems)
 		check("from Orders where Lines[].P = 'p1' and Lines[].P = 'p2' and Lines.Count > 1", "o1")
+		check("from Orders where Lines[].P = 'p1' filter Lines.Q > 5 or Freight = 0", "o1 o2", schema.SeparateItems)
+		check("from Orders where Lines[].P = 'p1' or Lines.Q > 5", "o1 o2")
+		check("from Orders where Lines[].P = 'p2' select sum(Lines[].Q) as Q", "{Q:10}", schema.SeparateItems)
+		check("from Orders where Lines.Q > 5 and Lines.Q < 10 group by Lines.P having count() > 5", "")
+		check("from Orders where Lines.Q > Lines.Q", "o1", schema.SeparateItems)
+		const products = "from Orders load Lines[].P as ps[] "
+		check(products+"where ps.Kind = 'tea' and ps.Price > 3", "o1", schema.SeparateItems)
+		check(products+"group by ps.Kind where ps.Kind = 'rice' select sum(Lines.Q) as Q", "{Q:10}", schema.SeparateItems)
+		check("from Orders load Company as c where not c.Name = 1", "o1 o2 o3 o4", schema.TypeMismatch)
+		check("from Orders group by Via having count() > '10' select key() as K", "{K:sea}", schema.TypeMismatch)
+		check("from Orders group by Via where Via = 1", "", schema.TypeMismatch)
+		check("from Orders where Paid = 'yes' or Freight > Via", "", schema.TypeMismatch, schema.TypeMismatch)
+		check("from Orders where Freight between 100 and 10", "", schema.EmptyCondition)
+		check("from Orders where Via all in ()", "o1 o2 o3 o4", schema.OpenRange)
+		check("from Orders where startsWith(Via, 's%')", "", schema.Wildcard)
+		check("from Orders where when($sea > 0, Freight > 100)", "o1 o2 o3 o4", schema.TypeMismatch)
 	})
 }
 
@@ -409,5 +434,36 @@ func TestUpdate_BindsLoadedDocuments(t *testing.T) {
 	n.must(err)
 	if got := n.ask("from Orders filter exists(To) select id() as ID, To", nil); got.String() != "{ID:o1,To:Zeta}" {
 		t.Errorf("got %s, want only o1 patched", got)
+	}
+}
+
+func TestQuery_ReadsDocumentsBesideNamedIndex(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.putIn(shop...)
+	const definition = `{"X":{"Name":"X","Fields":{"Half":{"Storage":"Yes"}},
+		"Maps":["from o in docs.Orders select new { o.Via, Double = o.Freight * 2, Half = o.Freight / 2 }"]}}`
+	n.must(n.db.Indexes().ApplyDefinitions([]byte(definition), nil))
+	for _, c := range [][3]string{
+		{"where not @metadata.@id = 'o1' order by @metadata.@id desc", "o4 o3 o2", ""},
+		{"where Via = 'sea' and @metadata.@collection = 'Orders' select sum(Half) as S", "{S:105}", ""},
+		{"select sum(Double) as S", "{S:0}", schema.UnknownField},
+		{"filter Half > 0", "", schema.UnknownField},
+		{"where @id = 'o1'", "", schema.UnknownField},
+		{"load Company as c where c.Nmae = 'Zeta'", "", schema.UnknownField},
+	} {
+		if got := n.ask("from index X "+c[0], nil); got.String() != c[1] || got.hintKinds() != c[2] {
+			t.Errorf("%s\n got %s with %v\nwant %s with %s", c[0], got, got.hints, c[1], c[2])
+		}
+	}
+}
+
+// A query may notice a misspelled field in a later run, but a delete has no second chance.
+func TestDelete_ChecksFieldsInAllDocuments(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.putItems(10_100)
+	if got := n.deleteByQuery("from Items filter not Enabled = true limit 1"); got != "1 UnknownField" {
+		t.Errorf("got %q, want one deleted document and a hint", got)
 	}
 }

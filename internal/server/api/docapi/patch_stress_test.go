@@ -20,7 +20,7 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=victim", `{"v":0}`)
 	hostile := []string{
 		`for (;;) {}`, `const a = []; for (;;) a.push('x'.repeat(1e6) + a.length)`, `const f = () => f(); f()`, `/(a+)+$/.test('a'.repeat(40) + 'b')`,
-		`/(a*)*\\1b/.test('a'.repeat(40))`, `'x'.repeat(2 ** 28)`, `this.l = new Array(1e9)`, `try { for (;;) {} } finally { for (;;) {} }`,
+		`/(a*)*\\1b/.test('a'.repeat(40))`, `'x'.repeat(2 ** 28)`, `this.l = new Array(1e9).fill(0)`, `try { for (;;) {} } finally { for (;;) {} }`,
 	}
 	rounds := 2
 	if testing.Short() {
