@@ -73,7 +73,8 @@ crash: ## CRASH_IMAGES power cuts, and SAME_ANSWER_RUNS histories under many opt
 answers: ## compare the results of QUESTIONS queries with those of a scan; SEED replays one history
 	check() { $(LONG_TEST) -timeout 30m -run "$$2" -v ./internal/$$1 -rapid.checks=$$(( $(QUESTIONS) / $$3 + 1 )) $(if $(SEED),-rapid.seed=$(SEED)) | $(QUIET); }; \
 	check query SameAnswer 80 & first=$$!; \
-	check server/api/queryapi SameAnswer_WholeDatabases 400; check server/api/queryapi SameAnswer_Shops 200; wait $$first
+	check server/api/queryapi SameAnswer_WholeDatabases 400; check server/api/queryapi SameAnswer_Shops 200; \
+	check tasks/executor SameAnswer 1000; wait $$first
 
 # A model test compares the code with a simple model, on histories that the library rapid generates.
 # This target is unrelated to "make simulation".

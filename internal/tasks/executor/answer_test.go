@@ -103,6 +103,7 @@ var shop = []string{
 // forIndexAndScan runs a test on the shop twice: with auto-indexes, and with indexing paused. check takes
 // a query, its rows, and the kinds of its hints.
 func forIndexAndScan(t *testing.T, test func(n *node, check func(text, rows string, hints ...string))) {
+	t.Helper()
 	t.Parallel()
 	for _, name := range []string{"index", "scan"} {
 		t.Run(name, func(t *testing.T) {
@@ -450,7 +451,7 @@ func TestQuery_ReadsDocumentsBesideNamedIndex(t *testing.T) {
 		{"select sum(Double) as S", "{S:0}", schema.UnknownField},
 		{"filter Half > 0", "", schema.UnknownField},
 		{"where @id = 'o1'", "", schema.UnknownField},
-		{"load Company as c where c.Nmae = 'Zeta'", "", schema.UnknownField},
+		{"load Company as c where c.Title = 'Zeta'", "", schema.UnknownField},
 	} {
 		if got := n.ask("from index X "+c[0], nil); got.String() != c[1] || got.hintKinds() != c[2] {
 			t.Errorf("%s\n got %s with %v\nwant %s with %s", c[0], got, got.hints, c[1], c[2])

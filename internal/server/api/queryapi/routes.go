@@ -137,7 +137,9 @@ func (h *handler) queryRoutes() []web.Route {
 			Handler: h.postQuery,
 			Summary: "Runs a query.",
 			Query: []openapi.Param{
-				queryHashParam, web.MetadataOnlyParam, {"addTimeSeriesNames", "bool", "accepted and ignored"}, debug,
+				queryHashParam, web.MetadataOnlyParam,
+				{"addTimeSeriesNames", "bool", "accepted and ignored"},
+				debug,
 				allowHints,
 			},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
