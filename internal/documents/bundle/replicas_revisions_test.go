@@ -278,6 +278,35 @@ func TestReplicas_OrderImportedVersionAfterTheOneThatItReplaced(t *testing.T) {
 	reader.wantVersions(t, "a", 1, 7, 2, 8)
 }
 
+// A dump has the revisions after the documents, so another replica can write between the two.
+func TestReplicas_OrderImportedLoserBeforeTheWinner(t *testing.T) {
+	replicas := newReplicas(t)
+	enableRevisions(replicas)
+	for _, r := range replicas {
+		r.store.Configure(func(cfg *docpolicy.Config) { cfg.StoresOrigins = true })
+	}
+	importer, writer := replicas[0], replicas[2]
+	importer.putInCollection(t, "a", "Kept", 1)
+	dumped := importer.history(t, "a")[0]
+	importer.putInCollection(t, "a", "Kept", 2)
+	converge(t, replicas)
+	importer.update(t, func(tx *storage.WriteTx) error {
+		options := docstore.RestoreOptions{At: dumped.LastModified, HasRevisions: true}
+		_, err := importer.store.Put(tx, docstore.Put{ID: "a", Data: dumped.Data, Restore: options})
+		return err
+	})
+	writer.putInCollection(t, "a", "Kept", 3)
+	importer.update(t, func(tx *storage.WriteTx) error {
+		in := docstore.RestoredRevision{ID: "a", ChangeVector: dumped.ChangeVector, At: dumped.LastModified, Data: dumped.Data}
+		_, _, err := importer.store.RestoreRevision(tx, in, nil)
+		return err
+	})
+	converge(t, replicas)
+	for _, r := range replicas {
+		r.wantVersions(t, "a", 1, 2, 1, 3)
+	}
+}
+
 // Without the tombstone, the imported version does not descend from the deleted one.
 func TestReplicas_OrderImportedVersionAfterPurgedDelete(t *testing.T) {
 	replicas := newReplicas(t)

@@ -149,7 +149,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (isSto
 			isStored, err = history.ImportPast(r)
 		} else {
 			r.ID, r.Vector = current.ID, current.Vector
-			isStored, err = history.ImportCurrent(r)
+			isStored, err = history.ImportCurrent(r, current.Origin.Ticks)
 		}
 	case FromReplica, FromOtherGroup:
 		isStored, err = history.Merge(r, in.Settled)

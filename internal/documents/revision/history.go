@@ -2,6 +2,7 @@ package revision
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -81,18 +82,19 @@ func (h *History) Append(r *Revision) error {
 
 // AppendImported is like Append for a version that has its time from another database.
 func (h *History) AppendImported(r *Revision) error {
-	if err := h.rankImported(r); err != nil {
+	if err := h.rankImported(r, 0); err != nil {
 		return err
 	}
 	return h.Append(r)
 }
 
-// rankImported makes an imported version that replaces a later one rank as a write made now.
-// Otherwise it keeps its time, so that the next dump from the same source continues the history.
-func (h *History) rankImported(r *Revision) error {
+// rankImported makes an imported version that replaces a later one rank as a write made at importTicks,
+// or now if that is 0. Otherwise it keeps its time, so that the next dump from the same source
+// continues the history.
+func (h *History) rankImported(r *Revision, importTicks int64) error {
 	newest, err := keyBefore(h.tx, h.prefix, keyAfterAll())
 	if !newest.IsZero() && r.Key.compareTimes(newest) < 0 {
-		r.Key.Rank = docrow.TimeToTicks(h.store.now())
+		r.Key.Rank = cmp.Or(importTicks, docrow.TimeToTicks(h.store.now()))
 	}
 	return err
 }

@@ -185,14 +185,15 @@ func (h *History) RecordsDeleteOf(current *Revision, etag int64) (bool, error) {
 }
 
 // ImportCurrent stores the revision from a dump that matches the stored document, unless that has a
-// revision. r must have the document's change vector.
-func (h *History) ImportCurrent(r *Revision) (isStored bool, err error) {
+// revision. r must have the document's change vector. importTicks is the time by which the document
+// competes with concurrent versions, or 0 if that is its own time.
+func (h *History) ImportCurrent(r *Revision, importTicks int64) (isStored bool, err error) {
 	if has, err := h.store.hasVersion(h.tx, h.prefix, r.Vector, Puts); has || err != nil {
 		return false, err
 	}
 	times := cmp.Or(r.Key, KeyAt(r.Ticks))
 	r.Key = NewKey(r.Vector, times.Rank, times.Ticks)
-	if err := h.rankImported(r); err != nil {
+	if err := h.rankImported(r, importTicks); err != nil {
 		return false, err
 	}
 	if err := h.SaveCurrent(r); err != nil {
