@@ -28,7 +28,7 @@
 // series have their own sublanguage (select_series.go).
 //
 // All clauses resolve their names through package binding (bind.go). A plan lists the fields that it
-// refers to, so that packages schema and lint can add hints to the result (hints.go).
+// refers to, so that packages schema and lint can add hints to the result (lint.go, hints.go).
 //
 // A subscription supplies its own rows, so a Matcher (matcher.go) has only the second stage. A
 // MatchBatch (match_batch.go) builds a batch of items: the JSON that is sent for each document.

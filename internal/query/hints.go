@@ -6,142 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
-	"github.com/rookerydb/rookery/internal/query/index"
-	"github.com/rookerydb/rookery/internal/query/lint"
-	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
-
-// lint passes a condition on the current rows to the linter.
-func (pl *planner) lint(c rql.Condition, clause binding.Clause) {
-	if pl.err == nil {
-		pl.linter.AddCondition(c, lintResolver{pl, clause})
-	}
-}
-
-func (pl *planner) lintAggregate(kind index.FieldKind, argument *binding.Field) {
-	use := lint.Extreme
-	if kind == index.Sum || kind == index.Avg {
-		use = lint.Sum
-	}
-	pl.linter.AddUse(use, argument, "")
-}
-
-func (pl *planner) lintOrder(order []orderTerm) {
-	for _, term := range order {
-		path, ok := term.By.(*rql.Path)
-		if !ok || term.column != "" || pl.namesIndex {
-			continue
-		}
-		use := lint.Order
-		if term.As == rql.OrderLong || term.As == rql.OrderDouble {
-			use = lint.NumericOrder
-		}
-		pl.linter.AddUse(use, new(pl.scope.Bind(path, binding.Search)), "")
-	}
-}
-
-// lintLoads passes the load clause to the linter. Groups by an array have one of its items each.
-func (pl *planner) lintLoads(loads []loadItem) {
-	for i := range loads {
-		use := lint.LoadFirst
-		if loads[i].array || pl.groups != nil && pl.groups.loadsByKey[i] && !pl.groups.readsSlot(i+1) {
-			use = lint.LoadAll
-		}
-		pl.linter.AddUse(use, &loads[i].from.Field, loads[i].alias)
-	}
-}
-
-// lintKeys passes the keys to the linter. It adds a hint if a key is in documents that the items of an
-// array refer to, and an aggregate reads those items, because the two are not paired.
-func (g *groupScope) lintKeys() {
-	for i := range g.keys {
-		key := &g.keys[i]
-		if key.Array {
-			continue
-		}
-		g.pl.linter.AddUse(lint.GroupKey, &key.source, "")
-		if key.source.Slot == 0 || !g.pl.loads[key.source.Slot-1].array {
-			continue
-		}
-		ids := &g.pl.loads[key.source.Slot-1].from.Field
-		for _, a := range g.aggregates {
-			if n := a.argument.Path.CommonSteps(ids.Path); a.argument.Slot == ids.Slot && n > 0 && n < len(ids.Path) {
-				g.pl.linter.Add(schema.NewHint(schema.SeparateItems, ids.Label, "", fmt.Sprintf(
-					"Each loaded document counts all values of %s, and not only that of its own item. "+
-						"Group by %s instead, or load the documents in a map-reduce index.", a.argument.Label, ids.Label)))
-			}
-		}
-	}
-}
-
-// lintFacet passes a facet to the linter.
-func (pl *planner) lintFacet(f *rql.Facet) {
-	for _, c := range f.Ranges {
-		pl.linter.AddRange(c, lintResolver{pl, binding.Search})
-	}
-	if pl.namesIndex {
-		return
-	}
-	if f.Field != nil && len(f.Aggregations) > 0 {
-		pl.linter.AddUse(lint.FacetKey, new(pl.scope.Bind(f.Field, binding.Search)), "")
-	}
-	for _, a := range f.Aggregations {
-		pl.linter.AddUse(lint.Sum, new(pl.scope.Bind(a.Path, binding.Search)), "")
-	}
-}
-
-type lintResolver struct {
-	pl     *planner
-	clause binding.Clause
-}
-
-func (r lintResolver) Value(v rql.Value) (_ jsondoc.Value, ok bool) {
-	if r.pl.isDeclaredCall(v) || rql.IsField(v) {
-		return jsondoc.Value{}, false
-	}
-	return r.pl.evalValue(v), true
-}
-
-func (r lintResolver) Field(v rql.Value) (_ binding.Field, kind lint.OperandKind) {
-	path, isPath := v.(*rql.Path)
-	switch {
-	case r.pl.isDeclaredCall(v):
-		return binding.Field{}, lint.ScriptOperand
-	case r.pl.groups != nil:
-		return r.groupField(v)
-	case !isPath:
-		return binding.Field{}, lint.OtherOperand
-	}
-	f := r.pl.scope.Bind(path, r.clause)
-	if f.Slot == 0 && r.pl.namesIndex && r.clause == binding.Search {
-		return binding.Field{}, lint.OtherOperand
-	}
-	return f, lint.DocumentOperand
-}
-
-func (r lintResolver) groupField(v rql.Value) (binding.Field, lint.OperandKind) {
-	g := r.pl.groups
-	f, ok := g.bind(v, r.clause)
-	if ok && f.Slot > 0 {
-		return f, lint.DocumentOperand
-	}
-	for i := range g.keys {
-		if k := &g.keys[i]; ok && k.name == f.Label && !k.Array {
-			return k.source, lint.KeyOperand
-		}
-	}
-	for i := range g.aggregates {
-		if a := &g.aggregates[i]; a.Kind != index.Min && a.Kind != index.Max && a.Name() == f.Label {
-			return binding.Field{}, lint.NumberOperand
-		}
-	}
-	return binding.Field{}, lint.GroupOperand
-}
 
 // HintSource provides what hints need to know about the documents.
 type HintSource struct {
@@ -181,50 +50,80 @@ func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
 	if err != nil {
 		return err
 	}
-	r.addHints(p.linter.CheckSample(0, profile.Sample)...)
+	r.addHints(p.linter.CheckSample(0, profile.Sample, r.Total > 0 && p.totals == nil && !hasSummaries(p.query.Select))...)
 	return r.addArchivedHints(ctx, from, []string{p.collection}, profile)
 }
 
-// addNamedIndexHints is AddDataHints for a query that names its index. It checks the fields that filter
-// and select read from the documents.
+// addNamedIndexHints is AddDataHints for a query that names its index.
 func (r *Result) addNamedIndexHints(ctx context.Context, from HintSource) error {
 	p, x := r.plan, r.db.Index
-	if len(p.mentions.fields) == 0 && !from.ChangesDocuments {
+	isThorough := from.ChangesDocuments || r.Total == 0 || p.totals != nil
+	hints, err := p.linter.CheckIndex(isThorough, func(field string) (schema.Values, error) {
+		hasNumbers, texts, err := x.Reader.FirstValues(ctx, field)
+		return schema.IndexedValues(hasNumbers, texts), err
+	})
+	if err != nil {
+		return r.wrapIndexError(err)
+	}
+	r.addHints(hints...)
+	switch {
+	case len(p.mentions.fields) == 0, x.IndexesExtensions, x.Reader.RowCount() == 0:
+	case x.FindReduceResult != nil:
+		r.addReduceFieldHints()
+	case r.page.FieldSource == FromIndexOrDocument:
+		err = r.addDocumentFieldHints(ctx, from)
+	}
+	if err != nil || !from.ChangesDocuments {
+		return err // The definition of the index says which documents it covers.
+	}
+	return r.addArchivedHints(ctx, from, x.Collections(), nil)
+}
+
+// addReduceFieldHints checks the fields that a query reads from the results of a map-reduce index.
+func (r *Result) addReduceFieldHints() {
+	x := r.db.Index
+	if x.Fields == nil || strings.HasPrefix(x.Name, "Auto/") {
+		return
+	}
+	for _, f := range r.plan.mentions.fields {
+		if name := f.Path[0].Name; f.Slot == 0 && !f.IsMetadata() && !slices.Contains(x.Fields, name) && !slices.Contains(x.Fields, f.Label) {
+			r.addHints(x.unknownFieldHint(name))
+		}
+	}
+}
+
+// addDocumentFieldHints checks the fields that filter and select read from the documents of an index on
+// one collection.
+func (r *Result) addDocumentFieldHints(ctx context.Context, from HintSource) error {
+	p, x := r.plan, r.db.Index
+	collections := x.Collections()
+	if len(collections) != 1 {
 		return nil
 	}
-	collections := x.Collections()
-	if len(collections) == 1 && x.FindReduceResult == nil && !x.IndexesExtensions && r.page.FieldSource == FromIndexOrDocument {
-		mentions := &Mentions{collection: collections[0]}
-		for i, f := range p.mentions.fields {
-			info, err := x.Reader.Field(f.Label)
-			if err != nil {
-				return r.wrapIndexError(err)
-			}
-			if isFiltered := i < p.conditionMentions; isFiltered || info == nil || !info.Options.Stored {
-				mentions.fields = append(mentions.fields, f)
-			}
-		}
-		hints, err := from.Presence.Hints(ctx, from.source(collections[0]), mentions, r.db.Now)
-		for _, hint := range hints {
-			if slices.Contains(x.Fields, hint.Name) {
-				hint = schema.NewHint(hint.Kind, hint.Name, "", fmt.Sprintf(
-					"Only the index has the field %q. filter reads the documents, and so does select unless the index stores the field.", hint.Name))
-			}
-			if hint.Kind == schema.UnknownField && x.Reader.RowCount() > 0 {
-				r.addHints(hint)
-			}
-		}
-		if err == nil {
-			err = r.addLoadedFieldHints(ctx, from, collections[0])
-		}
+	mentions := &Mentions{collection: collections[0]}
+	for i, f := range p.mentions.fields {
+		info, err := x.Reader.Field(f.Label)
 		if err != nil {
-			return err
+			return r.wrapIndexError(err)
+		}
+		if isFiltered := i < p.conditionMentions; isFiltered || info == nil || !info.Options.Stored {
+			mentions.fields = append(mentions.fields, f)
 		}
 	}
-	if !from.ChangesDocuments {
-		return nil // The definition of the index says which documents it covers.
+	hints, err := from.Presence.Hints(ctx, from.source(collections[0]), mentions, r.db.Now)
+	if err != nil {
+		return err
 	}
-	return r.addArchivedHints(ctx, from, collections, nil)
+	for _, hint := range hints {
+		if slices.Contains(x.Fields, hint.Name) {
+			hint = schema.NewHint(hint.Kind, hint.Name, "", fmt.Sprintf(
+				"Only the index has the field %q. Test it in where, not in filter. To select it, let the index store it.", hint.Name))
+		}
+		if hint.Kind == schema.UnknownField {
+			r.addHints(hint)
+		}
+	}
+	return r.addLoadedFieldHints(ctx, from, collections[0])
 }
 
 // skipsArchived reports whether the query leaves out the archived documents of its source.
@@ -281,7 +180,7 @@ func (r *Result) addLoadedFieldHints(ctx context.Context, from HintSource, sourc
 		if err != nil {
 			return err
 		}
-		r.addHints(p.linter.CheckSample(i+1, profile.Sample)...)
+		r.addHints(p.linter.CheckSample(i+1, profile.Sample, false)...)
 	}
 	return nil
 }

@@ -45,8 +45,7 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		suggestion := spelling.Suggest(f.name, x.Fields...)
 		if f.optional || x.Fields == nil || strings.HasPrefix(f.name, "@") {
 			if len(hints) < schema.HintsMax && (x.Fields != nil || x.Reader.RowCount() > 0) {
-				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, suggestion,
-					fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
+				hints = append(hints, x.unknownFieldHint(f.name))
 			}
 			continue
 		}
@@ -57,4 +56,9 @@ func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err err
 		return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Hint: instead}
 	}
 	return hints, nil
+}
+
+func (x *Index) unknownFieldHint(name string) schema.Hint {
+	return schema.NewHint(schema.UnknownField, name, spelling.Suggest(name, x.Fields...),
+		fmt.Sprintf("The index %s has no field %q.", x.Name, name))
 }

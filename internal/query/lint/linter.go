@@ -27,6 +27,7 @@ type Linter struct {
 
 	hints        []schema.Hint
 	tests        []test
+	indexTests   []test
 	uses         []use
 	conjunctions int
 	terms        int
@@ -46,8 +47,9 @@ type test struct {
 
 // place locates a condition among the others. Its numbers start at 1, and are 0 below a "not".
 type place struct {
-	term        int // of the top-level "and" that joins where and filter
-	conjunction int // the nested "and" of which the condition is a term; 0 if there is none
+	term        int  // of the top-level "and" that joins where and filter
+	conjunction int  // the nested "and" of which the condition is a term; 0 if there is none
+	isRequired  bool // every match satisfies the condition
 }
 
 // isJoinedWith reports whether an "and" joins the conditions in two places.
@@ -85,6 +87,7 @@ type OperandKind uint8
 const (
 	OtherOperand    OperandKind = iota
 	DocumentOperand             // a field of a document
+	IndexOperand                // a field of the index that the query names
 	KeyOperand                  // a key of groups
 	NumberOperand               // a count, a sum or an average
 	GroupOperand                // any other value of a group
@@ -93,8 +96,8 @@ const (
 
 // Resolver gives the operands of conditions their meaning.
 type Resolver interface {
-	// Field returns the kind of the left side of a condition, and the field of a DocumentOperand or a
-	// KeyOperand.
+	// Field returns the kind of the left side of a condition, and the field of a DocumentOperand, an
+	// IndexOperand or a KeyOperand.
 	Field(rql.Value) (binding.Field, OperandKind)
 	// Value returns the value of a right side, or false if it depends on the row.
 	Value(rql.Value) (jsondoc.Value, bool)
@@ -139,7 +142,7 @@ func (l *Linter) AddCondition(c rql.Condition, r Resolver) {
 		return
 	}
 	l.terms++
-	l.addCondition(c, r, place{term: l.terms})
+	l.addCondition(c, r, place{term: l.terms, isRequired: true})
 }
 
 // AddRange is like AddCondition for a range of a facet, which is independent of other conditions.
@@ -211,6 +214,8 @@ func (l *Linter) addTest(t test, subject rql.Value, r Resolver) {
 		if hint, ok := l.checkTypes(&t, new(schema.Numbers())); ok {
 			l.Add(hint)
 		}
+	case kind == IndexOperand && t.operand != nil && len(l.indexTests) < testsMax:
+		l.indexTests = append(l.indexTests, t)
 	case (kind == DocumentOperand || t.isKey) && len(t.field.Path) > 0 && !t.field.IsMetadata() && len(l.tests) < testsMax:
 		l.tests = append(l.tests, t)
 	}

@@ -21,7 +21,8 @@ import (
 func (l *Linter) NeedsSample() bool { return len(l.tests)+len(l.uses) > 0 }
 
 // CheckSample returns the hints that follow from a sample of the documents in a slot; see binding.Field.
-func (l *Linter) CheckSample(slot int, sample *schema.Description) (hints []schema.Hint) {
+// hasMatches reports that the query has found something, which can prove the sample wrong.
+func (l *Linter) CheckSample(slot int, sample *schema.Description, hasMatches bool) (hints []schema.Hint) {
 	add := func(hint schema.Hint, ok bool) {
 		if ok {
 			hints = schema.AppendHints(hints, hint)
@@ -35,7 +36,9 @@ func (l *Linter) CheckSample(slot int, sample *schema.Description) (hints []sche
 		values := sample.Values(t.field.Path)
 		switch {
 		case t.operand != nil:
-			add(l.checkTypes(t, &values))
+			if !hasMatches || !t.requiresEqualValue() {
+				add(l.checkTypes(t, &values))
+			}
 			add(l.checkDates(t, &values))
 			add(l.checkMissing(t, &values, sample.Sampled))
 		case t.right != nil && t.right.Slot == slot:
@@ -62,6 +65,32 @@ func (l *Linter) CheckSample(slot int, sample *schema.Description) (hints []sche
 		}
 	}
 	return hints
+}
+
+// CheckIndex returns the hints that follow from the values of the fields in the index that the query
+// names. Unless isThorough is set, it looks only at strings that bound a range.
+func (l *Linter) CheckIndex(isThorough bool, valuesOf func(field string) (schema.Values, error)) (hints []schema.Hint, _ error) {
+	for i := range l.indexTests {
+		t := &l.indexTests[i]
+		if !isThorough && (t.value.Kind() != jsondoc.String || !isRange(t.condition) || isInstant(t.value.Bytes(nil))) {
+			continue
+		}
+		values, err := valuesOf(t.field.Label)
+		if err != nil {
+			return nil, err
+		}
+		// An index has booleans as strings, and a time span that a map has computed as a number.
+		if hint, ok := l.checkTypes(t, &values); ok && t.value.Kind() != jsondoc.Bool {
+			hints = schema.AppendHints(hints, hint)
+		}
+	}
+	return hints, nil
+}
+
+// requiresEqualValue reports whether every match has the value with which t compares its field.
+func (t *test) requiresEqualValue() bool {
+	compare, ok := t.condition.(*rql.Compare)
+	return ok && compare.Op == rql.Equal && t.place.isRequired
 }
 
 // checkUse finds an aggregate, an ordering or a load that ignores the values of its field.
@@ -192,6 +221,10 @@ func (l *Linter) checkTypes(t *test, values *schema.Values) (_ schema.Hint, ok b
 		if number != nil {
 			instead = number
 		}
+	case kind == jsondoc.String && values.AreAll(jsondoc.String) && isRange(t.condition) && !isSpan(text) && areSpans(values):
+		if !clockPrefix.Match(text) {
+			problem, operandType = "It is compared as text; write it like 00:00:05 or 1.06:00:00.", "not a time span"
+		}
 	case kind == jsondoc.String && values.AreAll(jsondoc.String) && !isInstant(text) && allStrings(values, isInstant):
 		if !startsPeriod(t) {
 			problem = "It is compared as text; write it like 2024-03-08 or 2024-03-08T10:30:00Z."
@@ -264,6 +297,8 @@ func (l *Linter) checkDates(t *test, values *schema.Values) (_ schema.Hint, ok b
 	return schema.Hint{}, false
 }
 
+var clockPrefix = regexp.MustCompile(`^\d\d(:\d\d)?$`)
+
 var instantPrefix = regexp.MustCompile(`^\d{4}(-\d\d(-\d\dT\d\d(:\d\d)?)?)?$`)
 
 // startsPeriod reports whether t has a bound such as '2024-03' on the side where its text gives the
@@ -296,10 +331,10 @@ func (l *Linter) checkMissing(t *test, values *schema.Values, sampled int) (_ sc
 }
 
 // testsExistence reports whether the query has exists() for the field of t, which shows that its author
-// has thought of documents without the field.
+// has thought of documents without the field, or a range that excludes them anyway.
 func (l *Linter) testsExistence(t *test) bool {
 	return slices.ContainsFunc(l.tests, func(other test) bool {
 		_, ok := other.condition.(*rql.Exists)
-		return ok && other.field.Equal(&t.field)
+		return (ok || other.place.isRequired && isRange(other.condition)) && other.field.Equal(&t.field)
 	})
 }

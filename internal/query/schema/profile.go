@@ -132,6 +132,18 @@ func (v *Values) AreAll(kind jsondoc.Kind) bool { return v.kinds == 1<<kind }
 // Numbers returns the summary of values that are all numbers.
 func Numbers() Values { return Values{kinds: 1 << jsondoc.Number} }
 
+// IndexedValues returns the summary of a field of an index that has numbers or the given strings.
+func IndexedValues(hasNumbers bool, texts []string) (v Values) {
+	if hasNumbers {
+		v = Numbers()
+	}
+	for _, text := range texts {
+		v.kinds |= 1 << jsondoc.String
+		v.Examples = append(v.Examples, jsondoc.AppendString(nil, strings.ToValidUTF8(text[:min(len(text), 64)], "")))
+	}
+	return v
+}
+
 // Values returns the values of the sample at a path. It knows nothing about paths through dictionaries.
 func (d *Description) Values(path fieldpath.Path) (v Values) {
 	if len(path) > 0 && path[len(path)-1].Name == fieldpath.Size {

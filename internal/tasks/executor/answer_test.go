@@ -278,6 +278,8 @@ func TestQuery_HintsAtSurprisingAnswers(t *testing.T) {
 		check("from Orders load Lines.P as p where p.Kind = 'rice'", "", schema.TypeMismatch)
 		check("from Orders select sum(Via)", "{Via:0}", schema.TypeMismatch)
 		check("from Orders where Paid != true", "o3", schema.MissingField)
+		check("from Orders where Took > '00:10:00' and Took != '01:00:00'", "o3")
+		check("from Orders where Took > '5s'", "", schema.TypeMismatch)
 		check("from Orders where Paid = null", "", schema.MissingField)
 		check("from Orders where Lines[].P = 'p1' and Lines.Q > 5", "o1 o2", schema.SeparateItems)
 		check("from Orders where Lines[].Q > 2 and Lines[].Q < 5", "o1", schema.SeparateItems)
@@ -443,19 +445,26 @@ func TestQuery_ReadsDocumentsBesideNamedIndex(t *testing.T) {
 	n := startNode(t)
 	n.putIn(shop...)
 	const definition = `{"X":{"Name":"X","Fields":{"Half":{"Storage":"Yes"}},
-		"Maps":["from o in docs.Orders select new { o.Via, Double = o.Freight * 2, Half = o.Freight / 2 }"]}}`
+		"Maps":["from o in docs.Orders select new { o.Via, Double = o.Freight * 2, Half = o.Freight / 2 }"]},
+		"Sums":{"Name":"Sums","Maps":["from o in docs.Orders select new { o.Via, N = 1 }"],
+		"Reduce":"from r in results group r by r.Via into g select new { Via = g.Key, N = g.Sum(x => x.N) }"}}`
 	n.must(n.db.Indexes().ApplyDefinitions([]byte(definition), nil))
 	for _, c := range [][3]string{
 		{"where not @metadata.@id = 'o1' order by @metadata.@id desc", "o4 o3 o2", ""},
 		{"where Via = 'sea' and @metadata.@collection = 'Orders' select sum(Half) as S", "{S:105}", ""},
 		{"select sum(Double) as S", "{S:0}", schema.UnknownField},
 		{"filter Half > 0", "", schema.UnknownField},
+		{"where Double > '300'", "o2", schema.TypeMismatch},
+		{"where Via = 1 or Double = 1", "", schema.TypeMismatch},
 		{"where @id = 'o1'", "", schema.UnknownField},
 		{"load Company as c where c.Title = 'Zeta'", "", schema.UnknownField},
 	} {
 		if got := n.ask("from index X "+c[0], nil); got.String() != c[1] || got.hintKinds() != c[2] {
 			t.Errorf("%s\n got %s with %v\nwant %s with %s", c[0], got, got.hints, c[1], c[2])
 		}
+	}
+	if got := n.ask("from index Sums select sum(N) as N, sum(M) as M", nil); got.String() != "{N:4,M:0}" || len(got.hints) != 1 {
+		t.Errorf("got %s with %v, want a hint for M", got, got.hints)
 	}
 }
 
@@ -464,6 +473,10 @@ func TestDelete_ChecksFieldsInAllDocuments(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	n.putItems(10_100)
+	n.put("items/5001", `{"N":"n/a","@metadata":{"@collection":"Items"}}`)
+	if got := n.ask("from Items filter N = 'n/a'", nil); got.String() != "items/5001" || got.hints != nil {
+		t.Errorf("got %s with %v, want the rare value without a hint", got, got.hints)
+	}
 	if got := n.deleteByQuery("from Items filter not Enabled = true limit 1"); got != "1 UnknownField" {
 		t.Errorf("got %q, want one deleted document and a hint", got)
 	}

@@ -1,10 +1,13 @@
 package inverted
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"iter"
 	"math/bits"
+
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // Term is a value in a field, in the form in which the index compares it.
@@ -57,6 +60,24 @@ func (s *searcher) listTerms(f *Field, startAfter string, yield func(Term) bool)
 		}
 	}
 	return texts.err()
+}
+
+// FirstValues reports whether a field has numbers, and returns its first string, if there is one. True,
+// false and objects count as strings. It reports nothing for a full-text field.
+func (r *Reader) FirstValues(ctx context.Context, field string) (hasNumbers bool, texts []string, err error) {
+	s := newSearcher(ctx, r, 0)
+	f, err := s.field(field)
+	if f == nil || err != nil || f.Options.Indexing == entry.Search {
+		return false, nil, err
+	}
+	numbers := s.iterateTerms(fieldKey(f.number, []byte{markNumber}), fieldKey(f.number, []byte{markNumber + 1}), false)
+	hasNumbers = numbers.next()
+	it := s.iterateTerms(fieldKey(f.number, []byte{markText}), fieldKey(f.number, []byte{markText + 1}), false)
+	if it.next() {
+		text, _ := termText(nil, it.term)
+		texts = []string{string(text)}
+	}
+	return hasNumbers, texts, cmp.Or(numbers.err, it.err)
 }
 
 // countBlockRows returns the number of rows in a stored block. Its length identifies its encoding:
