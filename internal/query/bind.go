@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
+	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/query/binding"
@@ -37,6 +38,7 @@ func (pl *planner) isStored(path fieldpath.Path) bool {
 		pl.storedPaths = map[string]bool{}
 	}
 	pl.storedPaths[text] = stored
+	pl.externalValues = strconv.AppendBool(pl.externalValues, stored) // The etag must change with the meaning.
 	return stored
 }
 

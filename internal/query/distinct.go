@@ -24,7 +24,10 @@ func (r *Result) acceptIfDistinct(row *Row) (bool, error) {
 	if err := p.moveTo(r, row); err != nil {
 		return false, err
 	}
-	s := &p.distinct
+	if p.distinct == nil {
+		p.distinct = &distinctSet{}
+	}
+	s := p.distinct
 	var err error
 	if s.text, _, err = (projectedRow{r.plan.selection}).append(s.text[:0], p); err != nil {
 		return false, err

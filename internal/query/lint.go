@@ -13,7 +13,7 @@ import (
 
 // lint passes a condition on the current rows to the linter.
 func (pl *planner) lint(c rql.Condition, clause binding.Clause) {
-	if pl.err == nil {
+	if c != nil && pl.err == nil {
 		pl.linter.AddCondition(c, lintResolver{pl, clause})
 	}
 }

@@ -1,8 +1,6 @@
 package query
 
 import (
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -53,7 +51,7 @@ type Plan struct {
 	hash                 uint64 // hash of the query and its parameters, for the etag
 
 	// These fields are for hints.
-	linter        lint.Linter
+	linter        *lint.Linter
 	mentions      Mentions
 	documentLoads []loadItem // the load clause for documents; differs from loads if the rows are groups
 	lostCondition bool       // all conditions of the query are optional, and have dropped out
@@ -170,10 +168,6 @@ func (pl *planner) finish(p *Plan) {
 	pl.readsScore = pl.readsScore || pl.scriptsContain("@index-score")
 	p.linter, p.storedPaths = pl.linter, pl.storedPaths
 	p.mentions = Mentions{collection: p.collection, requirements: p.Requirements(), fields: pl.mentions}
-	// A name can get another meaning when documents in any collection of an index change.
-	for _, path := range slices.Sorted(maps.Keys(pl.storedPaths)) {
-		pl.externalValues = strconv.AppendBool(pl.externalValues, pl.storedPaths[path])
-	}
 	p.hash = queryHash(p.query, pl.env.Text, p.params, pl.externalValues)
 }
 
@@ -190,7 +184,8 @@ type planner struct {
 	groups      *groupScope     // set while the rows are groups
 	storedPaths map[string]bool // the answers of env.IsStored
 	mentions    []binding.Field // the fields of documents that the query reads
-	linter      lint.Linter
+	linter      *lint.Linter
+	recent      [2]evaluatedOperand // spares the linter a second evaluation in most queries
 
 	// declarations holds the functions and time series that the query declares, scripts holds all
 	// of its JavaScript, and selectCalls holds the select clause's calls of declared functions.
@@ -215,7 +210,7 @@ func newPlanner(q *rql.Query, params jsondoc.Doc, env PlanEnv) *planner {
 	pl := &planner{env: env, params: parameters{params}, declarations: q.Declarations, scripts: collectScripts(q)}
 	pl.namesIndex = q.From.Kind == rql.Index
 	pl.scope = binding.Scope{Alias: q.From.Alias, IsStored: pl.isStored, BindsSizesLate: pl.namesIndex}
-	pl.linter = lint.Linter{Query: q, TextBytes: len(env.Text)}
+	pl.linter = &lint.Linter{Query: q, TextBytes: len(env.Text)}
 	return pl
 }
 

@@ -23,8 +23,8 @@ type projector struct {
 	returnedID   string         // ID of the document that the last program returned, if any
 	scriptArgs   []script.Value // reusable buffer for program arguments
 	host         scriptHost
-	wholeRowBuf  []byte      // buffer for a column that is the whole row
-	distinct     distinctSet // the rows seen by select distinct
+	wholeRowBuf  []byte       // buffer for a column that is the whole row
+	distinct     *distinctSet // the rows seen by select distinct; nil before the first
 }
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.

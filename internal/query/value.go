@@ -22,11 +22,24 @@ func (pl *planner) evalValue(v rql.Value) jsondoc.Value {
 	case *rql.Call:
 		return pl.evalCall(v)
 	}
+	for i := range pl.recent {
+		if pl.recent[i].operand == v {
+			return pl.recent[i].value
+		}
+	}
 	value, err := condition.Constant(v, pl.params.doc)
 	if err != nil {
 		pl.fail(err)
 	}
+	copy(pl.recent[1:], pl.recent[:])
+	pl.recent[0] = evaluatedOperand{v, value}
 	return value
+}
+
+// evaluatedOperand is a literal or a parameter with its value.
+type evaluatedOperand struct {
+	operand rql.Value
+	value   jsondoc.Value
 }
 
 // evalList evaluates the operands of the in operator. Arrays are flattened at any depth.

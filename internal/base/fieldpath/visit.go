@@ -25,26 +25,27 @@ func (p Path) Visit(v jsondoc.Value, fn func(jsondoc.Value) bool) bool {
 
 // Resume is like Visit for the steps that follow a position.
 func (p Path) Resume(at Position, fn func(jsondoc.Value) bool) bool {
-	if at = p.descend(at); at.Steps == len(p) {
+	if p.descend(&at); at.Steps == len(p) {
 		return fn(at.Value)
 	}
 	return p.fanOut(at, fn)
 }
 
-// descend takes the steps after at for as long as each selects exactly one value.
-func (p Path) descend(at Position) Position {
-	for at.Steps < len(p) {
+// descend advances at for as long as each step selects exactly one value.
+func (p Path) descend(at *Position) {
+	for ; at.Steps < len(p); at.Steps++ {
 		name := p[at.Steps].Name
-		next, ok := at.Value.Member(name)
+		next, ok := at.Value.Field(name) // the common case
 		if !ok && name == Size {
-			next, ok = p.size(at)
+			next, ok = p.size(*at)
+		} else if !ok && at.Value.Kind() == jsondoc.String {
+			next, ok = at.Value.Member(name)
 		}
 		if !ok {
-			break
+			return
 		}
-		at = Position{Value: next, Steps: at.Steps + 1}
+		at.Value, at.IsItem = next, false
 	}
-	return at
 }
 
 // isBracketed reports whether the value at a position is the one that a name with [] has selected.
@@ -135,7 +136,8 @@ func (p Path) Exists(v jsondoc.Value) bool {
 // and otherwise an array of the values. If there is none, and no array on the path, it appends
 // nothing and returns false.
 func (p Path) AppendJSON(dst []byte, v jsondoc.Value) (_ []byte, found bool) {
-	at := p.descend(Position{Value: v})
+	at := Position{Value: v}
+	p.descend(&at)
 	if at.Steps == len(p) {
 		return at.Value.AppendJSON(dst), true
 	}

@@ -156,6 +156,9 @@ func (f *Field) WalkReferences(r *Row, fn func(jsondoc.Value) bool) {
 // and returns false.
 func (f *Field) AppendJSON(dst []byte, r *Row) (_ []byte, found bool) {
 	if f.Slot == 0 {
+		if len(f.Path) > 0 && f.size == nil && f.literalName == "" && !f.IsMetadata() { // the common case
+			return f.Path.AppendJSON(dst, r.Source.Data.Root())
+		}
 		return f.appendFrom(dst, r, r.Source)
 	}
 	if count, ok := f.documentCount(r); ok {

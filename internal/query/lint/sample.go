@@ -222,7 +222,7 @@ func (l *Linter) checkTypes(t *test, values *schema.Values) (_ schema.Hint, ok b
 			instead = number
 		}
 	case kind == jsondoc.String && values.AreAll(jsondoc.String) && isRange(t.condition) && !isSpan(text) && areSpans(values):
-		if !clockPrefix.Match(text) {
+		if !clockPrefix.MatchString(string(text)) {
 			problem, operandType = "It is compared as text; write it like 00:00:05 or 1.06:00:00.", "not a time span"
 		}
 	case kind == jsondoc.String && values.AreAll(jsondoc.String) && !isInstant(text) && allStrings(values, isInstant):
