@@ -49,6 +49,7 @@ type Executor struct {
 	embeddings  func(database string) embedding.Generator
 	failOnHints func(settings map[string]string) []string
 	queries     running.Registry
+	parsed      parseCache
 	shapes      sync.Map // *shape.Table by *database.DB; see Track
 
 	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches

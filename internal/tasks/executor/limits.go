@@ -12,6 +12,10 @@ const (
 	// end, up to WaitDefault.
 	buildWaitMax     = time.Second
 	scanDocumentsMin = 10_000
+	// A parseCache keeps up to parsedQueriesMax texts of up to parsedQueryBytesMax. Their trees typically
+	// take 1 KiB each, and at most about 50.
+	parsedQueriesMax    = 256
+	parsedQueryBytesMax = 512
 	// indexProposalTimeout is how long a query waits for the cluster to commit the auto-index that
 	// it needs. It is longer than an election takes.
 	indexProposalTimeout = 3 * time.Second

@@ -104,7 +104,7 @@ func (e *Executor) Query(ctx context.Context, source Source, req Request) (*Quer
 // parse returns a Query that has no plan yet.
 func (e *Executor) parse(source Source, req Request) (q *Query, err error) {
 	q = &Query{Request: req, Source: source, executor: e, receivedAt: e.now()}
-	if q.parsed, err = rql.Parse(req.Text); err != nil {
+	if q.parsed, err = e.parsed.parse(req.Text); err != nil {
 		q.recordInvalid(err)
 		return nil, err
 	}
