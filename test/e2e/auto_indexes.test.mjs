@@ -120,8 +120,8 @@ forEachClient((client, newStore) => {
     const store = await newSeededStore(t);
     const session = store.openSession();
     await assert.rejects(session.query({ indexName: "Nope" }).all(), { name: "IndexDoesNotExistException" });
-    // A where clause cannot compare two fields.
-    await assert.rejects(session.advanced.rawQuery("from Users where name = city").all(), { name: "InvalidQueryException" });
+    // No document has a field named Paris, so the quotes are probably missing.
+    await assert.rejects(session.advanced.rawQuery("from Users where name = Paris").all(), { name: "InvalidQueryException" });
     await save(store, { "orders/1": new Order({ total: 5 }) });
     assert.deepEqual(await session.query({ collection: "Nobody" }).whereEquals("x", 1).all(), []);
   });
