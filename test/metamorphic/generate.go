@@ -106,6 +106,10 @@ func (g *generator) addOperation(name string) {
 			return
 		}
 	}
+	if name == "schema" && g.rand.IntN(3) == 0 {
+		g.addInvalidRestore()
+		return
+	}
 	var args []string
 	for param := range strings.FieldsSeq(op.params) {
 		switch param {
@@ -126,6 +130,21 @@ func (g *generator) addOperation(name string) {
 	case name == "series-policy":
 		g.addJob(seriesJob)
 	}
+}
+
+// addInvalidRestore adds a schema, and an attempt to bring back an earlier version that violates it.
+// Independent steps hardly ever form this sequence.
+func (g *generator) addInvalidRestore() {
+	id := pick(g.rand, g.ids...)
+	odd := (g.value + 1) | 1
+	g.value = odd + 1
+	g.add("put", id, strconv.Itoa(odd))
+	g.add("mark")
+	g.add("export")
+	g.add("put", id, strconv.Itoa(g.value))
+	g.add("schema", "Users")
+	restore := pick(g.rand, []string{"revert", id, "1"}, []string{"revert-to-mark"}, []string{"import", "documents"})
+	g.add(restore[0], restore[1:]...)
 }
 
 func (g *generator) addJob(job string) {
