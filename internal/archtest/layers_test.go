@@ -25,7 +25,9 @@ type importRules map[string][]string
 type forbiddenDeps map[string][]string
 
 // alwaysAllowed lists the packages that every package may import.
-var alwaysAllowed = []string{"internal/base/fault", "internal/base/invariant", "internal/base/mutation"}
+var alwaysAllowed = []string{
+	"internal/base/fault", "internal/base/invariant", "internal/base/memory", "internal/base/mutation", "internal/base/spill",
+}
 
 // layerOrder lists the directories of internal from the top layer down. A package must not import
 // from a layer above its own.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -46,6 +47,8 @@ type Options struct {
 	Scripts *script.Engine
 	// ScriptLimits limits each script. Zero fields select the defaults of package script.
 	ScriptLimits script.Limits
+	// Memory is the memory budget of the node. If it is nil, memory has no limit.
+	Memory *memory.Budget
 	// PlannedBytesMax limits what the patches of one Batch write in total. All of it is in memory
 	// before the transaction starts. Zero means that only the time of the scripts limits it.
 	PlannedBytesMax int64

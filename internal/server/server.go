@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spill"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -115,6 +116,8 @@ type Server struct {
 	layout    layout
 	// cache sizes and limits for the machine's memory
 	memoryProfile memory.Profile
+	memory        *memory.Budget
+	spill         *spill.Dir
 	sizes         Sizes
 	requests      atomic.Uint64 // number of completed requests
 	events        *eventlog.Log
@@ -201,11 +204,13 @@ func Open(o Options) (*Server, error) {
 		s.fs = o.Playground.LimitFS(s.fs, s.layout.databases())
 		s.sizes.JournalBytesMax = playground.JournalBytesMax
 	}
+	s.spill = spill.NewDir(s.fs, s.layout.spill())
+	s.memory = memory.NewBudget(memory.BudgetOptions{LimitBytes: memoryLimitBytes(o), Spill: s.spill})
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
 	s.operations = operation.New(operation.Options{
-		Now: o.Now, Logger: o.Logger, FS: s.fs, Path: s.layout.operations(),
+		Now: o.Now, Logger: o.Logger, FS: s.fs, Path: s.layout.operations(), Memory: s.memory,
 		ErrorText: func(db string, err error) string { return withhold.ForName(s.cluster.State(), db).ErrorText(err) },
 	})
 	if s.cryptoRand = o.CryptoRand; s.cryptoRand == nil {
@@ -235,6 +240,9 @@ func Open(o Options) (*Server, error) {
 func (s *Server) start(ctx context.Context, o Options) error {
 	if err := s.lockDataDir(); err != nil {
 		return err
+	}
+	if err := s.spill.Clear(); err != nil {
+		return fmt.Errorf("remove temporary files: %w", err)
 	}
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
 	peers := security.NewPeers(o.Network)
@@ -438,13 +446,20 @@ func plannedBytesMax(o Options) int64 {
 
 // memoryProfile returns the memory profile for the machine, with the overrides from the settings.
 func memoryProfile(o Options) memory.Profile {
-	var limit memory.Limit
-	if o.Machine != nil {
-		limit = o.Machine.Limit()
-	}
-	p := memory.NewProfile(limit.Bytes)
+	p := memory.NewProfile(memoryLimitBytes(o))
 	if o.Config.Memory.LowThresholdBytes > 0 {
 		p.LowBytes = o.Config.Memory.LowThresholdBytes
 	}
 	return p
 }
+
+// memoryLimitBytes returns the memory that the node may use, or 0 if that is unknown.
+func memoryLimitBytes(o Options) int64 {
+	if o.Machine == nil {
+		return o.Config.Memory.LimitBytes
+	}
+	return o.Machine.Limit().Bytes
+}
+
+// Memory returns the budget from which all requests and jobs of the node reserve memory.
+func (s *Server) Memory() *memory.Budget { return s.memory }

@@ -19,6 +19,10 @@ const (
 	// attacker could force too many comparisons with names that all have the same fingerprint.
 	linearFieldsMax = 128
 
+	// measuredBytesMin is the size from which a text is measured before it is parsed. The extra pass
+	// takes time, but saves more than half of the memory.
+	measuredBytesMin = 6 << 20
+
 	// excerptBytesMax limits how much of a name or number an error message quotes.
 	excerptBytesMax = 64
 

@@ -64,6 +64,9 @@ var parsers = sync.Pool{New: func() any { return new(Parser) }}
 func Parse(text []byte) (Doc, error) {
 	p := parsers.Get().(*Parser)
 	defer parsers.Put(p)
+	if len(text) >= measuredBytesMin {
+		return p.Append(nil, text)
+	}
 	scratch := p.out[:0]
 	if n := estimateBytes(len(text)); n > scratchBytesMax && bufpool.IsPooled(n) {
 		scratch = bufpool.Get(n)
@@ -100,9 +103,38 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 		err.tooLarge = true
 		return dst, err
 	}
-	out, err := p.appendAtWidth(dst, text, minOffsetWidth(len(text)))
+	if len(text) >= measuredBytesMin {
+		return p.appendMeasured(dst, text)
+	}
+	out, err := p.appendAtWidth(slices.Grow(dst, estimateBytes(len(text))), text, minOffsetWidth(len(text)))
 	p.release()
-	return out, err
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
+}
+
+// appendMeasured is like Append, but allocates each buffer once, at the size that a Meter computes.
+// It builds the index in the output, behind the text.
+func (p *Parser) appendMeasured(dst, text []byte) ([]byte, error) {
+	var m Meter
+	m.Add(text)
+	indexStart := len(dst) + int(m.DocBytes()-m.indexBytes)
+	out := dst
+	if size := indexStart + int(min(m.indexBytes, IndexBytesMax)); size > cap(dst) {
+		out = append(make([]byte, 0, size), dst...)
+	}
+	p.index = out[indexStart:indexStart]
+	p.slots = make([]uint32, m.openEntriesMax)
+	p.fingerprints = make([]byte, m.openEntriesMax+8)
+	p.names = make([]nameRef, 0, m.fieldsMax)
+	out, err := p.appendAtWidth(out, text, minOffsetWidth(len(text)))
+	p.index = nil
+	p.release()
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
 }
 
 // appendAtWidth appends the document with the smallest offset width that fits. The given width is a
@@ -136,7 +168,7 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err error) {
 	header := len(dst)
 	start := header + headerFixedBytes + width
-	out = slices.Grow(dst, estimateBytes(len(text)))[:start+len(text)+padBytes]
+	out = slices.Grow(dst, start-header+len(text)+padBytes)[:start+len(text)+padBytes]
 	copy(out[start:], text)
 	clear(out[start+len(text):])
 	p.reset(text, out[start:], width)

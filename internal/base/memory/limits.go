@@ -42,3 +42,31 @@ const (
 	// filesMax limits the number of mapped files that a Report lists.
 	filesMax = 256
 )
+
+// The division of a node's memory. The rest is for the program, connections, pages that are not
+// flushed yet, and garbage.
+const (
+	// workPercent is for all requests and jobs, and accountPercent for one that runs nearly alone.
+	workPercent    = 40
+	accountPercent = 64
+	// Each of these parts takes 1/share.
+	reserveShare  = 16
+	transferShare = 16
+	deliveryShare = 16
+	cacheShare    = 16
+	// limitBytesMax32 is the most that a 32-bit program divides, because of its address space.
+	limitBytesMax32 = 2 << 30
+
+	// smallAccountBytes is the size up to which an account uses the reserve, and never queues behind
+	// larger accounts.
+	smallAccountBytes = 1 << 20
+	// freeBytes is the part of a Reservation that is not counted, and the smallest step in which it grows.
+	freeBytes = 64 << 10
+
+	// requestWaitMax limits one wait of a request.
+	requestWaitMax = 30 * time.Second
+	// overtakeAfter is how long an account leaves free memory to a larger one that came first.
+	overtakeAfter = 2 * time.Second
+	// overdrawAfter is how long replication waits before it takes memory that the pool does not have.
+	overdrawAfter = 10 * time.Second
+)

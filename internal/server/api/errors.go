@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -163,6 +164,7 @@ func statusFor(err error) web.ErrorStatus {
 		web.IsError[*admission.OverloadError](err),
 		web.IsError[*web.BodyMemoryError](err),
 		web.IsError[*operation.BusyError](err),
+		memory.IsBusy(err),
 		web.IsError[*playground.BusyError](err),
 		web.IsError[*executor.SharedMemoryLimitError](err):
 		// Not 503, which would make clients treat the node as down.

@@ -143,7 +143,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	r := web.Request{
 		Response: &resp, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
 		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget,
-		ReceiveBudget: h.receiveBudget,
+		ReceiveBudget: h.receiveBudget, MemoryBudget: h.server.Memory(),
 	}
 	start, completed := h.traffic.Begin(&r), false
 	resp.StartedAt = start
@@ -164,6 +164,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		if r.Admitted {
 			h.admission.Done()
 		}
+		r.CloseMemory()
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()
@@ -266,5 +267,6 @@ func (h *Handler) dispatch(r *web.Request) error {
 	} else {
 		h.addClusterRefreshHeader(r)
 	}
+	r.Memory()
 	return h.handleWithAdmission(r, rt)
 }

@@ -71,7 +71,7 @@ type Service struct {
 	now        func() time.Time
 	log        *slog.Logger
 
-	etlBudget    *memory.Budget // shared by the ETL tasks of all databases
+	etlBudget    *memory.BatchBudget // shared by the ETL tasks of all databases
 	queryVectors embeddings.QueryCache
 }
 
@@ -91,6 +91,6 @@ func New(o Options) *Service {
 		events:     o.Events,
 		now:        o.Now,
 		log:        o.Logger,
-		etlBudget:  memory.NewBudget(o.Profile.DeliveryBytes),
+		etlBudget:  memory.NewBatchBudget(o.Profile.DeliveryBytes),
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
@@ -28,6 +29,8 @@ type Options struct {
 	Logger *slog.Logger
 	FS     vfs.FS
 	Path   string // the file for the upper bound of the issued IDs
+	// Memory gives each operation an account, in its context. It may be nil.
+	Memory *memory.Budget
 	// ErrorText returns the text to log for a failed operation. It must not block. If it is nil, the
 	// whole message is logged.
 	ErrorText func(database string, err error) string
@@ -40,6 +43,7 @@ type Registry struct {
 	now     func() time.Time
 	log     *slog.Logger
 	ids     *idSequence
+	memory  *memory.Budget
 	running sync.WaitGroup
 
 	mu          sync.Mutex              // guards the fields below; never held while a Work runs
@@ -66,6 +70,7 @@ type activeOperation struct {
 func New(o Options) *Registry {
 	return &Registry{
 		errorText: o.ErrorText,
+		memory:    o.Memory,
 		now:       o.Now, log: o.Logger, active: map[ID]*activeOperation{},
 		ids:         &idSequence{opts: o, position: o.Now().UnixMilli()},
 		subscribers: map[string]*changes.Hub{},
@@ -199,7 +204,14 @@ func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.C
 func (r *Registry) run(ctx context.Context, op *activeOperation, work Work) (result any, err error) {
 	defer op.cancel()
 	defer cpulabel.Restore(ctx)
-	ctx = cpulabel.Set(ctx, cpulabel.Operation, op.status.Database, fmt.Sprintf("%s %d", op.status.Kind, op.status.ID))
+	name := fmt.Sprintf("%s %d", op.status.Kind, op.status.ID)
+	ctx = cpulabel.Set(ctx, cpulabel.Operation, op.status.Database, name)
+	// An operation inside a request shares its account, so that it cannot wait for the request.
+	if memory.FromContext(ctx) == nil {
+		account := r.memory.Open(memory.Holder{Kind: memory.Job, Database: op.status.Database, Name: "operation " + name})
+		defer account.Close()
+		ctx = memory.NewContext(ctx, account)
+	}
 	result, err = runRecovering(ctx, work, func(progress any) { r.report(op, progress) })
 	r.finish(op, result, err)
 	r.notify(op.status.Database, op.status.ID)

@@ -65,7 +65,7 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), destination: &loadtest.Store{}}
 		defer n.db.MustClose()
 		n.options = etl.Options{
-			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s,
+			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBatchBudget(64 << 20), Settings: s,
 			Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 			OnEvent: func(e etl.Event) { n.withLock(func() { n.events = append(n.events, e) }) },
 		}

@@ -28,7 +28,7 @@ type Options struct {
 	DatabaseID string        // the database's ID in the cluster state
 	Replicas   feed.Replicas // nil if there are no other replicas
 	Scripts    *script.Engine
-	Budget     *memory.Budget // shared by the batches of all databases
+	Budget     *memory.BatchBudget // shared by the batches of all databases
 	Settings   Settings
 	Now        func() time.Time
 	Logger     *slog.Logger

@@ -222,7 +222,7 @@ func TestRun_AdaptsBatchSize(t *testing.T) {
 	}
 	wantBatchSizes(etl.Settings{BatchBytesMax: 450 << 10}, putLargeDocuments, 5, 5)
 	wantBatchSizes(etl.Settings{}, func(n *node) {
-		n.options.Budget = memory.NewBudget(0)
+		n.options.Budget = memory.NewBatchBudget(0)
 		n.takeOver()
 		putLargeDocuments(n)
 	}, 3, 3, 3, 1)

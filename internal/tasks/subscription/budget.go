@@ -9,12 +9,12 @@ import (
 // Budget limits the memory of all batches of a node. It never blocks: as it runs out, batches
 // shrink, down to batchBytesMin or a single document.
 type Budget struct {
-	*memory.Budget
+	*memory.BatchBudget
 	buffers sync.Pool // holds *[]byte
 }
 
 // NewBudget returns a Budget of the given size.
-func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(bytes)} }
+func NewBudget(bytes int64) *Budget { return &Budget{BatchBudget: memory.NewBatchBudget(bytes)} }
 
 // grantBatch reserves the memory for one batch, and returns its size in bytes.
 func (b *Budget) grantBatch() int { return b.Reserve(batchBytesMin, batchBytesMax) }

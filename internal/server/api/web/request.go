@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 	"github.com/rookerydb/rookery/internal/server/security/audit"
@@ -33,6 +34,10 @@ type Request struct {
 	Caller        access.Caller
 	Route         *Route       // nil until the route is found
 	Audit         *audit.Entry // entry for the request's outcome; nil unless its start was audited
+
+	// Budget is the memory of the node; see Memory.
+	MemoryBudget *memory.Budget
+	account      *memory.Account
 
 	// The budgets are nil for inner requests, whose bodies are part of the outer body.
 	ParseBudget   *RequestBudget
