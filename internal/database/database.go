@@ -110,6 +110,8 @@ func (o *Options) storageOptions() storage.Options {
 		RenewSnapshotBytes:    o.Storage.RenewSnapshotBytes,
 		BackupJournalBytesMax: o.Storage.BackupJournalBytesMax,
 		ManualFlush:           o.Storage.ManualFlush,
+		Memory:                o.Memory,
+		Database:              o.Name,
 		DeleteReserveBytesMax: reservedBytesMax,
 	}
 }

@@ -25,6 +25,8 @@ type SnapshotHolder struct {
 // calls Register only when it starts to wait for its client, because until then it holds the
 // snapshot only briefly. The zero value is ready to use.
 type SnapshotHold struct {
+	Reserver storage.Reserver // reserves memory for the reads; may be nil
+
 	db            *DB
 	tx            *storage.ReadTx // nil outside ViewWithHold
 	holder        SnapshotHolder
@@ -45,6 +47,7 @@ func (db *DB) ViewWithHold(h *SnapshotHold, token string, fn func(tx *storage.Re
 	if token != "" && mutation.Is(mutation.AdvanceLeasedSnapshot) {
 		return db.View(fn)
 	}
+	tx.SetReserver(h.Reserver)
 	h.db, h.tx = db, tx
 	defer h.release()
 	return fn(tx)

@@ -72,10 +72,10 @@ func prevalidate(store *bundle.Store, cmd Command) {
 	}
 }
 
-// commitOnce makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits
+// submit makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits
 // for its outcome. If cmd is first in the queue, the calling goroutine becomes the committer, and
 // commits the batch.
-func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
+func (db *DB) submit(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -90,6 +90,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
 	p.traits = traits
+	p.memory.ctx = ctx
 	p.tracked = tracker != nil
 	db.startSpans(ctx, p)
 	isCommitter, err := db.queue.add(p)
@@ -110,6 +111,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	db.endSpans(p, err)
 	p.cmd = nil
+	p.memory.release()
 	db.pendingPool.Put(p)
 	db.recordRefusal(err)
 	return err
@@ -158,13 +160,14 @@ func (db *DB) commitBatch() {
 	batch.wakeCallers()
 	batch.endCompressionSessions()
 	db.returnBatch(batch)
+	db.env.ReleaseBuffersIfScarce()
 }
 
 // runPending runs the command of p. If p is traced, or tracked for the write concern, runPending
 // also records the last etag before and after the command.
 func (db *DB) runPending(tx *storage.WriteTx, p *pendingCommand) (err error) {
 	if !p.tracked && p.spans == nil {
-		return db.runCommand(tx, p.cmd)
+		return db.runWithMemory(tx, p)
 	}
 	for _, s := range p.spans {
 		s.phase.End(nil) // the command has left the queue
@@ -172,7 +175,7 @@ func (db *DB) runPending(tx *storage.WriteTx, p *pendingCommand) (err error) {
 	if p.etagBefore, err = db.store.LastEtag(tx); err != nil {
 		return err
 	}
-	if err := db.runCommand(tx, p.cmd); err != nil {
+	if err := db.runWithMemory(tx, p); err != nil {
 		return err
 	}
 	p.etagAfter, err = db.store.LastEtag(tx)

@@ -27,6 +27,7 @@ type pendingCommand struct {
 
 	traits      Traits // the result of cmd.Traits
 	memoryBytes int    // see estimateMemory
+	memory      writeMemory
 
 	// tracked is set if the caller runs inside WithWriteConcern or RunBulkLoad. The committer then
 	// records the last etag before and after the command, for DB.describeWrites.

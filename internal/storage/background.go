@@ -94,6 +94,7 @@ func (e *Env) isFlushDue(snap *snapshot) bool {
 func (e *Env) runFlusher() {
 	ticker := time.NewTicker(e.opts.FlushEvery)
 	defer ticker.Stop()
+	defer e.countBuffers()
 	var lastTx TxID
 	var wasDeferred bool
 	var idleFor time.Duration
@@ -123,6 +124,7 @@ func (e *Env) runFlusher() {
 			e.pool.shrink()
 		}
 		e.flushInBackground(paced)
+		e.ReleaseBuffersIfScarce()
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 // Env is an open environment: a data file with its headers and journals. It is safe for concurrent
 // use.
 type Env struct {
+	bufferAccount bufferAccount
+
 	opts  Options
 	id    journal.EnvID
 	lock  io.Closer
@@ -139,6 +141,7 @@ func (e *Env) Close() error {
 	}
 
 	e.background.stop()
+	e.bufferAccount.account.Close()
 	e.initMu.Lock() // waits for a running initWritable; none can start later
 	defer e.initMu.Unlock()
 	err := errors.Join(persistErr, e.flushAndSync())

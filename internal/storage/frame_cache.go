@@ -19,8 +19,10 @@ import (
 // a stack, which lets a tree walk unpin everything that it visited below a node; see release.
 // Unpinned pages stay in an LRU cache.
 type frameCache struct {
-	evictionSampler readahead.Sampler // the only field that is used if the file is mapped
+	evictionSampler readahead.Sampler
+	reserver        Reserver // of a read transaction; may be nil
 
+	// The other fields are unused if the file is mapped.
 	source    *frameSource
 	exemption limitExemption // see WriteTx.LiftLimits; only the writer changes it
 
@@ -159,6 +161,11 @@ func (f *frameCache) alloc(n int) ([]byte, error) {
 		return nil, &PinLimitError{Bytes: pinned}
 	}
 	f.evict(f.source.cachedBytesMax - int64(n))
+	if total := f.bytes + int64(n); f.reserver != nil && total/reservedBytesMin != f.bytes/reservedBytesMin {
+		if err := f.reserver.ReservePages(total); err != nil {
+			return nil, err
+		}
+	}
 	return f.source.memory.alloc(n)
 }
 

@@ -10,6 +10,10 @@ import (
 
 // Limits of an environment. Limits that depend on the machine are in Options.
 const (
+	// reservedBytesMin is the smallest value for which a transaction reserves memory, and the step in
+	// which pages are counted.
+	reservedBytesMin = 256 << 10
+
 	// NameBytesMax is the maximum length of the name of a tree, fixed-size tree or section set.
 	NameBytesMax = 512
 	// dataWriteBytesMax limits a single write to the data file. Merging adjacent pages saves system

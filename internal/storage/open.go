@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/lazyfile"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
@@ -49,6 +50,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	}
 	e.holds.env, e.holds.fs, e.holds.rawFS = e, e.opts.FS, opts.FS
 	e.opts.FS = reclaimingFS{FS: e.opts.FS, holds: &e.holds}
+	e.bufferAccount.account = opts.Memory.Open(memory.Holder{Kind: memory.Storage, Database: opts.Database, Name: "pages"})
 	e.pool.bytesMax.Store(opts.PoolBytesMax)
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
 	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
@@ -178,6 +180,7 @@ func (e *Env) openCrypto() error {
 
 // closeAfterFailedOpen closes whatever a failed open has left open.
 func (e *Env) closeAfterFailedOpen() error {
+	e.bufferAccount.account.Close()
 	e.watchdog.stop()
 	e.chain.close()
 	var err error

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
@@ -13,6 +14,10 @@ import (
 // Options configures an environment. FS, Dir and Now are required, and so is Rand if the
 // environment may have to be created. In all other fields, zero selects the default.
 type Options struct {
+	// Memory, which may be nil, counts the buffers of the environment under the name Database.
+	Memory   *memory.Budget
+	Database string
+
 	FS     vfs.FS
 	Dir    string // created if missing, provided that the permissions of its parents allow it
 	Logger *slog.Logger

@@ -91,6 +91,9 @@ func (p *PendingCommit) appendRecord() (journal.AppendResult, error) {
 func (p *PendingCommit) publish(written journal.AppendResult) {
 	e, snap := p.env, p.snap
 	snap.end, snap.hash = written.End, written.Hash
+	if n := int64(len(p.changes.payload)); n > e.bufferAccount.recordBytesMax.Load() {
+		e.bufferAccount.recordBytesMax.Store(n)
+	}
 	snap.journalOffset = e.chain.current.Load().journalOffset + int64(max(written.Bytes, len(p.changes.payload)))
 	freed := p.changes.freeze()
 	e.chain.publish(snap, p.garbage)

@@ -69,6 +69,7 @@ func (tx *ReadTx) Close() {
 	invariant.Assert(snap != nil, "read transaction closed twice")
 	e := tx.env
 	tx.snap = nil
+	tx.frames.reserver = nil
 	if e.opts.NoMmap {
 		tx.frames.reset()
 	}

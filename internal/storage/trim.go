@@ -7,6 +7,11 @@ func (e *Env) Trim() {
 	if e.Suspended() {
 		return // suspending has released everything
 	}
+	e.releaseBuffers()
+	notify(e.background.flushCh)
+}
+
+func (e *Env) releaseBuffers() {
 	e.pool.drain()
 	if e.writable.Load() && e.writerMu.TryLock() {
 		e.trimWriterLocked()
@@ -16,7 +21,7 @@ func (e *Env) Trim() {
 		e.data.sealed = nil
 		e.flushMu.Unlock()
 	}
-	notify(e.background.flushCh)
+	e.countBuffers()
 }
 
 // trimWriterLocked releases the buffers in which commits are encoded, unless one is being written.
@@ -29,6 +34,7 @@ func (e *Env) trimWriterLocked() {
 		w.sets[i].payload, w.sets[i].preEncoded = nil, nil
 	}
 	e.log.Trim()
+	e.bufferAccount.recordBytesMax.Store(0)
 }
 
 func (p *bufferPool) drain() {

@@ -36,4 +36,5 @@ type Tx interface {
 	pageReader() btree.Reader
 	verifyingPages() btree.Reader // in a ReadTx, verifies each page of the file on every access
 	nextPage() PageNo
+	reserver() Reserver
 }

@@ -18,6 +18,8 @@ type WriteTx struct {
 
 	committed bool           // CommitAsync has succeeded
 	commit    *PendingCommit // the result of CommitAsync
+
+	valueReserver Reserver // may be nil
 }
 
 // Write waits for the writer lock and begins a write transaction. The previous commit may not be

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -19,6 +20,8 @@ type Account struct {
 	budget *Budget
 	pool   *pool
 	holder Holder
+
+	hasNoTimeout atomic.Bool
 
 	// Budget.mu guards the fields below.
 	heldBytes    int64
@@ -55,7 +58,9 @@ func (a *Account) Grow(ctx context.Context, n int64) error {
 	if w != nil {
 		err = a.wait(ctx, w)
 	}
-	if IsRefusal(err) {
+	if err == nil {
+		CollectBefore(n)
+	} else if IsRefusal(err) {
 		a.budget.mu.Lock()
 		a.budget.refusals++
 		a.budget.mu.Unlock()
@@ -87,7 +92,7 @@ func (a *Account) wait(ctx context.Context, w *waiter) error {
 	var timeout <-chan time.Time
 	if a.holder.Kind == Replication {
 		overdue = time.After(overdrawAfter)
-	} else if a.holder.Kind == Request {
+	} else if a.holder.Kind == Request && !a.hasNoTimeout.Load() {
 		timeout = time.After(requestWaitMax)
 	}
 	for {
@@ -128,6 +133,14 @@ func (a *Account) TryGrow(n int64) error {
 	if a == nil || n <= 0 {
 		return nil
 	}
+	err := a.tryGrow(n)
+	if err == nil {
+		CollectBefore(n)
+	}
+	return err
+}
+
+func (a *Account) tryGrow(n int64) error {
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
 	switch {
@@ -218,6 +231,32 @@ func (a *Account) BytesMax() int64 {
 		return math.MaxInt64
 	}
 	return a.pool.accountBytesMax
+}
+
+// EstimateMax returns the size at which to cap a pessimistic estimate. Such an account runs nearly
+// alone, so reserving more would only get work refused that may fit.
+func (a *Account) EstimateMax() int64 {
+	if a == nil {
+		return math.MaxInt64
+	}
+	return a.pool.chargeBytesMax
+}
+
+// DisableTimeout makes a request wait for memory until its context ends, as a job does.
+func (a *Account) DisableTimeout() {
+	if a != nil {
+		a.hasNoTimeout.Store(true)
+	}
+}
+
+// OpenSibling returns an account of another kind for the same holder, or nil if a is nil.
+func (a *Account) OpenSibling(kind Kind) *Account {
+	if a == nil {
+		return nil
+	}
+	holder := a.holder
+	holder.Kind = kind
+	return a.budget.Open(holder)
 }
 
 // IsContended reports whether others need memory from the account's pool. A holder that can spill or

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strconv"
 	"sync"
@@ -21,12 +22,13 @@ const (
 	Transfer                // bodies and responses that wait for a client's connection
 	Delivery                // batches that wait for a subscription's worker or an ETL destination
 	Cache                   // data that only saves time
+	Storage                 // changed pages and other buffers that databases keep between transactions
 	KindCount
 )
 
 // String returns the kind as one lower-case word.
 func (k Kind) String() string {
-	return [KindCount]string{"request", "job", "replication", "transfer", "delivery", "cache"}[k]
+	return [KindCount]string{"request", "job", "replication", "transfer", "delivery", "cache", "storage"}[k]
 }
 
 // A Holder identifies the owner of an account to operators. It must contain no data of users.
@@ -74,8 +76,17 @@ func NewBudget(o BudgetOptions) *Budget {
 		Transfer:    newPool(limit / transferShare),
 		Delivery:    newPool(limit / deliveryShare),
 		Cache:       newPool(limit / cacheShare),
+		Storage:     newPool(limit / storageShare),
 	}
 	return b
+}
+
+// LimitBytes returns the memory of the node.
+func (b *Budget) LimitBytes() int64 {
+	if b == nil {
+		return math.MaxInt64
+	}
+	return b.limitBytes
 }
 
 // Open returns an empty account, which the caller must close. It returns nil if b is nil.

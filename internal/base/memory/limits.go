@@ -43,8 +43,7 @@ const (
 	filesMax = 256
 )
 
-// The division of a node's memory. The rest is for the program, connections, pages that are not
-// flushed yet, and garbage.
+// The division of a node's memory. The rest is for the program, connections and garbage.
 const (
 	// workPercent is for all requests and jobs, and accountPercent for one that runs nearly alone.
 	workPercent    = 40
@@ -54,6 +53,7 @@ const (
 	transferShare = 16
 	deliveryShare = 16
 	cacheShare    = 16
+	storageShare  = 6
 	// limitBytesMax32 is the most that a 32-bit program divides, because of its address space.
 	limitBytesMax32 = 2 << 30
 
@@ -62,6 +62,9 @@ const (
 	smallAccountBytes = 1 << 20
 	// freeBytes is the part of a Reservation that is not counted, and the smallest step in which it grows.
 	freeBytes = 64 << 10
+
+	// collectBytesMin is the smallest growth that can start a garbage collection; see CollectBefore.
+	collectBytesMin = 16 << 20
 
 	// requestWaitMax limits one wait of a request.
 	requestWaitMax = 30 * time.Second

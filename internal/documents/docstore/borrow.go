@@ -37,6 +37,9 @@ func (s *Store) BorrowLazily(tx storage.Tx, id string) (d BorrowedDocument, exis
 	}
 	if body := row.Field(fieldData); zdict.IsCompressed(body) {
 		h, _, _ := zdict.DecodeHeader(body) // decodeDocumentInto reports a corrupt header
+		if err := storage.ReserveValue(tx, h.RawBytes); err != nil {
+			return d, false, err
+		}
 		if h.Fast {
 			d.stored = body
 		}

@@ -132,13 +132,17 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 // compressed. The copy uses buf if that is large enough.
 func (s *Store) plainBody(buf []byte, tx storage.Tx, field []byte) ([]byte, error) {
 	if !zdict.IsCompressed(field) {
-		return field, nil
+		return field, storage.ReserveValue(tx, len(field))
 	}
 	return s.appendBody(buf[:0], tx, field)
 }
 
 // appendBody appends the plain body for a stored field to dst.
 func (s *Store) appendBody(dst []byte, tx storage.Tx, field []byte) (_ []byte, err error) {
+	_, savedBytes, _ := inspectBody(field) // Decompressing reports a corrupt header.
+	if err := storage.ReserveValue(tx, len(field)+int(savedBytes)); err != nil {
+		return dst, err
+	}
 	switch {
 	case !zdict.IsCompressed(field):
 		return append(dst, field...), nil

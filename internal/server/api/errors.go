@@ -162,7 +162,6 @@ func statusFor(err error) web.ErrorStatus {
 		status.Type = exceptionPrefix + "RavenException" // not a timeout, which clients may retry
 	case web.IsError[*database.TooManyLeasesError](err),
 		web.IsError[*admission.OverloadError](err),
-		web.IsError[*web.BodyMemoryError](err),
 		web.IsError[*operation.BusyError](err),
 		memory.IsBusy(err),
 		web.IsError[*playground.BusyError](err),

@@ -1,9 +1,7 @@
 package api
 
 import (
-	"context"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/server/admission"
@@ -66,15 +64,6 @@ func StatusFor(err error) (code int, exception string) {
 	status := statusFor(err)
 	return status.Code, status.Type
 }
-
-// FillParseBudget acquires the whole budget for large bodies until release is called.
-func FillParseBudget(h *Handler) (release func()) {
-	n, _ := h.parseBudget.Acquire(context.Background(), math.MaxInt64) // fails only if ctx ends
-	return func() { h.parseBudget.Release(n) }
-}
-
-// ParseBudgetWaiters returns the number of requests that are waiting for the parse budget.
-func ParseBudgetWaiters(h *Handler) int { return h.parseBudget.Waiting() }
 
 // MissingFeaturePaths returns the paths of the features that this version does not have.
 func MissingFeaturePaths() []string { return slices.Collect(maps.Keys(missingFeatures)) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/admission"
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
@@ -54,14 +55,7 @@ type Handler struct {
 	monitoringTokens *export.TokenFile // may be nil
 	raven            *raven.Exporter
 
-	// parseBudget limits the memory that large request bodies take while they are parsed and
-	// stored.
-	parseBudget *web.RequestBudget
-	// limits the memory for request bodies that are being received
-	receiveBudget *web.RequestBudget
-	// limits the memory for responses
-	responseBudget *web.ResponseBudget
-	idleTimeout    time.Duration // how long a client may go without reading or sending
+	idleTimeout time.Duration // how long a client may go without reading or sending
 }
 
 // New returns the HTTP API of o.Server.
@@ -76,18 +70,14 @@ func newHandler(o Options, limits admission.Options) *Handler {
 	if o.Logs == nil {
 		o.Logs = logbuffer.New(slog.DiscardHandler, slog.LevelError)
 	}
-	memoryBytes := o.Server.Monitor().MemoryLimit().Bytes
 	h := &Handler{
-		env:            web.NewEnv(o.Server, o.Now, o.Logger),
-		server:         o.Server,
-		log:            o.Logger,
-		admission:      admission.New(limits),
-		hosts:          newHostGuard(o.Server.Config()),
-		traffic:        monitorapi.NewTraffic(o.Server.Config().TrafficWatch, o.Logs),
-		parseBudget:    web.NewParseBudget(memoryBytes),
-		receiveBudget:  web.NewReceiveBudget(memoryBytes),
-		responseBudget: web.NewResponseBudget(memoryBytes),
-		idleTimeout:    o.Server.Config().StalledClientTimeout,
+		env:         web.NewEnv(o.Server, o.Now, o.Logger),
+		server:      o.Server,
+		log:         o.Logger,
+		admission:   admission.New(limits),
+		hosts:       newHostGuard(o.Server.Config()),
+		traffic:     monitorapi.NewTraffic(o.Server.Config().TrafficWatch, o.Logs),
+		idleTimeout: o.Server.Config().StalledClientTimeout,
 	}
 	h.monitoringTokens = o.MonitoringTokens
 	h.raven = monitorapi.NewRavenExporter(h.env)
@@ -102,6 +92,7 @@ func newHandler(o Options, limits admission.Options) *Handler {
 	o.Server.Monitor().Sampler().AddSource(sampler.Source{Name: "admission", Read: h.readAdmissionMetrics})
 	h.routeTable = h.routes(o.Stop, monitorapi.Options{Raven: h.raven, Traffic: h.traffic, Logs: o.Logs})
 	for i := range h.routeTable {
+		h.routeTable[i].Name = h.routeTable[i].Method + " " + h.routeTable[i].Path
 		h.routeTable[i].Class = web.Classify(&h.routeTable[i])
 		h.routeTable[i].Needs = routeNeeds(&h.routeTable[i])
 	}
@@ -137,13 +128,12 @@ func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err)
 // ServeHTTP serves one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	buf := web.GetBuffer()
-	resp := web.Response{Buf: *buf, Budget: h.responseBudget}
+	resp := web.Response{Buf: *buf}
 	resp.TimeoutWriter.ResponseWriter, resp.TimeoutWriter.Request, resp.TimeoutWriter.Timeout = w, hr, h.idleTimeout
 	resp.Writer = &resp.TimeoutWriter
 	r := web.Request{
 		Response: &resp, Method: hr.Method, Path: hr.URL.Path, RawQuery: hr.URL.RawQuery, Params: web.ParseParams(hr.URL.RawQuery),
-		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, ParseBudget: h.parseBudget,
-		ReceiveBudget: h.receiveBudget, MemoryBudget: h.server.Memory(),
+		Header: hr.Header, Body: hr.Body, ContentLength: hr.ContentLength, HTTP: hr, Budget: h.server.Memory(),
 	}
 	start, completed := h.traffic.Begin(&r), false
 	resp.StartedAt = start
@@ -165,8 +155,6 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 			h.admission.Done()
 		}
 		r.CloseMemory()
-		h.parseBudget.Release(r.ParseBytes)
-		h.receiveBudget.Release(r.ReceiveBytes)
 	}()
 	if h.server.Monitor().DiskStalled() {
 		w.Header().Set(diskHeader, "hangs")
@@ -192,7 +180,8 @@ func (h *Handler) serve(r *web.Request) {
 	}
 	maskSecrets(r, err)
 	h.writeError(r, err)
-	if web.IsError[*admission.OverloadError](err) {
+	if web.IsError[*admission.OverloadError](err) || memory.IsBusy(err) {
+		r.CloseMemory()
 		drainRefusedBody(r)
 	}
 }
@@ -267,6 +256,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	} else {
 		h.addClusterRefreshHeader(r)
 	}
-	r.Memory()
+	// The two most frequent routes open their account only for a large document.
+	if rt.Name != "GET /databases/{db}/docs" && rt.Name != "PUT /databases/{db}/docs" {
+		r.Memory()
+	}
 	return h.handleWithAdmission(r, rt)
 }

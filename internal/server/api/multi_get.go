@@ -78,6 +78,7 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 // reported when the inner request runs.
 func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, entry jsondoc.Value) (indexSnapshot *executor.IndexSnapshot) {
 	inner, err := newInnerRequest(outer, entry, &web.Response{})
+	defer inner.CloseMemory()
 	rt, dbName, _ := h.router.Find(inner.Method, inner.Path)
 	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase ||
 		!strings.HasSuffix(rt.Path, "/queries") ||
@@ -111,6 +112,8 @@ func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, i
 	defer func() { web.PutBuffer(buf, resp.Buf) }()
 	inner, err := newInnerRequest(outer, entry, &resp)
 	inner.QueryIndex = indexSnapshot
+	inner.SpoolResponse()
+	defer inner.CloseMemory()
 	if err == nil {
 		err = web.CallWithRecover(inner, h.serveInner)
 	}
@@ -119,10 +122,10 @@ func (h *Handler) appendInnerResponse(outer *web.Request, entry jsondoc.Value, i
 	}
 	outer.Str(`{"Result":`)
 	// Clients recognize a missing index by a null result.
-	if resp.Status == http.StatusNotModified || len(resp.Buf) == 0 || web.IsError[*index.MissingError](err) {
+	if resp.Status == http.StatusNotModified || resp.IsEmpty() || web.IsError[*index.MissingError](err) {
 		outer.Str(`null`)
-	} else {
-		outer.Raw(resp.Buf)
+	} else if err := outer.AppendInner(&resp); err != nil {
+		return err
 	}
 	outer.Str(`,"StatusCode":`)
 	if resp.Status == 0 {
@@ -226,6 +229,7 @@ func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
 		ids = append(ids, inner.Params.All("id")...)
 		if inner.Method == http.MethodPost {
 			_ = web.CallWithRecover(inner, func(r *web.Request) error {
+				defer r.CloseMemory()
 				posted, err := docapi.PostedIDs(r)
 				ids = append(ids, posted...)
 				return err

@@ -13,10 +13,12 @@ import (
 // it starts an operation, which outlives the request; see web.WithLoadThrottling.
 func (h *Handler) handleWithWriteConcern(r *web.Request, rt *web.Route) error {
 	if r.DB == nil || rt.Permission == access.ReadDatabase || !r.DB.RequiresMajority() {
+		defer r.ReleaseReserved()
 		return rt.Handler(r)
 	}
 	return r.DB.WithWriteConcern(r.HTTP.Context(), func(ctx context.Context) error {
 		r.HTTP = r.HTTP.WithContext(ctx)
+		defer r.ReleaseReserved()
 		return rt.Handler(r)
 	})
 }

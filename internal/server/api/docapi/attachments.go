@@ -33,6 +33,9 @@ func (h *handler) putAttachment(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := r.Reserve(database.UploadBytes(r.ContentLength, 1)); err != nil {
+		return err
+	}
 	body, err := r.BodyStream()
 	if err != nil {
 		return err

@@ -73,6 +73,9 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := r.Reserve(commandsBytes(body)); err != nil {
+		return err
+	}
 	mode, err := web.StringField(body, "TransactionMode")
 	if err != nil {
 		return err
@@ -169,6 +172,20 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) {
 		c.writeResult(r)
 	}
 	r.Str(`]}`)
+}
+
+// commandsBytes estimates the memory of a batch's commands and results, apart from its documents.
+func commandsBytes(body jsondoc.Value) (n int64) {
+	list, _ := body.Field("Commands")
+	for command := range list.Items() {
+		n += commandBytes
+		if size := int64(len(command.Raw())); size > commandBytes {
+			document, _ := command.Field("Document")
+			ids, _ := command.Field("Ids")
+			n += commandTextFactor*(size-int64(len(document.Raw()))) + int64(ids.Len())*commandBytes
+		}
+	}
+	return n
 }
 
 // decodeCommands decodes the entries of the property Commands.

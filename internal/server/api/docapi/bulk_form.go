@@ -8,6 +8,7 @@ import (
 	"mime/multipart"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
@@ -21,7 +22,7 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 	mediaType, params, err := mime.ParseMediaType(web.FirstValue(b.r.Header["Content-Type"]))
 	if err != nil || mediaType != "multipart/form-data" {
 		var v jsondoc.Value
-		err := b.r.ParseBody(func(text []byte) (err error) {
+		err := b.r.ParseBody(web.BatchBody, func(text []byte) (err error) {
 			v, err = b.buffers.parseObject(text)
 			return err
 		})
@@ -42,14 +43,11 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 	if part.FormName() != "main" {
 		return jsondoc.Value{}, web.InvalidForm("its first part is called %q, not main", web.Truncate(part.FormName()))
 	}
-	text, err := b.r.ReadAll(part, nil)
+	text, err := b.r.ReadAll(web.BatchBody, part, nil)
 	if readErr, ok := errors.AsType[*web.BodyReadError](err); ok {
 		return jsondoc.Value{}, web.WrapFormError("its part main", readErr.Cause)
 	}
 	if err != nil {
-		return jsondoc.Value{}, err
-	}
-	if err := b.r.ReserveParseMemory(len(text)); err != nil {
 		return jsondoc.Value{}, err
 	}
 	return b.buffers.parseObject(text)
@@ -60,6 +58,9 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 func (b *bulkRequest) readContents() error {
 	if b.form == nil {
 		return nil
+	}
+	if err := b.r.Reserve(database.UploadBytes(b.r.ContentLength, len(b.contents))); err != nil {
+		return err
 	}
 	for i, content := range b.contents {
 		part, err := b.form.NextRawPart()

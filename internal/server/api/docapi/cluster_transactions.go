@@ -320,7 +320,7 @@ func ViewWithGuards(
 	if !clusterWide || r.SnapshotToken != "" || r.Tx != nil {
 		return r.View(func(tx *storage.ReadTx) error { return read(tx, nil) })
 	}
-	return env.ClusterTx.View(r.HTTP.Context(), r.DBName, ids, &r.SnapshotHold, func(v clustertx.Snapshot) error {
+	return env.ClusterTx.View(r.HTTP.Context(), r.DBName, ids, r.Hold(), func(v clustertx.Snapshot) error {
 		r.DB = v.DB
 		return read(v.Tx, &LoadGuards{v.Guards})
 	})

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -80,8 +79,7 @@ func (h *handler) writeExchangeList(r *web.Request, list iter.Seq2[values.Compar
 		if n > start+1 {
 			r.Str(`,`)
 		}
-		render.CompareExchange(r.Response, value, clusterTxID)
-		if err := r.FlushIfFull(); err != nil {
+		if err := render.CompareExchange(r.Response, value, clusterTxID); err != nil {
 			return err
 		}
 	}
@@ -197,10 +195,17 @@ func (h *handler) proposeExchange(r *web.Request, cmd state.Command) error {
 func (h *handler) writeExchangeIncludes(r *web.Request, loaded []render.LoadedDocument, paths []string, objectEmpty bool) error {
 	clusterTxID, seen := render.ClusterTransactionID(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
-		for key := range stringsAtPaths(loaded, paths) {
+		return walkPaths(loaded, paths, func(_ int, field jsondoc.Value) error {
+			if field.Kind() != jsondoc.String {
+				return nil
+			}
+			key := field.Str()
 			folded := strings.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {
-				continue
+				return nil
+			}
+			if err := r.Reserve(mapEntryBytes + int64(len(folded))); err != nil {
+				return err
 			}
 			seen[folded] = true
 			value, ok, err := v.Get(key)
@@ -216,29 +221,7 @@ func (h *handler) writeExchangeIncludes(r *web.Request, loaded []render.LoadedDo
 			objectEmpty = false
 			r.Quote(value.Key)
 			r.Str(`:`)
-			render.CompareExchange(r.Response, value, clusterTxID)
-		}
-		return nil
+			return render.CompareExchange(r.Response, value, clusterTxID)
+		})
 	})
-}
-
-// stringsAtPaths yields the strings at paths in the loaded documents.
-func stringsAtPaths(loaded []render.LoadedDocument, paths []string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for i := range loaded {
-			if !loaded[i].Found {
-				continue
-			}
-			for _, path := range paths {
-				more := true
-				fieldpath.Parse(path).WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
-					more = v.Kind() != jsondoc.String || yield(v.Str())
-					return more
-				})
-				if !more {
-					return
-				}
-			}
-		}
-	}
 }

@@ -51,6 +51,9 @@ func (h *handler) getConflicts(r *web.Request) error {
 			// needs that time to compare the versions.
 			v.LastModified = version.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
+			if err := r.FlushIfFull(); err != nil {
+				return err
+			}
 		}
 		r.IntField(`],"LargestEtag":`, largestEtag)
 		if id != "" {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -20,7 +19,7 @@ const allCounters = "@all_counters"
 //
 // The object is built before the response, because the response's ETag must cover it: a document's
 // change vector does not change with the values of its counters.
-func includeCounters(tx storage.Tx, store *bundle.Store, loaded []render.LoadedDocument, names []string) ([]byte, error) {
+func includeCounters(r *web.Request, tx storage.Tx, loaded []render.LoadedDocument, names []string) ([]byte, error) {
 	if len(names) == 0 {
 		return nil, nil
 	}
@@ -41,8 +40,12 @@ func includeCounters(tx storage.Tx, store *bundle.Store, loaded []render.LoadedD
 		seen[id] = true
 		text.Quote(id)
 		text.Str(`:[`)
+		capacity := cap(text.Buf)
 		list := counterList{Response: &text}
-		if err := list.appendStored(tx, store, id, names); err != nil {
+		if err := list.appendStored(tx, r.DB.Store(), id, names); err != nil {
+			return nil, err
+		}
+		if err := r.Reserve(3 * int64(cap(text.Buf)-capacity)); err != nil { // Its next growth copies the buffer.
 			return nil, err
 		}
 		text.Str(`]`)

@@ -99,24 +99,25 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if len(ids) == 1 && len(includePaths)+len(exchangePaths)+len(seriesIncludes)+len(counterNames) == 0 && guards == nil && !wantsRevisions(r.Params) {
 			return loadOne(r, tx, store, ids[0], metadataOnly)
 		}
-		loaded := make([]render.LoadedDocument, len(ids))
+		loader := render.NewDocumentLoader(r, tx)
+		loaded, err := loader.LoadAll(ids)
+		if err != nil {
+			return err
+		}
 		for i, id := range ids {
-			if err := loaded[i].Load(tx, store, id); err != nil {
-				return err
-			}
 			if guards != nil && loaded[i].Found {
 				loaded[i].Doc.ChangeVector = guards.Vector(id, loaded[i].Doc.ChangeVector)
 			}
 		}
-		related, err := resolveIncludes(tx, store, loaded, includePaths)
+		related, err := resolveIncludes(loader, loaded, includePaths)
 		if err != nil {
 			return err
 		}
-		revisions, err := includeRevisions(tx, store, loaded, r.Params)
+		revisions, err := includeRevisions(r, tx, loaded)
 		if err != nil {
 			return err
 		}
-		counterIncludes, err := includeCounters(tx, r.DB.Store(), loaded, counterNames)
+		counterIncludes, err := includeCounters(r, tx, loaded, counterNames)
 		if err != nil {
 			return err
 		}
@@ -155,7 +156,9 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		}
 		if len(counterNames) > 0 {
 			r.Str(`,"CounterIncludes":`)
-			r.Raw(counterIncludes)
+			if err := r.RawLarge(counterIncludes); err != nil {
+				return err
+			}
 		}
 		if len(exchangePaths)+len(orphanedGuards) > 0 {
 			r.Str(`,"CompareExchangeValueIncludes":{`)
@@ -283,7 +286,7 @@ func (h *handler) putDocument(r *web.Request) error {
 		return &web.InvalidError{What: "parameter id", Want: "the document ID (empty to generate one)"}
 	}
 	var doc jsondoc.Doc
-	err := r.ParseBody(func(text []byte) (err error) {
+	err := r.ParseBody(web.DocumentBody, func(text []byte) (err error) {
 		doc, err = jsondoc.ParsePooled(text)
 		return err
 	})

@@ -4,6 +4,12 @@ import "time"
 
 // Limits of requests and responses.
 const (
+	// commandBytes is the memory of one command of a batch, with its result, its change event and its
+	// share of pages. Lists inside a command take commandTextFactor times their text.
+	commandBytes      = 1024
+	commandTextFactor = 3
+	// mapEntryBytes is the memory of an entry in a set of strings, without its text.
+	mapEntryBytes = 64
 	// leaseSecondsDefault is the default lifetime of a snapshot. It is enough for a few loads and a
 	// save, in about the time that a user is willing to wait. The snapshot of a crashed client is
 	// held for this long.

@@ -42,7 +42,7 @@ func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Do
 // document once, and omits documents that are already among the loaded ones. Values that are not
 // IDs, and IDs of missing documents, are skipped. A referenced document that is in conflict does
 // not fail the request: it is returned with Conflicted set and without a body.
-func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
+func resolveIncludes(loader *render.Loader, loaded []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
 	if len(paths) == 0 {
 		return nil, nil
 	}
@@ -53,50 +53,64 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, loaded []render.Loade
 		}
 	}
 	var related []render.LoadedDocument
-	for id := range referencedIDs(loaded, paths) {
+	include := func(id string) error {
 		key := strings.ToLower(id)
 		if seen[key] {
-			continue
+			return nil
 		}
-		seen[key] = true
-		var included render.LoadedDocument
-		err := included.Load(tx, store, id)
+		included, err := loader.Load(id)
 		if c, ok := errors.AsType[*docstore.InConflictError](err); ok {
 			included = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
 		} else if err != nil {
-			return nil, err
+			return err
 		}
 		if included.Found {
+			seen[key] = true
 			related = append(related, included)
 		}
+		return nil
 	}
-	return related, nil
-}
-
-// referencedIDs yields the IDs that the loaded documents have at the include paths.
-func referencedIDs(loaded []render.LoadedDocument, paths []string) iter.Seq[string] {
-	references, parsed := make([]docref.Reference, len(paths)), make([]fieldpath.Path, len(paths))
+	references, fields := make([]docref.Reference, len(paths)), make([]string, len(paths))
 	for i, path := range paths {
 		references[i] = docref.Parse(path)
-		parsed[i] = fieldpath.Parse(references[i].Path)
+		fields[i] = references[i].Path
 	}
-	return func(yield func(string) bool) {
-		var ids []string
-		for i := range loaded {
-			ids = ids[:0]
-			for k := 0; k < len(paths) && loaded[i].Found; k++ {
-				parsed[k].WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
-					ids = references[k].AppendIDs(ids, v)
-					return true
-				})
-			}
-			for _, id := range ids {
-				if !yield(id) {
-					return
-				}
+	var ids []string
+	err := walkPaths(loaded, fields, func(path int, v jsondoc.Value) error {
+		ids = references[path].AppendIDs(ids[:0], v)
+		for _, id := range ids {
+			if err := include(id); err != nil {
+				return err
 			}
 		}
+		return nil
+	})
+	return related, err
+}
+
+// walkPaths calls visit for each value that a loaded document has at one of the paths, with the
+// position of that path. It stops at the first error.
+func walkPaths(loaded []render.LoadedDocument, paths []string, visit func(path int, v jsondoc.Value) error) error {
+	parsed := make([]fieldpath.Path, len(paths))
+	for i, path := range paths {
+		parsed[i] = fieldpath.Parse(path)
 	}
+	for i := range loaded {
+		if !loaded[i].Found || len(paths) == 0 {
+			continue
+		}
+		doc, err := loaded[i].WithBody()
+		for k := 0; k < len(parsed) && err == nil; k++ {
+			parsed[k].WalkReferences(doc.Data.Root(), func(v jsondoc.Value) bool {
+				err = visit(k, v)
+				return err == nil
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // combinedEtag returns a hash of the IDs and change vectors of all returned documents. Missing

@@ -1,7 +1,6 @@
 package docapi
 
 import (
-	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -16,43 +15,34 @@ func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("rev
 // "revisions" lists paths at which the documents hold change vectors; each revision referenced that
 // way is returned once. The parameter "revisionsBefore" adds the revision of each loaded document
 // that was current at that date. Missing revisions are omitted.
-func includeRevisions(
-	tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, params web.Params,
-) ([]render.IncludedRevision, error) {
-	if !wantsRevisions(params) {
+func includeRevisions(r *web.Request, tx storage.Tx, loaded []render.LoadedDocument) ([]render.IncludedRevision, error) {
+	if !wantsRevisions(r.Params) {
 		return nil, nil
 	}
 	var list []render.IncludedRevision
 	seen := map[string]bool{}
-	var loadErr error
-	for i := range loaded {
-		if !loaded[i].Found {
-			continue
+	loader := render.NewRevisionLoader(r, tx)
+	err := walkPaths(loaded, r.Params.All("revisions"), func(_ int, v jsondoc.Value) error {
+		if v.Kind() != jsondoc.String || seen[v.Str()] {
+			return nil
 		}
-		for _, path := range params.All("revisions") {
-			fieldpath.Parse(path).WalkReferences(loaded[i].Doc.Data.Root(), func(v jsondoc.Value) bool {
-				if v.Kind() != jsondoc.String || seen[v.Str()] {
-					return true
-				}
-				seen[v.Str()] = true
-				var revision render.IncludedRevision
-				if revision.Revision.Doc, revision.Revision.Found, loadErr = store.Revisions().ByVector(tx, v.Str()); revision.Revision.Found {
-					list = append(list, revision)
-				}
-				return loadErr == nil
-			})
-			if loadErr != nil {
-				return nil, loadErr
-			}
+		revision, err := loader.Load(v.Str())
+		if revision.Found {
+			seen[v.Str()] = true
+			list = append(list, render.IncludedRevision{Revision: revision})
 		}
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	dated, err := loadRevisionsAtDate(tx, store, loaded, params.Get("revisionsBefore"))
+	dated, err := loadRevisionsAtDate(r, tx, loaded, r.Params.Get("revisionsBefore"))
 	return append(list, dated...), err
 }
 
 // loadRevisionsAtDate returns the revision of each loaded document that was current at date. It
 // returns nil if date is empty.
-func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, loaded []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
+func loadRevisionsAtDate(r *web.Request, tx storage.Tx, loaded []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
 	if date == "" {
 		return nil, nil
 	}
@@ -60,13 +50,16 @@ func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, loaded []render.L
 	if err != nil {
 		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: date, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
+	loader := render.NewLoader(r, func(id string) (docstore.Document, bool, error) {
+		return r.DB.Store().Revisions().Before(tx, id, at)
+	})
 	var list []render.IncludedRevision
 	for i := range loaded {
 		if !loaded[i].Found {
 			continue
 		}
 		revision := render.IncludedRevision{Before: date}
-		if revision.Revision.Doc, revision.Revision.Found, err = store.Revisions().Before(tx, loaded[i].Doc.ID, at); err != nil {
+		if revision.Revision, err = loader.Load(loaded[i].Doc.ID); err != nil {
 			return nil, err
 		}
 		if revision.Revision.Found {

@@ -42,17 +42,11 @@ func (h *handler) getRevisions(r *web.Request) error {
 // requested, with null if there is no such revision.
 func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly bool) error {
 	return r.View(func(tx *storage.ReadTx) error {
-		store := r.DB.Store()
-		loaded := make([]render.LoadedDocument, len(vectors))
-		anyFound := false
-		for i, v := range vectors {
-			var err error
-			if loaded[i].Doc, loaded[i].Found, err = store.Revisions().ByVector(tx, v); err != nil {
-				return err
-			}
-			anyFound = anyFound || loaded[i].Found
+		loaded, err := render.NewRevisionLoader(r, tx).LoadAll(vectors)
+		if err != nil {
+			return err
 		}
-		if len(vectors) == 1 && !anyFound {
+		if len(vectors) == 1 && !loaded[0].Found {
 			r.Status = http.StatusNotFound
 			if inMultiGet := r.Writer == nil; inMultiGet && wantsEmptyNotFound(r) {
 				return nil
@@ -60,7 +54,7 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 		} else if r.NotModified(combinedEtag(loaded, nil)) {
 			return nil
 		}
-		return writeRevisions(r, loaded, metadataOnly, -1)
+		return writeRevisions(r, loaded, metadataOnly)
 	})
 }
 
@@ -82,7 +76,7 @@ func loadRevisionBefore(r *web.Request, id, before string, metadataOnly bool) er
 		if !ok {
 			loaded = nil
 		}
-		return writeRevisions(r, loaded, metadataOnly, -1)
+		return writeRevisions(r, loaded, metadataOnly)
 	})
 }
 
@@ -98,11 +92,21 @@ func listRevisions(r *web.Request, id string, metadataOnly bool) error {
 		if err != nil {
 			return err
 		}
-		loaded, err := collectDocuments(render.SkipTake(store.Revisions().List(tx, id), start, size))
-		if err != nil {
-			return err
+		r.Str(`{"Results":[`)
+		count := 0
+		for revision, err := range render.SkipTake(store.Revisions().List(tx, id), start, size) {
+			if err != nil {
+				return err
+			}
+			r.Comma(count)
+			count++
+			if err := render.Version(r.Response, &revision, metadataOnly); err != nil {
+				return err
+			}
 		}
-		return writeRevisions(r, loaded, metadataOnly, total)
+		r.IntField(`],"TotalResults":`, total)
+		r.Str(`}`)
+		return nil
 	})
 }
 
@@ -123,11 +127,11 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 		etag = math.MaxInt64
 	}
 	return r.View(func(tx *storage.ReadTx) error {
-		loaded, err := collectDocuments(render.SkipTake(r.DB.Store().Revisions().Bin(tx, etag), start, size))
+		loaded, err := collectDocuments(r, render.SkipTake(r.DB.Store().Revisions().Bin(tx, etag), start, size))
 		if err != nil || r.NotModified(combinedEtag(loaded, nil)) {
 			return err
 		}
-		return writeRevisions(r, loaded, false, -1)
+		return writeRevisions(r, loaded, false)
 	})
 }
 
@@ -146,8 +150,8 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 }
 
 // writeRevisions writes a response body that lists the loaded revisions, with null for a missing
-// one. TotalResults is omitted if total is negative.
-func writeRevisions(r *web.Request, loaded []render.LoadedDocument, metadataOnly bool, total int64) error {
+// one.
+func writeRevisions(r *web.Request, loaded []render.LoadedDocument, metadataOnly bool) error {
 	r.Str(`{"Results":[`)
 	for i := range loaded {
 		if i > 0 {
@@ -157,19 +161,18 @@ func writeRevisions(r *web.Request, loaded []render.LoadedDocument, metadataOnly
 			return err
 		}
 	}
-	r.Str(`]`)
-	if total >= 0 {
-		r.IntField(`,"TotalResults":`, total)
-	}
-	r.Str(`}`)
+	r.Str(`]}`)
 	return nil
 }
 
 // collectDocuments reads docs into a slice. The documents point into the snapshot, and are valid
 // until its transaction ends.
-func collectDocuments(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
+func collectDocuments(r *web.Request, docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
 	var loaded []render.LoadedDocument
 	for d, err := range docs {
+		if err == nil {
+			err = r.Reserve(2*render.LoadedDocumentBytes + int64(len(d.Data)))
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -216,10 +216,11 @@ func (w *seriesWriter) writeIncludes(tx *storage.ReadTx) error {
 	for tag := range w.tags {
 		ids = append(ids, tag)
 	}
+	loader := render.NewDocumentLoader(w.Request, tx)
 	var found []render.LoadedDocument
 	for _, id := range ids {
-		var doc render.LoadedDocument
-		if err := doc.Load(tx, w.DB.Store().Documents(), id); err != nil {
+		doc, err := loader.Load(id)
+		if err != nil {
 			return err
 		}
 		if doc.Found {

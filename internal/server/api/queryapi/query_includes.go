@@ -82,7 +82,9 @@ func (h *handler) writeCompareExchangeIncludes(r *web.Request, keys []string) er
 				return err
 			}
 			if ok {
-				render.CompareExchange(r.Response, value, clusterTxID)
+				if err := render.CompareExchange(r.Response, value, clusterTxID); err != nil {
+					return err
+				}
 				continue
 			}
 			r.Str(`{"Key":`)

@@ -10,20 +10,23 @@ import (
 
 // CompareExchange appends a compare-exchange value. Its property Index is the Raft log index of its
 // last write. If value.Value is nil, the key does not exist, and Index is -1. clusterTxID is the
-// result of ClusterTransactionID.
-func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID string) {
+// result of ClusterTransactionID. It flushes the response if it is full.
+func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID string) error {
 	r.Str(`{"Key":`)
 	r.Quote(value.Key)
 	if value.Value == nil {
 		r.Str(`,"Index":-1,"ChangeVector":null,"Value":null}`)
-		return
+		return r.FlushIfFull()
 	}
 	r.IntField(`,"Index":`, int64(value.Index))
 	r.Str(`,"ChangeVector":`)
 	r.Quote(docstore.ClusterTxTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + clusterTxID)
 	r.Str(`,"Value":`)
-	r.Raw(value.Value)
+	if err := r.RawLarge(value.Value); err != nil {
+		return err
+	}
 	r.Str(`}`)
+	return r.FlushIfFull()
 }
 
 // ClusterTransactionID returns the ID in the change vectors of the database's compare-exchange

@@ -48,23 +48,6 @@ func DocumentOrNull(r *web.Response, db *database.DB, id string, metadataOnly bo
 	return found, err
 }
 
-// LoadedDocument is the result of a lookup. Doc points into pages and is valid until the
-// transaction ends.
-type LoadedDocument struct {
-	Doc   docstore.Document
-	Found bool
-	// Conflicted means that the document has conflicting versions. Doc then has only its ID and the
-	// merged change vector of all versions.
-	Conflicted bool
-}
-
-// Load looks up the document with the given ID, and sets Doc and Found. It never sets Conflicted:
-// for a document in conflict, it returns a *docstore.InConflictError.
-func (d *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
-	d.Doc, d.Found, err = GetDocument(tx, store, id)
-	return err
-}
-
 // Document appends d, or null if it was not found, and flushes the response if it is full. For a
 // document in conflict, it appends only metadata: the ID, the change vector and "@conflict".
 func Document(r *web.Response, d *LoadedDocument, metadataOnly bool) error {
@@ -77,10 +60,31 @@ func Document(r *web.Response, d *LoadedDocument, metadataOnly bool) error {
 		r.Str(`,"@change-vector":`) // clients reject the whole response without it
 		r.Quote(d.Doc.ChangeVector)
 		r.Str(`,"@conflict":true}}`)
-	case metadataOnly:
-		r.Buf = d.Doc.AppendMetadataOnly(r.Buf)
 	default:
-		r.Buf = d.Doc.AppendJSON(r.Buf)
+		doc, err := d.WithBody()
+		if err != nil {
+			return err
+		}
+		return Version(r, &doc, metadataOnly)
+	}
+	return r.FlushIfFull()
+}
+
+// Version appends a document or a revision, and flushes the response if it is
+// full. It does not copy a large body.
+func Version(r *web.Response, doc *docstore.Document, metadataOnly bool) error {
+	switch {
+	case metadataOnly:
+		r.Buf = doc.AppendMetadataOnly(r.Buf)
+	case r.IsLarge(*doc):
+		head, metadata, tail := doc.JSONParts(nil, nil)
+		for _, part := range [][]byte{head, metadata, tail} {
+			if err := r.RawLarge(part); err != nil {
+				return err
+			}
+		}
+	default:
+		r.Buf = doc.AppendJSON(r.Buf)
 	}
 	return r.FlushIfFull()
 }

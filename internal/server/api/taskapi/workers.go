@@ -237,7 +237,7 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 	if r.ContentLength == 0 {
 		return nil, nil
 	}
-	err = r.ParseBody(func(text []byte) error {
+	err = r.ParseBody(web.DefinitionBody, func(text []byte) error {
 		if len(text) == 0 {
 			return nil
 		}

@@ -2,73 +2,51 @@ package web
 
 import (
 	"encoding/json"
-	"errors"
 	"io"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/database"
 )
 
 // ReadBody returns the whole body, decompressed. A body larger than r.BodyBytesMax() is an error.
-func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(nil) }
+func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(DefinitionBody, nil) }
 
 // ParseBody calls parse with the whole body. The text is valid only until parse returns.
-func (r *Request) ParseBody(parse func(text []byte) error) error {
+func (r *Request) ParseBody(kind BodyKind, parse func(text []byte) error) error {
 	buf := GetBuffer()
-	err := r.parseBodyWithBuffer(buf, parse)
-	if cap(*buf) > PooledBytesMax {
-		bufpool.Put(*buf)
-	} else {
-		PutBuffer(buf, *buf)
-	}
+	err := r.parseBodyWithBuffer(kind, buf, parse)
+	PutBuffer(buf, *buf)
 	return err
 }
 
-// parseBodyWithBuffer is like ParseBody, but reads the body into buf. The buffer grows if necessary
-// and never shrinks, because large responses reuse its capacity after small requests.
-func (r *Request) parseBodyWithBuffer(buf *[]byte, parse func(text []byte) error) error {
-	text, err := r.readBodyInto(*buf)
-	if err == nil {
-		err = r.ReserveParseMemory(len(text))
-	}
+// parseBodyWithBuffer is like ParseBody, but reads the body into buf. The buffer grows up to
+// PooledBytesMax and never shrinks, because large responses reuse its capacity after small requests.
+func (r *Request) parseBodyWithBuffer(kind BodyKind, buf *[]byte, parse func(text []byte) error) error {
+	text, err := r.readBodyInto(kind, *buf)
 	if err == nil {
 		err = parse(text)
 	}
-	if cap(text) > cap(*buf) {
+	switch size := int64(len(text)); {
+	case cap(text) > PooledBytesMax:
+		bufpool.Put(text)
+		memory.CollectBefore(size + database.CommitBytes(size))
+	case cap(text) > cap(*buf):
 		*buf = text
 	}
 	return err
 }
 
-// readBodyInto is like ReadBody, but reuses the memory of buf if it is large enough.
-func (r *Request) readBodyInto(buf []byte) ([]byte, error) {
-	text, err := r.receiveBody(buf)
+// readBodyInto is like receiveBody, but also adds the body to the audit entry.
+func (r *Request) readBodyInto(kind BodyKind, buf []byte) ([]byte, error) {
+	text, err := r.receiveBody(kind, buf)
 	if err == nil {
 		r.AuditBody(text)
 	}
 	return text, err
-}
-
-// receiveBody is like readBodyInto, but adds nothing to the audit entry.
-func (r *Request) receiveBody(buf []byte) ([]byte, error) {
-	if r.Body == nil || r.ContentLength == 0 {
-		return nil, nil
-	}
-	r.BodyReader = r.WithIdleTimeout(r.Body)
-	body, compressed, err := r.decompressBody(&r.BodyReader)
-	if err != nil {
-		return nil, err
-	}
-	defer r.BodyReader.Done()
-	if compressed || r.ContentLength < 0 {
-		return r.ReadAll(body, buf)
-	}
-	if limit := r.BodyBytesMax(); r.ContentLength > limit {
-		return nil, bodyTooLarge(r.ContentLength, limit)
-	}
-	return r.readSized(body, buf)
 }
 
 // BodyStream returns a reader of the decompressed body. The reader has no size limit and no idle
@@ -88,80 +66,15 @@ type ClientReader struct{ io.Reader }
 func (r ClientReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	// errors.Is is not used, because a wrapped io.EOF reports a failure, not the end of the data.
-	if err != nil && err != io.EOF && fault.Of(err) != fault.TooLarge {
+	if err != nil && err != io.EOF && fault.Of(err) != fault.TooLarge && !memory.IsBusy(err) {
 		err = &BodyReadError{Cause: err}
 	}
 	return n, err
 }
 
-// readSized reads a body with a known Content-Length. Memory for a large body is allocated as the
-// data arrives, up to eight times the amount received so far. This keeps copying cheap, and a
-// client cannot claim much memory by announcing a false length.
-func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
-	length := int(r.ContentLength)
-	body := buf[:0:min(length, cap(buf))]
-	if cap(body) < min(length, bodyPreallocBytes) {
-		body = bufpool.Get(min(length, bodyPreallocBytes))
-		if length > cap(body) { // the body will move to a larger buffer
-			defer bufpool.Put(body)
-		}
-	}
-	for {
-		n, err := io.ReadFull(in, body[len(body):min(length, cap(body))])
-		body = body[:len(body)+n]
-		// io.ReadFull returns io.EOF if it read nothing, but the body is still incomplete.
-		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF
-		}
-		if err != nil {
-			return nil, &BodyReadError{Cause: err}
-		}
-		if len(body) == length {
-			return body, nil
-		}
-		if body, err = r.grow(body, min(length, 8*len(body))); err != nil {
-			return nil, err
-		}
-	}
-}
-
-// ReadAll reads src, which is the body or a part of it, to its end. More than r.BodyBytesMax()
-// bytes are an error. ReadAll reuses the memory of buf.
-func (r *Request) ReadAll(src io.Reader, buf []byte) ([]byte, error) {
-	data, limit := buf[:0], r.BodyBytesMax()
-	if cap(data) < bodyInitialBytes {
-		data = make([]byte, 0, bodyInitialBytes)
-	}
-	for {
-		n, err := src.Read(data[len(data):cap(data)])
-		data = data[:len(data)+n]
-		switch {
-		case int64(len(data)) > limit:
-			return nil, bodyTooLarge(int64(len(data)), limit)
-		case errors.Is(err, io.EOF):
-			return data, nil
-		case err != nil:
-			return nil, &BodyReadError{Cause: err}
-		case len(data) == cap(data):
-			if data, err = r.grow(data, 2*len(data)); err != nil {
-				return nil, err
-			}
-		}
-	}
-}
-
-// grow returns a copy of b with a capacity of at least size. It first acquires the memory from the
-// receive budget that all requests share.
-func (r *Request) grow(b []byte, size int) ([]byte, error) {
-	if err := r.reserveReceiveMemory(int64(size)); err != nil {
-		return nil, err
-	}
-	return append(bufpool.Get(size), b...), nil
-}
-
 // ReadObject reads the body as a JSON object.
 func (r *Request) ReadObject() (v jsondoc.Value, err error) {
-	err = r.ParseBody(func(text []byte) (err error) {
+	err = r.ParseBody(ObjectBody, func(text []byte) (err error) {
 		v, err = ParseObject(text)
 		return err
 	})
@@ -263,8 +176,8 @@ func Truncate(s string) string {
 // WrapFormError returns the error for a failure to read a multipart body. partDesc describes where
 // in the body the failure occurred, for the error message.
 func WrapFormError(partDesc string, err error) error {
-	if IsError[*BodyReadError](err) {
-		return err // the connection failed; the form is not at fault
+	if IsError[*BodyReadError](err) || memory.IsRefusal(err) {
+		return err // the form is not at fault
 	}
 	return InvalidForm("%s: %v", partDesc, err)
 }

@@ -2,6 +2,8 @@ package web
 
 import (
 	"bufio"
+	"cmp"
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -11,6 +13,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zlib"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // A request body may be compressed, as declared by its Content-Encoding header (RFC 9110, section
@@ -78,7 +82,8 @@ func (r *Request) decompressBody(src io.Reader) (body io.Reader, compressed bool
 	}
 	list, err := r.encodings()
 	for _, encoding := range slices.Backward(list) {
-		body = &decompressingReader{compressed: body, encoding: encoding}
+		reservation := r.Memory().NewReservation()
+		body = &decompressingReader{compressed: body, encoding: encoding, ctx: r.HTTP.Context(), window: reservation}
 	}
 	return body, len(list) > 0, err
 }
@@ -90,9 +95,34 @@ type decompressingReader struct {
 	encoding   string
 	decoder    io.Reader
 	err        error
+
+	ctx    context.Context
+	window memory.Reservation
+}
+
+// reserveWindow reserves the history that the first frame of a zstd stream declares. The other
+// encodings have small windows.
+func (r *decompressingReader) reserveWindow() error {
+	if r.encoding != "zstd" {
+		return nil
+	}
+	buffered := bufio.NewReaderSize(r.compressed, zstd.HeaderMaxSize)
+	r.compressed = buffered
+	const windowDescriptorEnd = 6
+	head, _ := buffered.Peek(windowDescriptorEnd) // The decoder reports errors.
+	head, _ = buffered.Peek(max(len(head), buffered.Buffered()))
+	var header zstd.Header
+	bytes := uint64(zstdWindowMax)
+	if header.Decode(head) == nil && !header.Skippable {
+		bytes = min(bytes, cmp.Or(header.WindowSize, header.FrameContentSize))
+	}
+	return r.window.Grow(r.ctx, int64(bytes+min(bytes, 1<<20)))
 }
 
 func (r *decompressingReader) Read(p []byte) (n int, err error) {
+	if r.decoder == nil && r.err == nil {
+		r.err = r.reserveWindow()
+	}
 	if r.decoder == nil && r.err == nil {
 		if r.decoder, r.err = decompressors[r.encoding](r.compressed); errors.Is(r.err, io.EOF) {
 			r.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
@@ -104,6 +134,8 @@ func (r *decompressingReader) Read(p []byte) (n int, err error) {
 	n, r.err = r.decoder.Read(p)
 	if closer, ok := r.decoder.(*zstd.Decoder); ok && r.err != nil {
 		closer.Close()
+		r.decoder = nil
+		r.window.Release()
 	}
 	return n, r.err
 }

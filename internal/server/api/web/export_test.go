@@ -20,7 +20,7 @@ func ParsePairs(raw string) [][2]string {
 // would later reuse, and the text that was read.
 func ParseBodyWithBuffer(buf []byte, body string) (responseBuf []byte, text string, err error) {
 	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
-	err = r.parseBodyWithBuffer(&buf, func(b []byte) error { text = string(b); return nil })
+	err = r.parseBodyWithBuffer(DocumentBody, &buf, func(b []byte) error { text = string(b); return nil })
 	return buf, text, err
 }
 

@@ -2,7 +2,7 @@ package web
 
 import (
 	"fmt"
-	"sync/atomic"
+	"time"
 	"weak"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
@@ -10,24 +10,6 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/storage"
 )
-
-// A large document is sent to the client in pieces, because keeping a copy for each slow client
-// would exhaust memory. Memory that was allocated for a response counts against the ResponseBudget
-// until the data has been sent.
-
-// ResponseBudget counts the memory of large responses that clients have not read yet.
-type ResponseBudget struct {
-	capacity int64
-	used     atomic.Int64
-}
-
-// NewResponseBudget returns the budget for a node with memoryBytes of memory; 0 means ample memory.
-func NewResponseBudget(memoryBytes int64) *ResponseBudget {
-	if memoryBytes == 0 {
-		return &ResponseBudget{capacity: BodyBytesMax}
-	}
-	return &ResponseBudget{capacity: memoryBytes / responseMemoryShare}
-}
 
 // LargeText is the JSON text of a large document, in the three parts that
 // docstore.Document.JSONParts returns: the text before the metadata, the metadata, and the text
@@ -90,7 +72,7 @@ func RereadFrom(tx *storage.ReadTx, store *docstore.Store) RereadFunc {
 
 // IsLarge reports whether d is streamed to the client rather than buffered.
 func (r *Response) IsLarge(d docstore.Document) bool {
-	return len(d.Data) >= FlushBytes && r.Writer != nil
+	return len(d.Data) >= FlushBytes && r.canFlush()
 }
 
 // AppendDocument appends the stored document d, or streams it if it is large. The caller must not
@@ -122,43 +104,27 @@ func (r *Response) AppendRow(result *query.Result, row *query.Row, reread Reread
 // reread.
 //
 // Most large documents are stored compressed, so text is usually a decompressed copy on the heap.
-// StreamLarge holds it only through a weak pointer. The garbage collector may therefore free it
-// while a slow client reads a piece, and StreamLarge then calls reread to get it again.
-// That requires a copy of each piece, so a text that is cheap to retain is sent directly instead.
+// A slow client must not keep that memory from others; see textStream. That requires a copy of each
+// piece, so a text that is cheap to retain is sent directly instead.
 func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte, reread RereadFunc) error {
-	if r.canRetain(text) {
+	defer r.releaseDocuments()
+	if r.spool != nil {
 		return r.sendDirectly(text)
 	}
-	total, weakText := text.Len(), weak.Make(text)
-	text = nil
-	for off := 0; off < total; off += FlushBytes {
-		var err error
-		if r.Buf, err = appendPiece(r.Buf, &weakText, off, total, func() (*LargeText, error) { return reread(id, extraMetadata) }); err != nil {
-			return err
-		}
-		r.BeginStream(-1)
-		if err := r.flushBuffer(); err != nil {
-			return err
-		}
+	size, transfer := int64(text.heapBytes), r.memory.transferAccount()
+	if 0 < size && size <= retainedBytesMax && transfer.TryGrow(size) == nil {
+		defer transfer.Shrink(size)
+		r.releaseDocuments()
+		return r.sendDirectly(text)
 	}
-	if sent := weakText.Value(); sent != nil {
-		bufpool.Put(sent.buffer)
-	}
-	return nil
-}
-
-// canRetain reports whether text may stay in memory for as long as the client takes to read it.
-// Such texts get only half of the budget, so that they alone do not cause slow clients to be
-// disconnected.
-func (r *Response) canRetain(text *LargeText) bool {
-	size := int64(text.heapBytes)
-	return 0 < size && size <= retainedBytesMax && r.Budget != nil && r.Budget.used.Load()+size <= r.Budget.capacity/2
+	s := &textStream{response: r, length: text.Len(), text: text, weakText: weak.Make(text)}
+	s.reread = func() (*LargeText, error) { return reread(id, extraMetadata) }
+	return s.send()
 }
 
 // sendDirectly sends the buffer and then text, without copying text, and releases text.buffer.
 func (r *Response) sendDirectly(text *LargeText) error {
 	defer bufpool.Put(text.buffer)
-	defer r.trackMemory(max(text.heapBytes, trackedBytesMin))()
 	r.BeginStream(-1)
 	if err := r.flushBuffer(); err != nil {
 		return err
@@ -171,49 +137,74 @@ func (r *Response) sendDirectly(text *LargeText) error {
 	return nil
 }
 
-// appendPiece appends the piece of the text that starts at off, rereading the text if it was
-// collected. It is a separate function so that no strong reference to the text remains after it
-// returns.
-func appendPiece(dst []byte, weakText *weak.Pointer[LargeText], off, total int, reread func() (*LargeText, error)) ([]byte, error) {
-	text := weakText.Value()
-	if text == nil {
-		var err error
-		if text, err = reread(); err != nil {
-			return dst, err
-		}
-		if text.Len() != total {
-			return dst, fmt.Errorf("document reread from the same snapshot is %d bytes, expected %d", text.Len(), total)
-		}
-		*weakText = weak.Make(text)
+// A textStream sends a large text in pieces. While a write blocks, it releases the text's memory, and
+// keeps only a weak pointer. If the garbage collector frees the text, the stream reads it again.
+type textStream struct {
+	response *Response
+	reread   func() (*LargeText, error)
+	length   int
+	text     *LargeText // nil while its memory is released
+	weakText weak.Pointer[LargeText]
+}
+
+func (s *textStream) send() error {
+	r := s.response
+	r.BeginStream(-1)
+	released := make(chan struct{}, 1)
+	release := func() {
+		s.text = nil
+		r.releaseDocuments()
+		released <- struct{}{}
 	}
-	return text.appendFrom(dst, off, FlushBytes), nil
+	for offset := 0; offset < s.length; offset += FlushBytes {
+		if err := s.acquire(); err != nil {
+			return err
+		}
+		r.Buf = s.text.appendFrom(r.Buf, offset, FlushBytes)
+		timer := time.AfterFunc(blockedWriteAfter, release)
+		err := r.flushBuffer()
+		if !timer.Stop() {
+			<-released
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if s.text != nil {
+		bufpool.Put(s.text.buffer)
+	}
+	return nil
+}
+
+// acquire sets s.text if it has been released.
+func (s *textStream) acquire() (err error) {
+	if s.text != nil {
+		return nil
+	}
+	if m := s.response.memory; m != nil {
+		if err := m.read.ReserveValue(int64(s.length)); err != nil {
+			return err
+		}
+	}
+	if s.text = s.weakText.Value(); s.text != nil {
+		return nil
+	}
+	s.response.releaseDocuments() // The read reserves the exact size.
+	if s.text, err = s.reread(); err != nil {
+		return err
+	}
+	if s.text.Len() != s.length {
+		return fmt.Errorf("document reread from the same snapshot is %d bytes, expected %d", s.text.Len(), s.length)
+	}
+	s.weakText = weak.Make(s.text)
+	return nil
 }
 
 // BeginStream sends the status and headers, unless they have been sent. After that, an error can
-// only abort the connection. A length of -1 means unknown.
+// only abort the connection. A length of -1 means unknown. It does nothing for an inner request.
 func (r *Response) BeginStream(length int) {
-	if !r.HeadersSent {
+	if !r.HeadersSent && r.spool == nil {
 		r.SendHeaders(length)
 		r.HeadersSent = true
 	}
-}
-
-// trackMemory counts n bytes of this response against the budget until release is called. Small
-// amounts are not counted.
-func (r *Response) trackMemory(n int) (release func()) {
-	if n < trackedBytesMin || r.Budget == nil {
-		return func() {}
-	}
-	r.trackedBytes += int64(n)
-	r.Budget.used.Add(int64(n))
-	return func() {
-		r.trackedBytes -= int64(n)
-		r.Budget.used.Add(-int64(n))
-	}
-}
-
-// underMemoryPressure reports whether other requests need the resources that this response retains:
-// its snapshot or its buffer memory.
-func (r *Response) underMemoryPressure() bool {
-	return r.Source != nil && r.Source.UnderMemoryPressure() || r.trackedBytes > 0 && r.Budget.used.Load() > r.Budget.capacity
 }

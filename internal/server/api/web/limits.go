@@ -7,22 +7,24 @@ const (
 
 	// BodyBytesMax limits a request body: the largest document, plus the batch around it.
 	BodyBytesMax = 512 << 20
-	// LargeBodyBytes is the size from which a body needs the parse budget, which is
-	// 1/parseMemoryShare of the server's memory. The budget counts the raw size of bodies, and a
-	// body of many small values takes 13 times that size when parsed. Large bodies can therefore
-	// take 13/32 of the memory together, which leaves more than half for everything else.
-	LargeBodyBytes   = 16 << 20
-	parseMemoryShare = 32
+	// The text of one body may take 1/bodyMemoryShare of the node's memory, or bodyLimitBytesMin.
+	bodyMemoryShare   = 8
+	bodyLimitBytesMin = 32 << 20
+	// smallBodyBytes is the size up to which a body reserves no memory.
+	smallBodyBytes = 16 << 10
 	// bodyPreallocBytes is the most memory that is allocated for a body based on its Content-Length
-	// alone. The rest is allocated as the data arrives.
-	bodyPreallocBytes = 1 << 20
+	// alone. A larger body is spooled, in chunks of receiveChunkBytes.
+	bodyPreallocBytes = 2 << 20
+	receiveChunkBytes = 64 << 10
 	// bodyInitialBytes is the initial buffer size for a body of unknown length.
 	bodyInitialBytes = 4 << 10
-	// The raw text of one body may take 1/bodyMemoryShare of the server's memory; parsing and
-	// writing it take more on top of that. All bodies that are being received share a budget of
-	// concurrentLargestBodies times that amount.
-	bodyMemoryShare         = 8
-	concurrentLargestBodies = 2
+	// spoolBytesMax keeps one request from filling the disk.
+	spoolBytesMax int64 = 16 << 30
+	// The memory that each JSON value of a body becomes, and the copies of its text; see BodyKind.
+	batchValueBytes      = 96
+	objectValueBytes     = 24
+	definitionValueBytes = 160
+	definitionCopies     = 4
 	// encodingsMax limits how many times a body may be compressed, because each encoding needs its
 	// own decoder.
 	encodingsMax = 2
@@ -31,11 +33,12 @@ const (
 	// the smaller unwatchedChunkBytes is used instead.
 	writeChunkBytes     = 256 << 10
 	unwatchedChunkBytes = 16 << 10
-	// trackedBytesMin is the size from which a buffered response counts against the response
-	// budget. Once such responses take more than 1/responseMemoryShare of the server's memory, slow
-	// clients are disconnected.
-	trackedBytesMin     = 1 << 20
-	responseMemoryShare = 8
+	// trackedBytesMin is the size from which the buffer of a response is counted.
+	trackedBytesMin = 1 << 20
+	// A slow client can be disconnected if its request holds 1/slowReaderShare of the largest account.
+	slowReaderShare = 16
+	// blockedWriteAfter is how long a write waits for the client before it gives up its large document.
+	blockedWriteAfter = 100 * time.Millisecond
 	// retainedBytesMax is the largest document that stays in memory while a client reads it. The
 	// socket buffers usually accept such a document at once.
 	retainedBytesMax = 2 << 20

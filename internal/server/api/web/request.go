@@ -35,15 +35,7 @@ type Request struct {
 	Route         *Route       // nil until the route is found
 	Audit         *audit.Entry // entry for the request's outcome; nil unless its start was audited
 
-	// Budget is the memory of the node; see Memory.
-	MemoryBudget *memory.Budget
-	account      *memory.Account
-
-	// The budgets are nil for inner requests, whose bodies are part of the outer body.
-	ParseBudget   *RequestBudget
-	ParseBytes    int64 // acquired from ParseBudget
-	ReceiveBudget *RequestBudget
-	ReceiveBytes  int64 // acquired from ReceiveBudget
+	Budget *memory.Budget // of the node; nil for inner requests
 	// BodyReader is Body with an idle timeout. It is set when a handler starts to read the body.
 	BodyReader IdleTimeoutReader
 
@@ -164,5 +156,5 @@ func (r *Request) View(fn func(tx *storage.ReadTx) error) error {
 	case r.Tx != nil:
 		return fn(r.Tx)
 	}
-	return r.DB.ViewWithHold(&r.SnapshotHold, r.SnapshotToken, fn)
+	return r.DB.ViewWithHold(r.Hold(), r.SnapshotToken, fn)
 }

@@ -38,7 +38,7 @@ type Response struct {
 	Buf          []byte // the part of the body that has not been sent
 	ContentType  string // "" means JSON
 
-	Writer        http.ResponseWriter // points to TimeoutWriter; nil for the requests inside a multi_get, which never flush
+	Writer        http.ResponseWriter // points to TimeoutWriter; nil for the requests inside a multi_get
 	TimeoutWriter IdleTimeoutWriter
 	HeadersSent   bool
 	SentBytes     int64 // bytes of the body that have been sent
@@ -48,8 +48,8 @@ type Response struct {
 	StartedAt      time.Time     // when the request arrived
 	clientWaitTime time.Duration // total time spent waiting for the client to read
 
-	Budget       *ResponseBudget       // nil for inner requests
-	trackedBytes int64                 // bytes counted in Budget
+	memory       *requestMemory        // nil until it is needed
+	spool        *spool                // takes the place of Writer for an inner request; may be nil
 	Source       *database.DB          // the database that the response is read from, or nil
 	SnapshotHold database.SnapshotHold // tracks the snapshot that the response is read from
 	Reread       RereadFunc            // rereads large documents among the rows of a query
@@ -111,16 +111,32 @@ func (r *Response) Reset() {
 	r.Status, r.ETag, r.ContentType = 0, "", ""
 	r.ExtraHeaders = r.ExtraHeaders[:0]
 	r.Buf = r.Buf[:0]
+	r.discardSpool()
 }
 
 // FlushIfFull sends the buffer if it has reached FlushBytes. After the first flush, an error can
 // only abort the connection.
 func (r *Response) FlushIfFull() error {
-	if len(r.Buf) < FlushBytes || r.Writer == nil {
+	if len(r.Buf) < FlushBytes || !r.canFlush() {
 		return nil
 	}
 	r.BeginStream(-1)
 	return r.flushBuffer()
+}
+
+func (r *Response) canFlush() bool { return r.Writer != nil || r.spool != nil }
+
+// RawLarge is like Raw, but flushes instead of copying if b is large.
+func (r *Response) RawLarge(b []byte) error {
+	if len(b) < FlushBytes || !r.canFlush() {
+		r.Raw(b)
+		return nil
+	}
+	r.BeginStream(-1)
+	if err := r.flushBuffer(); err != nil {
+		return err
+	}
+	return r.writeChunks(b)
 }
 
 // flushBuffer writes Buf to the client and empties it.
@@ -129,10 +145,13 @@ func (r *Response) FlushIfFull() error {
 // Therefore a client is disconnected if it reads nothing, or if the response has waited for the
 // client for more than slowReaderWaitMax in total and other requests need the memory.
 func (r *Response) flushBuffer() error {
-	defer r.trackMemory(len(r.Buf))()
+	defer r.trackBuffer(int64(len(r.Buf)))()
 	r.registerSnapshotHolder()
 	err := r.writeChunks(r.Buf)
 	r.Buf = r.Buf[:0]
+	if cap(r.Buf) > retainedBytesMax {
+		r.Buf = nil
+	}
 	return err
 }
 
@@ -152,7 +171,15 @@ func (r *Response) writeChunks(data []byte) error {
 		if r.RunningQuery != nil && r.RunningQuery.Killed() {
 			return context.Canceled
 		}
-		n, err := r.Writer.Write(data[:min(len(data), FlushBytes)])
+		chunk := data[:min(len(data), FlushBytes)]
+		if r.spool != nil {
+			if err := r.spool.write(chunk); err != nil {
+				return err
+			}
+			data = data[len(chunk):]
+			continue
+		}
+		n, err := r.Writer.Write(chunk)
 		data = data[n:]
 		r.SentBytes += int64(n)
 		r.clientWaitTime += time.Since(start)
@@ -251,6 +278,9 @@ func (r *Response) SendHeaders(length int) {
 		}
 	}
 	r.Writer.WriteHeader(r.Status)
+	if r.memory != nil {
+		r.memory.work.DisableTimeout() // It is too late to respond with 429.
+	}
 }
 
 // FlushSliceIfFull is like FlushIfFull, for code that appends to its own slice of Buf. It returns
@@ -265,7 +295,9 @@ func (r *Response) FlushSliceIfFull(body []byte) ([]byte, error) {
 type BodyWriter struct{ *Response }
 
 func (w BodyWriter) Write(p []byte) (int, error) {
-	w.Raw(p)
+	if err := w.RawLarge(p); err != nil {
+		return 0, err
+	}
 	return len(p), w.FlushIfFull()
 }
 

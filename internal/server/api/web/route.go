@@ -14,6 +14,7 @@ type Route struct {
 	Path       string // in lower case, and matched case-insensitively; {db} matches one path segment
 	Permission access.Permission
 	Handler    func(*Request) error
+	Name       string       // the method and the path; set by package api
 	Class      RequestClass // set by package api, with Classify
 	Needs      Needs        // set by package api
 
