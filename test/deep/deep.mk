@@ -112,6 +112,12 @@ small: ## the storage suite, and a node under load, within SMALL_MIB of memory
 		ROOKERY_SMALL_MIB=$(SMALL_MIB) ROOKERY_SMALL_RUN='$(SMALL_RUN)' go test -count=1 -timeout 10m -v -run $$tests ./test/e2e | $(QUIET); \
 	done
 
+.PHONY: limits
+limits: build ## large and concurrent requests to every route, in a cgroup of LIMITS_MIB below CGROUP; RUN selects cases
+	for mib in $(or $(LIMITS_MIB),512 2048); do \
+		$(LONG_TEST) -timeout 3h -v -run '$(RUN)' ./test/limits -binary $(CURDIR)/bin/rookery -memory $$mib -cgroup '$(CGROUP)' | $(QUIET); \
+	done
+
 .PHONY: bin/small/rookery
 bin/small/rookery:
 	go build -tags faults -o $@ ./cmd/rookery

@@ -233,6 +233,13 @@ var parts = []part{
 		duration:    4 * time.Minute,
 	},
 	{
+		name:        "limits",
+		description: "no request kills a node with 512 MB or 2 GiB of memory",
+		packages:    []string{binaryPackage, "./test/limits"},
+		targets:     []string{"limits"},
+		duration:    70 * time.Minute,
+	},
+	{
 		name:        "small",
 		description: "storage and a server under load work in 256 MB of memory",
 		packages:    []string{binaryPackage, "./test/e2e", "./internal/storage/..."},

@@ -1,0 +1,150 @@
+package limits
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+const feature = `{"type":"Feature","properties":{"name":"Main Street","id":#},"geometry":{"type":"Point","coordinates":[12.34567,45.67891]}}`
+
+func dataCases() []testCase {
+	return slices.Concat(writeCases(), importCases(), loadCases(), queryCases(), updateCases(), backgroundCases())
+}
+
+func writeCases() []testCase {
+	put := func(name string, body func(int) string) testCase {
+		return testCase{name: "put " + name, target: "PUT docs?id=d#", body: body, creates: 1}
+	}
+	batch := func(name, command string) testCase {
+		return testCase{name: "batch of " + name, target: "POST bulk_docs", body: list(`{"Commands":[`, command, `]}`)}
+	}
+	return []testCase{
+		put("random text", random(`{"Text":"`, `"}`)),
+		put("small objects", list(`{"features":[`, feature, `]}`)),
+		put("numbers", list(`{"List":[`, `0`, `]}`)),
+		put("nested lists", list(`{"List":[`, `[[0]]`, `]}`)),
+		put("fields", list(`{`, `"#":0`, `}`)),
+		put("metadata", list(`{"@metadata":{"@id":"a",`, `"#":0`, `}}`)),
+		{name: "put gzip", target: "PUT docs?id=d#", header: http.Header{"Content-Encoding": {"gzip"}}, body: gzipped(list(`{"List":[`, `"text"`, `]}`))},
+		{name: "put with collection", target: "PUT docs?id=d#&collection=Texts", body: random(`{"Text":"`, `"}`), creates: 1},
+		{name: "put in many databases", database: "each#", target: "PUT docs?id=d", body: random(`{"Text":"`, `"}`)},
+		{name: "put attachment", database: "large", target: "PUT attachments?id=small&name=#", body: tripled(random("", ""))},
+		{name: "put compare-exchange", target: "PUT cmpxchg?index=0&key=k#", body: random(`{"Object":"`, `"}`), mayBeRefused: true},
+		batch("puts", putCommand("d#", "Places", `"Place":`+feature)),
+		batch("deletes", `{"Type":"DELETE","Id":"d/#"}`),
+		{name: "batch of one document", target: "POST bulk_docs", body: random(`{"Commands":[{"Type":"PUT","Id":"d/","Document":{"Text":"`, `"}}]}`), creates: 1},
+		{
+			name: "batch of patched IDs", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.N = 1"},"Ids":[`, `{"Id":"#"}`, `]}]}`),
+		},
+		{
+			name: "batch for the cluster", target: "POST bulk_docs", mayBeRefused: true,
+			body: list(`{"TransactionMode":"ClusterWide","Commands":[`, putCommand("d#", "Places", `"Text":"`+strings.Repeat("a", 2000)+`"`), `]}`),
+		},
+		{name: "batch of entries", database: "many", target: "POST timeseries?docId=items/2#", body: seriesBatch},
+		{
+			name: "batch of counters", database: "many", target: "POST counters",
+			body: list(`{"Documents":[{"DocumentId":"items/2","Operations":[`, `{"Type":"Increment","CounterName":"c","Delta":1}`, `]}]}`),
+		},
+	}
+}
+
+func importCases() []testCase {
+	const target = "POST smuggler/import?collection=Rows"
+	geoJSON := list(`{"type":"FeatureCollection","features":[`, feature, `]}`)
+	return []testCase{
+		{name: "insert documents", target: "POST bulk_insert", body: list("[", putCommand("d#", "Places", `"Place":`+feature), "]")},
+		{name: "insert one document", target: "POST bulk_insert", body: random(`[{"Type":"PUT","Id":"d","Document":{"Text":"`, `"}}]`)},
+		{name: "import lines", target: target, body: repeated("", feature, "\n", "")},
+		{name: "import one document", target: target, body: tripled(random(`{"Text":"`, `"}`)), mayBeRefused: true},
+		{name: "import GeoJSON as a dry run", target: target + "&dryRun=true", body: tripled(geoJSON), mayBeRefused: true},
+		{name: "import gzip", target: target, body: gzipped(tripled(list(`{"List":[`, `0`, `]}`))), mayBeRefused: true},
+		{name: "import a stray quote", target: target + "&format=csv", body: tripled(repeated("a,b\n1,\"x\n", "#,text", "\n", "")), mayBeRefused: true},
+		{name: "import columns", target: target + "&format=csv", body: list("", "c#", "\n1\n"), mayBeRefused: true},
+		{name: "export large", database: "large", target: "GET smuggler/export"},
+		{name: "export wide", database: "wide", target: "POST smuggler/export", text: "{}"},
+	}
+}
+
+func loadCases() []testCase {
+	lazy := func(path string) string { return fmt.Sprintf(`{"Requests":[{"Url":%q}]}`, path) }
+	return []testCase{
+		{name: "load large", database: "large", target: "GET docs?id=large"},
+		{name: "load headers", database: "large", target: "HEAD docs?id=large"},
+		{name: "load repeatedly", database: "large", target: "GET docs?id=large&id=large&id=large"},
+		{name: "load include", database: "large", target: "GET docs?id=small&include=Log&cmpxchg=Log"},
+		{name: "load list", database: "large", target: "GET docs"},
+		{name: "load stream", database: "large", target: "GET streams/docs"},
+		{name: "load revisions", database: "large", target: "GET revisions?id=large"},
+		{name: "load attachment", database: "large", target: "GET attachments?id=large&name=a"},
+		{name: "load attachments", database: "large", target: "POST attachments/bulk", text: `{"Attachments":[{"DocumentId":"large","Name":"a"}]}`},
+		{name: "load compare-exchange", database: "large", target: "GET cmpxchg?key=large&key=large"},
+		{name: "load lazily", database: "large", target: "POST multi_get", text: lazy("/docs?id=large")},
+		{name: "load query lazily", database: "wide", target: "POST multi_get", text: lazy("/queries?query=from%20Posts%20limit%202000")},
+		{name: "load IDs", database: "many", target: "POST docs", body: list(`{"Ids":[`, `"items/#"`, `]}`)},
+		{name: "load counters", database: "many", target: "GET counters?docId=items/1&full=true"},
+		{name: "load entries", database: "many", target: "GET timeseries?docId=items/1&name=s"},
+		{name: "load stream of entries", database: "many", target: "GET streams/timeseries?docId=items/1&name=s"},
+	}
+}
+
+func queryCases() []testCase {
+	query := func(name, database, rql string) testCase {
+		return testCase{name: "query " + name, database: database, target: "GET queries?query=" + url.QueryEscape(rql)}
+	}
+	return []testCase{
+		query("large", "large", "from Logs"),
+		query("projection", "large", "from Logs select Lines"),
+		query("script", "large", "from Logs as l select { N: l.Lines.length }"),
+		query("include", "large", "from Links include Log"),
+		query("facets", "many", "from index Items select facet(Name)"),
+		query("distinct", "many", "from index Items select distinct Name"),
+		query("deep page", "many", "from index Items order by Name as alphanumeric limit 400000, 10"),
+		query("many includes", "many", "from Items include Next limit 100000"),
+		query("entries", "many", "from Items where id() = 'items/1' select timeseries(from s)"),
+		{name: "query terms", database: "many", target: "GET indexes/terms?name=Items&field=Name&pageSize=1000000"},
+		{name: "query stream", database: "many", target: "POST streams/queries", text: `{"Query":"from index Items order by Name as alphanumeric"}`},
+		{name: "query CSV", database: "large", target: "GET streams/queries?format=csv&query=from+Logs"},
+		{
+			name: "query values", database: "many", target: "POST queries", mayBeRefused: true,
+			body: list(`{"Query":"from index Items where Name in ($p)","QueryParameters":{"p":[`, `"#"`, `]}}`),
+		},
+		{name: "query text", database: "many", target: "POST queries", body: list(`{"Query":"from index Items where N in (`, `#`, `) limit 1"}`), mayBeRefused: true},
+		{name: "query analyzer", target: "POST analyzers/test", body: repeated(`{"Analyzer":"StandardAnalyzer","Text":"`, "w#", " ", `"}`), mayBeRefused: true},
+	}
+}
+
+func updateCases() []testCase {
+	byQuery := func(rql string) string { return fmt.Sprintf(`{"Query":{"Query":%q}}`, rql) }
+	selfCopies := list(`{"Commands":[{"Type":"JsonPatch","Id":"small","JsonPatch":{"Operations":[{"op":"add","path":"/a","value":{}},`,
+		`{"op":"copy","from":"/a","path":"/a/#"}`, `]}}]}`)
+	return []testCase{
+		{name: "update with script", database: "large", target: "PATCH docs?id=large", text: `{"Patch":{"Script":"this.N = Math.random()"}}`, mayBeRefused: true},
+		{name: "update with copies", database: "large", target: "POST bulk_docs", text: selfCopies(2048), mayBeRefused: true},
+		{name: "update attachments", database: "large", target: "PUT attachments?id=large&name=n#", text: "text"},
+		{name: "update by detaching", database: "large", target: "DELETE attachments?id=large&name=n#"},
+		{name: "update by query", database: "large", target: "PATCH queries?allowStale=true", text: byQuery("from Logs update { this.M = 1 }")},
+		{name: "update as a test", database: "large", target: "PATCH queries/test?id=large", text: byQuery("from Logs update { this.M = 2 }"), mayBeRefused: true},
+		{name: "update by deleting as a test", database: "many", target: "DELETE queries/test", text: `{"Query":"from index Items"}`},
+		{name: "update by deleting", database: "many", target: "DELETE queries?allowStale=true", text: `{"Query":"from index Items where N > 400000"}`},
+	}
+}
+
+func backgroundCases() []testCase {
+	const index = `{"Name":"Lines","Maps":["from l in docs.Logs from line in l.Lines select new { line }"]}`
+	return []testCase{
+		{name: "background search", database: "large", target: "POST queries", text: `{"Query":"from Logs where search(Lines, 'started')"}`},
+		{name: "background index", database: "large", target: "PUT admin/indexes", text: `{"Indexes":[` + index + `]}`},
+		{name: "background index as a test", database: "large", target: "POST indexes/test", text: `{"IndexDefinition":` + index + `}`, mayBeRefused: true},
+		{name: "background subscription", database: "large", target: "POST subscriptions/try?pageSize=10", text: `{"Query":"from Logs"}`},
+		{
+			name: "background audit", database: "large", target: "POST schema-validation/validate",
+			text: `{"Collection":"Logs","SchemaDefinition":"{\"properties\":{\"Lines\":{\"items\":{\"type\":\"number\"}}}}"}`,
+		},
+		{name: "background backup", database: "large", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"backups"}}`},
+		{name: "background compaction", database: "large", target: "POST /admin/compact", text: `{"DatabaseName":"large","Documents":true}`},
+	}
+}
