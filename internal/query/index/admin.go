@@ -66,11 +66,7 @@ func (s *Set) Check(d *Definition) error {
 	if err := d.checkNew(); err != nil {
 		return err
 	}
-	p, err := s.compile(s.resolveSpec(d))
-	if p != nil {
-		p.close()
-	}
-	if err != nil {
+	if _, err := s.compile(s.resolveSpec(d)); err != nil {
 		return err
 	}
 	return s.checkOutputCollectionEmpty(d)
@@ -203,7 +199,6 @@ func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) er
 	s := &Set{opts: Options{Scripts: scripts, CompareExchange: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
 	s.list.Store(&indexList{})
 	_ = s.SetAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
-	p, err := s.compile(s.resolveSpec(d))
-	p.close()
+	_, err := s.compile(s.resolveSpec(d))
 	return err
 }

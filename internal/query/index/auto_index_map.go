@@ -18,6 +18,8 @@ type autoMap struct {
 	// names holds the names of all fields that entries can have.
 	names []string
 
+	mapCtx     entry.MapContext // of the current item
+	err        error            // its refusal of memory
 	entries    [1]entry.Entry
 	values     []jsondoc.Value // backing array for the values of all fields
 	points     []byte          // backing buffer for points, encoded as jsondoc values
@@ -102,11 +104,15 @@ func autoFieldOptions(req Requirements) map[string]entry.Options {
 func (m *autoMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
 func (m *autoMap) Fields() []string     { return m.names }
 func (m *autoMap) Dynamic() bool        { return false }
-func (m *autoMap) Close()               {}
+
+func (m *autoMap) Release() {
+	m.entries, m.values, m.mapCtx = [1]entry.Entry{}, nil, nil
+}
 
 // Map returns one entry, even for a document that has none of the fields, because a condition such
 // as "not exists(Name)" must be able to match that document.
 func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
+	m.mapCtx, m.err = mapCtx, nil
 	fields := m.entries[0].Fields[:0]
 	m.values, m.points = m.values[:0], m.points[:0]
 	for i := range m.paths {
@@ -133,7 +139,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 			fields = m.appendPoint(fields, f, root)
 			continue
 		}
-		values := m.collectValues(root, f.path)
+		values := m.collectFieldValues(root, f)
 		if len(values) == 0 {
 			if !f.path.Exists(root) {
 				continue
@@ -145,7 +151,7 @@ func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContex
 		}
 	}
 	m.entries[0].Fields = fields
-	return m.entries[:], nil
+	return m.entries[:], m.err
 }
 
 const metadataName = "@metadata"
@@ -163,21 +169,38 @@ func cutMetadata(text string) (path fieldpath.Path, inMetadata bool) {
 // collectValues returns the values at a path.
 func (m *autoMap) collectValues(root jsondoc.Value, path fieldpath.Path) []jsondoc.Value {
 	start := len(m.values)
-	path.Walk(root, func(v jsondoc.Value) bool {
-		m.values = append(m.values, v)
-		return true
+	path.Walk(root, m.addValue)
+	return m.values[start:len(m.values):len(m.values)]
+}
+
+// collectFieldValues is like collectValues, but leaves a long array for the writer to flatten,
+// which takes no memory.
+func (m *autoMap) collectFieldValues(root jsondoc.Value, f *autoMapPath) []jsondoc.Value {
+	start := len(m.values)
+	f.path.Visit(root, func(v jsondoc.Value) bool {
+		if v.Kind() != jsondoc.Array || f.kind == Plain && v.Len() > valuesPerReservation {
+			return m.addValue(v)
+		}
+		return v.Flatten(m.addValue)
 	})
 	return m.values[start:len(m.values):len(m.values)]
+}
+
+// addValue appends v to m.values, and reports whether there is memory for more.
+func (m *autoMap) addValue(v jsondoc.Value) bool {
+	m.values = append(m.values, v)
+	if len(m.values)%valuesPerReservation == 0 && m.err == nil {
+		m.err = m.mapCtx.Reserve(valuesPerReservation * valueBytes)
+	}
+	return m.err == nil
 }
 
 // collectVectors returns the values of a vector field of the document with the given ID.
 func (m *autoMap) collectVectors(f *autoMapPath, id string, root jsondoc.Value, mapCtx entry.MapContext) (values []jsondoc.Value, _ error) {
 	if f.task == "" {
-		f.path.Visit(root, func(v jsondoc.Value) bool {
-			values = append(values, v)
-			return true
-		})
-		return values, nil
+		start := len(m.values)
+		f.path.Visit(root, m.addValue)
+		return m.values[start:len(m.values):len(m.values)], m.err
 	}
 	stored, err := entry.LoadVectors(mapCtx, embedding.Stored{Task: f.task, Path: f.text, SourceID: id, SourceCollection: m.collection})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -32,9 +33,13 @@ type batch struct {
 	indexedEtag  int64    // all changes up to this etag are indexed; 0 if unknown
 	changed      bool     // there is something to commit
 	committed    bool
-	isDeferred   bool // the commit did not wait for the disk; see durability.go
-	full         bool // the batch hit a limit, so more work remains
-	itemCount    int  // number of items processed so far
+	isDeferred   bool        // the commit did not wait for the disk; see durability.go
+	full         bool        // the batch hit a limit, so more work remains
+	itemCount    int         // number of items processed so far
+	isMapped     bool        // only the commit remains
+	documentID   string      // of the item that was mapped last
+	loaded       []reference // what its maps have loaded
+	linkBytes    int         // the memory of references
 	entries      []entry.Entry
 	failures     []Failure
 	references   []itemReferences // references of the mapped items, if maps load other documents
@@ -81,8 +86,18 @@ func (b *batch) run(ctx context.Context) (more bool, err error) {
 // indexChanges maps the changes and commits the resulting entries.
 func (b *batch) indexChanges(ctx context.Context) error {
 	defer b.pipeline.rollback()
-	if err := b.withSnapshots(func(tx *storage.ReadTx) error { return b.processChanges(ctx, tx) }); err != nil {
+	err := b.withSnapshots(func(tx *storage.ReadTx) error { return b.processChanges(ctx, tx) })
+	b.releaseMaps()
+	if err != nil {
+		b.pipeline.rollback()
+		b.isMapped = b.pipeline.err != nil // No particular item is to blame for a chunk.
 		return err
+	}
+	b.isMapped = true
+	if b.x.plan.isSplit {
+		if err := b.commitSteps(ctx); err != nil {
+			return err
+		}
 	}
 	return b.commit(ctx)
 }
@@ -204,15 +219,19 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 	b.timer.readStart = b.timer.last
 	for i, source := range sources {
 		lastEtag := b.nextProgress.ensureCursor(source.Collection, false).documentEtag
-		documents := store.Since(tx, lastEtag, 0)
-		if source.Collection != "" {
-			documents = store.InCollection(tx, source.Collection, lastEtag)
-		}
-		for d, err := range documents {
+		for d, err := range store.StoredSince(tx, source.Collection, lastEtag) {
 			b.timer.documentRead()
+			// A large document starts a batch, so that further attempts at it repeat no other work.
+			if b.itemCount > 0 && d.ReadBytes() > max(largeDocumentBytes, b.x.set.opts.BatchBytesMax/2) {
+				b.stats.EndReason, b.full = EndMemoryLimit, true
+				if !b.hasPendingRemaps() {
+					b.indexedEtag = b.minIndexedEtag(sources[i:])
+				}
+				return nil
+			}
 			if err == nil {
 				b.spans.Add(d.Etag)
-				err = b.mapDocument(ctx, d)
+				err = b.mapDocument(ctx, &d)
 			}
 			if err == nil {
 				err = b.flushChunkIfFull()
@@ -251,7 +270,8 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax, b.itemCount >= b.x.batchLimit.Max(),
+	case max(b.pipeline.bytes+b.x.sink.bytes(), b.linkBytes) >= b.x.set.opts.BatchBytesMax,
+		b.itemCount >= b.x.batchLimit.Max(), b.itemCount == b.x.plan.itemsMax,
 		b.isLarge() && b.x.spec.Load().priority() != PriorityHigh && !b.x.account.TryAcquireSlot():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
@@ -276,15 +296,46 @@ func (b *batch) isLarge() bool {
 
 // mapDocument rebuilds the entries of a document or, for an index on counters or time series, of
 // its extension items that are out of date.
-func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
+func (b *batch) mapDocument(ctx context.Context, d *docstore.StoredDocument) error {
 	if !b.x.program.archived.Includes(d.Flags) {
 		return b.remove(d.ID)
 	}
 	if b.x.program.kind != entry.Documents {
-		return b.mapDocumentExtensions(ctx, d)
+		return b.mapDocumentExtensions(ctx, d.Document)
+	}
+	if rejection := b.admit(&d.Document); rejection != nil {
+		return b.rejectItem(d.ID, itemReferences{id: d.ID}, rejection)
+	}
+	if err := b.x.meter.Cover(pacing.Item, int64(d.ReadBytes())); err != nil {
+		return err
+	}
+	if err := b.x.set.store.ReadBody(b.x.mapCtx.tx, d); err != nil {
+		return err
 	}
 	b.x.notifyWatches(d.Data.Root())
-	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.collectionMaps(d.Collection))
+	return b.mapItem(ctx, d.Document, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.collectionMaps(d.Collection))
+}
+
+// admit records that an item of d is about to be mapped, or returns the reason why it must not be.
+func (b *batch) admit(d *docstore.Document) (rejection error) {
+	b.documentID, b.loaded = d.ID, nil
+	if plan := &b.x.plan; d.ID == plan.rejectedID {
+		return plan.rejection
+	}
+	return nil
+}
+
+// rejectItem records an indexing error instead of mapping an item, and removes its entries. The item
+// keeps its references, so that a change to a loaded document causes another attempt.
+func (b *batch) rejectItem(documentID string, refs itemReferences, reason error) error {
+	b.changed = true
+	b.nextProgress.maps.attempts++
+	b.stats.Mapped++
+	b.recordLimitFailure(documentID, fmt.Errorf("document %q cannot be indexed: %w", documentID, reason))
+	if refs.loaded = b.x.plan.rejectedLoads; len(refs.loaded) > 0 {
+		b.recordReferences(refs)
+	}
+	return b.x.sink.remove(refs.id)
 }
 
 // mapItem rebuilds the entries of one item, by running maps on value. d is the item itself, or the
@@ -295,6 +346,11 @@ func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 // returns nil. An error that it returns ends the batch.
 func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemReferences, value jsondoc.Value, maps []entry.Map) error {
 	x, mapCtx := b.x, &b.x.mapCtx
+	if x.program.kind != entry.Documents {
+		if rejection := b.admit(&d); rejection != nil {
+			return b.rejectItem(d.ID, refs, rejection)
+		}
+	}
 	mapCtx.reset(d)
 	item := entry.Item{ID: d.ID, Value: value}
 	entries := b.entries[:0]
@@ -306,6 +362,7 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 		}
 		entries = append(entries, produced...)
 	}
+	b.loaded = mapCtx.loaded
 	if x.program.dropEmptyEntries {
 		entries = slices.DeleteFunc(entries, isEmptyEntry)
 	}
@@ -333,15 +390,35 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemRefer
 		if hook := &x.set.opts.Fanout; produced > hook.AboveEntries && hook.Notify != nil {
 			hook.Notify(x.Name(), d.ID, produced)
 		}
-	} else {
-		b.recordFailure(d.ID, actionMap, mapErr)
-		if err := x.sink.remove(refs.id); err != nil {
-			return err
-		}
+	} else if err := b.failItem(&d, refs.id, mapErr); err != nil {
+		return err
 	}
 	refs.loaded = mapCtx.loaded
 	b.recordReferences(refs)
-	return nil
+	return x.meter.Cover(pacing.Links, int64(b.linkBytes))
+}
+
+// failItem records an error of the maps or the sink as an indexing error, and removes the item's
+// entries. It returns a refusal of memory instead, for which the item may not be to blame.
+func (b *batch) failItem(d *docstore.Document, itemID string, err error) error {
+	switch refusal := b.x.meter.Err(); {
+	case refusal != nil:
+		return refusal
+	case memory.IsBusy(err):
+		return err
+	case len(d.Data) >= largeDocumentBytes:
+		b.recordLimitFailure(d.ID, err)
+	default:
+		b.recordFailure(d.ID, actionMap, err)
+	}
+	return b.x.sink.remove(itemID)
+}
+
+// recordLimitFailure records an indexing error that says nothing about the definition, and so does
+// not count towards the Error state.
+func (b *batch) recordLimitFailure(id string, err error) {
+	b.recordFailure(id, actionMap, err)
+	b.nextProgress.limitFailures++
 }
 
 // recordFailure records an indexing error for a document or a group.
@@ -384,9 +461,12 @@ func (b *batch) commit(ctx context.Context) error {
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)
 	}
-	if err := errors.Join(putProgress(tx, &b.nextProgress), putFailures(tx, b.failures), putLinks(tx, b.references),
+	if err := errors.Join(putProgress(tx, &b.nextProgress), putFailures(tx, b.failures), putLinks(tx, b.references, x.meter),
 		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.storedExchangeIndex),
 		markCompoundsCurrent(tx, &b.nextProgress)); err != nil {
+		return err
+	}
+	if err := x.meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
 		return err
 	}
 	b.timer.lap(StepWrite)

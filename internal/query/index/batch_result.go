@@ -51,10 +51,11 @@ func (x *Index) publishBatch(b *batch) {
 // enter the Error state. complete means that the index has processed everything that exists. An
 // auto-index is exempt: it has no definition to fix, and serves unrelated queries.
 func (x *Index) checkErrorRate(p *progress, complete bool) error {
+	maps := attemptCounts{p.maps.attempts, p.maps.failures - p.limitFailures}
 	switch {
 	case x.spec.Load().automatic != nil:
-	case p.maps.exceedsErrorRate(complete):
-		return &TooManyFailuresError{Name: x.Name(), Unit: "documents", Attempts: p.maps.attempts, Failures: p.maps.failures}
+	case maps.exceedsErrorRate(complete):
+		return &TooManyFailuresError{Name: x.Name(), Unit: "documents", Attempts: maps.attempts, Failures: maps.failures}
 	case p.groups.exceedsErrorRate(complete):
 		return &TooManyFailuresError{Name: x.Name(), Unit: "groups", Attempts: p.groups.attempts, Failures: p.groups.failures}
 	}
@@ -86,7 +87,7 @@ func (x *Index) handleLoopError(ctx context.Context, err error) (shouldRetry boo
 // resetSink replaces the sink and discards its buffered entries. The state of a sink is unreliable
 // after a failed transaction.
 func (x *Index) resetSink() (err error) {
-	x.sink, err = x.program.openSink(x.env, x.totalCache, x.tuner)
+	x.sink, err = x.openSink()
 	return err
 }
 

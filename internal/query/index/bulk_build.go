@@ -127,6 +127,9 @@ func (b *batch) mergeRuns() error {
 	}
 	next := *x.progress
 	err := x.env.Update(func(tx *storage.WriteTx) error {
+		if err := x.meter.Cover(pacing.Pages, mergeMemoryFactor*int64(limits.Bytes)); err != nil {
+			return err
+		}
 		done, err := inverted.MergeRuns(tx, limits)
 		if err != nil {
 			return err

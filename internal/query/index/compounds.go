@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -26,6 +27,9 @@ func (x *Index) tuneCompounds() error {
 	err = x.env.Update(func(tx *storage.WriteTx) error {
 		step := func(source *storage.ReadTx) error { return x.tuner.Step(tx, source, rows) }
 		if err := x.env.View(step); err != nil {
+			return err
+		}
+		if err := x.meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
 			return err
 		}
 		x.tuningLimit.RecordCommit(rows, tx.MemoryShare())

@@ -49,7 +49,7 @@ func (b *batch) mapDocumentCounters(ctx context.Context, document string) error 
 			if known && bytes.Equal(total, encodeTotal(c.Total)) {
 				continue
 			}
-			if err := b.mapCounter(ctx, d, itemKey, &c); err != nil {
+			if err := b.mapCounter(ctx, d.Document, itemKey, &c); err != nil {
 				return err
 			}
 		}

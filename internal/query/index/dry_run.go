@@ -53,7 +53,7 @@ func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	x, err := s.openInMemory(s.resolveSpec(d), s.opts.Documents)
+	x, err := s.openInMemory(ctx, s.resolveSpec(d), s.opts.Documents)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 			continue
 		}
 		seen[d.ID] = true
-		if err := r.batch.mapDocument(ctx, d); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		if err := r.batch.mapDocument(ctx, &d); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
 		if ctx.Err() != nil {
@@ -132,17 +132,13 @@ func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 }
 
 // firstDocuments yields the first documents of each source.
-func (r *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
+func (r *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docstore.StoredDocument, error] {
 	x := r.batch.x
 	perSource := (count + len(x.program.sources) - 1) / len(x.program.sources)
-	return func(yield func(docstore.Document, error) bool) {
+	return func(yield func(docstore.StoredDocument, error) bool) {
 		for _, source := range x.program.sources {
-			documents := x.set.store.Since(tx, 0, 0)
-			if source.Collection != "" {
-				documents = x.set.store.InCollection(tx, source.Collection, 0)
-			}
 			remaining := perSource
-			for d, err := range documents {
+			for d, err := range x.set.store.StoredSince(tx, source.Collection, 0) {
 				if remaining--; remaining < 0 {
 					break
 				}
@@ -156,11 +152,11 @@ func (r *dryRunner) firstDocuments(tx *storage.ReadTx, count int) iter.Seq2[docs
 
 // documentsByID yields the documents with the given IDs. It records a failure for each one that
 // cannot be mapped.
-func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
+func (r *dryRunner) documentsByID(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.StoredDocument, error] {
 	b := r.batch
-	return func(yield func(docstore.Document, error) bool) {
+	return func(yield func(docstore.StoredDocument, error) bool) {
 		for _, id := range ids {
-			d, ok, err := b.x.set.store.Get(tx, id)
+			d, ok, err := b.x.set.store.GetStored(tx, id)
 			switch {
 			case isConflict(err):
 				b.recordFailure(id, actionMap, err)

@@ -229,13 +229,13 @@ func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 		if err != nil || !ok {
 			return err
 		}
-		return b.mapCounter(ctx, d, itemKey, &c)
+		return b.mapCounter(ctx, d.Document, itemKey, &c)
 	}
 	segmentKey, err := timeseries.DecodeKey([]byte(segment))
 	if err != nil {
 		return &CorruptError{What: "links", Reason: err.Error()}
 	}
-	s, ok, err := b.openSeries(d, makeItemKey(document, name))
+	s, ok, err := b.openSeries(d.Document, makeItemKey(document, name))
 	if err != nil || !ok {
 		return err
 	}
@@ -263,7 +263,7 @@ func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool
 		if err != nil {
 			return false, err
 		}
-		d, ok, err := store.Get(documents, document)
+		d, ok, err := store.GetStored(documents, document)
 		if err != nil && !isConflict(err) {
 			return false, err
 		}

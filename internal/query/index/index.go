@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/ctxsync"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -32,6 +33,8 @@ type Index struct {
 	openedAt  int64 // Unix nanoseconds
 	openError error // the reason why env is nil
 
+	workMemory, cacheMemory *memory.Account // see memory.go
+
 	history *history
 	pacer   *pacing.Pacer
 
@@ -44,6 +47,11 @@ type Index struct {
 	sink             sink
 	sinkPeakBytes    int64           // the largest batch since the sink was created
 	account          *pacing.Account // nil without a loop
+	meter            *pacing.Meter
+	wantedBytes      int64 // what the next batch reserves before it starts
+	keepsMemory      bool  // the next batch takes over the reservation of the last one
+	cachedBytes      int64 // the part of cacheMemory that is for buffers
+	plan             batchPlan
 	mapCtx           mapContext
 	bulk             bulkBuild
 	batchLimit       pacing.ItemLimit
@@ -142,13 +150,16 @@ func (x *Index) run(ctx context.Context) {
 	defer x.account.Close()
 	defer x.tuner.DropColumns()
 	for ctx.Err() == nil {
-		x.account.WaitForSlot(ctx, x.pacer)
+		x.waitForMemory(ctx)
 		x.pacer.BeginBatch()
 		more, err := x.runBatch(ctx)
 		x.pacer.EndBatch()
 		x.account.ReleaseSlot()
 		if err == nil {
 			err = x.persistIfDue()
+		}
+		if !x.keepsMemory || err != nil {
+			x.meter.Release()
 		}
 		if err == nil && !x.isPersistFailing {
 			x.backoff = 0
@@ -181,10 +192,14 @@ func (x *Index) setUrgent(more bool) {
 // others. It pauses a low-priority index always, and a normal-priority index while a high-priority
 // index has work.
 func (x *Index) throttle(ctx context.Context) {
-	switch p := x.spec.Load().priority(); {
-	case p == PriorityLow, p == PriorityNormal && x.set.urgentCount.Load() > 0:
+	if x.isThrottled() {
 		_ = retry.Sleep(ctx, batchTimeMax)
 	}
+}
+
+func (x *Index) isThrottled() bool {
+	p := x.spec.Load().priority()
+	return p == PriorityLow || p == PriorityNormal && x.set.urgentCount.Load() > 0
 }
 
 // waitForWork blocks until the loop is woken and the pacer allows another batch. It returns false
@@ -193,6 +208,11 @@ func (x *Index) waitForWork(ctx context.Context) bool {
 	x.pacer.Wait(ctx)
 	select {
 	case <-x.wakeCh:
+		return true
+	case <-x.idleTimer():
+		if err := x.releaseBuffers(); err != nil {
+			x.handleLoopError(ctx, err)
+		}
 		return true
 	case <-x.persistTimer():
 		return true
@@ -213,8 +233,11 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	defer x.setInBatch(false)
 	b := x.newBatch()
 	more, err = b.run(ctx)
-	if !b.committed && (x.batchLimit.Shrink(b.itemCount, err) || x.dropCompoundsAfter(err)) {
-		return true, x.resetSink()
+	if !b.committed && x.planRetry(b, err) {
+		return true, x.releaseBuffers()
+	}
+	if err == nil {
+		x.plan = batchPlan{}
 	}
 	if b.committed || more || err != nil {
 		x.history.add(b.finalStats(err))
@@ -237,34 +260,4 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	return more || b.full, x.limitMemory(b)
-}
-
-// limitMemory releases the buffers of the index after b, if the indexes together retain too much.
-// The memory of extraFlushBytes does not count, because it has a limit of its own.
-func (x *Index) limitMemory(b *batch) error {
-	extraBytes := x.extraFlushBytes()
-	x.env.SetExtraFlushBytes(extraBytes)
-	x.sinkPeakBytes = max(x.sinkPeakBytes, b.stats.Bytes)
-	retainedBytes := max(0, x.env.BufferBytes()-extraMemoryFactor*extraBytes) + slotMemoryFactor*x.sinkPeakBytes
-	if x.account.Retain(retainedBytes, len(x.set.list.Load().all)) {
-		return nil
-	}
-	if err := x.env.Flush(); err != nil {
-		return err
-	}
-	x.env.Trim()
-	x.sinkPeakBytes = 0
-	return x.resetSink()
-}
-
-// extraFlushBytes returns the amount of unflushed pages that the index may have on top of
-// flushAboveBytes. Each write changes pages all over an index, and a flush writes a page once
-// however often it has changed. The indexes therefore share StorageOptions.FlushAboveBytes, in
-// proportion to their sizes. See ADR 0154.
-func (x *Index) extraFlushBytes() int64 {
-	if x.set.opts.Encryption != nil {
-		return 0 // Decrypted pages take locked memory, whose quota may be small.
-	}
-	share := x.account.Share(x.set.opts.Storage.FlushAboveBytes, x.env.UsedBytes())
-	return max(0, share-flushAboveBytes)
 }

@@ -22,6 +22,22 @@ const (
 	// batchTimeMax. At its start, a batch checks more often.
 	clockCheckInterval = 64
 
+	// largeDocumentBytes is the size from which the failure of a document does not count towards
+	// failurePercentMax, because it probably exceeds a limit of the map.
+	largeDocumentBytes = 1 << 20
+	// The first step of a split batch assumes that each term changes stepBytesPerTerm of pages. Steps
+	// then double up to stepSizeMax terms, except for stepsAfterFailure after one that was too large.
+	stepBytesPerTerm  = 16 << 10
+	stepSizeMax       = 1 << 19
+	stepsAfterFailure = 8
+	// The map of an auto-index reserves valueBytes for each value, for valuesPerReservation at a time.
+	valueBytes           = 96
+	valuesPerReservation = 1024
+	// referenceBytes is the memory of a reference to a loaded document, without its ID.
+	referenceBytes = 192
+	// rejectedLoadsMax limits the references that are stored for an item that was too large.
+	rejectedLoadsMax = 1024
+
 	// bulkBuildDocumentsMin is the default size of the smallest bulk build. The terms of a smaller
 	// index fit in a few batches, so sorting them first saves nothing.
 	bulkBuildDocumentsMin = 100_000
@@ -46,10 +62,10 @@ const (
 	smallBatchPageBytes = 512 << 10
 	// catchUpWaitMax limits how long a query waits for a batch that was postponed.
 	catchUpWaitMax = 100 * time.Millisecond
-	// The columns of all indexes of a database may take a part of the memory limit of one
-	// environment, or columnBytesDefault if there is none.
-	columnMemoryDivisor = 4
-	columnBytesDefault  = 256 << 20
+	// uncachedBytes is what an index may retain even if the node's cache is full, so that it need not
+	// flush after each small batch. An idle index releases more than that after releaseBuffersAfter.
+	uncachedBytes       = 2 << 20
+	releaseBuffersAfter = 10 * time.Second
 	// tuningRowsMax limits a step of building or dropping a compound, during which the index takes
 	// no changes. tuningRetryDelay is the pause after a failed step.
 	tuningRowsMax    = 16_384

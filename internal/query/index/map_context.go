@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -27,7 +28,12 @@ type mapContext struct {
 	producesCollection func(collection string) bool
 	producesCache      map[string]bool // results of producesCollection in the current batch
 
-	loaded []reference // the references that the maps of the current item have loaded, without duplicates
+	meter     *pacing.Meter
+	itemBytes int64                        // the memory of the current item
+	large     map[string]docstore.Document // the documents that were decompressed for it, by ID
+
+	isLoaded map[reference]bool // the elements of loaded, once there are many
+	loaded   []reference        // the references that the maps of the current item have loaded, without duplicates
 	// err is the first error that is not specific to the item, such as a failed read. It ends the
 	// batch, whereas other errors of a map become indexing errors of the item.
 	err error
@@ -50,14 +56,36 @@ func (r *reference) isCompareExchange() bool { return strings.HasPrefix(r.id, ex
 
 // addReference records that a map has loaded r.
 func (c *mapContext) addReference(r reference) {
-	if !slices.Contains(c.loaded, r) {
-		c.loaded = append(c.loaded, r)
+	const searchedMax = 32
+	if slices.Contains(c.loaded[:min(len(c.loaded), searchedMax)], r) || c.isLoaded[r] {
+		return
 	}
+	if len(c.loaded) == searchedMax {
+		c.isLoaded = map[reference]bool{}
+	}
+	if c.isLoaded != nil {
+		c.isLoaded[r] = true
+	}
+	c.loaded = append(c.loaded, r)
+	c.itemBytes += int64(referenceBytes + len(r.id))
+}
+
+// Reserve adds n bytes to the memory of the current item.
+func (c *mapContext) Reserve(n int) error {
+	c.itemBytes += int64(n)
+	return c.recordError(c.meter.Cover(pacing.Item, c.itemBytes))
+}
+
+// release frees all buffers.
+func (c *mapContext) release() {
+	c.loaded, c.metadataJSON, c.parser = nil, nil, jsondoc.Parser{}
+	c.reset(docstore.Document{})
 }
 
 // reset prepares c for the maps of the next item.
 func (c *mapContext) reset(d docstore.Document) {
 	c.document, c.err = d, nil
+	c.itemBytes, c.isLoaded, c.large = int64(len(d.Data)), nil, nil
 	clear(c.loaded)
 	c.loaded, c.metadataBuf = c.loaded[:0], c.metadataBuf[:0]
 	if cap(c.metadataBuf) > retainedBytesMax {
@@ -73,7 +101,7 @@ func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 			"on its own output; load them without tracking, or use another index",
 			collection)
 	}
-	if id != "" {
+	if id != "" && len(id) <= docstore.IDBytesMax {
 		c.addReference(reference{id: string(docstore.FoldCase(id)), collection: foldName(collection)})
 	}
 	return c.Peek(id, collection)
@@ -92,20 +120,44 @@ func (c *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	return entry.Item{ID: d.ID, Value: d.Data.Root()}, true, nil
 }
 
-// getUntracked resets c and reads a document on behalf of the batch rather than a map. A document
-// that the index excludes counts as missing.
-func (c *mapContext) getUntracked(id string) (docstore.Document, bool, error) {
+// getUntracked resets c and reads a document on behalf of the batch rather than a map, without
+// its body. A document that the index excludes counts as missing.
+func (c *mapContext) getUntracked(id string) (docstore.StoredDocument, bool, error) {
 	c.reset(docstore.Document{})
-	d, ok, err := c.get(id)
+	d, ok, err := c.getStored(id)
 	return d, ok && c.archived.Includes(d.Flags), err
 }
 
 // get reads a document. A document in conflict is treated as missing.
 func (c *mapContext) get(id string) (docstore.Document, bool, error) {
-	if id == c.document.ID {
+	if id == c.document.ID && c.document.Data != nil {
 		return c.document, true, nil
 	}
-	d, ok, err := c.store.Get(c.tx, id)
+	if d, ok := c.large[id]; ok {
+		return d, true, nil
+	}
+	d, ok, err := c.getStored(id)
+	if err == nil {
+		err = c.Reserve(d.ReadBytes())
+	}
+	if err != nil || !ok {
+		return d.Document, false, err
+	}
+	if err := c.store.ReadBody(c.tx, &d); err != nil {
+		return d.Document, false, c.recordError(err)
+	}
+	if d.ReadBytes() > 0 && c.itemBytes > retainedBytesMax { // A map may load it for each of its entries.
+		if c.large == nil {
+			c.large = map[string]docstore.Document{}
+		}
+		c.large[id] = d.Document
+	}
+	return d.Document, true, nil
+}
+
+// getStored is like get, but does not read the body.
+func (c *mapContext) getStored(id string) (docstore.StoredDocument, bool, error) {
+	d, ok, err := c.store.GetStored(c.tx, id)
 	if isConflict(err) {
 		return d, false, nil
 	}
@@ -132,6 +184,9 @@ func (c *mapContext) Metadata(id string) (jsondoc.Value, error) {
 		return jsondoc.Value{}, err
 	}
 	c.metadataJSON = d.AppendMetadataWithCollection(c.metadataJSON[:0])
+	if err := c.Reserve(2 * len(c.metadataJSON)); err != nil {
+		return jsondoc.Value{}, err
+	}
 	start := len(c.metadataBuf)
 	if c.metadataBuf, err = c.parser.Append(c.metadataBuf, c.metadataJSON); err != nil {
 		return jsondoc.Value{}, fmt.Errorf("metadata of %q: %w", id, err)
@@ -149,6 +204,9 @@ func (c *mapContext) Attachment(id, name string) (content []byte, found bool, er
 	if a.Length > attachmentBytesMax {
 		return nil, false, fmt.Errorf("attachment %q of %q has %d bytes; a map can read at most %d", name, id,
 			a.Length, attachmentBytesMax)
+	}
+	if err := c.Reserve(int(a.Length)); err != nil {
+		return nil, false, err
 	}
 	r, err := c.store.Blobs().Open(c.tx, a.Hash)
 	if err != nil {

@@ -17,11 +17,12 @@ const (
 
 // Keys of metaTree.
 var (
-	specKey      = []byte("definition") // the output of spec.json
-	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
-	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
-	compoundsKey = []byte("compounds")  // the progress that the compounds reflect
-	progressKey  = []byte("progress")   // see progress.go
+	specKey          = []byte("definition")     // the output of spec.json
+	databaseKey      = []byte("database")       // ID of the database whose documents are indexed
+	createdAtKey     = []byte("begun")          // Unix nanoseconds, 8 bytes
+	compoundsKey     = []byte("compounds")      // the progress that the compounds reflect
+	progressKey      = []byte("progress")       // see progress.go
+	limitFailuresKey = []byte("limit failures") // progress.limitFailures as a varint; absent if 0
 	// outputCleanedKey is present once removeLeftoverOutput has deleted all obsolete output
 	// documents of previous indexes.
 	outputCleanedKey = []byte("tidy")
@@ -62,6 +63,11 @@ func getMeta(tx storage.Tx, key []byte) ([]byte, error) {
 }
 
 func putProgress(tx *storage.WriteTx, p *progress) error {
+	if p.limitFailures > 0 {
+		if err := putMeta(tx, limitFailuresKey, binary.AppendVarint(nil, p.limitFailures)); err != nil {
+			return err
+		}
+	}
 	return putMeta(tx, progressKey, appendProgress(nil, p))
 }
 

@@ -92,16 +92,18 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 	}
 	defer func() {
 		if err != nil {
-			x.program.close()
 			err = errors.Join(err, env.Close())
 			x.env = nil
 		}
 	}()
 	x.env, x.totalCache = env, &inverted.TotalCache{}
-	x.tuner = inverted.NewTuner(x.wake, s.columnBudget)
 	if err = x.loadOrInit(sp); err != nil {
 		return err
 	}
+	if x.meter == nil {
+		x.openAccounts()
+	}
+	x.tuner = inverted.NewTuner(x.wake, x.cacheMemory)
 	if err = x.dropOutdatedCompounds(); err != nil {
 		return err
 	}
@@ -112,7 +114,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 	if err = env.View(x.initEtag); err != nil {
 		return err
 	}
-	x.mapCtx.store = s.store
+	x.mapCtx.store, x.mapCtx.meter = s.store, x.meter
 	if x.program.outputCollection != "" {
 		x.mapCtx.producesCollection = x.producesCollection
 	}
@@ -159,6 +161,11 @@ func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
 	if x.progress, err = getProgress(tx); err != nil {
 		return err
 	}
+	limitFailures, err := getMeta(tx, limitFailuresKey)
+	if err != nil {
+		return err
+	}
+	x.progress.limitFailures, _ = binary.Varint(limitFailures)
 	if sp == (spec{}) {
 		text, err := getMeta(tx, specKey)
 		if err != nil {
@@ -209,8 +216,10 @@ func (x *Index) close() {
 	x.stop()
 	<-x.stopped
 	x.updateStatus(func(s *indexStatus) { s.closed = true })
-	x.program.close()
+	x.workMemory.Close()
+	x.cacheMemory.Close()
 	if x.env != nil {
+		x.meter.Release()
 		if err := x.env.Close(); err != nil {
 			x.log.Error("index not closed cleanly", "err", err)
 		}

@@ -30,7 +30,7 @@ type pipelinedWriter struct {
 func (b *batch) flushChunkIfFull() (err error) {
 	x, w := b.x, &b.pipeline
 	sink, ok := x.sink.(mapSink)
-	if !ok || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.opts.BatchBytesMax/chunkBytesPerDocument) ||
+	if !ok || x.plan.isSplit || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.opts.BatchBytesMax/chunkBytesPerDocument) ||
 		x.spec.Load().priority() == PriorityLow {
 		return nil
 	}

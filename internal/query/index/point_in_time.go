@@ -3,6 +3,7 @@ package index
 import (
 	"context"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -13,13 +14,13 @@ import (
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
 // reads the documents from documentSource, which may provide an older snapshot. The index has a
 // file system of its own, so the name of its directory is arbitrary.
-func (s *Set) openInMemory(sp spec, documentSource DocumentSource) (*Index, error) {
+func (s *Set) openInMemory(ctx context.Context, sp spec, documentSource DocumentSource) (*Index, error) {
 	private := &Set{opts: s.opts, store: s.store}
 	private.opts.Documents, private.opts.Changes = documentSource, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{
-		pacer: pacing.NewPacer(),
-		set:   private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
+		pacer: pacing.NewPacer(), meter: pacing.NewMeter(memory.FromContext(ctx)),
+		set: private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
 	}
 	close(x.stopped)
 	o := s.storageOptions("aside")
@@ -95,7 +96,7 @@ func (s *Set) buildPointInTime(ctx context.Context, sp spec, documentsTx *storag
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	x, err := s.openInMemory(sp, fixedDocuments{documentsTx, s.store})
+	x, err := s.openInMemory(ctx, sp, fixedDocuments{documentsTx, s.store})
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,9 @@ type progress struct {
 	extensionEtag int64 // etag of the last indexed counter or time series change, if the maps read those
 	cursors       []cursor
 	isBulkBuild   bool // the terms are still in sorted runs; see bulk_build.go
+	// limitFailures is the part of maps.failures from batch.recordLimitFailure. It has a key of its
+	// own, which only Index.loadState reads.
+	limitFailures int64
 }
 
 // attemptCounts counts attempts and the failures among them.

@@ -5,8 +5,10 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -31,12 +33,11 @@ type groupWriter interface {
 	put(ctx context.Context, item entry.Item, entries []entry.Entry) (count int, err error)
 	Delete(id string)
 	Bytes() int
+	UseMeter(m *pacing.Meter)
+	Split() *reduce.Transition
+	BufferStep(t *reduce.Transition, rowsMax int)
 	Flush(ctx context.Context, tx *storage.WriteTx, changed func(reduce.Change) error) error
 }
-
-// resultsBytesMax limits the reduce results that are buffered before they are written. Even a small
-// batch can change many groups.
-const resultsBytesMax = 32 << 20
 
 func (s *reduceSink) put(ctx context.Context, item entry.Item, entries []entry.Entry) (int, error) {
 	for i := range entries {
@@ -56,6 +57,16 @@ func (s *reduceSink) remove(id string) error {
 
 func (s *reduceSink) bytes() int { return s.groups.Bytes() }
 
+func (s *reduceSink) split() transition { return reduceTransition{s.groups.Split()} }
+
+type reduceTransition struct{ *reduce.Transition }
+
+func (t reduceTransition) write(ctx context.Context, tx *storage.WriteTx, b *batch, size int) error {
+	s := b.x.sink.(*reduceSink)
+	s.groups.BufferStep(t.Transition, size)
+	return s.flush(ctx, tx, b)
+}
+
 // flush reduces the groups that the buffered map results change, and indexes their new results. If
 // the index has an output collection, it also queues the output documents. A group that fails is
 // recorded as an indexing error and does not fail the batch.
@@ -65,6 +76,9 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 	err := s.groups.Flush(ctx, tx, func(c reduce.Change) error {
 		b.stats.Groups++
 		b.nextProgress.groups.attempts++
+		if memory.IsBusy(c.Err) {
+			return c.Err
+		}
 		if c.Err != nil {
 			fail(c.Err)
 		}
@@ -75,10 +89,13 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 			return s.results.Delete(c.Group.String())
 		}
 		if err := s.results.Put(c.Group.String(), s.buildEntries(c.Result)); err != nil {
+			if b.x.meter.Err() != nil {
+				return err
+			}
 			fail(err)
 			return s.results.Delete(c.Group.String())
 		}
-		if s.results.Bytes() < resultsBytesMax {
+		if s.results.Bytes() < max(b.x.set.opts.BatchBytesMax, pacing.LargeBatchBytes) { // Even a small batch can change many groups.
 			return nil
 		}
 		b.timer.lap(StepReduce)
@@ -185,7 +202,7 @@ func (m *autoReduceMap) add(name, path string) {
 func (m *autoReduceMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
 func (m *autoReduceMap) Fields() []string     { return m.names }
 func (m *autoReduceMap) Dynamic() bool        { return false }
-func (m *autoReduceMap) Close()               {}
+func (m *autoReduceMap) Release()             { m.entries = [1]entry.Entry{} }
 
 // Map returns one entry with the metadata, or no entries if the metadata is not needed.
 func (m *autoReduceMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {

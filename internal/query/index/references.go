@@ -2,11 +2,14 @@ package index
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
+	"maps"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -45,6 +48,7 @@ func (b *batch) recordReferences(refs itemReferences) {
 	refs.id, refs.loaded = string(docstore.FoldCase(refs.id)), slices.Clone(refs.loaded)
 	b.references = append(b.references, refs)
 	for _, r := range refs.loaded {
+		b.linkBytes += len(r.id) + referenceBytes/4
 		// The cursor of a newly referenced collection starts at the batch's snapshot: the map
 		// loaded the document from that snapshot, so only later changes matter.
 		if !r.isCompareExchange() && !b.nextProgress.follows(r.collection, true) {
@@ -57,7 +61,7 @@ func (b *batch) recordReferences(refs itemReferences) {
 // putLinks replaces the stored references of each item, in both linksTree and referrersTree. A
 // value in linksTree is a sequence of strings from appendString: the loaded IDs, preceded for an
 // extension item by its item key.
-func putLinks(tx *storage.WriteTx, links []itemReferences) error {
+func putLinks(tx *storage.WriteTx, links []itemReferences, meter *pacing.Meter) error {
 	if len(links) == 0 {
 		return nil
 	}
@@ -82,6 +86,9 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 			if _, err := referrers.Delete(referrerKey(r.text(), refs.id)); err != nil {
 				return err
 			}
+			if err := meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
+				return err
+			}
 		}
 		var list []byte
 		if isExtensionItem(refs.id) && len(refs.loaded) > 0 {
@@ -89,11 +96,10 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 		}
 		for _, to := range refs.loaded {
 			list = appendString(list, to.id)
-			var missing []byte
-			if to.missing {
-				missing = []byte{1}
+			if err := referrers.Put(referrerKey(to.id, refs.id), to.referrerValue()); err != nil {
+				return err
 			}
-			if err := referrers.Put(referrerKey(to.id, refs.id), missing); err != nil {
+			if err := meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
 				return err
 			}
 		}
@@ -107,6 +113,84 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 		}
 	}
 	return nil
+}
+
+// referrerValue returns the value for r in the referrers tree.
+func (r *reference) referrerValue() []byte {
+	if r.missing {
+		return []byte{1}
+	}
+	return nil
+}
+
+// A linkTransition does the work of putLinks in steps. It writes all new references of an item
+// before it removes the obsolete ones.
+type linkTransition struct {
+	items    []itemReferences
+	at, next struct{ item, written int } // before and after the current step
+}
+
+func (t *linkTransition) Done() bool { return t.at.item == len(t.items) }
+func (t *linkTransition) Advance()   { t.at = t.next }
+
+func (t *linkTransition) write(_ context.Context, tx *storage.WriteTx, b *batch, size int) (err error) {
+	for t.next = t.at; size > 0 && t.next.item < len(t.items) && err == nil; size-- {
+		size, err = t.writeItem(tx, b.x.meter, size)
+	}
+	return err
+}
+
+// writeItem changes up to size references of the next item, and returns the rest of size.
+func (t *linkTransition) writeItem(tx *storage.WriteTx, meter *pacing.Meter, size int) (int, error) {
+	refs := &t.items[t.next.item]
+	links, linksErr := tx.WriteTree(linksTree)
+	referrers, err := tx.WriteTree(referrersTree)
+	if err := cmp.Or(linksErr, err); err != nil {
+		return 0, err
+	}
+	old, _, err := links.Get([]byte(refs.id))
+	r := decoder{src: bytes.Clone(old)}
+	var list []byte
+	if isExtensionItem(refs.id) {
+		list = appendString(nil, cmp.Or(r.text(), refs.itemKey))
+	}
+	emptyBytes := len(list)
+
+	for ; size > 0 && t.next.written < len(refs.loaded) && err == nil; size-- {
+		to := &refs.loaded[t.next.written]
+		t.next.written++
+		err = cmp.Or(referrers.Put(referrerKey(to.id, refs.id), to.referrerValue()), meter.Cover(pacing.Pages, tx.ChangedBytes()))
+	}
+	isListed := map[string]bool{}
+	for _, to := range refs.loaded[:t.next.written] {
+		list, isListed[to.id] = appendString(list, to.id), true
+	}
+	for len(r.src) > 0 && !r.failed && err == nil {
+		id := r.text()
+		switch {
+		case isListed[id]:
+		case size == 0:
+			list = appendString(list, id)
+		default:
+			size--
+			_, err = referrers.Delete(referrerKey(id, refs.id))
+			err = cmp.Or(err, meter.Cover(pacing.Pages, tx.ChangedBytes()))
+		}
+		isListed[id] = true
+	}
+	if err != nil {
+		return 0, err
+	}
+
+	if size > 0 {
+		t.next.item++
+		t.next.written = 0
+	}
+	if len(list) == emptyBytes {
+		_, err = links.Delete([]byte(refs.id))
+		return size, err
+	}
+	return size, links.Put([]byte(refs.id), list)
 }
 
 // appendString appends text with a length prefix, as decoder.text reads it.
@@ -144,11 +228,7 @@ func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) e
 				return nil
 			}
 		}
-		documents := store.Since(tx, c.documentEtag, 0)
-		if c.collection != "" {
-			documents = store.InCollection(tx, c.collection, c.documentEtag)
-		}
-		for d, err := range documents {
+		for d, err := range store.StoredSince(tx, c.collection, c.documentEtag) {
 			if err == nil {
 				err = b.scheduleReferrers(d.ID)
 			}
@@ -210,7 +290,10 @@ func nextReferrer(indexTx *storage.ReadTx, referenced, after string) (string, er
 // processRemaps works through b.remap: the targets that this batch has scheduled, and the targets
 // that earlier batches left unfinished.
 func (b *batch) processRemaps(ctx context.Context, _ *storage.ReadTx) error {
-	for target := range b.remap {
+	if len(b.remap) == 0 {
+		return nil
+	}
+	for _, target := range slices.Sorted(maps.Keys(b.remap)) { // Another attempt must meet the same item.
 		if err := b.processRemap(ctx, target); err != nil || b.full {
 			return err
 		}
@@ -262,7 +345,7 @@ func (b *batch) remapItem(ctx context.Context, id string) error {
 	if err != nil || !ok || len(b.x.program.collectionMaps(d.Collection)) == 0 {
 		return err
 	}
-	return b.mapDocument(ctx, d)
+	return b.mapDocument(ctx, &d)
 }
 
 // loadRemap loads the work that earlier batches left unfinished.

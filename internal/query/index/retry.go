@@ -82,6 +82,7 @@ func nextBackoff(previous time.Duration) time.Duration {
 // is false if ctx is canceled, or if the index cannot continue, in which case err is set.
 func (x *Index) waitToRetry(ctx context.Context) (shouldRetry bool, err error) {
 	x.backoff = nextBackoff(x.backoff)
+	x.sink = nil // Its memory is no longer reserved.
 	for {
 		if retry.Sleep(ctx, retryBackoffMin) != nil {
 			return false, nil

@@ -117,7 +117,7 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 	if err != nil || !ok {
 		return "", err
 	}
-	s, ok, err := b.openSeries(d, seriesKey)
+	s, ok, err := b.openSeries(d.Document, seriesKey)
 	if err != nil || !ok {
 		return "", err
 	}
@@ -149,7 +149,7 @@ func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, segment
 	if err != nil || !ok {
 		return err
 	}
-	s, ok, err := b.openSeries(d, seriesKey)
+	s, ok, err := b.openSeries(d.Document, seriesKey)
 	if err != nil || !ok {
 		return err
 	}

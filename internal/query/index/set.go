@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/ctxsync"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -20,7 +21,6 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
-	"github.com/rookerydb/rookery/internal/query/index/column"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -53,6 +53,7 @@ type Options struct {
 	Rand            *rand.Rand // owned by the Set after Open
 	Logger          *slog.Logger
 	Documents       DocumentSource
+	Memory          *memory.Budget        // of the node; nil means no limit
 	TracedCommits   *trace.Commits        // the sampled commits of Documents; may be nil
 	Changes         *changes.Hub          // receives index events; may be nil
 	Encryption      *storage.Encryption   // the documents' encryption, which also applies to the indexes
@@ -93,11 +94,10 @@ type StorageOptions struct {
 
 // Set holds the indexes of one database. It is safe for concurrent use.
 type Set struct {
-	opts         Options
-	store        *bundle.Store
-	list         atomic.Pointer[indexList]
-	budget       *pacing.Budget
-	columnBudget *column.Budget
+	opts   Options
+	store  *bundle.Store
+	list   atomic.Pointer[indexList]
+	budget *pacing.Budget
 
 	paused        atomic.Bool   // all indexes were paused with Set.Pause
 	mappedCount   atomic.Int64  // documents mapped by all indexes
@@ -159,7 +159,6 @@ func Open(o Options) *Set {
 	txBytesMax := cmp.Or(o.Storage.MaxUnflushedBytes, sharedBytesMax)
 	slots := min(runtime.NumCPU(), int(txBytesMax/slotMemoryFactor/int64(o.BatchBytesMax)))
 	s.budget = pacing.NewBudget(slots, min(txBytesMax, sharedBytesMax))
-	s.columnBudget = column.NewBudget(cmp.Or(o.Storage.MaxUnflushedBytes/columnMemoryDivisor, columnBytesDefault))
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})

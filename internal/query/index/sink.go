@@ -20,6 +20,8 @@ type sink interface {
 	bytes() int
 	// flush writes and clears the buffered output. It reports failed groups and step timings to b.
 	flush(ctx context.Context, tx *storage.WriteTx, b *batch) error
+	// split moves the buffered output to a transition. A flush must be committed before its steps.
+	split() transition
 }
 
 // mapSink is the sink of an index without a reduce. It indexes the map output directly.
@@ -34,18 +36,34 @@ func (s mapSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
 	return s.writer.Flush(tx)
 }
 
-// openSink returns a new sink for the program.
-func (p *program) openSink(env *storage.Env, totalCache *inverted.TotalCache, tuner *inverted.Tuner) (s sink, err error) {
-	err = env.View(func(tx *storage.ReadTx) error {
+func (s mapSink) split() transition { return mapTransition{s.writer.Split()} }
+
+type mapTransition struct{ *inverted.Transition }
+
+func (t mapTransition) write(_ context.Context, tx *storage.WriteTx, b *batch, size int) error {
+	w := b.x.sink.(mapSink).writer
+	if err := t.Buffer(tx, w, size); err != nil {
+		return err
+	}
+	return w.Flush(tx)
+}
+
+// openSink returns a new sink for the index.
+func (x *Index) openSink() (s sink, err error) {
+	p := x.program
+	err = x.env.View(func(tx *storage.ReadTx) error {
 		writer, err := inverted.NewWriter(tx, p.options)
 		if err != nil {
 			return err
 		}
-		writer.UseCache(totalCache, tx)
-		writer.UseTuner(tuner)
+		writer.UseCache(x.totalCache, tx)
+		writer.UseTuner(x.tuner)
+		writer.UseMeter(x.meter)
 		if s = (mapSink{writer}); p.newGroupWriter != nil {
+			groups := p.newGroupWriter()
+			groups.UseMeter(x.meter)
 			s = &reduceSink{
-				groups: p.newGroupWriter(), results: writer, aliases: p.aliases, outputCollection: p.outputCollection,
+				groups: groups, results: writer, aliases: p.aliases, outputCollection: p.outputCollection,
 				outputRefs: p.outputRefs, notations: keyNotations{keyCount: p.autoKeyCount},
 			}
 		}

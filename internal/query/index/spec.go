@@ -165,10 +165,10 @@ type source struct {
 	maps []entry.Map
 }
 
-func (p *program) close() {
+func (p *program) releaseMaps() {
 	for _, s := range p.sources {
 		for _, m := range s.maps {
-			m.Close()
+			m.Release()
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package jsmap
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -59,8 +60,8 @@ func (m *Map) Fields() []string { return m.shape.fields }
 // Dynamic reports whether entries can also have fields that Fields does not list.
 func (m *Map) Dynamic() bool { return m.shape.dynamic }
 
-// Close does nothing: runtimes belong to the engine.
-func (m *Map) Close() {}
+// Release frees the last entries. Runtimes belong to the engine.
+func (m *Map) Release() { m.builder = entryBuilder{} }
 
 // fixedNow is the current time as definitions see it. It is always the Unix epoch, because an index
 // must produce the same entries for a document at any time.
@@ -68,6 +69,11 @@ var fixedNow = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
+	if m.native != nil && m.native.arrayPath != nil {
+		if err := mapCtx.Reserve(m.native.fanoutBytes(item.Value)); err != nil {
+			return nil, err
+		}
+	}
 	if m.native != nil && m.native.buildEntries(&m.builder, item.Value) {
 		return m.builder.entries, nil
 	}
@@ -79,6 +85,10 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 		return nil, h.err
 	case err != nil:
 		return nil, m.program.mapError(err)
+	}
+	fields := bytes.Count(result.Returned, []byte(`":`)) + bytes.Count(result.Returned, []byte("{"))
+	if err := mapCtx.Reserve(4*len(result.Returned) + fields*entry.FieldBytes); err != nil {
+		return nil, err
 	}
 	return m.builder.build(result.Returned)
 }

@@ -1,6 +1,7 @@
 package jsmap
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -245,6 +246,15 @@ func (n *nativeMap) buildEntries(b *entryBuilder, document jsondoc.Value) (ok bo
 		}
 	}
 	return true
+}
+
+// fanoutBytes returns the memory of the entries for the mapped array of a document.
+func (n *nativeMap) fanoutBytes(document jsondoc.Value) int {
+	list, _, _ := lookupPath(document, n.arrayPath)
+	if list.Kind() != jsondoc.Array {
+		return 0
+	}
+	return int(min(int64(list.Len())*int64(len(n.fields)+1)*entry.FieldBytes, math.MaxInt))
 }
 
 // buildEntry adds the entry for one element of the mapped array to b, and returns false if the

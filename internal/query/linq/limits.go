@@ -17,6 +17,8 @@ const (
 	// cross product of three arrays of 100 items has a million. With more, a single document would
 	// stall its index for seconds.
 	StepsMax = 1 << 20
+	// valueBytes is the memory that a map reserves for each iteration, which may keep a value.
+	valueBytes = 128
 
 	// StringAllocBytesMax limits the total size of the strings created for one document, so that
 	// repeatedly doubling a string cannot exhaust the memory.

@@ -82,7 +82,7 @@ func (c call) collectItems(v value) []value {
 		c.fail(c.off, "%s has no items", v.kind)
 		return []value{}
 	}
-	all := make([]value, 0, v.len())
+	all := make([]value, 0, min(v.len(), StepsMax))
 	for i := range v.len() {
 		if !c.step(c.off) {
 			break

@@ -186,8 +186,8 @@ func (m *Map) Fields() []string { return m.fieldNames }
 // Dynamic reports whether entries can also have fields that Fields does not list.
 func (m *Map) Dynamic() bool { return m.dynamic }
 
-// Close does nothing, because a Map holds only memory.
-func (m *Map) Close() {}
+// Release frees the values and entries of the last item.
+func (m *Map) Release() { m.prepare(m.run.text, len(m.run.vars)) }
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
@@ -208,6 +208,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 // emitEntry builds an entry from the current values of the variables.
 func (m *Map) emitEntry(r *run) {
 	builder := &r.builder
+	computedBytes := len(builder.computedJSON)
 	entryFields := builder.allocFields(len(m.fields))
 	var dynamicFields []value
 	for i := range m.fields {
@@ -235,5 +236,6 @@ func (m *Map) emitEntry(r *run) {
 		}
 	}
 	builder.entries = append(builder.entries, e)
+	r.reserve((len(entryFields)+1)*entry.FieldBytes + 4*(len(builder.computedJSON)-computedBytes))
 	r.checkResultSize(len(builder.computedJSON))
 }

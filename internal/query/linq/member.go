@@ -87,8 +87,12 @@ func (r *run) member(v value, m memberName) value {
 	if r.err != nil {
 		return value{}
 	}
+	isList := v.kind == object && (m.name == "Keys" || m.name == "Values")
+	if isList && !r.reserve(v.len()*valueBytes) {
+		return value{}
+	}
 	found := member(v, m)
-	if v.kind == object && (m.name == "Keys" || m.name == "Values") {
+	if isList {
 		r.steps += found.len()
 		r.step(0) // checks the step limit; 0 is the source offset for its error
 	}

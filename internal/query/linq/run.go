@@ -60,6 +60,15 @@ func (r *run) step(off int) bool {
 	}
 	if r.steps&1023 == 0 && r.err == nil {
 		r.err = context.Cause(r.ctx)
+		r.reserve(1024 * valueBytes)
+	}
+	return r.err == nil
+}
+
+// reserve accounts for n more bytes of memory of a map, and reports whether the run may continue.
+func (r *run) reserve(n int) bool {
+	if r.err == nil && r.mapCtx != nil {
+		r.err = r.mapCtx.Reserve(n)
 	}
 	return r.err == nil
 }
@@ -79,7 +88,7 @@ func (r *run) reserveStringBytes(off, n int) bool {
 	if r.stringBytes > StringAllocBytesMax || n > StringAllocBytesMax {
 		r.fail(off, "the strings built for this document exceed %d bytes", StringAllocBytesMax)
 	}
-	return r.err == nil
+	return r.reserve(n)
 }
 
 // checkResultSize fails the run if n, the size of its results, exceeds ResultBytesMax.

@@ -70,6 +70,9 @@ func sortByKeys(r *run, items []value, keys []sortKey) []value {
 		keyValues []value
 		item      value
 	}
+	if !r.reserve(len(items) * (len(keys) + 1) * valueBytes) {
+		return items
+	}
 	rows, keyValues := make([]keyed, len(items)), make([]value, len(items)*len(keys))
 	for i, v := range items {
 		rows[i] = keyed{keyValues[i*len(keys) : (i+1)*len(keys)], v}

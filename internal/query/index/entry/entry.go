@@ -30,3 +30,6 @@ type Field struct {
 	// the index's options for Name apply.
 	Options *Options
 }
+
+// FieldBytes is the memory that a map reserves for each Field and Entry in a growing slice.
+const FieldBytes = 160

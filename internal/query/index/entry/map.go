@@ -20,8 +20,8 @@ type Map interface {
 	// until item becomes invalid. An error is specific to the item: it is stored as an indexing
 	// error, and the item has no entries.
 	Map(ctx context.Context, item Item, mapCtx MapContext) ([]Entry, error)
-	// Close releases the resources of the map, such as a script runtime.
-	Close()
+	// Release frees the buffers that the map reuses from item to item. The map remains usable.
+	Release()
 }
 
 // Kind is the kind of items that a map reads.
@@ -73,4 +73,6 @@ type MapContext interface {
 	// Attachment returns the content of a document's attachment. An attachment that is too large to
 	// load is an item-specific error.
 	Attachment(id, name string) (content []byte, found bool, err error)
+	// Reserve accounts for n bytes that the map is about to allocate for this item.
+	Reserve(n int) error
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -17,10 +18,15 @@ type analyzedField struct {
 	// the same value or from the start of the value, plus one if the term is the first of its
 	// value.
 	positions []byte
+
+	meter      *pacing.Meter
+	otherBytes int   // the entries that the Writer holds besides this field
+	err        error // the refusal of meter
 }
 
 // analyze analyzes all values of a field, flattening arrays.
-func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
+func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) error {
+	af.err = nil
 	af.terms, af.positions = af.terms[:0], af.positions[:0]
 	af.add(a, f.Value)
 	for _, more := range f.ExtraValues {
@@ -29,11 +35,23 @@ func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
 	if len(af.terms) == 0 { // an empty array
 		af.addText(a, nil)
 	}
+	return af.err
+}
+
+// reserve reports whether there is memory for n more bytes of terms.
+func (af *analyzedField) reserve(n int) bool {
+	if af.err == nil {
+		af.err = af.meter.Cover(pacing.Entries, int64(af.otherBytes+len(af.terms)+len(af.positions)+n))
+	}
+	return af.err == nil
 }
 
 // add appends the terms of one value. A number is indexed twice: as a number, and as the words of
 // its text. A position byte of 1 means position 0 of a new value.
 func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
+	if v.Kind() != jsondoc.Array && !af.reserve(len(v.Raw())) {
+		return
+	}
 	var buf [128]byte
 	switch v.Kind() {
 	case jsondoc.Array:
@@ -59,8 +77,12 @@ func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 
 // addText appends the words of s as one value, or markEmpty if s has no words.
 func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
+	const termFrameBytes = 3 // the marker and the terminator
 	lastPosition, firstBit := 0, uint64(1)
 	for t := range a.Terms(s) {
+		if len(af.terms)+len(t.Text)+termFrameBytes > cap(af.terms) && !af.reserve(len(t.Text)) {
+			return
+		}
 		af.terms = appendStringTerm(af.terms, t.Text, true)
 		af.positions = binary.AppendUvarint(af.positions, uint64(t.Position-lastPosition)<<1|firstBit)
 		lastPosition, firstBit = t.Position, 0

@@ -78,7 +78,7 @@ func (t *Tuner) dropUncommittedColumns() {
 func (t *Tuner) DropColumns() {
 	if set := t.columns.Swap(nil); set != nil {
 		for _, c := range set.byField {
-			t.columnBudget.Release(c.bytes)
+			t.columnMemory.Shrink(c.bytes)
 		}
 	}
 	t.changedColumns = nil
@@ -99,7 +99,7 @@ func (f *flushState) updateColumns(row uint32, r *record) {
 	}
 	for field, published := range set.byField {
 		var buf [1][]byte
-		terms, err := r.appendTerms(buf[:0], field)
+		terms, err := r.appendFirstTerms(buf[:0], field, 1)
 		if err != nil {
 			f.err = err
 			return
@@ -165,7 +165,7 @@ func (t *Tuner) TuneColumns(ctx context.Context, tx *storage.ReadTx) error {
 			break
 		}
 		if c.Column, err = buildColumn(ctx, tx, field, rows); err != nil {
-			t.columnBudget.Release(c.bytes)
+			t.columnMemory.Shrink(c.bytes)
 			return err
 		}
 		c.isUsed.Store(old[field].Column == nil) // A new column must survive until its first use.
@@ -187,7 +187,7 @@ func (t *Tuner) findOutdatedColumn(columns map[uint16]cachedColumn, rows int) (f
 // acquireColumnMemory reports whether set may get another column. If it is full, the columns that no
 // search has used since the last such attempt are evicted, as in the clock algorithm.
 func (t *Tuner) acquireColumnMemory(set *columnSet, bytes int64) bool {
-	tryAcquire := func() bool { return len(set.byField) < columnsMax && t.columnBudget.TryAcquire(bytes) }
+	tryAcquire := func() bool { return len(set.byField) < columnsMax && t.columnMemory.TryGrow(bytes) == nil }
 	if tryAcquire() {
 		return true
 	}
@@ -200,7 +200,7 @@ func (t *Tuner) acquireColumnMemory(set *columnSet, bytes int64) bool {
 }
 
 func (t *Tuner) removeColumn(set *columnSet, field uint16) {
-	t.columnBudget.Release(set.byField[field].bytes)
+	t.columnMemory.Shrink(set.byField[field].bytes)
 	delete(set.byField, field)
 }
 

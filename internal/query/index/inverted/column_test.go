@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/rookerydb/rookery/internal/query/index/column"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -152,7 +152,9 @@ func TestColumn_KeepsOrderOfTruncatedNumbers(t *testing.T) {
 }
 
 func TestTuner_EvictsUnusedColumnWhenBudgetIsSpent(t *testing.T) {
-	idx, tuner, budget := newColumnIndex(t), inverted.EagerTuner(), column.NewBudget(5000)
+	idx, tuner := newColumnIndex(t), inverted.EagerTuner()
+	budget := memory.NewBudget(memory.BudgetOptions{}).Open(memory.Holder{Kind: memory.Cache})
+	budget.ForceGrow(budget.BytesMax() - 5000)
 	tuner.SetColumnBudget(budget)
 	wantColumn := func(field string, want bool) {
 		t.Helper()
@@ -169,7 +171,7 @@ func TestTuner_EvictsUnusedColumnWhenBudgetIsSpent(t *testing.T) {
 	wantColumn("b", false)
 	wantColumn("b", false)
 	wantColumn("b", true)
-	if tuner.DropColumns(); !budget.TryAcquire(5000) {
+	if tuner.DropColumns(); budget.TryGrow(5000) != nil {
 		t.Error("DropColumns did not release all memory")
 	}
 }

@@ -98,7 +98,7 @@ func (id compoundID) appendKeys(changes []rankedset.Change, row uint32, r *recor
 	keys := [][]byte{make([]byte, 0, typicalKeyBytes)}
 	var buf [8][]byte
 	for i := range id.fieldCount() {
-		terms, err := r.appendTerms(buf[:0], id.field(i))
+		terms, err := r.appendFirstTerms(buf[:0], id.field(i), compoundKeysMax+1)
 		if err != nil {
 			return nil, err
 		}
@@ -221,7 +221,7 @@ func (f *flushState) diffCompounds(row uint32, before, after *record) {
 		if after.id != nil && f.err == nil {
 			changes, f.err = c.id.appendKeys(changes, row, after)
 		}
-		if f.err != nil {
+		if !f.reserveChanges((len(changes) - start) * compoundChangeBytes) {
 			return
 		}
 		for k := start; k < middle; k++ {
@@ -239,7 +239,7 @@ func (f *flushState) diffCompounds(row uint32, before, after *record) {
 
 func (f *flushState) writeCompounds(tx *storage.WriteTx) {
 	for i, c := range f.compounds {
-		if f.err == nil {
+		if f.reservePages(0) {
 			f.err = c.id.apply(tx, f.compoundChanges[i], 0)
 		}
 	}

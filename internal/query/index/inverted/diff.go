@@ -30,6 +30,11 @@ func (c *fieldChanges) reset() {
 	}
 }
 
+// bytes estimates the memory of the changes to terms.
+func (c *fieldChanges) bytes() int {
+	return len(c.termChanges)*termChangeBytes + len(c.terms.terms)*distinctTermBytes
+}
+
 // hasChanges reports whether the field has any changes.
 func (c *fieldChanges) hasChanges() bool {
 	return len(c.termChanges)+len(c.present)+len(c.boosted)+len(c.multiValued) > 0
@@ -126,7 +131,7 @@ func (f *flushState) storedRecord(row uint32) []byte {
 // record is nil for a new row, and the updated one for a deleted row. off is the offset of the
 // updated record in the arena.
 func (f *flushState) diffRecords(row uint32, old, updated []byte, off uint32) {
-	if f.err != nil {
+	if !f.reserveChanges(rowChangeBytes) {
 		return
 	}
 	var before, after record
@@ -165,7 +170,7 @@ func (f *flushState) addBoostChanges(change postingChange, r *record) {
 // diffFields collects the changes to each field of a row. off is the offset of newRecord.fields in
 // the arena.
 func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off uint32) {
-	for rest := newRecord.fields; len(rest) > 0; {
+	for rest := newRecord.fields; len(rest) > 0 && f.err == nil; {
 		data, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
@@ -181,7 +186,7 @@ func (f *flushState) diffFields(row uint32, oldRecord, newRecord *record, off ui
 		}
 		rest, off = after, end
 	}
-	for rest := oldRecord.fields; len(rest) > 0; {
+	for rest := oldRecord.fields; len(rest) > 0 && f.err == nil; {
 		data, after, err := cutField(rest)
 		if f.err = err; err != nil {
 			return
@@ -199,48 +204,56 @@ func (f *flushState) addTerms(row uint32, data *fieldData, off uint32) {
 	f.addTermChanges(addPosting(row), data, off)
 }
 
-// removeTerms notes that a row loses the terms of data. The terms point into a page, so removeTerms
-// copies them to the arena.
+// removeTerms notes that a row loses the terms of data. The terms point into a page, so they
+// are copied to the arena.
 func (f *flushState) removeTerms(row uint32, data *fieldData) {
 	if len(data.terms) == 0 {
 		return
 	}
-	off := len(f.w.arena)
-	if off+len(data.terms) > arenaBytesMax {
+	if len(f.w.arena)+len(data.terms) > arenaBytesMax {
 		f.err = &RowError{ID: "", Reason: "the batch replaces too much at once", TooLarge: true}
 		return
 	}
-	f.w.arena = append(f.w.arena, data.terms...)
-	f.addTermChanges(removePosting(row), data, uint32(off))
+	f.addTermChanges(removePosting(row), data, 0)
 }
 
 // addTermChanges notes the given change, which adds or removes a row, for each term of data and for
-// the field's meta terms. off is the offset of the terms in the arena.
+// the field's meta terms. off is the offset of added terms in the arena.
 func (f *flushState) addTermChanges(change postingChange, data *fieldData, off uint32) {
+	const reserveInterval = 128
 	changed := &f.changesByField[data.field]
 	count := 0
+	reservedBytes := changed.bytes() + len(f.w.arena)
 	for rest := data.terms; len(rest) > 0; count++ {
 		term, after, err := cutTerm(rest)
-		if f.err = err; err != nil {
+		if !f.check(err) {
 			return
 		}
+		rest = after
 		termSpan := span{off, uint32(len(term))}
 		off += termSpan.bytes
+		if count%reserveInterval == reserveInterval-1 {
+			usedBytes := changed.bytes() + len(f.w.arena)
+			f.reserveChanges(usedBytes - reservedBytes)
+			reservedBytes = usedBytes
+		}
+		if only := f.w.changedTerms; only != nil && !only.contains(positionOf(data.field, term)) {
+			continue
+		}
 		if term[0] == markVector {
 			changed.addVectorChange(change, term, &f.w.vectors)
 		}
 		if !hasPostings(term) {
-			rest = after
 			continue
 		}
-		if isLongTerm(term) {
+		if isLongTerm(term) || !change.isAdd() {
 			start := len(f.w.arena)
-			f.w.arena = appendTruncated(f.w.arena, term)
+			f.w.arena = appendKeyTerm(f.w.arena, term)
 			termSpan = f.w.spanFrom(start)
 		}
 		changed.termChanges = append(changed.termChanges, termChange{changed.terms.intern(f.w.arena, termSpan), change})
-		rest = after
 	}
+	f.changeBytes += int64(changed.bytes() + len(f.w.arena) - reservedBytes) // reserved with the next row
 	if count > 0 {
 		changed.present = append(changed.present, change)
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/query/index/column"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -92,7 +92,7 @@ func (r *Reader) HasCachedTotal(q Equal) bool {
 
 // EagerTuner returns a Tuner that creates a compound at the first search that could use it.
 func EagerTuner() *Tuner {
-	t := NewTuner(func() {}, column.NewBudget(1<<20))
+	t := NewTuner(func() {}, nil)
 	t.eager = true
 	return t
 }
@@ -101,4 +101,4 @@ func EagerTuner() *Tuner {
 func (t *Tuner) RecordChanges(n int) { t.changes.Add(int64(n)) }
 
 // SetColumnBudget replaces the budget of a Tuner that has no columns yet.
-func (t *Tuner) SetColumnBudget(b *column.Budget) { t.columnBudget = b }
+func (t *Tuner) SetColumnBudget(a *memory.Account) { t.columnMemory = a }

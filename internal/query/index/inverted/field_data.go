@@ -18,6 +18,9 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		body = appendFloat(body, v.Boost)
 	}
 	if f.Options.Stored {
+		if err := w.reserve(len(v.Value.Raw())); err != nil {
+			return err
+		}
 		flags |= flagStored
 		w.flush.value = w.parser.AppendValue(w.flush.value[:0], v.Value)
 		body = binary.AppendUvarint(body, uint64(len(w.flush.value)))
@@ -36,19 +39,22 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	case v.Vector:
 		body, err = w.appendVectorTerm(body, f, v)
 	case f.Options.Spatial != nil:
-		body, err = f.appendSpatialTerms(body, v.Value)
+		body, err = w.appendSpatialTerms(body, f, v.Value)
 		for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
-			body, err = f.appendSpatialTerms(body, v.ExtraValues[i])
+			body, err = w.appendSpatialTerms(body, f, v.ExtraValues[i])
 		}
 	case f.isFullText():
 		flags |= flagPositions
-		w.analyzed.analyze(f.analyzer, v)
+		w.analyzed.meter, w.analyzed.otherBytes = w.meter, w.Bytes()+len(body)
+		if err := w.analyzed.analyze(f.analyzer, v); err != nil {
+			return err
+		}
 		body = binary.AppendUvarint(body, uint64(len(w.analyzed.positions)))
 		body = append(append(body, w.analyzed.positions...), w.analyzed.terms...)
 	default:
-		body = appendTerms(body, v.Value, f.exact)
-		for _, more := range v.ExtraValues {
-			body = appendTerms(body, more, f.exact)
+		body, err = w.appendTerms(body, v.Value, f.exact)
+		for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
+			body, err = w.appendTerms(body, v.ExtraValues[i], f.exact)
 		}
 		w.flagTimeSpans(f, body[start:])
 		if len(body) == start { // an empty array: the field still exists
@@ -56,19 +62,30 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		}
 	}
 	w.flush.scratch = body
+	if err == nil {
+		err = w.reserve(len(body))
+	}
+	if err != nil {
+		return err
+	}
 	w.arena = binary.AppendUvarint(w.arena, uint64(f.number)<<fieldFlagBits|flags)
 	w.arena = binary.AppendUvarint(w.arena, uint64(len(body)))
 	w.arena = append(w.arena, body...)
-	return err
+	return nil
 }
 
 // appendTerms appends the terms of v, flattening arrays at any depth.
-func appendTerms(dst []byte, v jsondoc.Value, exact bool) []byte {
+func (w *Writer) appendTerms(dst []byte, v jsondoc.Value, exact bool) (_ []byte, err error) {
 	if v.Kind() != jsondoc.Array {
-		return appendTerm(dst, v, exact)
+		if err := w.reserve(len(dst) + len(v.Raw())); err != nil {
+			return dst, err
+		}
+		return appendTerm(dst, v, exact), nil
 	}
 	for item := range v.Items() {
-		dst = appendTerms(dst, item, exact)
+		if dst, err = w.appendTerms(dst, item, exact); err != nil {
+			break
+		}
 	}
-	return dst
+	return dst, err
 }

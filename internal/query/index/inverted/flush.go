@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/index/rankedset"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
@@ -15,9 +16,11 @@ import (
 
 // flushState holds the working memory of a Flush. The next Flush reuses it.
 type flushState struct {
-	w          *Writer
-	snapshotNo storage.SnapshotNo
-	err        error // the first error; once it is set, the remaining steps do nothing
+	w           *Writer
+	tx          *storage.WriteTx
+	changeBytes int64 // the memory of the changes so far
+	snapshotNo  storage.SnapshotNo
+	err         error // the first error; once it is set, the remaining steps do nothing
 
 	fields, ids, rows, terms *btree.Tree
 	freeRows                 *btree.FixedTree
@@ -59,14 +62,21 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.sortDocuments()
 	f.assignRowNumbers()
 	f.diffRows()
-	f.writeRows()
+	if !w.isStep {
+		f.writeRows()
+	}
 	f.writeVectors(tx)
 	f.writeTerms(tx)
 	f.writeCompounds(tx)
-	if f.err == nil {
+	if w.isStep { // A record cannot be split, and must not take the room of the terms.
+		tx.LiftLimits()
+		f.writeRows()
+	}
+	if f.reservePages(0) {
 		w.totalCache.enableIfIndexIsLarge(tx)
 	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
+	w.isStep, w.changedTerms = false, nil
 	err := f.err
 	if cap(w.arena) > retainedBytesMax {
 		w.arena, w.docs, w.records, w.flush = nil, nil, nil, flushState{}
@@ -76,6 +86,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 
 func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	f.w, f.snapshotNo, f.err = w, tx.SnapshotNo(), nil
+	f.tx, f.changeBytes = tx, 0
 	for name, tree := range map[string]**btree.Tree{fieldsName: &f.fields, idsName: &f.ids, rowsName: &f.rows, termsName: &f.terms} {
 		if f.err == nil {
 			*tree, f.err = tx.WriteTree(name)
@@ -92,6 +103,25 @@ func (f *flushState) begin(w *Writer, tx *storage.WriteTx) {
 	f.unchanged = slices.Grow(f.unchanged[:0], len(w.records))[:len(w.records)]
 	clear(f.unchanged)
 	f.oldRows, f.deleted = f.oldRows[:0], f.deleted[:0]
+}
+
+// check records err unless there is an earlier error, and reports whether there is none.
+func (f *flushState) check(err error) bool {
+	if f.err == nil && err != nil {
+		f.err = err
+	}
+	return f.err == nil
+}
+
+// reserveChanges reserves the memory for n more bytes of changes, with the result of check.
+func (f *flushState) reserveChanges(n int) bool {
+	f.changeBytes += int64(n)
+	return f.check(f.w.meter.Cover(pacing.Changes, f.changeBytes))
+}
+
+// reservePages reserves the memory for the changed pages and n more bytes, with the result of check.
+func (f *flushState) reservePages(n int) bool {
+	return f.check(f.w.meter.Cover(pacing.Pages, f.tx.ChangedBytes()+int64(n)))
 }
 
 // saveFields writes the new fields and the changed ones.
@@ -129,7 +159,7 @@ func (f *flushState) assignRowNumbers() {
 	f.loadFreeRows()
 	hasDocuments := f.err == nil && f.ids.State().Entries > 0
 	for i := range f.docs {
-		if f.err != nil {
+		if !f.reservePages(0) {
 			return
 		}
 		doc := &f.docs[i]
@@ -240,7 +270,7 @@ func (f *flushState) writeRows() {
 	order := f.recordsToWrite()
 	for _, i := range order {
 		f.key = binary.BigEndian.AppendUint32(f.key[:0], f.rowNumbers[i])
-		if f.err = f.rows.Put(f.key, f.w.at(f.w.records[i])); f.err != nil {
+		if !f.reservePages(int(f.w.records[i].bytes)) || !f.check(f.rows.Put(f.key, f.w.at(f.w.records[i]))) {
 			return
 		}
 	}
@@ -250,7 +280,7 @@ func (f *flushState) writeRows() {
 		if _, f.err = f.rows.Delete(f.key); f.err != nil {
 			return
 		}
-		if f.err = f.freeRows.Put(uint64(row), nil); f.err != nil {
+		if f.err = f.freeRows.Put(uint64(row), nil); !f.reservePages(0) {
 			return
 		}
 	}

@@ -12,6 +12,9 @@ import (
 // writeTerms updates the terms tree, in key order. During a bulk build, it writes only the meta
 // terms there, and the others to a new run.
 func (f *flushState) writeTerms(tx *storage.WriteTx) {
+	if f.err != nil {
+		return
+	}
 	for _, mark := range []struct {
 		mark    byte
 		changes func(*fieldChanges) []postingChange
@@ -80,7 +83,7 @@ func (f *flushState) writeFieldPostings(run *runs.Writer, prefix []byte, c *fiel
 			f.writeBlocks(prefix, f.netPostings)
 			f.writeCounts(prefix, f.netCounts)
 		}
-		if f.err != nil {
+		if !f.reservePages(0) {
 			return
 		}
 	}

@@ -22,6 +22,14 @@ const (
 	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Arena offsets
 	// have 32 bits, and so does int on some platforms.
 	arenaBytesMax = 1<<31 - 1 - 64<<20
+	// These estimate the memory of a Flush for each changed row, occurrence of a term, distinct term,
+	// and key of a compound.
+	rowChangeBytes      = 96
+	termChangeBytes     = 32
+	distinctTermBytes   = 64
+	compoundChangeBytes = 128
+	// stepSamples is about the number of terms from which a Transition estimates the end of a step.
+	stepSamples = 64
 
 	// TermsMax is the default limit on the terms that one search scans. It corresponds to about
 	// five seconds.

@@ -136,8 +136,13 @@ func (r *record) field(field uint16) (data fieldData, ok bool, err error) {
 
 // appendTerms appends the terms of a field.
 func (r *record) appendTerms(terms [][]byte, field uint16) ([][]byte, error) {
+	return r.appendFirstTerms(terms, field, math.MaxInt)
+}
+
+// appendFirstTerms appends up to limit terms of a field.
+func (r *record) appendFirstTerms(terms [][]byte, field uint16, limit int) ([][]byte, error) {
 	data, _, err := r.field(field)
-	for rest := data.terms; len(rest) > 0 && err == nil; {
+	for rest := data.terms; len(rest) > 0 && err == nil && limit > 0; limit-- {
 		var term []byte
 		term, rest, err = cutTerm(rest)
 		terms = append(terms, term)

@@ -1,6 +1,7 @@
 package inverted
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -8,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 	"github.com/rookerydb/rookery/internal/query/geo"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 )
 
 // Lengths of spatial terms. The term of a point consists of a marker, the point's grid position, X
@@ -31,11 +33,17 @@ func (f *Field) grid() geo.Grid {
 
 // appendSpatialTerms appends the terms for v, which is a WKT string, a [latitude, longitude] array,
 // or an array of such values. A point with a missing coordinate has no terms.
-func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) {
+func (w *Writer) appendSpatialTerms(dst []byte, f *Field, v jsondoc.Value) ([]byte, error) {
+	if err := w.reserve(len(dst)); err != nil {
+		return dst, err
+	}
 	switch v.Kind() {
 	case jsondoc.Null:
 		return append(dst, markNull), nil
 	case jsondoc.String:
+		if err := w.meter.Cover(pacing.Shape, shapeBytes(v.Raw())); err != nil {
+			return dst, err
+		}
 		shape, err := geo.Parse(v.Str())
 		if err != nil {
 			return dst, err
@@ -55,7 +63,7 @@ func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) 
 		}
 		var err error
 		for item := range v.Items() {
-			if dst, err = f.appendSpatialTerms(dst, item); err != nil {
+			if dst, err = w.appendSpatialTerms(dst, f, item); err != nil {
 				break
 			}
 		}
@@ -63,6 +71,13 @@ func (f *Field) appendSpatialTerms(dst []byte, v jsondoc.Value) ([]byte, error) 
 	default:
 		return dst, fmt.Errorf("a location must be a WKT string or an array of latitude and longitude, not a %s", v.Kind())
 	}
+}
+
+// shapeBytes estimates the memory for indexing a shape, from its vertices and parts.
+func shapeBytes(wkt []byte) int64 {
+	const textCopies, vertexBytes, partBytes = 3, 96, 256
+	return textCopies*int64(len(wkt)) + vertexBytes*int64(bytes.Count(wkt, []byte(","))) +
+		partBytes*int64(bytes.Count(wkt, []byte("(")))
 }
 
 // isPoint reports whether an array is a latitude and a longitude, either of which may be null.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/rookerydb/rookery/internal/query/index/column"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -22,7 +22,7 @@ type Tuner struct {
 	eager   bool         // for tests: create every compound at the first search
 	changes atomic.Int64 // rows changed so far
 
-	columnBudget   *column.Budget
+	columnMemory   *memory.Account
 	columns        atomic.Pointer[columnSet] // nil if there are none
 	changedColumns *columnSet                // the columns of the open transaction, if it has changed a bucket
 
@@ -46,10 +46,10 @@ type demand struct {
 }
 
 // NewTuner returns a Tuner that calls notify when a search has given it work. notify must not block.
-// The caller must call DropColumns at the end, to return their memory to columnBudget.
-func NewTuner(notify func(), columnBudget *column.Budget) *Tuner {
+// The caller must call DropColumns at the end, to return their memory to columnMemory.
+func NewTuner(notify func(), columnMemory *memory.Account) *Tuner {
 	return &Tuner{
-		notify: notify, columnBudget: columnBudget,
+		notify: notify, columnMemory: columnMemory,
 		lastUse: map[compoundID]tunerTime{}, demands: map[compoundID]*demand{}, columnDemands: map[uint16]*demand{},
 	}
 }

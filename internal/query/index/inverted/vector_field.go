@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/query/index/vector"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -59,6 +60,9 @@ func (w *Writer) appendVectorTerm(dst []byte, f *Field, v *entry.Field) ([]byte,
 	options := w.fieldOptions[v.Name].Vector
 	if f.Vector != nil {
 		options.Destination = f.Vector.Destination
+	}
+	if err := w.reserve(len(v.Value.Raw()) / 2); err != nil {
+		return dst, err
 	}
 	vectors, err := options.Parse(nil, v.Value)
 	for i := 0; i < len(v.ExtraValues) && err == nil; i++ {
@@ -161,18 +165,19 @@ func (c *fieldChanges) addVectorChange(change postingChange, term []byte, pendin
 func (f *flushState) writeVectors(tx *storage.WriteTx) {
 	for field := range f.changesByField {
 		if c := &f.changesByField[field]; c.vectors != nil && f.err == nil {
-			f.err = writeFieldVectors(tx, uint16(field), c.vectors)
+			f.err = f.writeFieldVectors(tx, uint16(field), c.vectors)
 			c.vectors = nil
 		}
 	}
 	f.w.vectors = pendingVectors{}
 }
 
-func writeFieldVectors(tx *storage.WriteTx, field uint16, byRow map[uint32][]embedding.Vector) error {
+func (f *flushState) writeFieldVectors(tx *storage.WriteTx, field uint16, byRow map[uint32][]embedding.Vector) error {
 	w, err := vector.NewWriter(tx, field)
 	if err != nil {
 		return err
 	}
+	w.AfterWrite = func() error { return f.w.meter.Cover(pacing.Pages, tx.ChangedBytes()) }
 	for _, row := range slices.Sorted(maps.Keys(byRow)) {
 		if err := w.Set(row, byRow[row]); err != nil {
 			return err

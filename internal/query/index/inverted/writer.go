@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -28,8 +29,13 @@ type Writer struct {
 	records []span
 	vectors pendingVectors
 
-	totalCache *TotalCache // may be nil
-	tuner      *Tuner      // may be nil
+	totalCache *TotalCache   // may be nil
+	tuner      *Tuner        // may be nil
+	meter      *pacing.Meter // may be nil
+
+	// These are set while the Writer holds a step of a Transition.
+	isStep       bool
+	changedTerms *positionRange // if not nil, the other terms are known to be unchanged
 
 	parser   jsondoc.Parser
 	analyzed analyzedField
@@ -70,6 +76,14 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 // and a good measure for deciding when to flush.
 func (w *Writer) Bytes() int { return len(w.arena) + w.vectors.bytes }
 
+// UseMeter makes Put and Flush reserve their memory from m, and fail if m refuses.
+func (w *Writer) UseMeter(m *pacing.Meter) { w.meter = m }
+
+// reserve reserves the memory for the buffered rows, and for n more bytes of them.
+func (w *Writer) reserve(n int) error {
+	return w.meter.Cover(pacing.Entries, int64(w.Bytes())+int64(n))
+}
+
 // DocumentCount returns the number of buffered documents.
 func (w *Writer) DocumentCount() int { return len(w.docs) }
 
@@ -86,6 +100,7 @@ func (w *Writer) Detach(chunk *Writer) *Writer {
 	chunk.records, w.records = w.records, chunk.records
 	chunk.vectors, w.vectors = w.vectors, pendingVectors{}
 	chunk.totalCache, chunk.tuner = w.totalCache, w.tuner
+	chunk.meter = w.meter
 	// The chunk treats all fields as saved. Only w saves them, since w may still change them.
 	chunk.byNumber, chunk.savedFields = slices.Clip(w.byNumber), len(w.byNumber)
 	return chunk
@@ -120,6 +135,9 @@ func (w *Writer) buffer(id string, entries []entry.Entry) error {
 		if err := w.appendRecord(doc.id, id, &entries[i]); err != nil {
 			return err
 		}
+		if err := w.reserve(0); err != nil {
+			return err
+		}
 		w.records = append(w.records, w.spanFrom(start))
 	}
 	w.docs = append(w.docs, doc)
@@ -144,6 +162,9 @@ func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 		}
 		start := len(w.arena)
 		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
+			if w.meter.Err() != nil {
+				return err
+			}
 			if !w.fieldOptions[f.Name].SkipsInvalid {
 				return &RowError{ID: id, Field: f.Name, Reason: err.Error()}
 			}

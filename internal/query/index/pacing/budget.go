@@ -45,6 +45,9 @@ func (a *Account) TryAcquireSlot() bool {
 	return a.hasSlot
 }
 
+// NeedsSlot reports whether WaitForSlot may block.
+func (a *Account) NeedsSlot() bool { return a.needsSlot }
+
 // RequireSlot is like TryAcquireSlot, for work that cannot be done in small batches. A waiting caller
 // then does not end WaitForSlot.
 func (a *Account) RequireSlot() bool {

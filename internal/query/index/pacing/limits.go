@@ -37,6 +37,12 @@ const (
 	// minorShareDivisor gives the part of the Budget that the other indexes may retain while one
 	// index exceeds it.
 	minorShareDivisor = 4
+	// uncountedBytes is the data of each Use that needs no reservation, so that a small batch takes
+	// no lock. It is also the step in which a Meter grows.
+	uncountedBytes = 128 << 10
+	// entriesDivisor gives the limit on the entries of one item, as a part of an account's limit.
+	// Writing them takes that many copies: those of Entries and of Pages.
+	entriesDivisor = 5
 	// slotsMin keeps one slow map from delaying all other builds on a single core.
 	slotsMin = 2
 )

@@ -55,6 +55,9 @@ func (w *AggregatesWriter) PutDocument(ctx context.Context, id string, doc, meta
 
 // emitRow adds the expander's current row, in the form of the result of a group with only that row.
 func (w *AggregatesWriter) emitRow(key []byte) error {
+	if err := w.reserveRows(keyCopies * len(key)); err != nil {
+		return err
+	}
 	f := w.function
 	f.reset()
 	for i := range f.accumulators {

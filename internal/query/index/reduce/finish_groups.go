@@ -22,6 +22,9 @@ func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		if err := w.reserveChanges(); err != nil {
+			return err
+		}
 		change, notify, err := w.finishGroup(ctx, i)
 		if err == nil && notify {
 			err = onChange(change)

@@ -9,10 +9,11 @@ import (
 // put, and by ID when the previous rows of documents are removed. Both maps yield a position in
 // entries, by which the rest of the package refers to a group during a batch.
 type groupTable struct {
-	entries []group
-	byKey   map[string]int
-	byID    map[GroupID]int
-	keys    arena
+	entries  []group
+	byKey    map[string]int
+	byID     map[GroupID]int
+	keys     arena
+	keyBytes int
 }
 
 // group is an entry of a groupTable.
@@ -29,6 +30,7 @@ func (g *groupTable) indexByKey(key []byte) int {
 		return i
 	}
 	key = g.keys.copy(key)
+	g.keyBytes += len(key)
 	g.entries = append(g.entries, group{key: key})
 	g.byKey[string(key)] = len(g.entries) - 1
 	return len(g.entries) - 1
@@ -49,6 +51,7 @@ func (g *groupTable) reset() {
 	g.entries = resetSlice(g.entries)
 	g.byKey, g.byID = map[string]int{}, map[GroupID]int{}
 	g.keys.reset()
+	g.keyBytes = 0
 }
 
 func decodeGroupID(src []byte) (GroupID, bool) {

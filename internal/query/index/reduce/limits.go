@@ -9,4 +9,10 @@ const (
 	// resultBytesMax limits the size of a reduce result. A function that only collects its rows
 	// would otherwise rewrite an ever larger result for each row.
 	resultBytesMax = 16 << 20
+
+	// These estimate the memory for each group of a batch, and the additional memory during Flush.
+	bufferedGroupBytes = 128
+	changedGroupBytes  = 256
+	// keyCopies covers the copies of a long key in the record and the result of its group.
+	keyCopies = 4
 )

@@ -74,6 +74,9 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 func (w *RowWriter) encodeEntry(e entry.Entry) (jsondoc.Doc, error) {
 	text := append(w.text[:0], '{')
 	for i, f := range e.Fields {
+		if err := w.reserveRows(2 * (len(text) + len(f.Value.Raw()))); err != nil {
+			return nil, err
+		}
 		if i > 0 {
 			text = append(text, ',')
 		}

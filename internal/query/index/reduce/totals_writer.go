@@ -50,6 +50,9 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 // emitRow adds the expander's current row. Its data is a count of 1 followed by its sums, for each
 // of which an estimated 16 bytes are reserved.
 func (w *TotalsWriter) emitRow(key []byte) error {
+	if err := w.reserveRows(keyCopies * len(key)); err != nil {
+		return err
+	}
 	data := appendUint(w.data.reserve(16*(len(w.totals.def.Sums)+1)), 1)
 	for i := range w.totals.def.Sums {
 		data = appendEncodedDecimal(data, w.sumField(i))

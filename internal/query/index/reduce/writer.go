@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
@@ -20,7 +21,11 @@ type Writer struct {
 	data       arena
 	groups     groupTable
 	batchBytes int
-	store      store // valid during Flush
+	store      store         // valid during Flush
+	meter      *pacing.Meter // may be nil
+	// transition is set while the batch is one of its steps, and partial while Flush replaces the
+	// document that the step changes only in part.
+	transition, partial *Transition
 	// scratch holds reusable buffers. key and value hold a B+tree entry to write, and groups holds
 	// a copy of one record from groupsTree.
 	scratch struct{ key, value, groups []byte }
@@ -62,6 +67,7 @@ type row struct {
 type store struct {
 	documents, keys, groups *btree.Tree
 	counters                idCounters
+	tx                      *storage.WriteTx
 }
 
 // Delete removes all contributions of a document. id must be lowercase, as for Put.
@@ -69,6 +75,23 @@ func (w *Writer) Delete(id string) { w.addDocument(id, len(w.rows)) }
 
 // Bytes returns the approximate memory used by the current batch.
 func (w *Writer) Bytes() int { return w.batchBytes }
+
+// UseMeter makes w reserve its memory from m, and fail if m refuses.
+func (w *Writer) UseMeter(m *pacing.Meter) { w.meter = m }
+
+// reserveRows reserves the memory for the batch, and for n more bytes.
+func (w *Writer) reserveRows(n int) error {
+	rowBytes := 2 * int64(w.batchBytes+w.groups.keyBytes+n)
+	return w.meter.Cover(pacing.Groups, rowBytes+int64(len(w.groups.entries))*bufferedGroupBytes)
+}
+
+// reserveChanges reserves the memory that Flush has needed so far.
+func (w *Writer) reserveChanges() error {
+	if err := w.meter.Cover(pacing.Changes, int64(len(w.groups.entries))*changedGroupBytes); err != nil {
+		return err
+	}
+	return w.meter.Cover(pacing.Pages, w.store.tx.ChangedBytes())
+}
 
 // Flush writes the batch to tx, and calls onChange for each group whose result has changed, in
 // group ID order. Change.Result is valid only until onChange returns. If a document was put or
@@ -117,9 +140,11 @@ func (w *Writer) reset() {
 	w.groups.reset()
 	w.aggregator.reset()
 	w.store = store{}
+	w.transition, w.partial = nil, nil
 }
 
 func (w *Writer) openTrees(tx *storage.WriteTx) (err error) {
+	w.store.tx = tx
 	if w.store.documents, err = tx.WriteTree(documentsTree); err != nil {
 		return err
 	}
@@ -192,7 +217,7 @@ func (w *Writer) assignGroupID(i int) error {
 		}
 	}
 	w.groups.byID[g.id] = i
-	return nil
+	return w.reserveChanges()
 }
 
 // replaceRows calls replaceDocument for each buffered document, and checks ctx from time to time.
@@ -230,11 +255,20 @@ func (w *Writer) replaceDocument(d document) error {
 		w.store.counters.document++
 		number = w.store.counters.document
 	}
+	w.partial = nil
+	if t := w.transition; t != nil && t.partialID == d.id {
+		w.partial = t
+		for _, r := range rows {
+			t.stepGroups = append(t.stepGroups, w.groups.entries[r.group].id)
+		}
+	}
+	w.scratch.value = appendUint(w.scratch.value[:0], number)
+	emptyBytes := len(w.scratch.value)
 	value, err := w.diffRows(number, &old, rows)
 	switch {
 	case err != nil:
 		return err
-	case len(rows) == 0:
+	case len(value) == emptyBytes:
 		_, err = w.store.documents.Delete(key)
 		return err
 	case found && bytes.Equal(value, stored):
@@ -245,9 +279,8 @@ func (w *Writer) replaceDocument(d document) error {
 
 // diffRows merges the old and the new rows of a document, both ordered by group ID. For each group
 // in either list, it passes the old and the new contribution to the aggregator, even if they are
-// equal. It returns the document's new value for documentsTree.
+// equal. It completes the document's new value for documentsTree in w.scratch.value, and returns it.
 func (w *Writer) diffRows(documentNumber uint64, old *decoder, rows []row) ([]byte, error) {
-	value := appendUint(w.scratch.value[:0], documentNumber)
 	keepData := w.aggregator.needsOldData()
 	for _, r := range rows {
 		groupID := w.groups.entries[r.group].id
@@ -258,16 +291,15 @@ func (w *Writer) diffRows(documentNumber uint64, old *decoder, rows []row) ([]by
 		if err := w.aggregator.replace(r.group, documentNumber, oldData, r.data); err != nil {
 			return nil, err
 		}
-		value = appendUint(value, uint64(groupID))
+		value := appendUint(w.scratch.value, uint64(groupID))
 		if keepData {
-			value = appendBytes(value, r.data)
+			w.scratch.value = appendBytes(value, r.data)
 		} else {
-			value = appendBytes(value, nil)
+			w.scratch.value = appendBytes(value, nil)
 		}
 	}
-	w.scratch.value = value
 	_, err := w.removeOldRows(documentNumber, old, 0)
-	return value, err
+	return w.scratch.value, err
 }
 
 // removeOldRows advances old, which decodes the document's previous entry in documentsTree, up to
@@ -286,6 +318,12 @@ func (w *Writer) removeOldRows(documentNumber uint64, old *decoder, stopAt Group
 		case stopAt != 0 && groupID > stopAt:
 			old.src = rest
 			return nil, nil
+		case w.partial != nil && w.partial.keeps(groupID):
+			w.scratch.value = append(w.scratch.value, rest[:len(rest)-len(old.src)]...)
+			continue
+		}
+		if err := w.reserveChanges(); err != nil {
+			return nil, err
 		}
 		if err := w.aggregator.replace(w.groups.indexByID(groupID), documentNumber, data, nil); err != nil {
 			return nil, err

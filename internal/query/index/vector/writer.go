@@ -14,6 +14,9 @@ import (
 // commits or creates another Writer, and must discard the transaction after any error.
 type Writer struct {
 	*Reader
+	// AfterWrite, if not nil, is called after each change to a tree. Its error ends the operation.
+	AfterWrite func() error
+
 	trees [treeCount]*btree.Tree
 
 	root        *partition                 // nil until the field has had a vector
@@ -238,13 +241,18 @@ func (w *Writer) writeDirty() error {
 
 // put and delete change a tree, and keep the Reader's view of it current.
 func (w *Writer) put(tree int, key, value []byte) error {
-	err := w.trees[tree].Put(key, value)
-	w.views[tree] = w.trees[tree].View()
-	return err
+	return w.endWrite(tree, w.trees[tree].Put(key, value))
 }
 
 func (w *Writer) delete(tree int, key []byte) error {
 	_, err := w.trees[tree].Delete(key)
+	return w.endWrite(tree, err)
+}
+
+func (w *Writer) endWrite(tree int, err error) error {
 	w.views[tree] = w.trees[tree].View()
-	return err
+	if err != nil || w.AfterWrite == nil {
+		return err
+	}
+	return w.AfterWrite()
 }

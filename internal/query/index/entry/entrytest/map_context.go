@@ -72,3 +72,6 @@ func (c *MapContext) Attachment(id, name string) ([]byte, bool, error) {
 	d, ok := c.Documents[strings.ToLower("attachment/"+id+"/"+name)]
 	return []byte(d.Root().Str()), ok, nil
 }
+
+// Reserve never fails.
+func (c *MapContext) Reserve(int) error { return nil }
