@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -49,6 +50,8 @@ type Options struct {
 	ScriptLimits script.Limits
 	// Memory is the memory budget of the node. If it is nil, memory has no limit.
 	Memory *memory.Budget
+	// Quarantine tracks the items on which background work has crashed the node. It may be nil.
+	Quarantine *quarantine.Registry
 	// PlannedBytesMax limits what the patches of one Batch write in total. All of it is in memory
 	// before the transaction starts. Zero means that only the time of the scripts limits it.
 	PlannedBytesMax int64

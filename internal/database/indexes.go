@@ -21,7 +21,7 @@ func (o *Options) indexOptions(db *DB) index.Options {
 		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes,
 		Encryption: o.Encryption, Scripts: o.Scripts, OutputWriter: reduceOutputWriter{db}, CompareExchange: o.Values,
 		BatchBytesMax: o.BatchBytesMax, TracedCommits: db.tracedCommits,
-		Fanout: o.Hints.Fanout, Defaults: o.IndexDefaults, Memory: o.Memory,
+		Fanout: o.Hints.Fanout, Defaults: o.IndexDefaults, Memory: o.Memory, Quarantine: o.Quarantine,
 		Storage: index.StorageOptions{
 			CompressAboveBytes: o.Storage.CompressAboveBytes, SyncEvery: o.Storage.SyncEvery,
 			SlowIOAfter: o.Storage.SlowIOAfter, NoMmap: o.Storage.NoMmap, FlushAboveBytes: o.Storage.FlushAboveBytes,

@@ -19,6 +19,7 @@ func (s *Server) newAlerts(o Options) *notification.Service {
 		Node: s, Config: s.config, Cluster: s.cluster, Now: s.now, Logger: s.log,
 		Sampler:         s.sampler,
 		Events:          s.events,
+		Quarantine:      s.quarantine,
 		Hints:           &s.hints,
 		PageMemory:      s.pageMemory,
 		LastJoinRefusal: s.membership.LastJoinRefusal,

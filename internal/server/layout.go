@@ -19,6 +19,7 @@ const (
 	probeName      = "probe"         // written to check that the disk responds
 	operationsName = "operation-ids" // upper bound of the issued operation IDs
 	spaceCheckName = "room.new"      // temporary file that checks whether a database fits
+	quarantineName = "quarantine"    // items on which background work has crashed
 	spillName      = "spill.tmp"     // directory for data that does not fit in memory
 )
 
@@ -34,6 +35,7 @@ func (l layout) probe() string      { return path.Join(l.root, probeName) }
 func (l layout) events() string     { return path.Join(l.root, eventlog.FileName) }
 func (l layout) metrics() string    { return path.Join(l.root, diagnosis.RingFileName) }
 func (l layout) operations() string { return path.Join(l.root, operationsName) }
+func (l layout) quarantine() string { return path.Join(l.root, quarantineName) }
 func (l layout) spill() string      { return path.Join(l.root, spillName) }
 func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 

@@ -366,6 +366,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Now: s.now, Rand: s.newRand(), Logger: withhold.For(record).Logger(s.log),
 		Encryption: encryption, BatchBytesMax: int(s.memoryProfile.BatchBytesMax),
 		Memory:          s.memory,
+		Quarantine:      s.quarantine,
 		PlannedBytesMax: s.plannedBytesMax,
 		Values:          executor.NewValues(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/spill"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -118,6 +119,7 @@ type Server struct {
 	memoryProfile memory.Profile
 	memory        *memory.Budget
 	spill         *spill.Dir
+	quarantine    *quarantine.Registry
 	sizes         Sizes
 	requests      atomic.Uint64 // number of completed requests
 	events        *eventlog.Log
@@ -270,7 +272,8 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, replica.RecoveryHint(err))
 	}
 	s.events = eventlog.Open(eventlog.Options{FS: s.fs, Path: s.layout.events(), Now: s.now, Logger: s.log})
-	monitor.RecordStart(s.events, s.NodeTag(), s.version)
+	isAfterCrash := monitor.RecordStart(s.events, s.NodeTag(), s.version)
+	s.quarantine = s.openQuarantine(isAfterCrash)
 	if err := s.openSecurity(ctx, o, peers); err != nil {
 		return err
 	}
@@ -350,6 +353,7 @@ func (s *Server) shutDown() error {
 			err = errors.Join(err, r.closeOnce())
 		}
 	}
+	s.quarantine.Close()
 	s.scripts.Close()
 	if s.otlp != nil {
 		s.otlp.Close() // after the databases, whose tasks end spans when they stop

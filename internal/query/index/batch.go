@@ -7,8 +7,10 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -303,8 +305,8 @@ func (b *batch) mapDocument(ctx context.Context, d *docstore.StoredDocument) err
 	if b.x.program.kind != entry.Documents {
 		return b.mapDocumentExtensions(ctx, d.Document)
 	}
-	if rejection := b.admit(&d.Document); rejection != nil {
-		return b.rejectItem(d.ID, itemReferences{id: d.ID}, rejection)
+	if ok, err := b.admit(&d.Document, itemReferences{id: d.ID}); !ok {
+		return err
 	}
 	if err := b.x.meter.Cover(pacing.Item, int64(d.ReadBytes())); err != nil {
 		return err
@@ -316,14 +318,34 @@ func (b *batch) mapDocument(ctx context.Context, d *docstore.StoredDocument) err
 	return b.mapItem(ctx, d.Document, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.collectionMaps(d.Collection))
 }
 
-// admit records that an item of d is about to be mapped, or returns the reason why it must not be.
-func (b *batch) admit(d *docstore.Document) (rejection error) {
+// admit records that an item of d is about to be mapped, and reports whether it may be. If not, the
+// item has been rejected, or the batch must end with the error.
+func (b *batch) admit(d *docstore.Document, refs itemReferences) (bool, error) {
+	x := b.x
 	b.documentID, b.loaded = d.ID, nil
-	if plan := &b.x.plan; d.ID == plan.rejectedID {
-		return plan.rejection
+	if d.ID == x.plan.rejectedID {
+		refs.loaded = x.plan.rejectedLoads
+		return false, b.rejectItem(d.ID, refs, x.plan.rejection)
 	}
-	return nil
+	if x.guard == nil {
+		return true, nil
+	}
+	item := quarantine.Item{ID: d.ID, Version: d.Etag}
+	if x.guard.MustIsolate(item) {
+		if b.itemCount > 0 {
+			return false, errNeedsOwnBatch
+		}
+		x.plan.itemsMax = 1
+	}
+	err := x.guard.Begin(item)
+	if errors.Is(err, quarantine.ErrQuarantined) {
+		return false, b.rejectItem(d.ID, refs, err)
+	}
+	return err == nil, err
 }
+
+// errNeedsOwnBatch makes planRetry end the batch before the current item.
+var errNeedsOwnBatch = fault.Errorf(fault.TooLarge, "the item needs a batch of its own")
 
 // rejectItem records an indexing error instead of mapping an item, and removes its entries. The item
 // keeps its references, so that a change to a loaded document causes another attempt.
@@ -332,7 +354,7 @@ func (b *batch) rejectItem(documentID string, refs itemReferences, reason error)
 	b.nextProgress.maps.attempts++
 	b.stats.Mapped++
 	b.recordLimitFailure(documentID, fmt.Errorf("document %q cannot be indexed: %w", documentID, reason))
-	if refs.loaded = b.x.plan.rejectedLoads; len(refs.loaded) > 0 {
+	if len(refs.loaded) > 0 {
 		b.recordReferences(refs)
 	}
 	return b.x.sink.remove(refs.id)
@@ -347,8 +369,8 @@ func (b *batch) rejectItem(documentID string, refs itemReferences, reason error)
 func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemReferences, value jsondoc.Value, maps []entry.Map) error {
 	x, mapCtx := b.x, &b.x.mapCtx
 	if x.program.kind != entry.Documents {
-		if rejection := b.admit(&d); rejection != nil {
-			return b.rejectItem(d.ID, refs, rejection)
+		if ok, err := b.admit(&d, refs); !ok {
+			return err
 		}
 	}
 	mapCtx.reset(d)

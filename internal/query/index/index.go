@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -35,6 +36,7 @@ type Index struct {
 
 	workMemory, cacheMemory *memory.Account // see memory.go
 
+	guard   *quarantine.Guard // nil in normal operation
 	history *history
 	pacer   *pacing.Pacer
 
@@ -233,6 +235,11 @@ func (x *Index) runBatch(ctx context.Context) (more bool, err error) {
 	defer x.setInBatch(false)
 	b := x.newBatch()
 	more, err = b.run(ctx)
+	if b.committed {
+		x.guard.Done()
+	} else {
+		x.guard.Pause()
+	}
 	if !b.committed && x.planRetry(b, err) {
 		return true, x.releaseBuffers()
 	}

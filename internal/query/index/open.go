@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -75,6 +76,12 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 	if sp == (spec{}) { // The stored settings date from the creation of the index.
 		x.spec.Store(new(x.spec.Load().withSettings(s.desiredSpecs[foldName(x.Name())])))
 	}
+	x.guard = s.opts.Quarantine.Guard(quarantine.Work{
+		Database:    s.opts.Database,
+		Name:        "index " + x.Name(),
+		Instance:    path.Join(s.opts.DatabaseID, dir),
+		IsEncrypted: s.opts.Encryption != nil,
+	})
 	x.pending.Store(s.mustWaitLocked(x))
 	ctx, cancel := context.WithCancel(s.ctx)
 	x.stop = cancel

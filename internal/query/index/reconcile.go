@@ -192,6 +192,7 @@ func (s *Set) removeRetired() {
 // remove closes an index and deletes its files.
 func (s *Set) remove(x *Index) {
 	x.close()
+	x.guard.Release()
 	s.removeDirectory(x.dir)
 }
 

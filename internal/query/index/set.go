@@ -14,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/ctxsync"
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -54,6 +55,7 @@ type Options struct {
 	Logger          *slog.Logger
 	Documents       DocumentSource
 	Memory          *memory.Budget        // of the node; nil means no limit
+	Quarantine      *quarantine.Registry  // of the node; may be nil
 	TracedCommits   *trace.Commits        // the sampled commits of Documents; may be nil
 	Changes         *changes.Hub          // receives index events; may be nil
 	Encryption      *storage.Encryption   // the documents' encryption, which also applies to the indexes

@@ -14,7 +14,7 @@ func (s *Service) Events(q eventlog.Query) ([]eventlog.Event, eventlog.Status) {
 // RecordStart adds the start of a node to its event log. If the log's last event is not the one
 // that RecordStop writes, the node did not shut down cleanly, and the new event is a warning.
 // version may be empty.
-func RecordStart(events *eventlog.Log, tag, version string) {
+func RecordStart(events *eventlog.Log, tag, version string) (isAfterCrash bool) {
 	e := eventlog.Event{Kind: eventlog.NodeEvent, Severity: eventlog.Info, Node: tag, Text: fmt.Sprintf("Node %s started", tag)}
 	if version != "" {
 		e.Text += " with version " + version
@@ -24,6 +24,7 @@ func RecordStart(events *eventlog.Log, tag, version string) {
 		e.Text += uncleanStartSuffix
 	}
 	events.Add(e)
+	return e.IsUncleanStart()
 }
 
 // RecordStop adds the clean shutdown of a node to its event log. No event may follow it.

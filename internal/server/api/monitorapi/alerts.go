@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/monitor/alert"
 	"github.com/rookerydb/rookery/internal/server/monitor/notification"
@@ -88,4 +89,12 @@ func alertScope(r *web.Request) string {
 		return ""
 	}
 	return r.DB.Name()
+}
+
+func (h *handler) deleteQuarantine(r *web.Request) error {
+	if err := h.server.Quarantine().Release(func(quarantine.Entry) bool { return true }); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
 }

@@ -174,6 +174,12 @@ func (h *handler) nodeRoutes() []web.Route {
 			Responses: []string{"200 application/zip", "200 PackageFiles"},
 		},
 		{
+			Method: "DELETE", Path: "/admin/quarantine", Permission: access.Operate,
+			Handler:   h.deleteQuarantine,
+			Summary:   "Lets background work on this node try the items again on which it has crashed.",
+			Responses: []string{"204"},
+		},
+		{
 			Method: "GET", Path: "/admin/debug/memory/stats", Permission: access.Operate,
 			Handler: h.getMemoryStats,
 			Summary: "Returns memory usage details.",

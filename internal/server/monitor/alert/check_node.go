@@ -24,6 +24,14 @@ func checkCrashLoop(e *evaluation) {
 	}
 }
 
+func checkItemQuarantined(e *evaluation) {
+	for _, s := range e.above(metrics.QuarantinedItems, 0) {
+		db, work := s.Labels[0], s.Labels[1]
+		e.report(db, work, "Node %s crashed repeatedly in %s of database %s, and has set aside %s%s",
+			e.node, work, db, count(s.Value, "item"), detail(s.Note))
+	}
+}
+
 func checkDiskLow(e *evaluation) {
 	free, ok := e.find(metrics.DiskFreeBytes)
 	size := e.get(metrics.DiskSizeBytes).Value

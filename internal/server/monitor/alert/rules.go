@@ -18,6 +18,7 @@ const (
 	ClockSkew           Name = "ClockSkew"
 	Conflicts           Name = "Conflicts"
 	CPUSaturated        Name = "CpuSaturated"
+	ItemQuarantined     Name = "ItemQuarantined"
 	CrashLoop           Name = "CrashLoop"
 	DataDamaged         Name = "DataDamaged"
 	DatabaseFailed      Name = "DatabaseFailed"
@@ -138,6 +139,14 @@ var rules = []Rule{
 		Cure: "Raise the limit of the container or service, or add memory. `rookery node memory URL` shows " +
 			"what uses it.",
 		Explains: []Name{CrashLoop, IndexStale, WriteStall},
+	},
+	{
+		Name: ItemQuarantined, Severity: Warning, scope: nodeScope, check: checkItemQuarantined,
+		Condition: "An index or a task skips a document or a message, or a periodic job does not run.",
+		Cause:     "The node crashed at least three times while it was processing that item.",
+		Cure: "Change the document, or give the node more memory. Then send `DELETE /admin/quarantine` to the node, " +
+			"and reset the index or retry the dead letter.",
+		Explains: []Name{CrashLoop},
 	},
 	{
 		Name: CrashLoop, Severity: Warning, scope: nodeScope, check: checkCrashLoop,

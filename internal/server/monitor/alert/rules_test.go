@@ -132,6 +132,8 @@ func TestRules_RaiseOnceAfterTheHoldAndClear(t *testing.T) {
 		series(metrics.PeerLinkUp, 0, "b:38888", "B"))
 	f(alert.LeaderUnstable, 0, "The leader changed 3 times in 5 minutes without a handover: B was silent.",
 		series(metrics.ClusterLeaderChangesTotal, 3, "B was silent"))
+	f(alert.ItemQuarantined, 0, "Node A crashed repeatedly in index Logs of database Shop, and has set aside 1 item: logs/1.",
+		series(metrics.QuarantinedItems, 1, "logs/1", "Shop", "index Logs"))
 	f(alert.CrashLoop, 0, "Node A started 3 times in 15 minutes after a crash or a kill: it used 2 GiB.",
 		series(metrics.RecentUncleanStarts, 3, ""), series(metrics.UncleanStartsTotal, 9, "it used 2 GiB"))
 	f(alert.ClockSkew, 10, "The clock of node B is 10s ahead of the clock of node C.",

@@ -94,6 +94,7 @@ const (
 	AlertActive Name = "alert_active"
 
 	// Inputs of alert rules that package notification measures.
+	QuarantinedItems        Name = "quarantined_items"
 	RecentUncleanStarts     Name = "recent_unclean_starts"
 	PeerLastReport          Name = "peer_last_report_timestamp_seconds"
 	DatabasePlannedAbsences Name = "database_planned_absences"

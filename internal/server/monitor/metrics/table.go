@@ -269,6 +269,10 @@ var mainDefinitions = []Definition{
 		Note: "the text of the alert",
 	},
 	{
+		Name: QuarantinedItems, Type: Gauge, Labels: []string{"database", "task"}, Internal: true,
+		Help: "Items that an index or a task skips, because the node crashed on them.",
+	},
+	{
 		Name: RecentUncleanStarts, Type: Gauge, Internal: true,
 		Help: "Starts after a crash or a kill in the last 15 minutes.",
 	},

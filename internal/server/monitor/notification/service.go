@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -42,6 +43,7 @@ type Options struct {
 	Events     *eventlog.Log
 	Hints      *alert.Hints
 	PageMemory *secret.Arena
+	Quarantine *quarantine.Registry // may be nil
 	// LastJoinRefusal returns the latest event about a refused join, or nil.
 	LastJoinRefusal func() *eventlog.Event
 	Root            fs.FS // has /proc; nil means that the address space is not monitored

@@ -3,6 +3,7 @@ package notification
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -11,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor/eventlog"
 	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 	"github.com/rookerydb/rookery/internal/server/monitor/sampler"
+	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
@@ -86,7 +88,27 @@ func (s *Service) readHints(out *metrics.Snapshot) {
 	s.opts.Hints.AddTo(out)
 }
 
+// readQuarantine adds a series for each index or task with quarantined items, which its note names.
+func (s *Service) readQuarantine(out *metrics.Snapshot) {
+	st := s.opts.Cluster.State()
+	ids := map[metrics.Labels][]string{}
+	for _, e := range s.opts.Quarantine.List() {
+		if _, ok := st.Database(e.Work.Database); !ok {
+			continue
+		}
+		if e.Work.IsEncrypted && e.Item.Version != 0 {
+			e.Item.ID = withhold.Placeholder
+		}
+		labels := metrics.Labels{e.Work.Database, e.Work.Name}
+		ids[labels] = append(ids[labels], e.Item.ID)
+	}
+	for labels, list := range ids {
+		out.Add(metrics.QuarantinedItems, metrics.Series{Labels: labels, Value: float64(len(list)), Note: strings.Join(list, ", ")})
+	}
+}
+
 func (s *Service) readNode(out *metrics.Snapshot) {
+	s.readQuarantine(out)
 	c := &s.opts.Config
 	for _, setting := range c.UnsafeSettings() {
 		out.Add(metrics.UnsafeSetting, metrics.Series{Labels: metrics.Labels{setting.Key}, Value: 1, Note: setting.Danger})
