@@ -64,6 +64,11 @@ groups:
         annotations:
           summary: "Available memory is low."
           description: "The memory limit is too small for the load, or other programs use the memory. Raise the limit of the container or service, or add memory. `rookery node memory URL` shows what uses it."
+      - alert: RookeryItemQuarantined
+        expr: rookery_alert_active{alert="ItemQuarantined",severity!="hint"}
+        annotations:
+          summary: "An index or a task skips a document or a message, or a periodic job does not run."
+          description: "The node crashed at least three times while it was processing that item. Change the document, or give the node more memory. Then send `DELETE /admin/quarantine` to the node, and reset the index or retry the dead letter."
       - alert: RookeryCrashLoop
         expr: rookery_alert_active{alert="CrashLoop",severity!="hint"}
         annotations:

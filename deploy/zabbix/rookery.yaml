@@ -431,6 +431,21 @@ zabbix_export:
               expression: 'last(/Rookery/rookery.alerts[LowMemory])>0'
               priority: WARNING
               description: "Available memory is low. The memory limit is too small for the load, or other programs use the memory. Raise the limit of the container or service, or add memory. `rookery node memory URL` shows what uses it."
+        - uuid: 8bf8482752fa4ee5b45e8540f2fb3c7d
+          name: Alerts ItemQuarantined
+          type: DEPENDENT
+          key: 'rookery.alerts[ItemQuarantined]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="ItemQuarantined",severity!="hint"}', function, count]
+          triggers:
+            - uuid: d86f17e1ff50456ea3aa6745e9f45734
+              name: RookeryItemQuarantined
+              expression: 'last(/Rookery/rookery.alerts[ItemQuarantined])>0'
+              priority: WARNING
+              description: "An index or a task skips a document or a message, or a periodic job does not run. The node crashed at least three times while it was processing that item. Change the document, or give the node more memory. Then send `DELETE /admin/quarantine` to the node, and reset the index or retry the dead letter."
         - uuid: 68513764c24a490f9971654110bdf758
           name: Alerts CrashLoop
           type: DEPENDENT

@@ -33,6 +33,9 @@
 // decides how long the loop waits between batches, and limits their memory. Between batches, the
 // loop builds the compounds (compounds.go) and columns that frequent queries need.
 //
+// Batches reserve from the node's memory budget (memory.go). One that is too large shrinks to a single
+// item, which is committed in steps, or finally becomes an indexing error (split.go).
+//
 // A new index on many documents sorts its terms before it writes them (bulk_build.go), so that the
 // cost of the build is linear.
 //

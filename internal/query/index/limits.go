@@ -30,6 +30,8 @@ const (
 	stepBytesPerTerm  = 16 << 10
 	stepSizeMax       = 1 << 19
 	stepsAfterFailure = 8
+	// stepCopyBytesPerTerm is the most that a step may copy for each term that it changes.
+	stepCopyBytesPerTerm = 32 << 10
 	// The map of an auto-index reserves valueBytes for each value, for valuesPerReservation at a time.
 	valueBytes           = 96
 	valuesPerReservation = 1024

@@ -24,7 +24,7 @@ func TestIndex_SkipsDocumentAfterRepeatedCrashes(t *testing.T) {
 				o.Quarantine = registry
 				o.Fanout.Notify = func(_, id string, _ int) {
 					if id == "fatal" {
-						crashed.CompareAndSwap(nil, fs.AfterCrash(memfs.KILLMODE, 0))
+						crashed.CompareAndSwap(nil, fs.AfterCrash(memfs.AllWritten, 0))
 					}
 				}
 			})

@@ -190,6 +190,10 @@ func (t *linkTransition) writeItem(tx *storage.WriteTx, meter *pacing.Meter, siz
 		_, err = links.Delete([]byte(refs.id))
 		return size, err
 	}
+	if len(list) > stepBytesPerTerm { // The list cannot be split, and must not take the room of the referrers.
+		tx.LiftLimits()
+		size = 0
+	}
 	return size, links.Put([]byte(refs.id), list)
 }
 

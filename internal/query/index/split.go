@@ -74,7 +74,7 @@ func (b *batch) beginSteps(ctx context.Context) error {
 // runTransition commits the steps of t. The pages that a step changes cannot be predicted, so the
 // steps grow until one fails.
 func (b *batch) runTransition(ctx context.Context, t transition) error {
-	size := int(max(1, b.x.env.TxBytesMax()/stepBytesPerTerm))
+	size := max(b.stepSizeMin(), int(b.x.env.TxBytesMax()/stepBytesPerTerm))
 	for stepsUntilGrowth := 0; !t.Done(); stepsUntilGrowth-- {
 		if err := errors.Join(ctx.Err(), b.x.releaseStep()); err != nil {
 			return err
@@ -83,7 +83,7 @@ func (b *batch) runTransition(ctx context.Context, t transition) error {
 		case err == nil && stepsUntilGrowth <= 0:
 			size = min(2*size, stepSizeMax)
 		case err == nil:
-		case isTooLarge(err) && size > 1:
+		case isTooLarge(err) && size > b.stepSizeMin():
 			size /= 2
 			stepsUntilGrowth = stepsAfterFailure
 		default:
@@ -93,11 +93,16 @@ func (b *batch) runTransition(ctx context.Context, t transition) error {
 	return nil
 }
 
+// stepSizeMin bounds the number of steps, because each of them copies all entries of the item.
+func (b *batch) stepSizeMin() int {
+	return int(max(1, b.x.meter.Bytes(pacing.Entries)/stepCopyBytesPerTerm))
+}
+
 func (b *batch) commitStep(ctx context.Context, t transition, size int) error {
 	x := b.x
 	groups, stats, failures := b.nextProgress.groups, b.stats, slices.Clone(b.failures)
 	err := x.env.Update(func(tx *storage.WriteTx) error {
-		if size == 1 { // Only the meter limits what cannot be split, such as the result of one group.
+		if size <= b.stepSizeMin() { // Only the meter limits what cannot be split, such as the result of one group.
 			tx.LiftLimits()
 		}
 		x.lastChange.Store(uint64(tx.SnapshotNo())) // see batch.commit

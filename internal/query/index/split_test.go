@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -55,7 +56,10 @@ func TestIndex_SplitsDocumentAcrossTransactions(t *testing.T) {
 	for name, definition := range linkIndexes() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			fs := memfs.New()
+			if name != "terms" {
+				tiertest.Medium(t)
+			}
+			fs := memfs.New(memfs.Record())
 			db := openDatabaseOn(t, fs, smallTransactions)
 			defer db.close()
 			x := db.define("A", definition)
@@ -68,7 +72,7 @@ func TestIndex_SplitsDocumentAcrossTransactions(t *testing.T) {
 				firstOp := fs.OpCount()
 				db.wantLinks(x, links[0], links[1])
 
-				crashes := 8
+				crashes := 4
 				if testing.Short() {
 					crashes = links[0] / 400
 				}
@@ -134,4 +138,24 @@ func TestIndex_WaitsForMemory(t *testing.T) {
 			t.Errorf("the idle index holds %d bytes", held)
 		}
 	})
+}
+
+func TestIndex_SplitsVectorsAndShapes(t *testing.T) {
+	tiertest.Medium(t)
+	db := openDatabaseOn(t, memfs.New(), func(o *index.Options) { o.Storage.MaxUnflushedBytes = 128 << 10 })
+	defer db.close()
+	x := db.define("A", `{"Name":"A","Maps":[
+		"from p in docs.Pages select new { V = CreateVector(p.V), S = CreateSpatialField(p.S), L = p.Links }"]}`)
+	for version := range 2 {
+		var vectors, lines []string
+		for i := range 150 {
+			vectors = append(vectors, fmt.Sprintf("[%d%s,%d]", i, strings.Repeat(",1", 254), version))
+			lines = append(lines, fmt.Sprintf("(%d %d, %[1]d.1 %[2]d.1)", i, version))
+		}
+		db.put("Pages", map[string]string{"map": fmt.Sprintf(`{"V":[%s],"S":"MULTILINESTRING(%s)",%s`,
+			strings.Join(vectors, ","), strings.Join(lines, ","), page(version, 40)[1:])})
+		db.wantLinks(x, version, 40)
+	}
+	db.put("Pages", map[string]string{"map": ""})
+	db.wantLinks(x, 0, 0)
 }

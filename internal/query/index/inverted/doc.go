@@ -34,6 +34,7 @@
 // Package vector stores and searches the vectors of rows; see vector_field.go and nearest.go.
 //
 // During a bulk build (bulk_build.go), Flush writes the terms to sorted runs instead of their tree.
+// A Transition (transition.go) spreads a large document over several transactions.
 //
 // The package knows nothing about stored documents, index definitions or RQL. Its only lock is
 // Tuner.mu, and it starts no goroutines.
