@@ -53,7 +53,7 @@ type Options struct {
 	// Quarantine tracks the items on which background work has crashed the node. It may be nil.
 	Quarantine *quarantine.Registry
 	// PlannedBytesMax limits what the patches of one Batch write in total. All of it is in memory
-	// before the transaction starts. Zero means that only the time of the scripts limits it.
+	// before the transaction starts. Zero means that only the caller's memory account limits it.
 	PlannedBytesMax int64
 	// TrainAfterDocuments is the number of documents of a compressed collection that are sampled
 	// before a dictionary is trained; see compression.Options. The default is 1024.

@@ -3,6 +3,7 @@ package database
 import (
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database/writeset"
 )
 
@@ -21,12 +22,13 @@ func WriteInParts[T any](items []T, write func(part []T) error) error {
 		count = min(count, len(items))
 		err := write(items[:count])
 		output, exceedsOutputLimit := errors.AsType[*PatchOutputError](err)
+		_, exceedsMemory := errors.AsType[*memory.LimitError](err)
 		switch {
 		case err == nil:
 			items = items[count:]
 		case count > 1 && exceedsOutputLimit:
 			count = max(output.Position, 1)
-		case count > 1 && ExceedsStrictLimit(err):
+		case count > 1 && (exceedsMemory || ExceedsStrictLimit(err)):
 			count /= 2
 		default:
 			return err

@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -26,6 +27,7 @@ type Patch struct {
 	plan         *patch.Plan      // made in advance, or by the writer if there was no valid plan
 	planErr      error            // why planning in advance failed
 	schemaErr    error            // a violation in that plan, which only a dry run reports
+	memoryBytes  int64            // what plan uses of the command's workspace
 	writerBudget *patch.PlanState // the time budget in the writer, shared by all patches of one command
 }
 
@@ -51,14 +53,19 @@ func asPlanner(cmd Command) (planner, bool) {
 // writer's turn, in which case the writer runs them again itself. If that takes too long, the
 // command fails in the writer, and doPlanned plans it again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
+	run := newPlannedRun(ctx)
+	defer run.finish(cmd)
 	for attempt := 1; ; attempt++ {
-		planningBudget := patch.PlanState{TimeLeft: scriptsTimeMax}
-		writerBudget := patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true}
-		if err := p.makePlan(ctx, db, &planningBudget, &writerBudget); err != nil {
-			return err
-		}
-		err := db.commit(ctx, cmd)
-		releasePlans(cmd)
+		err := run.retryWithMemory(ctx, func() error {
+			defer forEachPatch(cmd, (*Patch).releasePlan)
+			if err := p.makePlan(ctx, db, &run.planning, &run.writer); err != nil {
+				return err
+			}
+			if err := run.reserveCommit(cmd); err != nil {
+				return err
+			}
+			return db.commit(ctx, cmd)
+		})
 		slow, isSlow := errors.AsType[*SlowPatchError](err)
 		if !isSlow {
 			return err
@@ -70,33 +77,102 @@ func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	}
 }
 
-// releasePlans releases the plans of the patches in cmd, which has been committed or rejected.
-func releasePlans(cmd Command) {
-	switch cmd := cmd.(type) {
-	case *Patch:
-		if cmd.plan != nil {
-			cmd.plan.Release()
-			cmd.plan = nil
+// plannedRun holds the time and the memory of a command with scripts.
+type plannedRun struct {
+	planning, writer patch.PlanState
+	memory           script.Workspace
+}
+
+func newPlannedRun(ctx context.Context) *plannedRun {
+	return &plannedRun{memory: script.NewWorkspace(memory.FromContext(ctx))}
+}
+
+// retryWithMemory calls attempt with new budgets. Neither scripts nor the writer can wait for memory, so
+// if attempt lacks some, retryWithMemory waits for it while it holds none, and calls attempt again.
+func (r *plannedRun) retryWithMemory(ctx context.Context, attempt func() error) error {
+	for {
+		r.memory.Rewind(0)
+		r.planning = patch.PlanState{TimeLeft: scriptsTimeMax, Memory: &r.memory}
+		r.writer = patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true, Memory: &r.memory}
+		err := attempt()
+		r.planning = patch.PlanState{} // It refers to the planned documents.
+		if !r.memory.IsShort() || !memory.IsBusy(err) {
+			return err
 		}
-	case *Batch:
-		for _, inner := range cmd.Commands {
-			releasePlans(inner)
+		r.memory.Rewind(0)
+		if err := r.memory.Wait(ctx); err != nil {
+			return err
 		}
 	}
+}
+
+// reserveCommit reserves the second half of CommitBytes, as far as the account's limit allows. Documents
+// are often compressed in the writer, so only the first half is a reason to refuse them; see runScript.
+func (r *plannedRun) reserveCommit(cmd Command) error {
+	var n int64
+	forEachPatch(cmd, func(c *Patch) {
+		if c.plan != nil {
+			n += CommitBytes(c.plan.StoredBytes()) / 2
+		}
+	})
+	err := r.memory.UseBriefly(n)
+	if err != nil && !memory.IsBusy(err) {
+		return r.memory.UseBriefly(r.memory.AvailableBytes())
+	}
+	return err
+}
+
+// finish releases the memory, except that of documents in the outcomes, which lasts as long as the request.
+func (r *plannedRun) finish(cmd Command) {
+	var n int64
+	forEachPatch(cmd, func(c *Patch) { n += int64(len(c.Out.Modified) + len(c.Out.Original)) })
+	r.memory.Rewind(n)
+	r.memory.Trim()
+}
+
+func forEachPatch(cmd Command, fn func(*Patch)) {
+	switch cmd := cmd.(type) {
+	case *Patch:
+		fn(cmd)
+	case *Batch:
+		for _, inner := range cmd.Commands {
+			forEachPatch(inner, fn)
+		}
+	}
+}
+
+// releasePlan releases the plan of a patch that has been committed or rejected.
+func (c *Patch) releasePlan() {
+	if c.plan != nil {
+		c.plan.Release()
+		c.plan = nil
+	}
+}
+
+// runScript replaces c.plan with a plan for tx, and accounts for it and for half of its commit.
+func (c *Patch) runScript(ctx context.Context, tx storage.Tx, state *patch.PlanState) error {
+	othersBytes := state.Memory.UsedBytes() - c.memoryBytes
+	state.Memory.Rewind(othersBytes)
+	c.plan, c.memoryBytes = nil, 0
+	plan, err := c.runner.Plan(ctx, tx, &c.In, state)
+	state.Memory.Rewind(othersBytes)
+	if err != nil {
+		return err
+	}
+	n := plan.RetainedBytes() + CommitBytes(plan.StoredBytes())/2
+	if err := state.Memory.Use(n); err != nil {
+		return err
+	}
+	c.plan, c.memoryBytes = plan, n
+	return nil
 }
 
 // makePlan runs the script on the newest snapshot. It records the planned document writes in
 // planningBudget, so that later patches of the same Batch see them.
 func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
 	c.runner, c.writerBudget = &db.patches, writerBudget
-	c.plan = nil
-	c.planErr = db.View(func(tx *storage.ReadTx) error {
-		plan, err := c.runner.Plan(ctx, tx, &c.In, planningBudget)
-		if err == nil {
-			c.plan = plan
-		}
-		return err
-	})
+	c.plan, c.memoryBytes = nil, 0
+	c.planErr = db.View(func(tx *storage.ReadTx) error { return c.runScript(ctx, tx, planningBudget) })
 	if c.planErr != nil {
 		return c.planErr
 	}
@@ -107,10 +183,13 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 
 // DryRunPatch sets c.Out to what the patch would do, without writing anything.
 func (db *DB) DryRunPatch(ctx context.Context, c *Patch) error {
-	if err := c.makePlan(ctx, db, &patch.PlanState{TimeLeft: scriptsTimeMax}, nil); err != nil {
+	run := newPlannedRun(ctx)
+	defer run.finish(c)
+	if err := run.retryWithMemory(ctx, func() error { return c.makePlan(ctx, db, &run.planning, nil) }); err != nil {
 		return err
 	}
 	c.Out = c.plan.Outcome()
+	c.plan = nil
 	return c.schemaErr
 }
 
@@ -134,12 +213,9 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // replan runs the script on the current state in the writer, which blocks all other writes. If the
 // writer's budget runs out, replan returns a *SlowPatchError, which makes doPlanned try again.
 func (c *Patch) replan(tx *storage.WriteTx) error {
-	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.writerBudget)
+	err := c.runScript(context.Background(), tx, c.writerBudget)
 	if err != nil && c.writerBudget.TimeLeft <= 0 {
 		return &SlowPatchError{ID: c.In.ID, planErr: c.planErr}
-	}
-	if err == nil {
-		c.plan = plan
 	}
 	return err
 }
@@ -199,7 +275,7 @@ func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 func isPermanentScriptError(err error) bool {
 	_, isParse := errors.AsType[*script.ParseError](err)
 	_, isLimit := errors.AsType[*script.LimitError](err)
-	return isParse || isLimit
+	return isParse || isLimit || memory.IsRefusal(err)
 }
 
 // PatchOutputError reports that the patches of a Batch would write too much. Nothing was written.

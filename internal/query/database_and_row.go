@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"io"
 	"strconv"
 	"time"
 
@@ -43,8 +44,9 @@ type Row struct {
 	Spatial      *Spatial // set if the result is ordered by distance
 	RawJSON      []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
-	indexRow       uint64 // the number of the index entry; see inverted.Hit.Row
-	officialClient bool   // see Page.OfficialClient; set only if FoundByIndex is
+	spooled        *io.SectionReader // the part of a long facet or suggestion that precedes RawJSON
+	indexRow       uint64            // the number of the index entry; see inverted.Hit.Row
+	officialClient bool              // see Page.OfficialClient; set only if FoundByIndex is
 }
 
 // StoredFields gives access to the fields that an index stores with an entry, which can be read

@@ -3,7 +3,6 @@ package query
 import (
 	"github.com/zeebo/xxh3"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
@@ -32,7 +31,11 @@ func (r *Result) acceptIfDistinct(row *Row) (bool, error) {
 	if s.text, _, err = (projectedRow{r.plan.selection}).append(s.text[:0], p); err != nil {
 		return false, err
 	}
-	return s.add()
+	isNew, err := s.add()
+	if isNew {
+		err = r.reserve(mapEntryBytes)
+	}
+	return isNew, err
 }
 
 // add adds the row in s.text to the set and reports whether it is new.
@@ -50,10 +53,6 @@ func (s *distinctSet) add() (bool, error) {
 	hash := xxh3.Hash128(s.key)
 	if s.hashes[hash] {
 		return false, nil
-	}
-	if len(s.hashes) == distinctMax {
-		return false, fault.Errorf(fault.TooLarge,
-			"select distinct matches more than %d distinct rows: narrow the query, or remove distinct", distinctMax)
 	}
 	if s.hashes == nil {
 		s.hashes = map[xxh3.Uint128]bool{}

@@ -27,12 +27,3 @@ func (e *UnknownSorterError) Error() string {
 // ParameterError reports a query parameter that has no value, or whose value is invalid where it is
 // used.
 type ParameterError = condition.ParameterError
-
-// TooManyIDsError reports that "order by id() desc" matches more IDs than can be held in memory.
-type TooManyIDsError struct{ Max int }
-
-func (e *TooManyIDsError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *TooManyIDsError) Error() string {
-	return fmt.Sprintf("more than %d ids to order by id() desc: narrow the query with startsWith(id(), …), or order ascending", e.Max)
-}

@@ -1,12 +1,12 @@
 package query
 
 import (
-	"cmp"
+	"encoding/binary"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/sortkey"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
@@ -17,114 +17,107 @@ type facetBucket struct {
 }
 
 func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error) {
-	buckets, err := f.computeBuckets(matches)
-	if err != nil {
-		return dst, err
-	}
-	if f.field != "" {
-		info, err := r.db.Index.Reader.Field(f.field)
-		if err != nil {
-			return dst, err
-		}
-		for i := range buckets {
-			buckets[i].text = info.DisplayText(buckets[i].text)
-		}
-	}
-	r.includeFacetTerms(f.field, buckets)
-	page := buckets[min(f.valuesOffset, len(buckets)):]
-	rest := page[min(f.valuesMax, len(page)):]
-	page = page[:len(page)-len(rest)]
+	const remainingTerms = `],"RemainingTerms":[`
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), f.name)
 	dst = append(dst, `,"Values":[`...)
-	for i, v := range page {
-		for j := range f.aggregations {
-			if i+j > 0 {
-				dst = append(dst, ',')
+	position, remainingCount, remainingHits := -f.valuesOffset, 0, 0 // The page starts at position 0.
+	err := f.visitBuckets(r, matches, func(b facetBucket) (err error) {
+		switch {
+		case position < 0:
+		case position < f.valuesMax:
+			for i := range f.aggregations {
+				dst = f.aggregations[i].appendJSON(appendComma(dst, position+i), &b)
 			}
-			dst = f.aggregations[j].appendJSON(dst, &v)
+		default:
+			if remainingCount == 0 {
+				dst = append(dst, remainingTerms...)
+			}
+			if f.includeRemaining {
+				dst = jsondoc.AppendString(appendComma(dst, remainingCount), b.text)
+			}
+			remainingCount++
+			remainingHits += b.Rows
 		}
-	}
-	dst = append(dst, `],"RemainingTerms":[`...)
-	remainingHits := 0
-	for i, v := range rest {
-		remainingHits += v.Rows
-		if !f.includeRemaining {
-			continue
-		}
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = jsondoc.AppendString(dst, v.text)
-	}
-	dst = strconv.AppendInt(append(dst, `],"RemainingTermsCount":`...), int64(len(rest)), 10)
-	dst = strconv.AppendInt(append(dst, `,"RemainingHits":`...), int64(remainingHits), 10)
-	return append(dst, '}'), nil
-}
-
-// computeBuckets returns the buckets of the facet. Ranges are in query order, and terms in the
-// order f.order. The bucket of null is labeled "NULL", the same string as noUpperBound.
-func (f *facet) computeBuckets(matches *inverted.Result) ([]facetBucket, error) {
-	if f.field == "" {
-		return f.computeRangeBuckets(matches)
-	}
-	buckets, err := matches.Buckets(f.field, f.aggregatedFields...)
-	if err != nil {
-		return nil, err
-	}
-	result := make([]facetBucket, len(buckets))
-	for i, b := range buckets {
-		result[i] = facetBucket{b.Text, b}
-		if b.Null {
-			result[i].text = noUpperBound
-		}
-	}
-	slices.SortStableFunc(result, func(a, b facetBucket) int {
-		byText := strings.Compare(a.text, b.text)
-		switch f.order {
-		case "ValueDesc":
-			return -byText
-		case "CountAsc":
-			return cmp.Or(cmp.Compare(a.Rows, b.Rows), byText)
-		case "CountDesc":
-			return cmp.Or(cmp.Compare(b.Rows, a.Rows), byText)
-		}
-		return byText
+		position++
+		dst, err = r.spoolSummary(dst)
+		return err
 	})
-	return result, nil
+	if remainingCount == 0 {
+		dst = append(dst, remainingTerms...)
+	}
+	dst = strconv.AppendInt(append(dst, `],"RemainingTermsCount":`...), int64(remainingCount), 10)
+	dst = strconv.AppendInt(append(dst, `,"RemainingHits":`...), int64(remainingHits), 10)
+	return append(dst, '}'), err
 }
 
-func (f *facet) computeRangeBuckets(matches *inverted.Result) ([]facetBucket, error) {
+// visitBuckets calls visit with the buckets of the facet. Ranges are in query order, and terms in the
+// order f.order. If the include clause names the facet's field, its terms are included as document IDs.
+func (f *facet) visitBuckets(r *Result, matches *inverted.Result, visit func(facetBucket) error) error {
+	if f.field == "" {
+		return f.visitRangeBuckets(matches, visit)
+	}
+	info, err := r.db.Index.Reader.Field(f.field)
+	if err != nil {
+		return err
+	}
+	isIncluded := r.plan.includes != nil &&
+		slices.ContainsFunc(r.plan.includes.documents, func(ref reference) bool { return ref.Label == f.field })
+	for b, err := range matches.Buckets(f.field, f.appendBucketKey, f.aggregatedFields...) {
+		if err != nil {
+			return err
+		}
+		text := info.DisplayText(bucketLabel(b))
+		if isIncluded {
+			r.included.addID(text)
+			r.included.addID(b.Text) // IDs distinguish σ from ς, and terms do not.
+		}
+		if err := visit(facetBucket{text, *b}); err != nil {
+			return err
+		}
+	}
+	return r.included.err
+}
+
+// bucketLabel returns the text of b. The bucket of null is labeled "NULL", the same string as noUpperBound.
+func bucketLabel(b *inverted.Bucket) string {
+	if b.Null {
+		return noUpperBound
+	}
+	return b.Text
+}
+
+func (f *facet) appendBucketKey(dst []byte, b *inverted.Bucket) []byte {
+	switch f.order {
+	case "ValueDesc":
+		start := len(dst)
+		dst = sortkey.AppendString(dst, bucketLabel(b))
+		for i := start; i < len(dst); i++ {
+			dst[i] = ^dst[i]
+		}
+		return dst
+	case "CountAsc":
+		dst = binary.BigEndian.AppendUint32(dst, uint32(b.Rows))
+	case "CountDesc":
+		dst = binary.BigEndian.AppendUint32(dst, ^uint32(b.Rows))
+	}
+	return append(dst, bucketLabel(b)...)
+}
+
+func (f *facet) visitRangeBuckets(matches *inverted.Result, visit func(facetBucket) error) error {
 	ranges := f.ranges
 	if len(ranges) == 0 {
 		ranges = []facetRange{{allResultsFacet, inverted.All{}}}
 	}
-	result := make([]facetBucket, len(ranges))
-	for i, rng := range ranges {
+	for _, rng := range ranges {
 		b, err := matches.Bucket(rng.query, f.aggregatedFields...)
+		if err == nil {
+			err = visit(facetBucket{rng.text, b})
+		}
 		if err != nil {
-			return nil, err
-		}
-		result[i] = facetBucket{rng.text, b}
-	}
-	return result, nil
-}
-
-// includeFacetTerms treats the terms of a facet as document IDs and includes those documents, if
-// the include clause names the facet's field.
-func (r *Result) includeFacetTerms(field string, buckets []facetBucket) {
-	includes := r.plan.includes
-	if includes == nil || field == "" {
-		return
-	}
-	for i := range includes.documents {
-		if includes.documents[i].Label != field {
-			continue
-		}
-		for _, v := range buckets {
-			r.included.addID(v.text)
-			r.included.addID(v.Text) // IDs distinguish σ from ς, and terms do not.
+			return err
 		}
 	}
+	return nil
 }
 
 // appendJSON appends the count and the aggregates of one bucket.

@@ -157,6 +157,10 @@ func (r *Result) applyFilter() error {
 		}
 		return err
 	})
+	if s := r.projector.distinct; s != nil && err == nil {
+		r.memory.Shrink(int64(len(s.hashes)) * mapEntryBytes)
+		r.projector.distinct = nil
+	}
 	r.filtered, r.Total = matches, matches.total
 	return err
 }

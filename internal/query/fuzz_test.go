@@ -60,7 +60,7 @@ func FuzzRows(f *testing.F) {
 					t.Fatalf("got the row %s (%v), want a JSON object", item, err)
 				}
 			}
-			_, err = r.IncludedDocuments()
+			_, err = includedDocuments(r)
 			return err
 		})
 		if kind := fault.Of(err); err != nil && kind != fault.Invalid && kind != fault.TooLarge && kind != fault.Timeout {

@@ -81,7 +81,7 @@ func (pl *planner) planGrouping(g *groupScope, q *rql.Query, where, filter []rql
 		})
 	}
 	plan.input.series = pl.series
-	plan.table.Roots, plan.table.BytesMax = len(plan.roots), groupBytesMax
+	plan.table.Roots = len(plan.roots)
 	return plan
 }
 
@@ -175,7 +175,10 @@ func (i itemOperand) Exists(r *binding.Row) bool {
 func (r *Result) computeGroups() (int64, error) {
 	plan := r.plan.grouping
 	in := newResult(r.ctx, plan.input, r.tx, r.db, Page{Size: allRows, OfficialClient: r.page.OfficialClient})
-	table := reduce.NewTable(plan.table)
+	defer in.Close()
+	options := plan.table
+	options.Reserve = in.reserve
+	table := reduce.NewTable(options)
 	if err := in.addToTable(plan, table); err != nil {
 		return 0, err
 	}
@@ -188,6 +191,9 @@ func (r *Result) computeGroups() (int64, error) {
 		if err != nil {
 			return 0, fmt.Errorf("compute a group: %w", err)
 		}
+		size := int64(cap(result) + mapEntryBytes) // The table has reserved it.
+		r.memory.ForceGrow(size)
+		in.memory.Shrink(size)
 		r.groups = append(r.groups, result)
 	}
 	return int64(len(r.groups)), nil

@@ -196,6 +196,7 @@ func (r *Result) probeLoads(source string) ([]string, error) {
 		tx = clone
 	}
 	probe := newResult(r.ctx, plan, tx, r.db, Page{})
+	defer probe.Close()
 	collections := make([]string, len(plan.loads))
 	probed := 0
 	for row, err := range probe.candidates() {

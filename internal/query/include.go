@@ -3,10 +3,12 @@ package query
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/docref"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -100,11 +102,32 @@ type includeSet struct {
 	// unresolved holds the paths that have no value in the current row's document. They may refer
 	// to fields of the projection instead.
 	unresolved []*reference
+
+	owner  *Result // nil if the memory is not accounted for
+	memory memory.Reservation
+	err    error // why the set is incomplete
+}
+
+func (r *Result) resetIncludes(account *memory.Account) {
+	r.included.memory.Release()
+	r.included = includeSet{owner: r, memory: account.NewReservation()}
+}
+
+// reserve reports whether the set may grow by an element with n bytes of strings.
+func (s *includeSet) reserve(n int) bool {
+	switch size := int64(includeBytes + n); {
+	case s.owner == nil || s.err != nil:
+	case s.owner.isInScript:
+		s.err = s.memory.TryGrow(size)
+	default:
+		s.err = s.memory.Grow(s.owner.ctx, size)
+	}
+	return s.err == nil
 }
 
 func (s *includeSet) addID(id string) {
 	key := fold(id)
-	if key == "" || s.seenIDs[key] {
+	if key == "" || s.seenIDs[key] || !s.reserve(len(id)) {
 		return
 	}
 	if s.seenIDs == nil {
@@ -124,7 +147,7 @@ func (s *includeSet) truncateIDs(n int) {
 
 // addCompareExchangeKey adds the key of a compare-exchange value, unless it is empty.
 func (s *includeSet) addCompareExchangeKey(key string) {
-	if key != "" && !slices.Contains(s.compareExchangeKeys, key) {
+	if key != "" && !slices.Contains(s.compareExchangeKeys, key) && s.reserve(len(key)) {
 		s.compareExchangeKeys = append(s.compareExchangeKeys, key)
 	}
 }
@@ -160,7 +183,10 @@ func (r *Result) collectIncludes(row *Row) error {
 	if err := p.collectSeries(includes.series); err != nil {
 		return err
 	}
-	return p.collectRevisions(includes.revisions)
+	if err := p.collectRevisions(includes.revisions); err != nil {
+		return err
+	}
+	return r.included.err
 }
 
 // forEachReferencedID calls fn with each ID that f produces, and reports whether f has any values.
@@ -237,26 +263,29 @@ type IncludedDocument struct {
 	Conflicted bool // the document is in conflict, and only its ID and change vector are set
 }
 
-// IncludedDocuments returns the documents that the include clause and scripts requested for the
-// rows read so far, without duplicates and in order of first appearance. IDs without a document are
-// skipped. Document.Data points into pages and is valid until the transaction ends.
-func (r *Result) IncludedDocuments() ([]IncludedDocument, error) {
-	var docs []IncludedDocument
-	for _, id := range r.included.ids {
-		doc, ok, err := r.store.Get(r.tx, id)
-		if c, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
-			doc = docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}
-			docs = append(docs, IncludedDocument{Document: doc, Conflicted: true})
-			continue
+// IncludedDocuments yields the documents that the include clause and scripts requested for the rows
+// read so far, without duplicates and in order of first appearance. IDs without a document are
+// skipped. Document.Data is valid until the next document is requested. It stops at the first error.
+func (r *Result) IncludedDocuments() iter.Seq2[IncludedDocument, error] {
+	return func(yield func(IncludedDocument, error) bool) {
+		if err := r.included.err; err != nil {
+			yield(IncludedDocument{}, err)
+			return
 		}
-		if err != nil {
-			return nil, fmt.Errorf("include document %q: %w", id, err)
-		}
-		if ok {
-			docs = append(docs, IncludedDocument{Document: doc})
+		for _, id := range r.included.ids {
+			doc, ok, err := r.store.Get(r.tx, id)
+			c, inConflict := errors.AsType[*docstore.InConflictError](err)
+			if inConflict {
+				doc = docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}
+			} else if err != nil {
+				yield(IncludedDocument{}, fmt.Errorf("include document %q: %w", id, err))
+				return
+			}
+			if (ok || inConflict) && !yield(IncludedDocument{Document: doc, Conflicted: inConflict}, nil) {
+				return
+			}
 		}
 	}
-	return docs, nil
 }
 
 // Included holds the included data other than documents. Each list is nil if the query requests

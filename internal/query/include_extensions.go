@@ -62,6 +62,9 @@ func (pl *planner) stringArgs(values []rql.Value) []string {
 func (s *includeSet) addCounters(id string, names []string) {
 	i, ok := s.counterIndex[id]
 	if !ok {
+		if !s.reserve(2*len(id) + mapEntryBytes) {
+			return
+		}
 		if s.counterIndex == nil {
 			s.counterIndex = map[string]int{}
 		}
@@ -200,7 +203,7 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 			return err
 		}
 	}
-	if s := &p.r.included; !s.hasSeries[part] {
+	if s := &p.r.included; !s.hasSeries[part] && s.reserve(2*includeBytes+len(id)) {
 		if s.hasSeries == nil {
 			s.hasSeries = map[IncludedSeries]bool{}
 		}
@@ -291,7 +294,7 @@ func (p *projector) addRevision(in IncludedRevision, exists bool) {
 	isSame := func(other IncludedRevision) bool {
 		return other.Before == in.Before && other.Revision.ChangeVector == in.Revision.ChangeVector
 	}
-	if exists && !slices.ContainsFunc(p.r.included.revisions, isSame) {
+	if exists && !slices.ContainsFunc(p.r.included.revisions, isSame) && p.r.included.reserve(documentBytes+len(in.Revision.Data)) {
 		p.r.included.revisions = append(p.r.included.revisions, in)
 	}
 }

@@ -35,7 +35,7 @@ func (d *testDatabase) runIncludes(t testing.TB, text, params string) (ids []str
 				return err
 			}
 		}
-		docs, err := r.IncludedDocuments()
+		docs, err := includedDocuments(r)
 		for _, doc := range docs {
 			ids = append(ids, doc.ID)
 		}

@@ -1,9 +1,5 @@
 package query
 
-// sortedIDsMax limits the number of IDs that are held in memory to yield them in descending order:
-// about 64 MiB with 40-byte IDs.
-const sortedIDsMax = 1 << 20
-
 // fieldsMax limits the number of fields that a query can require of an auto-index. Every write to
 // the collection pays for each field.
 const fieldsMax = 200
@@ -11,11 +7,12 @@ const fieldsMax = 200
 // relatedCacheMax limits the related documents that a query caches to avoid repeated lookups.
 const relatedCacheMax = 1024
 
-// relatedCacheBytesMax limits the total size of the related documents that one query caches.
-const relatedCacheBytesMax = 16 << 20
-
-// distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
-const distinctMax = 1 << 20
+// relatedCacheBytesMax limits the total size of the related documents that one query caches. They
+// also take at most 1/relatedCacheShare of the limit of its account.
+const (
+	relatedCacheBytesMax = 16 << 20
+	relatedCacheShare    = 128
+)
 
 // initialStepBudgetRuns is a query's initial budget of script execution steps, as a multiple of the
 // limit for one run (see Result.runScript). It lets some rows exceed that limit, as long as most do
@@ -38,12 +35,21 @@ const batchIncludedBytesMax = 16 << 20
 // fails on the first document instead.
 const checkedCallsMax = 64
 
-// sortBytesMax limits the memory of a sort without an index: about 400,000 rows. A sort with a limit
-// holds only twice the rows up to the end of its page. groupBytesMax limits the memory of the groups
-// that a query computes: about 150,000 with one aggregate.
+// keptDocumentBytesMax limits the documents that a query by IDs keeps from counting them. It reads the
+// others again.
+const keptDocumentBytesMax = 512 << 10
+
+// outputChunkBytes is the size of the pieces in which long output is moved and accounted for.
+const outputChunkBytes = 16 << 10
+
+// Estimates of memory, each with room for its container to grow.
 const (
-	sortBytesMax  = 64 << 20
-	groupBytesMax = 64 << 20
+	documentBytes = 384 // a docstore.Document without its body
+	mapEntryBytes = 56  // an entry with a key of two words
+	includeBytes  = 96  // an element of an includeSet, without its strings
+	wordBytes     = 320 // a name or a value in the text of a query
+	listItemBytes = 192 // a value in a parameter
+	textCopies    = 3   // of the bytes of both
 )
 
 // ambiguousNamesMax limits the names of one query for which the planner asks whether they are stored.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -52,6 +53,7 @@ func (p *projector) load() error {
 	}
 	for i := range items {
 		l := &p.slots.Loaded[i]
+		clear(l.Documents)
 		l.Documents, l.IsArray = l.Documents[:0], items[i].array
 		var loadErr error
 		items[i].forEachID(p, func(v jsondoc.Value) bool {
@@ -61,6 +63,7 @@ func (p *projector) load() error {
 			var doc *docstore.Document
 			if doc, loadErr = p.r.loadRelated(v.Str()); doc != nil {
 				l.Documents = append(l.Documents, *doc)
+				loadErr = p.r.reserveForRow(documentBytes)
 			}
 			return loadErr == nil && (items[i].array || doc == nil)
 		})
@@ -97,7 +100,12 @@ func (r *Result) loadRelated(id string) (*docstore.Document, error) {
 	if ok {
 		found = &doc
 	}
-	if r.relatedCache == nil || len(r.relatedCache) >= relatedCacheMax || r.relatedCacheBytes >= relatedCacheBytesMax {
+	if err := r.reserveForRow(len(doc.Data)); err != nil {
+		return nil, err
+	}
+	isFull := len(r.relatedCache) >= relatedCacheMax ||
+		int64(r.relatedCacheBytes) >= min(relatedCacheBytesMax, memory.FromContext(r.ctx).BytesMax()/relatedCacheShare)
+	if r.relatedCache == nil || isFull {
 		r.relatedCache, r.relatedCacheBytes = make(map[string]*docstore.Document), 0
 	}
 	r.relatedCache[id] = found

@@ -231,7 +231,7 @@ func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: base})
+	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{Query: base, Memory: &r.memory})
 	if err != nil {
 		return "", err
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
@@ -29,6 +30,10 @@ type projector struct {
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
 func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
+	if row.spooled != nil {
+		dst, err := r.appendSpooled(dst, row.spooled)
+		return append(dst, row.RawJSON...), err
+	}
 	if row.RawJSON != nil {
 		return append(dst, row.RawJSON...), nil
 	}
@@ -88,6 +93,7 @@ func (p *projector) returnedDocument(columns []byte) (doc *docstore.Document, er
 func (p *projector) moveTo(r *Result, row *Row) error {
 	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	p.slots.Source, p.slots.Search = &row.Document, row
+	r.beginRow()
 	return p.load()
 }
 
@@ -100,6 +106,13 @@ func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 	if sel.programBuildsRow {
 		return p.appendObject(dst, sel)
 	}
+	// A column copies at most the documents of the row, so this leaves room for the next one.
+	if size := len(p.row.Document.Data) + p.loadedBytes(); size > outputChunkBytes {
+		if err := p.r.reserveForRow(int(min(int64(size), max(p.r.rowMemory.AvailableBytes()/4, 0)))); err != nil {
+			return dst, err
+		}
+	}
+	rowStart := len(dst)
 	if sel.columnIsRow {
 		text, _, err := sel.columns[0].value.append(p.wholeRowBuf[:0], p)
 		p.wholeRowBuf = text
@@ -111,7 +124,10 @@ func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 		dst = append(dst, c.label...)
 		var found bool
 		var err error
-		if dst, found, err = c.value.append(dst, p); err != nil {
+		if dst, found, err = c.value.append(dst, p); err == nil {
+			err = p.r.reserveOutput(len(dst) - rowStart)
+		}
+		if err != nil {
 			return dst[:start], err
 		}
 		if !found && !sel.isPlainObject && p.row.FoundByIndex && p.r.page.FieldSource == FromIndex {
@@ -156,7 +172,21 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 type wholeDocument int
 
 func (slot wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
+	if err := p.r.reserveOutput(p.loadedBytes()); err != nil {
+		return dst, false, err
+	}
 	f := binding.Field{Slot: int(slot)}
 	dst, ok := f.AppendJSON(dst, &p.slots)
 	return dst, ok, nil
+}
+
+// loadedBytes returns the size of the documents that the load clause has found for the current row.
+func (p *projector) loadedBytes() int {
+	var n int64
+	for _, l := range p.slots.Loaded {
+		for i := range l.Documents {
+			n += int64(len(l.Documents[i].Data))
+		}
+	}
+	return int(min(n, math.MaxInt/2))
 }

@@ -2,11 +2,13 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -78,9 +80,22 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 	}
 	r.scriptRuns++
 	in.Limits.Steps = int(min((r.scriptRuns+initialStepBudgetRuns)*int64(in.Limits.Steps)-r.scriptSteps, math.MaxInt32/2))
-	result, err := r.db.Scripts.Run(r.ctx, compiled, in)
-	r.scriptSteps += int64(result.Steps)
-	return result, err
+	in.Workspace = &r.rowMemory
+	usedBytes, outputBytes := r.rowMemory.UsedBytes(), r.outputBytes
+	for {
+		r.isInScript = true
+		result, err := r.db.Scripts.Run(r.ctx, compiled, in)
+		r.isInScript = false
+		if err == nil || !memory.IsBusy(err) || !r.rowMemory.IsShort() {
+			r.scriptSteps += int64(result.Steps)
+			return result, cmp.Or(err, r.included.err)
+		}
+		r.rowMemory.Rewind(usedBytes)
+		r.outputBytes = outputBytes
+		if err := r.rowMemory.Wait(r.ctx); err != nil {
+			return script.Result{}, err
+		}
+	}
 }
 
 // scriptArgument returns the loaded document as a program argument. For an alias with [], it

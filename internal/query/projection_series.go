@@ -170,6 +170,9 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 		if err == nil && n == seriesItemsMax {
 			err = seriesTooLongError(id, sr.plan.name, seriesItemsMax)
 		}
+		if err == nil {
+			err = sr.r.reserveOutput(len(dst))
+		}
 		if err != nil {
 			return dst, err
 		}
@@ -190,6 +193,9 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 	for b, err := range buckets {
 		if err == nil && n == seriesItemsMax {
 			err = seriesTooLongError(id, sr.plan.name, seriesItemsMax)
+		}
+		if err == nil {
+			err = sr.r.reserveOutput(len(dst))
 		}
 		if err != nil {
 			return dst, err

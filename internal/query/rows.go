@@ -2,9 +2,11 @@ package query
 
 import (
 	"cmp"
+	"encoding/binary"
 	"iter"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -21,9 +23,9 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 		if r.page.Size <= 0 {
 			return
 		}
-		for _, text := range r.summaries {
+		for _, row := range r.summaries {
 			r.Returned++
-			if !yield(Row{RawJSON: text}, nil) {
+			if !yield(row, nil) {
 				return
 			}
 		}
@@ -108,9 +110,9 @@ func (r *Result) storeMatches() iter.Seq2[docstore.Document, error] {
 	case p.access.kind == accessNone:
 		return func(func(docstore.Document, error) bool) {}
 	case p.access.kind == accessIDs:
-		return documentSeq(r.docsByID)
+		return r.scanDocsByID()
 	case p.order == orderIDDesc:
-		return r.scanByIDDesc(sortedIDsMax)
+		return r.scanByIDDesc()
 	case p.access.kind == accessPrefix, p.order == orderIDAsc:
 		return r.scanByID()
 	case p.allDocs:
@@ -137,10 +139,14 @@ func (r *Result) scanPins() *storage.ScanPins {
 	return pins
 }
 
-func documentSeq(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
+func (r *Result) scanDocsByID() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
-		for _, doc := range docs {
-			if !yield(doc, nil) {
+		for _, doc := range r.docsByID {
+			var err error
+			if doc.Data == nil {
+				doc, _, err = r.store.Get(r.tx, doc.ID)
+			}
+			if !yield(doc, err) || err != nil {
 				return
 			}
 		}
@@ -166,25 +172,31 @@ func (r *Result) scanByID() iter.Seq2[docstore.Document, error] {
 }
 
 // scanByIDDesc is like scanByID in descending order. The store only scans IDs in ascending order,
-// so scanByIDDesc first collects the IDs, failing if there are more than limit, and then reads the
-// documents.
-func (r *Result) scanByIDDesc(limit int) iter.Seq2[docstore.Document, error] {
+// so scanByIDDesc first reverses the IDs, and then reads the documents.
+func (r *Result) scanByIDDesc() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
-		var ids []string
+		var ids spool.Sorter
+		defer ids.Close()
+		var key [8]byte
+		var count uint64
 		for doc, err := range r.scanByID() {
-			if err == nil && len(ids) == limit {
-				err = &TooManyIDsError{Max: limit}
+			if err == nil {
+				count++
+				err = ids.Add(r.ctx, binary.BigEndian.AppendUint64(key[:0], ^count), []byte(doc.ID))
 			}
 			if err != nil {
 				yield(docstore.Document{}, err)
 				return
 			}
-			ids = append(ids, doc.ID)
 		}
 		pins := r.scanPins()
-		for _, id := range slices.Backward(ids) {
+		for record, err := range ids.Sorted(r.ctx) {
+			if err != nil {
+				yield(docstore.Document{}, err)
+				return
+			}
 			pins.ReleaseIfFull()
-			doc, ok, err := r.store.Get(r.tx, id)
+			doc, ok, err := r.store.Get(r.tx, string(record.Value))
 			if ok || err != nil {
 				if !yield(doc, err) || err != nil {
 					return

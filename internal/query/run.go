@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -17,7 +19,7 @@ import (
 )
 
 // Result is the result of a query in one snapshot. Rows and IncludedDocuments continue to read from
-// the transaction that was passed to Run.
+// the transaction that was passed to Run. The caller must close it.
 type Result struct {
 	IndexName string // the index that served the query; without one, see Plan.IndexName
 	Total     int64  // number of rows in all pages
@@ -28,25 +30,33 @@ type Result struct {
 	Stale     bool   // the index has not yet processed all written documents
 	IndexedAt time.Time
 	Hints     []schema.Hint // warnings about probable mistakes; see also AddDataHints
+	// Output, if the caller sets it, receives long facets, suggestions and highlights in pieces.
+	Output Flusher
+
+	memory      memory.Reservation // for what the result retains
+	rowMemory   script.Workspace   // for relatedCache and the current row
+	outputBytes int                // see reserveOutput
+	isInScript  bool
 
 	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
-	// highlights holds a list for each highlight of the query, with an element for each row that
-	// has fragments. explanations holds the score explanation of each row.
-	highlights     [][]keyedTexts
-	explanations   []keyedTexts
+	// extraTexts holds the JSON properties of the rows for each highlight of the query, and then those
+	// for the explanations.
+	extraTexts     []spool.Buffer
+	extraProperty  []byte        // buffer for one of these properties
 	clauses        []scoreClause // the scoring clauses of the condition, if explanations are requested
 	storedRowNames []string      // cached result of storedRowFields
-	summaries      [][]byte      // the rows of a query for facets, suggestions or totals
+	summaries      []Row         // the rows of a query for facets, suggestions or totals
+	summaryText    *spool.Buffer // holds the long ones
 	plan           *Plan
 	ctx            context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
 	tx             storage.Tx
 	db             Database
 	store          *docstore.Store
 	page           Page
-	docsByID       []docstore.Document // the documents for accessIDs, in result order
+	docsByID       []docstore.Document // the documents for accessIDs, in result order; Data may be nil
 	source         sourceState
 	groups         []jsondoc.Doc // the results of Plan.grouping
-	sorted         []sortedMatch // the matches in order, if isSorted is set
+	sorted         *spool.Sorter // the matches in order, if isSorted is set
 	isSorted       bool
 	// candidateCount is the number of documents that a vector search may take, and hasAllCandidates
 	// reports that it has taken that many.
@@ -70,7 +80,11 @@ type Result struct {
 }
 
 func newResult(ctx context.Context, p *Plan, tx storage.Tx, db Database, page Page) *Result {
-	return &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), page: p.limit.apply(page)}
+	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), page: p.limit.apply(page)}
+	account := memory.FromContext(ctx)
+	r.memory, r.rowMemory = account.NewReservation(), script.NewWorkspace(account)
+	r.resetIncludes(account)
+	return r
 }
 
 // Run counts the matches and prepares the result. page comes from the request; a limit clause in
@@ -79,43 +93,55 @@ func newResult(ctx context.Context, p *Plan, tx storage.Tx, db Database, page Pa
 //
 // Run returns errors of the store and of the index, and an *InvalidError for fields that the index
 // cannot have.
-func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (r *Result, err error) {
+func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (*Result, error) {
 	if db.Index == nil && p.NeedsIndex() && p.CanScan() {
 		return p.scan.Run(ctx, tx, db, page)
 	}
-	r = newResult(ctx, p, tx, db, page)
+	r := newResult(ctx, p, tx, db, page)
+	if err := r.prepare(); err != nil {
+		r.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (r *Result) prepare() (err error) {
+	p := r.plan
 	if p.extras != nil {
-		r.highlights = make([][]keyedTexts, len(p.extras.highlights))
+		if err := r.reserve(len(p.extras.highlights) * 4 * outputChunkBytes); err != nil { // A small buffer does not count itself.
+			return err
+		}
+		r.extraTexts = make([]spool.Buffer, len(p.extras.highlights)+1)
 	}
 	if err := r.checkAgainstIndex(); err != nil {
-		return nil, err
+		return err
 	}
-	if r.source, err = p.readSourceState(tx, &r.db); err != nil {
-		return nil, fmt.Errorf("read the state of %s: %w", r.IndexName, err)
+	if r.source, err = p.readSourceState(r.tx, &r.db); err != nil {
+		return fmt.Errorf("read the state of %s: %w", r.IndexName, err)
 	}
 	if r.Total, err = r.count(r.source.documentCount); err != nil {
-		return nil, err
+		return err
 	}
-	r.Etag ^= p.etag(r.source, r.page, db.Index)
+	r.Etag ^= p.etag(r.source, r.page, r.db.Index)
 	r.addHints(p.linter.Hints()...)
 	if p.lookup != nil && p.lookup.summaries != nil {
-		return r, r.computeSummaries()
+		return r.computeSummaries()
 	}
 	if err := r.compileSelection(); err != nil {
-		return nil, err
+		return err
 	}
 	if p.sort != nil {
 		if err := r.sortMatches(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := r.applyFilter(); err != nil {
-		return nil, err
+		return err
 	}
-	if r.addCandidatesHint(); p.totals == nil || page.ReturnIndexEntries {
-		return r, nil
+	if r.addCandidatesHint(); p.totals == nil || r.page.ReturnIndexEntries {
+		return nil
 	}
-	return r, r.computeTotals()
+	return r.computeTotals()
 }
 
 // checkAgainstIndex rejects what the rows cannot provide, and adapts r to the fields of the index.
@@ -184,14 +210,32 @@ func (r *Result) readDocsByID() error {
 		ids = sortedIDs(ids, -1)
 	case orderNatural: // sorted below, once the etags are known
 	}
-	for _, id := range ids {
-		doc, ok, err := r.store.Get(r.tx, id)
+	lookups := r.store.Lookups(r.tx)
+	defer lookups.Release()
+	keptBytes := 0
+	for i, id := range ids {
+		var doc docstore.Document
+		var ok bool
+		var err error
+		if keptBytes < keptDocumentBytesMax {
+			doc, ok, err = r.store.Get(r.tx, id)
+		} else {
+			lookups.Find(ids[i : i+1])
+			doc, ok, err = lookups.GetWithoutBody(0)
+		}
 		if err != nil {
 			return err
 		}
-		if ok && r.plan.inSource(&doc) {
-			r.docsByID = append(r.docsByID, doc)
+		if !ok || !r.plan.inSource(&doc) {
+			continue
 		}
+		if keptBytes += len(doc.Data); keptBytes >= keptDocumentBytesMax {
+			doc.Data = nil
+		}
+		if err := r.reserve(documentBytes + len(doc.Data)); err != nil {
+			return err
+		}
+		r.docsByID = append(r.docsByID, doc)
 	}
 	if r.plan.order == orderNatural {
 		slices.SortFunc(r.docsByID, func(a, b docstore.Document) int { return cmp.Compare(a.Etag, b.Etag) })

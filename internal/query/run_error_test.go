@@ -3,8 +3,6 @@ package query_test
 import (
 	"bytes"
 	"context"
-	"errors"
-	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -87,48 +85,8 @@ func (d *testDatabase) runUntilError(p *query.Plan) (step string, err error) {
 			}
 		}
 		step = "IncludedDocuments"
-		_, err = r.IncludedDocuments()
+		_, err = includedDocuments(r)
 		return err
 	})
 	return step, err
-}
-
-// "order by id() desc" sorts the IDs in memory, and fails if there are too many. The first argument
-// of checkLimit is the largest number of IDs that may be sorted; it is not the limit clause of RQL.
-func TestRows_LimitsInMemorySort(t *testing.T) {
-	d := newDatabase(t)
-	defer d.close(t)
-	for _, id := range []string{"a", "b", "c"} {
-		d.put(t, modelDoc{id: id, collection: "Users"})
-	}
-	p, err := planQuery(t, "from Users order by id() desc", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	checkLimit := func(limit int, wantIDs string, wantErr error) {
-		t.Helper()
-		var ids []string
-		err := d.env.View(func(tx *storage.ReadTx) error {
-			r, err := p.Run(context.Background(), tx, query.Database{Store: d.store}, unlimitedPage)
-			if err != nil {
-				return err
-			}
-			for doc, err := range r.ByIDDesc(limit) {
-				if err != nil {
-					return err
-				}
-				ids = append(ids, doc.ID)
-			}
-			return nil
-		})
-		var e *query.TooManyIDsError
-		if got := strings.Join(ids, ""); got != wantIDs || errors.As(err, &e) != (wantErr != nil) {
-			t.Errorf("sorting at most %d IDs: got %q and %v, want %q and %v", limit, got, err, wantIDs, wantErr)
-		}
-		if wantErr != nil && (err.Error() != wantErr.Error() || fault.Of(err) != fault.TooLarge) {
-			t.Errorf("sorting at most %d IDs: got %v of kind %v, want %v", limit, err, fault.Of(err), wantErr)
-		}
-	}
-	checkLimit(3, "cba", nil)
-	checkLimit(2, "", &query.TooManyIDsError{Max: 2})
 }

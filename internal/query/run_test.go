@@ -164,7 +164,7 @@ func readOutcome(r *query.Result) (outcome, error) {
 		}
 		result.IDs = append(result.IDs, row.Document.ID)
 	}
-	included, err := r.IncludedDocuments()
+	included, err := includedDocuments(r)
 	for _, doc := range included {
 		result.Included = append(result.Included, doc.ID)
 	}
@@ -439,4 +439,14 @@ func (d *testDatabase) changeVectors(t rapid.TB, ids []string) []string {
 		t.Fatal(err)
 	}
 	return vectors
+}
+
+func includedDocuments(r *query.Result) (docs []query.IncludedDocument, _ error) {
+	for doc, err := range r.IncludedDocuments() {
+		if err != nil {
+			return nil, err
+		}
+		docs = append(docs, doc)
+	}
+	return docs, nil
 }

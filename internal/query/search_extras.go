@@ -1,6 +1,10 @@
 package query
 
 import (
+	"cmp"
+	"io"
+	"math"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -82,12 +86,6 @@ func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
 	return h
 }
 
-// keyedTexts holds the fragments or the explanation of one row, under the row's key.
-type keyedTexts struct {
-	key   string
-	texts []string
-}
-
 // collectSearchExtras records the highlights and the explanation for a row of the page.
 func (r *Result) collectSearchExtras(row *Row) error {
 	extras := r.plan.extras
@@ -96,12 +94,13 @@ func (r *Result) collectSearchExtras(row *Row) error {
 	}
 	for i := range extras.highlights {
 		h := &extras.highlights[i]
+		r.beginRow()
 		texts, err := r.findFragments(h, row)
+		if err == nil && len(texts) > 0 {
+			err = r.addKeyedTexts(i, rowKey(row, h.groupKey), texts)
+		}
 		if err != nil {
 			return err
-		}
-		if len(texts) > 0 {
-			r.highlights[i] = append(r.highlights[i], keyedTexts{rowKey(row, h.groupKey), texts})
 		}
 	}
 	if extras.explanations {
@@ -109,7 +108,7 @@ func (r *Result) collectSearchExtras(row *Row) error {
 		if err != nil {
 			return err
 		}
-		r.explanations = append(r.explanations, keyedTexts{rowKey(row, extras.explanationKey), lines})
+		return r.addKeyedTexts(len(extras.highlights), rowKey(row, extras.explanationKey), lines)
 	}
 	return nil
 }
@@ -134,9 +133,15 @@ func (r *Result) findFragments(h *highlight, row *Row) (fragments []string, err 
 		if v.Kind() != jsondoc.String {
 			return true
 		}
+		if err = r.reserveOutput(len(v.Raw())); err != nil { // The analysis copies the text.
+			return false
+		}
 		text := v.Str()
 		var marks []inverted.TextRange
 		if marks, err = r.db.Index.Reader.MatchOffsets(h.field, text, r.plan.lookup.query); err != nil {
+			return false
+		}
+		if err = r.reserveForRow(h.markBytes(len(marks))); err != nil {
 			return false
 		}
 		fragments = h.appendFragments(fragments, text, marks)
@@ -150,6 +155,15 @@ func (r *Result) findFragments(h *highlight, row *Row) (fragments []string, err 
 		h.path.Walk(row.Document.Data.Root(), visit)
 	}
 	return fragments, err
+}
+
+// markBytes returns the memory for the given number of marks, and for their tags in the fragments.
+func (h *highlight) markBytes(marks int) int {
+	const rangeBytes = 16
+	byLength := func(a, b string) int { return cmp.Compare(len(a), len(b)) }
+	tagBytes := len(slices.MaxFunc(h.preTags, byLength)) + len(slices.MaxFunc(h.postTags, byLength))
+	tagged := min(marks, h.fragmentCount*h.fragmentLength)
+	return int(min(int64(marks)*rangeBytes+textCopies*int64(tagged)*int64(tagBytes), math.MaxInt))
 }
 
 // appendFragments splits text into fragments around the marks, which are the ranges of the search
@@ -215,42 +229,44 @@ func (p *Plan) WantsTimings() bool { return p.extras != nil && p.extras.timings 
 
 // AppendSearchExtras appends the highlights and explanations as JSON properties, each preceded by a
 // comma. Call it after Rows has finished.
-func (r *Result) AppendSearchExtras(dst []byte) []byte {
+func (r *Result) AppendSearchExtras(dst []byte) (_ []byte, err error) {
 	extras := r.plan.extras
 	if extras == nil {
-		return dst
+		return dst, nil
 	}
 	if len(extras.highlights) > 0 {
 		dst = append(dst, `,"Highlightings":{`...)
 		for i := range extras.highlights {
-			if i > 0 {
-				dst = append(dst, ',')
+			if dst, err = r.appendKeyedTexts(appendPropertyName(dst, i, extras.highlights[i].name), i); err != nil {
+				return dst, err
 			}
-			dst = append(jsondoc.AppendString(dst, extras.highlights[i].name), ':')
-			dst = appendKeyedTexts(dst, r.highlights[i])
 		}
 		dst = append(dst, '}')
 	}
 	if extras.explanations {
-		dst = appendKeyedTexts(append(dst, `,"Explanations":`...), r.explanations)
+		return r.appendKeyedTexts(append(dst, `,"Explanations":`...), len(extras.highlights))
 	}
-	return dst
+	return dst, nil
 }
 
-func appendKeyedTexts(dst []byte, rows []keyedTexts) []byte {
-	dst = append(dst, '{')
-	for i, row := range rows {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = append(jsondoc.AppendString(dst, row.key), ":["...)
-		for j, text := range row.texts {
-			if j > 0 {
-				dst = append(dst, ',')
-			}
-			dst = jsondoc.AppendString(dst, text)
-		}
-		dst = append(dst, ']')
+// addKeyedTexts adds the fragments or the explanation of one row to an element of r.extraTexts.
+func (r *Result) addKeyedTexts(list int, key string, texts []string) error {
+	out := &r.extraTexts[list]
+	property := r.extraProperty[:0]
+	if out.Len() > 0 {
+		property = append(property, ',')
 	}
-	return append(dst, '}')
+	property = append(jsondoc.AppendString(property, key), ":["...)
+	for i, text := range texts {
+		property = jsondoc.AppendString(appendComma(property, i), text)
+	}
+	r.extraProperty = append(property, ']')
+	return out.Append(r.ctx, r.extraProperty)
+}
+
+// appendKeyedTexts appends an element of r.extraTexts as an object.
+func (r *Result) appendKeyedTexts(dst []byte, list int) ([]byte, error) {
+	text := &r.extraTexts[list]
+	dst, err := r.appendSpooled(append(dst, '{'), io.NewSectionReader(text, 0, text.Len()))
+	return append(dst, '}'), err
 }

@@ -242,7 +242,7 @@ func TestRun_ExplainsScores(t *testing.T) {
 	d.write(t, "c", `{"body":"fish swim","city":"Ulm"}`)
 	const text = "from index X where (search(body, 'cats') or (search(body, 'dogs') and city = 'Bonn') or boost(city = 'ulm', 3)) and id() != 'z' include explanations()"
 	r := d.queryEach(t, text, "", unlimitedPage, func(*query.Result, *query.Row) {})
-	extras, err := jsondoc.Parse([]byte(`{"x":0` + string(r.AppendSearchExtras(nil)) + `}`))
+	extras, err := jsondoc.Parse([]byte(`{"x":0` + searchExtras(t, r) + `}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -332,7 +332,7 @@ func TestRun_Highlights(t *testing.T) {
 	check := func(text, params, want string) {
 		t.Helper()
 		r := d.queryEach(t, text, params, unlimitedPage, func(*query.Result, *query.Row) {})
-		if got := string(r.AppendSearchExtras(nil)); got != want {
+		if got := searchExtras(t, r); got != want {
 			t.Errorf("%s\n got %s\nwant %s", text, got, want)
 		}
 	}
@@ -342,4 +342,12 @@ func TestRun_Highlights(t *testing.T) {
 	check("from index X where search(body, 'jumps over') include highlight(body, 60, 1, $o)", tags,
 		`,"Highlightings":{"body":{"a":["brown fox <1>jumps</> <2>over</> the lazy dog, and another fox watches"]}}`)
 	check("from index X where id() = 'a' include highlight(body, 20, 2)", "", `,"Highlightings":{"body":{}}`)
+}
+
+func searchExtras(t interface{ Fatal(...any) }, r *query.Result) string {
+	text, err := r.AppendSearchExtras(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }

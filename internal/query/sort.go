@@ -7,10 +7,10 @@ import (
 	"iter"
 	"math"
 	"slices"
-	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -78,34 +78,47 @@ func (pl *planner) planSortField(term orderTerm) *binding.Field {
 
 // sortedMatch is what a sort keeps of a match in order to read it again.
 type sortedMatch struct {
-	key      []byte
 	id       string      // of a document
-	result   jsondoc.Doc // of a group, which stays valid as long as the Result
+	result   jsondoc.Doc // of a group
 	score    float64
 	indexRow uint64
 }
 
-// sortedMatchBytes is the size of a sortedMatch apart from its key and its ID, with room to grow.
-const sortedMatchBytes = 128
+func appendSortedMatch(dst []byte, row *Row) []byte {
+	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(row.Score))
+	dst = binary.AppendUvarint(dst, row.indexRow)
+	if row.IsDocument() {
+		return append(append(dst, 0), row.Document.ID...)
+	}
+	return append(append(dst, 1), row.Document.Data...)
+}
+
+func decodeSortedMatch(src []byte) sortedMatch {
+	indexRow, n := binary.Uvarint(src[8:])
+	m := sortedMatch{score: math.Float64frombits(binary.BigEndian.Uint64(src)), indexRow: indexRow}
+	if rest := src[8+n:]; rest[0] == 0 {
+		m.id = string(rest[1:])
+	} else {
+		m.result = bytes.Clone(rest[1:])
+	}
+	return m
+}
 
 // matchSorter collects the matches of one result.
 type matchSorter struct {
-	r        *Result
-	encoders []*inverted.SortKeyEncoder
-	columns  argumentReader
-	key      []byte
-
-	matches []sortedMatch
-	bytes   int
-	kept    int // only this many matches are needed; math.MaxInt for all
+	r          *Result
+	encoders   []*inverted.SortKeyEncoder
+	columns    argumentReader
+	key, value []byte
 }
 
 // sortMatches reads the matches that pass the residual condition, and sorts them. Ties keep their
 // order. If the page is known to end early, it keeps only the matches up to there.
 func (r *Result) sortMatches() error {
-	s := matchSorter{r: r, kept: math.MaxInt}
+	s := matchSorter{r: r}
+	r.sorted = &spool.Sorter{}
 	if !r.plan.testsSortedMatches() {
-		s.kept = r.expectedHits()
+		r.sorted.Limit = max(r.expectedHits(), 1)
 	}
 	for _, k := range r.plan.sort {
 		s.encoders = append(s.encoders, inverted.NewSortKeyEncoder(k.order))
@@ -130,9 +143,8 @@ func (r *Result) sortMatches() error {
 			return err
 		}
 	}
-	s.sortAndTruncate()
-	r.included = includeSet{} // Scripts have added the includes of rows outside the page.
-	r.sorted, r.isSorted = s.matches, true
+	r.resetIncludes(memory.FromContext(r.ctx)) // Scripts have added the includes of rows outside the page.
+	r.isSorted = true
 	return nil
 }
 
@@ -145,34 +157,8 @@ func (s *matchSorter) add(row *Row) error {
 	if err := s.encodeKey(row); err != nil {
 		return fmt.Errorf("sort %s: %w", row.Document.ID, err)
 	}
-	s.key = binary.BigEndian.AppendUint64(s.key, uint64(s.r.Total))
-	m := sortedMatch{key: bytes.Clone(s.key), id: strings.Clone(row.Document.ID), score: row.Score, indexRow: row.indexRow}
-	if !row.IsDocument() {
-		m.result = row.Document.Data
-	}
-	s.matches = append(s.matches, m)
-	s.bytes += m.size()
-	// Sorting whenever the list has doubled costs O(log kept) for each match, like a heap.
-	const batchMin = 1024
-	if (len(s.matches)-batchMin)/2 > s.kept {
-		s.sortAndTruncate()
-	}
-	if s.bytes > sortBytesMax {
-		return fault.Errorf(fault.TooLarge,
-			"sorting more than %d rows without an index exceeds the limit of %d MiB: add a limit, narrow the query, or define an index",
-			len(s.matches), sortBytesMax>>20)
-	}
-	return nil
-}
-
-func (m *sortedMatch) size() int { return len(m.key) + len(m.id) + sortedMatchBytes }
-
-func (s *matchSorter) sortAndTruncate() {
-	slices.SortFunc(s.matches, func(a, b sortedMatch) int { return bytes.Compare(a.key, b.key) })
-	for i := s.kept; i < len(s.matches); i++ {
-		s.bytes -= s.matches[i].size()
-	}
-	s.matches = slices.Delete(s.matches, min(s.kept, len(s.matches)), len(s.matches))
+	s.value = appendSortedMatch(s.value[:0], row)
+	return s.r.sorted.Add(s.r.ctx, s.key, s.value)
 }
 
 // encodeKey sets s.key to the key of a row.
@@ -217,7 +203,16 @@ func (r projectedRow) append(dst []byte, p *projector) ([]byte, bool, error) {
 func (r *Result) sortedMatches(skip int) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		pins := r.scanPins()
-		for _, m := range r.sorted[min(skip, len(r.sorted)):] {
+		position := 0
+		for record, err := range r.sorted.Sorted(r.ctx) {
+			if err != nil {
+				yield(Row{}, err)
+				return
+			}
+			if position++; position <= skip {
+				continue
+			}
+			m := decodeSortedMatch(record.Value)
 			pins.ReleaseIfFull()
 			row, err := r.readSortedMatch(&m)
 			if !yield(row, err) || err != nil {

@@ -140,14 +140,14 @@ func (r *Result) orderWithSorters(l *lookup) ([]inverted.Order, error) {
 	return orders, nil
 }
 
-// sortKeyCacheMax limits the number of values whose sort keys are cached. There are usually far
+// sortKeyCacheBytesMax limits the values whose sort keys are cached. There are usually far
 // fewer distinct values than rows.
-const sortKeyCacheMax = 1 << 14
+const sortKeyCacheBytesMax = 1 << 20
 
 // sortKeyFunc returns the key function for the index. It runs the sorter on a value and encodes the
 // result as bytes that sort in the same order.
 func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
-	cache := map[string][]byte{}
+	cache, cacheBytes := map[string][]byte{}, 0
 	return func(dst, value []byte) ([]byte, error) {
 		if key, ok := cache[string(value)]; ok {
 			return append(dst, key...), nil
@@ -156,6 +156,7 @@ func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
 		if err != nil {
 			return dst, err
 		}
+		r.beginRow()
 		text, err := sorter.run(r.runScript, script.Input{Args: args, Now: r.db.Now})
 		if err != nil {
 			return dst, err
@@ -170,7 +171,8 @@ func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
 		if dst, err = appendSortKey(dst, result.Root()); err != nil {
 			return dst, &SorterCodeError{sorter.name, err}
 		}
-		if len(cache) < sortKeyCacheMax {
+		if cacheBytes < sortKeyCacheBytesMax {
+			cacheBytes += len(value) + len(dst) - from + mapEntryBytes
 			cache[string(value)] = bytes.Clone(dst[from:])
 		}
 		return dst, nil

@@ -68,6 +68,9 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, matches *inverted.Result)
 	terms, err := s.findTerms(r, matches)
 	for i, term := range terms {
 		dst = jsondoc.AppendString(appendComma(dst, i), term.Text)
+		if dst, err = r.spoolSummary(dst); err != nil {
+			return dst, err
+		}
 	}
 	return append(dst, `]}`...), err
 }
@@ -92,6 +95,9 @@ func (s *suggestion) findTerms(r *Result, matches *inverted.Result) (all []inver
 		}
 		for _, term := range terms {
 			if !seen[term.Text] {
+				if err := r.reserve(2*mapEntryBytes + len(term.Text)); err != nil {
+					return nil, err
+				}
 				seen[term.Text] = true
 				all = append(all, term)
 			}

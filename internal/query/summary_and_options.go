@@ -1,9 +1,11 @@
 package query
 
 import (
+	"io"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -11,7 +13,8 @@ import (
 // summary is a select item that describes all matches together: a facet or a suggestion. Each
 // summary produces one row of the result.
 type summary interface {
-	// appendJSON appends the row in the form that clients read.
+	// appendJSON appends the row in the form that clients read. It passes long output through
+	// Result.spoolSummary.
 	appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]byte, error)
 }
 
@@ -69,15 +72,32 @@ func (t *translator) planSummaries(q *rql.Query) (summaries []summary) {
 
 // computeSummaries builds the rows of a query with summaries.
 func (r *Result) computeSummaries() error {
+	r.summaryText = &spool.Buffer{}
 	for _, s := range r.plan.lookup.summaries {
+		start := r.summaryText.Len()
 		text, err := s.appendJSON(nil, r, r.pendingSearch)
 		if err != nil {
 			return err
 		}
-		r.summaries = append(r.summaries, text)
+		if err := r.reserve(cap(text)); err != nil {
+			return err
+		}
+		row := Row{RawJSON: text}
+		if size := r.summaryText.Len() - start; size > 0 {
+			row.spooled = io.NewSectionReader(r.summaryText, start, size)
+		}
+		r.summaries = append(r.summaries, row)
 	}
 	r.Total = int64(len(r.summaries))
 	return nil
+}
+
+// spoolSummary is a FlushFunc that moves long output to r.summaryText.
+func (r *Result) spoolSummary(text []byte) ([]byte, error) {
+	if len(text) < outputChunkBytes {
+		return text, nil
+	}
+	return text[:0], r.summaryText.Append(r.ctx, text)
 }
 
 // options is the options object of a facet, a suggestion or a similar function. Property names are

@@ -100,7 +100,7 @@ func (r *Result) computeTotals() (err error) {
 	}
 	row = append(row, "}}"...)
 	r.Total = 1
-	r.summaries = [][]byte{row}[min(r.page.Start, 1):]
+	r.summaries = []Row{{RawJSON: row}}[min(r.page.Start, 1):]
 	return nil
 }
 

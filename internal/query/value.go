@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,7 +47,11 @@ type evaluatedOperand struct {
 func (pl *planner) evalList(operands []rql.Value) []jsondoc.Value {
 	values := make([]jsondoc.Value, 0, len(operands))
 	for _, v := range operands {
-		pl.evalValue(v).Flatten(func(item jsondoc.Value) bool {
+		value := pl.evalValue(v)
+		if value.Kind() == jsondoc.Array {
+			values = slices.Grow(values, value.Len())
+		}
+		value.Flatten(func(item jsondoc.Value) bool {
 			values = append(values, item)
 			return true
 		})

@@ -39,7 +39,3 @@ const (
 	// it reports that the key is missing and retries later.
 	keyWaitMax = 5 * time.Second
 )
-
-// The patches of one transaction may write 1/plannedMemoryShare of the node's memory. More would
-// not fit, because the output is in memory several times: as documents, pages and a journal record.
-const plannedMemoryShare = 4

@@ -220,7 +220,7 @@ func Open(o Options) (*Server, error) {
 	}
 	s.keys = keyring.New(keyringOptions(o.Config, s.fs, o.FS, s.cryptoRand, o.Now))
 	s.pageMemory = secret.NewArena(secret.Options{})
-	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Now: o.Now})
+	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, NodeBytes: memoryLimitBytes(o), Now: o.Now})
 	s.executor = executor.New(executor.Options{
 		Node: s, Now: o.Now, FailOnHints: o.Config.Queries.FailOnHintsFor,
 		Embeddings: func(database string) embedding.Generator { return s.ongoing.Embeddings(database) },
@@ -439,13 +439,10 @@ func (s *Server) removeDatabaseDir(name string) error {
 
 // plannedBytesMax returns the value for database.Options.PlannedBytesMax.
 func plannedBytesMax(o Options) int64 {
-	switch {
-	case o.Playground != nil:
+	if o.Playground != nil {
 		return playground.PlannedBytesMax
-	case o.Machine == nil:
-		return 0
 	}
-	return o.Machine.Limit().Bytes / plannedMemoryShare
+	return 0
 }
 
 // memoryProfile returns the memory profile for the machine, with the overrides from the settings.

@@ -32,6 +32,39 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 	return o.moveOrCopy(d)
 }
 
+// ApplyBytes returns the approximate memory that Apply allocates for d, including the result.
+func (o *Operation) ApplyBytes(d jsondoc.Doc) int64 {
+	value, total := o.value, int64(len(d))
+	switch o.op {
+	case "test":
+		return 0
+	case "remove":
+		return total
+	case "copy", "move":
+		value, _ = o.find(d, o.from)
+	}
+	total += setBytes(value)
+	if o.op == "move" {
+		total += int64(len(d) - 2*len(value.Raw())) // a copy without the value, which is in the result only once
+	}
+	if last := len(o.path) - 1; o.op != "replace" && last >= 0 && o.path[last] != "-" {
+		if parent, err := o.find(d, o.path[:last]); err == nil && parent.Kind() == jsondoc.Array {
+			total += setBytes(parent) - int64(len(parent.Raw())) // add replaces the whole array
+		}
+	}
+	return total
+}
+
+// setBytes returns the memory that jsondoc.Set needs for v: it is parsed, spliced, and part of the result.
+func setBytes(v jsondoc.Value) int64 {
+	const measuredBytesMin = 16 << 10
+	text := v.Raw()
+	if len(text) < measuredBytesMin {
+		return 3 * int64(len(text))
+	}
+	return int64(len(text)) + 2*jsondoc.ParseBytes(text)
+}
+
 func (o *Operation) moveOrCopy(d jsondoc.Doc) (jsondoc.Doc, error) {
 	v, err := o.find(d, o.from)
 	if err != nil {

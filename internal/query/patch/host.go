@@ -81,7 +81,8 @@ func (h *host) readExtension(read func(tx storage.Tx, store *bundle.Store) ([]by
 		return script.Value{}, err
 	}
 	h.plan.extensionReads = append(h.plan.extensionReads, extensionRead{read, text})
-	return jsonValue(string(text), nil)
+	h.plan.readBytes += cap(text)
+	return jsonValue(string(text), h.state.Memory.Use(int64(cap(text)+len(text))))
 }
 
 // call is a function name with its arguments.
@@ -111,14 +112,14 @@ func (c call) expectedArg(i int) (docstore.Expected, error) {
 
 // document returns the script's pending version of a document, if it wrote one. Otherwise it reads
 // the document and records the read in the plan.
-func (h *host) document(id string) (doc docstore.Document, exists bool, err error) {
+func (h *host) document(id string) (doc docstore.BorrowedDocument, exists bool, err error) {
 	if i, ok := h.lastWriteByID[string(foldID(id))]; ok {
 		w := h.plan.writes[i]
-		return docstore.Document{ID: w.ID, Data: w.Data}, w.Data != nil, nil
+		doc.ID, doc.Data = w.ID, w.Data
+		return doc, w.Data != nil, nil
 	}
 	// The script keeps using the document, so its buffer is left to the garbage collector.
-	borrowed, exists, err := h.state.get(h.tx, h.store, id, h.plan)
-	return borrowed.Document, exists, err
+	return h.state.get(h.tx, h.store, id, h.plan)
 }
 
 // load returns a document, or null if it does not exist. It also returns null if the ID is null,
@@ -135,7 +136,7 @@ func (h *host) load(c call) (script.Value, error) {
 	if err != nil || !exists {
 		return jsonValue("null", err)
 	}
-	return script.Value{Doc: doc.Data, ID: doc.ID}, nil
+	return script.Value{Doc: doc.Data, ID: doc.ID}, h.state.Memory.Use(int64(doc.HeapBytes()))
 }
 
 // metadata returns the metadata of a document, including the properties that the server maintains,

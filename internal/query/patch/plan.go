@@ -45,6 +45,7 @@ type Plan struct {
 	writes      []Write // the other writes, in order
 	// sizeBytes is the approximate total size of the pending writes.
 	sizeBytes int
+	readBytes int // the size of the copies that reads and extensionReads retain
 	usedEtags int // number of etags that the IDs of new documents have used or skipped
 
 	// original is the target as it was read, or the input of PlanScript. Plan.finish clears its
@@ -66,7 +67,10 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 	doc, exists, err := state.getLazily(tx, r.Store, request.ID, p)
 	defer doc.Release()
 	if err == nil && request.Show != (Show{}) {
-		err = doc.Decompress()
+		err = state.decompress(&doc)
+	}
+	if err == nil && request.Show.Original {
+		err = state.Memory.Use(int64(len(doc.Data)))
 	}
 	if err != nil {
 		return nil, err
@@ -125,10 +129,16 @@ func (r *Runner) planUpdate(ctx context.Context, tx storage.Tx, p *Plan, doc *do
 		if planned, err := r.planOverwrite(ctx, p, doc.Segmented, state); planned || err != nil {
 			return err
 		}
-		if err := doc.Decompress(); err != nil {
+		if err := state.decompress(doc); err != nil {
 			return err
 		}
 		p.original = doc.Document
+	}
+	if err := state.Memory.Use(int64(doc.HeapBytes())); err != nil {
+		return err
+	}
+	if err := state.Memory.UseBriefly(2 * int64(len(doc.Data))); err != nil { // the result, and its compressed copy
+		return err
 	}
 	err := r.planChange(ctx, tx, p, &p.request.Change, state)
 	if w := p.targetWrite; w != nil {
@@ -173,7 +183,7 @@ func (r *Runner) planOverwrite(ctx context.Context, p *Plan, body *docstore.Segm
 	if edited == nil {
 		return false, err
 	}
-	p.targetWrite = &Write{ID: p.request.ID, Body: edited}
+	p.targetWrite = &Write{ID: p.request.ID, Body: edited, plainBytes: body.Len()}
 	p.sizeBytes += p.targetWrite.sizeBytes()
 	p.finish(Patched, true)
 	return true, nil
@@ -231,7 +241,7 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: state.Urgent,
 		Background: state.Background,
 		Now:        now, Seed: uint64(now.UnixNano()),
-		Strict: p.isStrict,
+		Strict: p.isStrict, Workspace: state.Memory,
 	})
 	if err != nil {
 		return nil, err
@@ -245,6 +255,12 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		return p.original.Data, nil
 	case result.Parsed != nil:
 		return result.Parsed, nil
+	}
+	const measuredBytesMin = 1 << 20
+	if len(result.Document) >= measuredBytesMin { // The run has accounted for one more copy of the text.
+		if err := state.Memory.Use(jsondoc.ParseBytes(result.Document) - int64(len(result.Document))); err != nil {
+			return nil, err
+		}
 	}
 	data, err := jsondoc.Parse(result.Document)
 	if err != nil {
@@ -270,8 +286,16 @@ func (r *Runner) limits(request *Request, state *PlanState) script.Limits {
 // applyJSONPatch applies a JSON patch. It checks ctx and the time limit after each operation.
 func applyJSONPatch(ctx context.Context, data jsondoc.Doc, operations []jsonpatch.Operation, state *PlanState) (jsondoc.Doc, error) {
 	started := time.Now()
+	original := data
 	for i := range operations {
-		var err error
+		needed := operations[i].ApplyBytes(data)
+		if len(original) == 0 || &data[0] != &original[0] {
+			needed += int64(len(data))
+		}
+		err := state.Memory.UseBriefly(needed)
+		if err != nil {
+			return nil, err
+		}
 		if data, err = operations[i].Apply(data); err != nil {
 			return nil, err
 		}
@@ -375,6 +399,24 @@ func (p *Plan) Release() {
 // SizeBytes returns the approximate memory of the pending writes. For a large document, that
 // includes its compressed copy.
 func (p *Plan) SizeBytes() int { return p.sizeBytes }
+
+// RetainedBytes returns the approximate memory of p and of the outcome that Apply returns.
+func (p *Plan) RetainedBytes() int64 {
+	const readBytes, writeBytes = 96, 384
+	n := int64(p.sizeBytes+p.readBytes+len(p.reads)*readBytes+len(p.writes)*writeBytes) + p.outcome.SizeBytes()
+	if w := p.targetWrite; w != nil && p.request.Show.Modified {
+		n += int64(len(w.Data))
+	}
+	return n
+}
+
+// StoredBytes returns the approximate size of the pending writes, after compression if that is known.
+func (p *Plan) StoredBytes() int64 {
+	if w := p.targetWrite; w != nil && w.compressed != nil {
+		return int64(p.sizeBytes - len(w.Data))
+	}
+	return int64(p.sizeBytes)
+}
 
 // Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
 // written, the change vector and the modification time come from the original document, both in the

@@ -7,6 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -19,6 +20,9 @@ type PlanState struct {
 	Urgent bool
 	// Background is true if no client is waiting for the scripts; see script.Input.
 	Background bool
+	// Memory, if not nil, accounts for what the plans read and build. After each plan, the caller
+	// rewinds it, and keeps Plan.RetainedBytes.
+	Memory *script.Workspace
 
 	usedEtags int // number of etags that the IDs from PlanScript have used or skipped
 	// pending holds the documents written by the command before the current patch, by folded ID
@@ -29,8 +33,9 @@ type PlanState struct {
 // pendingDocument is a document that a command is going to write, with the fields of a Write. It is
 // zero for a delete.
 type pendingDocument struct {
-	data jsondoc.Doc
-	body *docstore.CompressedBody
+	data       jsondoc.Doc
+	body       *docstore.CompressedBody
+	plainBytes int
 }
 
 // RecordWrite records that the command puts a document, or deletes it if data is nil, before its
@@ -43,7 +48,7 @@ func (s *PlanState) RecordWrite(id string, data jsondoc.Doc) {
 func (s *PlanState) RecordPlan(p *Plan) {
 	for w := range p.Writes() {
 		if w.IsDocument() {
-			s.record(w.ID, pendingDocument{data: w.Data, body: w.Body})
+			s.record(w.ID, pendingDocument{data: w.Data, body: w.Body, plainBytes: w.plainBytes})
 		}
 	}
 }
@@ -79,9 +84,20 @@ func (r *documentRead) isCurrent(tx storage.Tx, store *bundle.Store) (bool, erro
 // writes earlier, if any, and otherwise the stored one. It records the read in p.
 func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.BorrowedDocument, exists bool, err error) {
 	if doc, exists, err = s.getLazily(tx, store, id, p); err == nil {
-		err = doc.Decompress()
+		err = s.decompress(&doc)
 	}
 	return doc, exists, err
+}
+
+// decompress decompresses doc if there is room for it. A caller that keeps the result must add it to
+// s.Memory.
+func (s *PlanState) decompress(doc *docstore.BorrowedDocument) error {
+	if doc.Segmented != nil {
+		if err := s.Memory.UseBriefly(int64(doc.Segmented.Len())); err != nil {
+			return err
+		}
+	}
+	return doc.Decompress()
 }
 
 // getLazily is like get, but reads a stored document with docstore.Store.BorrowLazily.
@@ -90,6 +106,10 @@ func (s *PlanState) getLazily(tx storage.Tx, store *bundle.Store, id string, p *
 		if pending, ok := s.pending[string(foldID(id))]; ok {
 			doc.ID, doc.Data = id, pending.data
 			if pending.body != nil {
+				p.readBytes += pending.plainBytes
+				if err := s.Memory.Use(int64(pending.plainBytes)); err != nil {
+					return doc, false, err
+				}
 				if doc.Data, err = pending.body.Decompress(); err != nil {
 					return doc, false, err
 				}

@@ -84,6 +84,15 @@ type Outcome struct {
 	Actions []Action // the script's writes, apart from changes to `this`
 }
 
+// SizeBytes returns the size of the documents and the output in o.
+func (o *Outcome) SizeBytes() int64 {
+	n := len(o.Modified) + len(o.Original)
+	for _, line := range o.Output {
+		n += len(line)
+	}
+	return int64(n)
+}
+
 // Action is a call of a host function that writes.
 type Action struct {
 	Name string

@@ -28,6 +28,7 @@ type Write struct {
 	ArchiveAt        *time.Time
 	Unarchive        bool
 
+	plainBytes  int    // the size of Body after decompression
 	compressed  []byte // see docstore.Put.Compressed
 	validatedBy *validation.Schema
 }

@@ -1,7 +1,9 @@
 package script
 
 import (
+	"cmp"
 	"context"
+	"math"
 	goruntime "runtime"
 	"sync"
 	"sync/atomic"
@@ -14,6 +16,9 @@ type Options struct {
 	// needs a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4. Up to
 	// GOMAXPROCS runs with Input.Urgent are allowed in addition.
 	RuntimesMax int
+	// NodeBytes, if positive, is the memory of the node. It lowers the default of RuntimesMax, so that
+	// runs at their default memory limit take at most a quarter of it.
+	NodeBytes int64
 	// ProgramsMax is the number of compiled programs to cache. The default is 2,048. The cache also
 	// has a fixed memory limit.
 	ProgramsMax int
@@ -64,7 +69,8 @@ type Stats struct {
 // about 15 ms.
 func New(o Options) *Engine {
 	if o.RuntimesMax <= 0 {
-		o.RuntimesMax = max(4, 2*goruntime.GOMAXPROCS(0))
+		affordable := cmp.Or(o.NodeBytes, math.MaxInt64) / 4 / memoryBytesDefault
+		o.RuntimesMax = int(max(4, min(2*int64(goruntime.GOMAXPROCS(0)), affordable)))
 	}
 	if o.ProgramsMax <= 0 {
 		o.ProgramsMax = programsDefault

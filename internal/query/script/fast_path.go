@@ -267,7 +267,7 @@ func (p *Program) runFast(ctx context.Context, in *Input, documentBytes int) (re
 	if isLarge {
 		started = time.Now()
 	}
-	doc := in.Document
+	doc, reservedBytes := in.Document, len(in.Document)
 	for i := range p.fastStatements {
 		next, ok := p.fastStatements[i].apply(doc, in.Args, checked)
 		if !ok || checked && len(next.Text()) > in.Limits.WithDefaults().ResultBytes {
@@ -275,6 +275,12 @@ func (p *Program) runFast(ctx context.Context, in *Input, documentBytes int) (re
 		}
 		if isLarge {
 			if err := checkTime(ctx, started, in.Limits.WithDefaults().Time); err != nil {
+				return Result{}, true, err
+			}
+		}
+		if grown := len(next) - reservedBytes; grown > 0 {
+			reservedBytes += grown
+			if err := in.Workspace.Use(3 * int64(grown)); err != nil { // Setting a value copies it twice more.
 				return Result{}, true, err
 			}
 		}

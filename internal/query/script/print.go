@@ -23,6 +23,8 @@ type printer struct {
 	// the zero Value. Unlike an origin, it is also known inside objects that the script has created.
 	// Only a strict printer uses it.
 	stored jsondoc.Value
+
+	reservedBytes int // the part of out that the workspace accounts for
 }
 
 // print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
@@ -35,6 +37,9 @@ func (rn *run) print(v lib.TJSValue, undefinedAsNull bool) ([]byte, error) {
 // print is like run.print, but uses the printer's buffer.
 func (p *printer) print(v lib.TJSValue) ([]byte, error) {
 	ok, err := p.value(v, jsondoc.Value{}, false)
+	if err == nil {
+		err = p.reserve(0)
+	}
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -100,7 +105,7 @@ func (p *printer) checkLimits() error {
 	if p.valueCount++; p.valueCount%1024 == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
 		return rn.checkStop()
 	}
-	return nil
+	return p.reserve(0)
 }
 
 func equalsNumber(v jsondoc.Value, f float64) bool {
@@ -156,6 +161,9 @@ func (p *printer) string(v lib.TJSValue) error {
 		p.rn.stopErr = p.rn.limitError(ResultBytes)
 		return p.rn.stopErr
 	}
+	if err := p.reserve(size); err != nil {
+		return err
+	}
 	p.out = jsondoc.AppendString(p.out, unsafe.String((*byte)(pointerAt(text)), size))
 	return nil
 }
@@ -191,6 +199,9 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 // lazyObject appends an object that has not been materialized. It has the same fields as in the
 // document, and only nested arrays and objects can have changed.
 func (p *printer) lazyObject(o *lazyObject) error {
+	if err := p.reserve(len(o.value.Raw())); err != nil {
+		return err
+	}
 	if len(o.children) == 0 {
 		p.out = o.value.AppendJSON(p.out)
 		return nil

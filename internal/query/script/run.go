@@ -23,6 +23,8 @@ type Input struct {
 	Limits    Limits      // zero fields mean the defaults
 	Now       time.Time   // the constant time that Date reports during the run; if zero, Options.Now is called
 	Seed      uint64      // seed for Math.random
+	// Workspace, if not nil, accounts for the memory of the run and its result. The caller rewinds it.
+	Workspace *Workspace
 	// Urgent means that the caller holds a resource that others are waiting for. Urgent runs have
 	// their own limit on concurrency (see Engine.acquire), so they do not queue behind ordinary
 	// runs. Give them a short time limit.
@@ -87,15 +89,16 @@ type run struct {
 	// have the same float64 value.
 	exactText map[float64]string
 
-	stopErr     error // the reason why the run is being stopped; takes precedence over the script's exception
-	hostError   error // the host's last error, which the script may have caught
-	output      []string
-	outputBytes int
-	actions     []Action
-	hostCalls   int
-	peakBytes   int // the highest memory use of the engine that was observed
-	visits      int // values visited by JSON.stringify
-	hostPanic   any // the value that the host panicked with
+	stopErr      error // the reason why the run is being stopped; takes precedence over the script's exception
+	hostError    error // the host's last error, which the script may have caught
+	output       []string
+	outputBytes  int
+	actions      []Action
+	hostCalls    int
+	peakBytes    int // the highest memory use of the engine that was observed
+	sampledBytes int // the part of it that needs no further accounting; see sampleMemory
+	visits       int // values visited by JSON.stringify
+	hostPanic    any // the value that the host panicked with
 }
 
 // execute runs p and returns its result. The runtime may be used for another run only if reusable
@@ -137,6 +140,7 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 // that the runtime uses already, which does not count toward the memory limit.
 func (rn *run) begin(usedBytes int) {
 	r := rn.runtime
+	rn.sampledBytes = usedBytes
 	r.limitMemory(usedBytes + rn.limits.MemoryBytes)
 	r.limitDepth(rn.limits.Depth)
 	rn.stepsGranted = min(rn.stepsLeft, stepsPerCheckMax)
@@ -214,7 +218,9 @@ func (r *runtime) interrupt() int32 {
 	if rn == nil {
 		return 0
 	}
-	rn.peakBytes = max(rn.peakBytes, r.usedBytes())
+	if rn.sampleMemory() != nil {
+		return 1
+	}
 	// If the engine calls this handler because the step counter ran out, it has just reset the
 	// counter to a value above stepsPerCheckMax. A lower value means that the handler was called
 	// from the matching of a regular expression.

@@ -164,8 +164,7 @@ func statusFor(err error) web.ErrorStatus {
 		web.IsError[*admission.OverloadError](err),
 		web.IsError[*operation.BusyError](err),
 		memory.IsBusy(err),
-		web.IsError[*playground.BusyError](err),
-		web.IsError[*executor.SharedMemoryLimitError](err):
+		web.IsError[*playground.BusyError](err):
 		// Not 503, which would make clients treat the node as down.
 		status = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptionPrefix + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -49,8 +50,8 @@ func TestStatusFor_PatchAndDeleteByQueryErrors(t *testing.T) {
 		status int
 		class  string
 	}{
-		{&executor.SharedMemoryLimitError{}, http.StatusTooManyRequests, "RavenException"},
-		{&executor.TooManyMatchesError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
+		{&memory.BusyError{}, http.StatusTooManyRequests, "RavenException"},
+		{&memory.LimitError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
 		{&executor.MapReduceError{}, http.StatusBadRequest, "BadRequestException"},
 	} {
 		if status, class := api.StatusFor(tc.err); status != tc.status || class != "Raven.Client.Exceptions."+tc.class {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/patch"
@@ -22,7 +23,7 @@ type BulkOperation struct {
 	StaleTimeout       time.Duration // how long to wait for a stale index; WaitMax unless the caller changes it
 	DocumentsPerSecond int           // rate limit; 0 means unlimited
 	// OnChanged, if not nil, is called with the result for each document after its batch is
-	// written. Calls are serialized.
+	// written. Calls are serialized. Run reserves memory for keeping all results.
 	OnChanged func(BulkResult)
 	// Hints is set by Run. It warns of probable mistakes in the query.
 	Hints []schema.Hint
@@ -67,12 +68,13 @@ type Update struct {
 // Update returns the operation for a query with an update clause. It returns the errors of
 // rql.Parse and query.NewUpdate.
 func (e *Executor) Update(ctx context.Context, source Source, req Request) (*Update, error) {
-	q, err := e.parse(source, req)
+	q, err := e.parse(ctx, source, req)
 	if err != nil {
 		return nil, err
 	}
 	planned, err := query.NewUpdate(q.parsed, req.Parameters, q.planEnv(ctx))
 	if err != nil {
+		q.Release()
 		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
@@ -96,7 +98,7 @@ func (u *Update) newPatch(id string) *database.Patch {
 // after each transaction. The latter calls come from several goroutines, which end before Run
 // returns. Batches that were written before an error are not rolled back.
 //
-// Run returns *StaleError, *MapReduceError, *TooManyMatchesError, *SharedMemoryLimitError, and the
+// Run returns *StaleError, *MapReduceError, *memory.LimitError, and the
 // errors of Query.Run and of the commands.
 func (c *BulkOperation) Run(ctx context.Context, report func(Progress)) (processed int64, err error) {
 	r := &bulkRun{BulkOperation: c, report: report}
@@ -111,14 +113,21 @@ type bulkRun struct {
 	matches    idList
 	writeStart time.Time // when writing started
 
+	// turn is shared by the steps that run concurrently; see withMemory.
+	turn     sync.RWMutex
+	retained memory.Reservation // for the plan and the results; changed only while no step runs
+
 	mu             sync.Mutex // guards processedCount, and is held during calls of OnChanged
 	processedCount int64
 }
 
 func (r *bulkRun) run(ctx context.Context) error {
-	r.matches.sharedBytes = &r.query.executor.matchBytes
-	defer r.matches.release()
-	if err := r.collectMatches(ctx); err != nil {
+	r.query.Release() // The plan outlives the request that made it.
+	r.retained = memory.FromContext(ctx).NewReservation()
+	r.retained.ForceGrow(r.query.planBytes)
+	defer r.retained.Release()
+	defer r.matches.Close()
+	if err := r.withMemory(ctx, func() error { return r.collectMatches(ctx) }); err != nil {
 		return err
 	}
 	r.report(Progress{Total: r.matches.count})
@@ -147,8 +156,37 @@ func (r *bulkRun) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
+// withMemory calls step until it gets its memory. The workers share one account, so a step that was
+// refused runs again alone. If operations still wait for each other, this one stops accounting for what
+// it retains, because it must not fail after it has changed documents.
+func (r *bulkRun) withMemory(ctx context.Context, step func() error) error {
+	r.turn.RLock()
+	err := step()
+	r.turn.RUnlock()
+	if !memory.IsRefusal(err) {
+		return err
+	}
+	r.turn.Lock()
+	defer r.turn.Unlock()
+	for {
+		err := step()
+		canRelease := r.retained.Bytes() > 0 && memory.IsRefusal(err)
+		if !canRelease && !memory.IsBusy(err) {
+			return err
+		}
+		r.retained.Release()
+		select {
+		case <-time.After(memoryRetryDelay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
 // collectMatches runs the query, and records the matching documents in r.matches.
 func (r *bulkRun) collectMatches(ctx context.Context) error {
+	r.matches.Close()
+	r.matches.count = 0
 	q := r.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.Freshness = Freshness{Wait: !r.AllowStale, Timeout: r.StaleTimeout}
@@ -170,14 +208,18 @@ func (r *bulkRun) collectMatches(ctx context.Context) error {
 			if !row.IsDocument() {
 				return &MapReduceError{Index: result.IndexName}
 			}
-			if err := r.matches.add(row.Document.ID, len(row.Document.Data)); err != nil {
+			if err := r.matches.add(ctx, row.Document.ID, len(row.Document.Data)); err != nil {
 				return err
 			}
 			if r.matches.count%1024 == 0 && ctx.Err() != nil {
 				return ctx.Err()
 			}
 		}
-		return nil
+		r.matches.ReleaseMemory(ctx)
+		if r.OnChanged == nil {
+			return nil
+		}
+		return r.retained.Grow(ctx, r.matches.Len()+r.matches.count*bulkResultBytes)
 	})
 }
 
@@ -190,10 +232,10 @@ func (r *bulkRun) dispatch(ctx context.Context, batches chan<- []string) error {
 		batchSize = min(batchSize, max(r.DocumentsPerSecond/4, 1))
 	}
 	dispatched, bytes, ids := 0, 0, make([]string, 0, batchSize)
-	for id, documentBytes := range r.matches.entries() {
+	return r.matches.forEach(func(id string, documentBytes int) error {
 		bytes += documentBytes
 		if ids = append(ids, id); len(ids) < batchSize && bytes < changeBatchBytes && int64(dispatched+len(ids)) < r.matches.count {
-			continue
+			return nil
 		}
 		if err := r.throttle(ctx, dispatched); err != nil {
 			return err
@@ -205,8 +247,8 @@ func (r *bulkRun) dispatch(ctx context.Context, batches chan<- []string) error {
 		}
 		dispatched += len(ids)
 		bytes, ids = 0, make([]string, 0, batchSize)
-	}
-	return nil
+		return nil
+	})
 }
 
 // throttle waits until the rate limit allows for the documents dispatched so far.
@@ -227,7 +269,9 @@ func (r *bulkRun) throttle(ctx context.Context, dispatched int) error {
 
 // write changes a batch of documents, in several transactions if necessary.
 func (r *bulkRun) write(ctx context.Context, ids []string) error {
-	return database.WriteInParts(ids, func(part []string) error { return r.commit(ctx, part) })
+	return database.WriteInParts(ids, func(part []string) error {
+		return r.withMemory(ctx, func() error { return r.commit(ctx, part) })
+	})
 }
 
 // commit changes documents in one transaction, and reports the progress. It reports under the lock,

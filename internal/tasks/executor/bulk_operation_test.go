@@ -70,29 +70,6 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 	}
 }
 
-// One operation may match millions of documents and a thousand may run at once, so they share a
-// memory limit.
-func TestBulkOperation_SharesMemoryLimit(t *testing.T) {
-	n := startNode(t)
-	n.putShops()
-	c, err := n.Delete(t.Context(), n.source(), executor.NewRequest("from Shops", nil))
-	n.must(err)
-	matchBytes := n.MatchBytes()
-	// leave 20 bytes, which is too little for the IDs of all three shops
-	matchBytes.Add(executor.SharedMatchBytesMax - 20)
-	_, err = c.Run(t.Context(), ignoreProgress)
-	if _, full := errors.AsType[*executor.SharedMemoryLimitError](err); !full {
-		t.Fatalf("Run() at the memory limit = %v, want a SharedMemoryLimitError", err)
-	}
-	matchBytes.Add(20 - executor.SharedMatchBytesMax)
-	if total, err := c.Run(t.Context(), ignoreProgress); total != 3 || err != nil {
-		t.Errorf("Run() below the memory limit = %d, %v; want 3", total, err)
-	}
-	if left := matchBytes.Load(); left != 0 {
-		t.Errorf("MatchBytes() = %d after all operations have ended, want 0", left)
-	}
-}
-
 func TestUpdate_SplitsBatchWithLargeOutput(t *testing.T) {
 	n := startNode(t)
 	n.putShops()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/schema"
@@ -27,6 +28,7 @@ func (c *BulkOperation) trialQuery() *Query {
 	q := *c.query
 	q.Page.KeepDuplicates, q.Page.ForceDocuments = false, true
 	q.SkipStats, q.AllowHints = true, true
+	q.planMemory = memory.Reservation{}
 	return &q
 }
 

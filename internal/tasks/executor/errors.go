@@ -39,26 +39,3 @@ func (*MapReduceError) Kind() fault.Kind { return fault.Invalid }
 func (e *MapReduceError) Error() string {
 	return fmt.Sprintf("the query on %q returns aggregates or map-reduce results, which cannot be patched or deleted: query a collection or a map index, without aggregates", e.Index)
 }
-
-// TooManyMatchesError reports a query that matches more documents than one operation can change.
-type TooManyMatchesError struct{ Count int64 }
-
-func (*TooManyMatchesError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *TooManyMatchesError) Error() string {
-	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one "+
-		"operation: add a limit or a narrower condition, and repeat the operation",
-		e.Count)
-}
-
-// SharedMemoryLimitError reports that an operation cannot hold the IDs of its matches, because the
-// running operations together have reached the memory limit.
-type SharedMemoryLimitError struct{}
-
-func (*SharedMemoryLimitError) Kind() fault.Kind { return fault.Unavailable }
-
-func (*SharedMemoryLimitError) Error() string {
-	return fmt.Sprintf("the running operations together need more than %d MiB for document IDs: nothing was "+
-		"changed, retry when other operations have completed",
-		sharedMatchBytesMax>>20)
-}

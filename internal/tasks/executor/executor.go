@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -51,8 +50,6 @@ type Executor struct {
 	queries     running.Registry
 	parsed      parseCache
 	shapes      sync.Map // *shape.Table by *database.DB; see Track
-
-	matchBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
 
 // New returns an executor. It starts no goroutines.

@@ -137,6 +137,7 @@ type IndexSnapshotSet struct {
 // Source.Index. It must not run any of the queries until the last call of Open has returned,
 // because a later call replaces the snapshot of the same index in earlier results.
 func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
+	defer q.Release()
 	if !q.Plan.NeedsIndex() {
 		return nil
 	}

@@ -36,12 +36,15 @@ const (
 	// bulkOutputBytesMax limits what the patches of one such transaction write, unless it has only one
 	// patch. A batch is split only if its documents grow to several times their size.
 	bulkOutputBytesMax = 4 * changeBatchBytes
-	// matchBytesMax limits the memory for the IDs and sizes of one BulkOperation's matches. 128 MiB
-	// holds about five million.
-	matchBytesMax = 128 << 20
-	// sharedMatchBytesMax limits that memory for all running Changes together. Up to a thousand may
-	// run at once.
-	sharedMatchBytesMax = 256 << 20
+	// bulkResultBytes is the memory of a BulkResult that the caller keeps, apart from its ID.
+	bulkResultBytes = 160
+	// memoryRetryDelay is how long a BulkOperation pauses after it was refused memory.
+	memoryRetryDelay = 50 * time.Millisecond
+
+	// The plan of a request is not accounted for if the size of its text, times that of its parameters, is
+	// at most smallRequestProduct. The product counts because a text can use a parameter many times.
+	smallRequestProduct = 64 << 10
+
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
 	// exist. Each attempt costs a Raft command. If more consecutive IDs than this are taken, the
 	// user should raise the identity's value past them (values.SeedIdentity).

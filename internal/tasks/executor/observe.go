@@ -59,6 +59,7 @@ func (q *Query) observe(ctx context.Context, kind shape.Kind, run func(context.C
 
 	x.Duration += x.PlanTime + q.executor.now().Sub(x.StartedAt)
 	q.observeResult()
+	q.Release()
 	q.endSpan(span, kind)
 	if table != nil {
 		table.Record(x)
@@ -102,6 +103,7 @@ func (q *Query) observeResult() {
 	x.Skipped = q.result.MatchesBeforePage()
 	x.Stale = q.result.Stale
 	x.HintKinds = hintKinds(q.result.Hints)
+	q.result.Close()
 	q.result = nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -82,19 +83,22 @@ type Query struct {
 
 	executor   *Executor
 	parsed     *rql.Query
-	receivedAt time.Time       // when parsing began; zero once the first run has counted that time
-	execution  shape.Execution // the measurements of the current run
-	result     *query.Result   // the latest result of the current run, or nil
+	planBytes  int64              // the estimated memory of parsed and Plan
+	planMemory memory.Reservation // holds planBytes until the first run ends
+	receivedAt time.Time          // when parsing began; zero once the first run has counted that time
+	execution  shape.Execution    // the measurements of the current run
+	result     *query.Result      // the latest result of the current run, or nil
 }
 
 // Query parses and plans a request. Planning may have to read the documents, which ctx
 // can interrupt. Query returns the errors of rql.Parse and query.NewPlanWith.
 func (e *Executor) Query(ctx context.Context, source Source, req Request) (*Query, error) {
-	q, err := e.parse(source, req)
+	q, err := e.parse(ctx, source, req)
 	if err != nil {
 		return nil, err
 	}
 	if q.Plan, err = query.NewPlanWith(q.parsed, req.Parameters, q.planEnv(ctx)); err != nil {
+		q.Release()
 		q.recordInvalid(err)
 		return nil, rql.WithExcerpt(err, req.Text)
 	}
@@ -102,14 +106,45 @@ func (e *Executor) Query(ctx context.Context, source Source, req Request) (*Quer
 }
 
 // parse returns a Query that has no plan yet.
-func (e *Executor) parse(source Source, req Request) (q *Query, err error) {
+func (e *Executor) parse(ctx context.Context, source Source, req Request) (q *Query, err error) {
 	q = &Query{Request: req, Source: source, executor: e, receivedAt: e.now()}
-	if q.parsed, err = e.parsed.parse(req.Text); err != nil {
+	if err := q.parseWithMemory(ctx); err != nil {
+		q.Release()
 		q.recordInvalid(err)
 		return nil, err
 	}
 	return q, nil
 }
+
+// parseWithMemory sets q.parsed, and reserves memory for it and for the plan.
+func (q *Query) parseWithMemory(ctx context.Context) (err error) {
+	const parameterBytesMin = 64
+	isSmall := int64(len(q.Text))*int64(max(len(q.Parameters), parameterBytesMin)) <= smallRequestProduct
+	if isSmall || len(q.Text) > rql.TextBytesMax {
+		q.parsed, err = q.executor.parsed.parse(q.Text)
+		return err
+	}
+	q.planMemory = memory.FromContext(ctx).NewReservation()
+	estimate := query.TextBytes(q.Text)
+	if err := q.reservePlan(ctx, estimate); err != nil {
+		return err
+	}
+	if q.parsed, err = q.executor.parsed.parse(q.Text); err != nil {
+		return err
+	}
+	return q.reservePlan(ctx, estimate+query.ParameterBytes(q.parsed, q.Text, q.Parameters))
+}
+
+// reservePlan reserves an estimate for the plan. Estimates suit the most expensive kind of query, and
+// most need half as much. A plan that would leave no room for the run therefore reserves only enough to
+// run nearly alone, or half of its estimate.
+func (q *Query) reservePlan(ctx context.Context, estimate int64) error {
+	q.planBytes = max(min(estimate, memory.FromContext(ctx).BytesMax()/3*2), estimate/2)
+	return q.planMemory.Resize(ctx, q.planBytes)
+}
+
+// Release releases the memory of the plan. The end of a run or of the request does so too.
+func (q *Query) Release() { q.planMemory.Release() }
 
 // planEnv returns the planner's inputs other than the syntax tree and the parameters.
 func (q *Query) planEnv(ctx context.Context) query.PlanEnv {
@@ -177,7 +212,7 @@ type View struct {
 }
 
 // Run executes the query and returns a result whose rows are read sequentially. It may be called
-// more than once.
+// more than once, which closes the earlier result.
 func (v View) Run() (*query.Result, error) {
 	result, err := v.query.run(v.ctx, v.Tx, v.db)
 	if err != nil {
@@ -188,6 +223,8 @@ func (v View) Run() (*query.Result, error) {
 
 // run executes the plan, and adds the hints that depend on the documents.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
+	q.result.Close()
+	q.result = nil
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	q.result = result
 	if err != nil {

@@ -29,15 +29,17 @@ func (n *node) resultText(text string) (string, error) {
 				return err
 			}
 		}
-		included, err := result.IncludedDocuments()
-		for _, doc := range included {
+		for doc, err := range result.IncludedDocuments() {
+			if err != nil {
+				return err
+			}
 			out = doc.AppendJSON(out)
 		}
 		for _, in := range result.Included().Revisions {
 			out = in.Revision.AppendJSON(out)
 		}
 		out = fmt.Append(out, result.Total)
-		return err
+		return nil
 	})
 	return string(out), err
 }

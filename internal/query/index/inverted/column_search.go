@@ -141,7 +141,7 @@ func (s *searcher) sortMatches(rows rowSet, o ordering, hits int) iter.Seq2[uint
 			return
 		}
 		for group := range bucketGroups(rows, c, &o[0], hits) {
-			sort := s.sortByHeap
+			sort := s.sortByKeys
 			if group.count/groupGrowthFactor > hits {
 				sort = s.sortRows
 			}

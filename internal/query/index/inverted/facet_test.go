@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -118,9 +117,13 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, aggregatedFields := range [][]string{nil, {"a", "missing"}} {
-				got, err := result.Buckets(field, aggregatedFields...)
-				if err != nil {
-					t.Fatal(err)
+				var got []inverted.Bucket
+				byText := func(dst []byte, b *inverted.Bucket) []byte { return append(dst, b.Text...) }
+				for b, err := range result.Buckets(field, byText, aggregatedFields...) {
+					if err != nil {
+						t.Fatal(err)
+					}
+					got = append(got, inverted.Bucket{Text: b.Text, Null: b.Null, Rows: b.Rows, Aggregates: slices.Clone(b.Aggregates)})
 				}
 				if diff := cmp.Diff(got, m.buckets(q, field, aggregatedFields), cmpOptions); diff != "" && !hasHugeValues(got) {
 					t.Fatalf("buckets of field %s for query %#v, aggregating %v (-got +want):\n%s", field, q, aggregatedFields, diff)

@@ -96,6 +96,13 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 			return false
 		}
 		id := string(trimItemSuffix(record.id))
+		if rows[i].hasSiblings && !b.seen[id] {
+			const seenEntryBytes = 56
+			if err := r.search.reserve(len(id) + seenEntryBytes); err != nil {
+				yield(Hit{}, err)
+				return false
+			}
+		}
 		if rows[i].hasSiblings && !b.markSeen(id, rows[i].position) {
 			continue
 		}

@@ -66,7 +66,7 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 }
 
 // sortRows yields rows in the order o, with ties in row order. It scans the terms of the first
-// Order's field if many rows match, and otherwise sorts the rows in a heap.
+// Order's field if many rows match, and otherwise sorts the rows by their keys.
 func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	switch {
 	case len(o) == 0:
@@ -80,7 +80,7 @@ func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	case s.prefersTermScan(rows.count) && o[0].canScan():
 		return s.sortByScan(rows, o)
 	}
-	return s.sortByHeap(rows, o)
+	return s.sortByKeys(rows, o)
 }
 
 // appendKey appends the row's sort key, whose bytewise order is the order o. The key is the
@@ -123,13 +123,15 @@ func (o *preparedOrder) finishPart(part []byte) {
 }
 
 // visitKeys calls visit with the sort key of each row. The key is valid only during the call.
-func (s *searcher) visitKeys(rows rowSet, o ordering, visit func(row uint32, key []byte)) error {
+func (s *searcher) visitKeys(rows rowSet, o ordering, visit func(row uint32, key []byte) error) error {
 	var key []byte
 	visitRecord := func(row uint32, r *record) (err error) {
 		if key, err = o.appendKey(key[:0], row, r); err != nil {
 			return err
 		}
-		visit(row, key)
+		if err := visit(row, key); err != nil {
+			return err
+		}
 		return s.chargeBudget(1)
 	}
 	if o.needsRecord() {

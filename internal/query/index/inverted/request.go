@@ -1,6 +1,9 @@
 package inverted
 
-import "github.com/rookerydb/rookery/internal/query/geo"
+import (
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/query/geo"
+)
 
 // SortType specifies what an Order sorts by.
 type SortType uint8
@@ -71,6 +74,9 @@ type Request struct {
 	// counts as 16. Zero means the constant TermsMax. A search that exceeds the limit fails with a
 	// *BudgetError.
 	TermsMax int
+	// Memory, if not nil, grows by what the Result retains. Sorts and facets use the account of the
+	// context, and release their memory themselves.
+	Memory *memory.Reservation
 }
 
 // Hit is one matching row.

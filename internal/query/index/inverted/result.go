@@ -34,6 +34,7 @@ type Result struct {
 // too expensive.
 func (r *Reader) Search(ctx context.Context, req Request) (_ *Result, err error) {
 	s := newSearcher(ctx, r, req.TermsMax)
+	s.expectedHits, s.memory = req.ExpectedHits, req.Memory
 	if req.Query, err = s.resolveDates(req.Query); err != nil {
 		return nil, err
 	}
@@ -93,6 +94,10 @@ func (s *searcher) searchPlans(plans []*compoundPlan, req *Request, order orderi
 func (s *searcher) searchAll(req *Request, order ordering) (*Result, error) {
 	rows, err := s.evalQuery(req.Query)
 	if err != nil {
+		return nil, err
+	}
+	const setsPerSort = 3 // Sorting derives further sets from the matches.
+	if err := s.reserve(setsPerSort * rows.sizeBytes()); err != nil {
 		return nil, err
 	}
 	result := &Result{Total: rows.count, search: s, matches: rows, expectedHits: req.ExpectedHits}

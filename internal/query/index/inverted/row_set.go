@@ -201,6 +201,8 @@ func (s rowSet) asBitmap(rowLimit uint32) rowSet {
 	return rowSet{bits: builder.bits, count: s.count}
 }
 
+func (s *rowSet) sizeBytes() int { return rowNumberBytes*cap(s.list) + 8*len(s.bits) }
+
 func (s *rowSet) has(row uint32) bool {
 	if s.bits != nil {
 		return int(row/64) < len(s.bits) && s.bits[row/64]&(1<<(row%64)) != 0

@@ -210,6 +210,9 @@ func (s *scorer) addWords(f *Field, query string, eligible rowSet, factor float6
 		if err != nil {
 			return err
 		}
+		if rows.count == 0 {
+			continue
+		}
 		clause := clauseScorer{
 			rows: windowedSet{rowSet: rows.and(eligible)}, weight: factor * s.idf(rows.count),
 			freqs: s.newFrequencyReader(f, &word), norms: norms, field: f,
@@ -238,8 +241,13 @@ func (s *scorer) addClause(clause clauseScorer) error {
 	if clause.boosts.count > 0 || s.boosted.count > 0 || clause.given != nil || math.IsNaN(clause.maxScore) {
 		clause.maxScore = math.Inf(1)
 	}
+	const clauseBytes, countReaderBytes = 512, 2*windowRows + 1024
+	size := clauseBytes + clause.rows.sizeBytes() + clause.boosts.sizeBytes()
+	if clause.freqs != nil {
+		size += countReaderBytes
+	}
 	s.clauses = append(s.clauses, clause)
-	return nil
+	return s.reserve(size)
 }
 
 // moveToWindow moves to window n without computing its scores.
@@ -398,4 +406,9 @@ func (s *searcher) newFrequencyReader(f *Field, w *text.SearchClause) *countRead
 // appendScore appends a sort key for a score, with the highest score first.
 func appendScore(dst []byte, score float64) []byte {
 	return sortkey.AppendFloat64(dst, -score)
+}
+
+func decodeScore(key []byte) float64 {
+	negated, _, _ := sortkey.DecodeFloat64(key) // The key is from appendScore.
+	return -negated
 }

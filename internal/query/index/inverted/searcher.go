@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
@@ -15,7 +16,11 @@ type searcher struct {
 	ctx             context.Context //nolint:containedctx // the struct lives for one call
 	remainingBudget int             // the unspent part of budget
 	// budget is the number of terms that the search may scan in total; see Request.TermsMax.
-	budget int
+	budget       int
+	extraBudget  int64               // is spent once remainingBudget is 0; see allowSorting
+	expectedHits int                 // see Request.ExpectedHits
+	groupedRows  int                 // the rows that the caller has taken from sortGroup
+	memory       *memory.Reservation // see Request.Memory
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
 	// over. It is 0 if there is no such plan; see filterRows.
 	scanAllowance int
@@ -43,12 +48,24 @@ func (s *searcher) chargeBudget(n int) error {
 	before := s.remainingBudget
 	s.remainingBudget -= n
 	if s.remainingBudget < 0 {
-		return &BudgetError{Terms: s.budget}
+		refill := min(s.extraBudget, int64(checkEvery-s.remainingBudget))
+		s.extraBudget -= refill
+		if s.remainingBudget += int(refill); s.remainingBudget < 0 {
+			return &BudgetError{Terms: s.budget}
+		}
 	}
 	if before/checkEvery != s.remainingBudget/checkEvery {
 		return s.ctx.Err()
 	}
 	return nil
+}
+
+// reserve reserves n bytes until the search ends.
+func (s *searcher) reserve(n int) error {
+	if s.memory == nil {
+		return nil
+	}
+	return s.memory.Grow(s.ctx, int64(n))
 }
 
 // lookupCost is the budget cost of looking up a term or a record, in scanned terms.

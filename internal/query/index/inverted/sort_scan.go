@@ -144,15 +144,32 @@ func (o *orderedScan) emit(rows rowSet) error {
 		}
 		return nil
 	}
-	for row, err := range o.sortRows(rows, o.order[1:]) {
+	for row, err := range o.sortGroup(rows, o.order[1:]) {
 		if err != nil {
 			return err
 		}
+		o.groupedRows++
 		if o.stopped = !o.yield(row, nil); o.stopped {
 			return nil
 		}
 	}
 	return nil
+}
+
+// sortGroup is like sortRows for one of many groups of rows. To yield a whole group, a scan reads the
+// terms of all rows in the index, and doing so for each group would take quadratic time. sortGroup
+// therefore scans only if the group is a large part of the index, or the caller takes little of it.
+func (s *searcher) sortGroup(rows rowSet, o ordering) iter.Seq2[uint32, error] {
+	const termsPerRecord = 8
+	count := int64(rows.count)
+	taken := min(int64(max(s.expectedHits, s.groupedRows)), count)
+	if taken == count {
+		s.allowSorting(rows.count)
+	}
+	if count == 0 || taken*int64(s.RowCount())/count > termsPerRecord*count {
+		return s.sortByKeys(rows, o)
+	}
+	return s.sortRows(rows, o)
 }
 
 // emitGroup yields the matching rows in blocks, except for rows whose first value belongs to

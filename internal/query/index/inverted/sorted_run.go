@@ -17,10 +17,11 @@ type sortedRun struct {
 	field    *Field
 	terms    *termIterator
 	// the run is in descending text order; for negative numbers, r.terms iterates the opposite way
-	reverse  bool
-	peeked   bool           // r.terms is positioned on a term that has not been returned yet
-	buffered []bufferedTerm // sorted terms to return before the iterator's terms
-	buf      []byte
+	reverse       bool
+	peeked        bool           // r.terms is positioned on a term that has not been returned yet
+	buffered      []bufferedTerm // sorted terms to return before the iterator's terms
+	buf           []byte
+	reservedCount int // the largest length of buffered so far
 }
 
 // bufferedTerm is a term whose position in text order cannot be derived from its key.
@@ -73,6 +74,11 @@ func (r *sortedRun) bufferLongTerms() bool {
 	prefix := r.terms.term[:termBytesMax]
 	for {
 		full, err := r.searcher.fullTerm(r.field, r.terms.term, r.terms.anyRow())
+		if err == nil && len(r.buffered) == r.reservedCount {
+			const bufferedTermBytes = 128 // The text usually points into a page.
+			r.reservedCount++
+			err = r.searcher.reserve(bufferedTermBytes)
+		}
 		if err != nil {
 			r.terms.err = err
 			return false

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -62,6 +63,9 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 		matches = &rows
 	}
 	best := topSuggestions{order: suggestionOrder(opts.ByFrequency), limit: opts.ResultsMax}
+	reserved := memory.FromContext(ctx).NewReservation()
+	defer reserved.Release()
+	reservedCount := 0
 	runes := utf8.RuneCount(target)
 	for texts.next() {
 		if opts.Distance == Levenshtein && lengthsDifferTooMuch(runes, utf8.RuneCount(texts.text), opts.SimilarityMin) ||
@@ -69,6 +73,13 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 			continue
 		}
 		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {
+			if len(best.candidates) == reservedCount {
+				const suggestionBytes = 128
+				reservedCount++
+				if err := reserved.Grow(ctx, int64(suggestionBytes+len(texts.text))); err != nil {
+					return nil, err
+				}
+			}
 			rows := texts.rows(s.rowLimit, matches)
 			for row := range rows.all() {
 				best.add(suggestion{Term{string(texts.text), rows.count}, similarity, row})

@@ -3,12 +3,14 @@ package inverted
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"iter"
 	"math"
 	"math/bits"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/spool"
 )
 
 // Most searches want only the top k of very many matches. A term that most rows contain contributes
@@ -66,7 +68,12 @@ func (s *scorer) rowsByScore(expected int) iter.Seq2[uint32, error] {
 		// Each pass finds eight times as many rows as the previous one, because a caller that takes
 		// more rows than expected usually takes many more.
 		for remaining := s.rows.count; remaining > 0; n *= 8 {
-			n = min(n, heapRowsMax())
+			if n > topRowsMax() {
+				if err := s.sortByScore(s.rows.count-remaining, yield); err != nil {
+					yield(0, err)
+				}
+				return
+			}
 			best, err := s.nextBest(s.last, n)
 			if err != nil {
 				yield(0, err)
@@ -82,6 +89,15 @@ func (s *scorer) rowsByScore(expected int) iter.Seq2[uint32, error] {
 			}
 		}
 	}
+}
+
+// sortByScore sorts all rows, and yields them without the first skip.
+func (s *scorer) sortByScore(skip int, yield func(uint32, error) bool) error {
+	order := ordering{{Order: Order{By: ByScore}, scores: s}}
+	return s.runSortPass(&sortPass{yielded: skip}, s.rows.rowSet, order, func(r spool.Record) bool {
+		s.last = scoredRow{decodeScore(r.Key), binary.BigEndian.Uint32(r.Value), true}
+		return yield(s.last.row, nil)
+	})
 }
 
 // nextBest returns the best n rows that rank after last, or the best n overall if last is not

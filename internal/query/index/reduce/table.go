@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
@@ -16,8 +15,9 @@ type TableOptions struct {
 	Roots      int      // the number of roots of each document
 	Keys       []Source // parallel to Aggregates.Keys
 	// Fields is parallel to Aggregates.Fields. Any further elements are for Table.Visit.
-	Fields   []Source
-	BytesMax int // limits the memory of the groups
+	Fields []Source
+	// Reserve is called whenever the groups need n more bytes. Table.Add returns its error.
+	Reserve func(n int) error
 }
 
 // Table groups documents in memory. Its results are those of an AggregatesWriter, except that all
@@ -29,7 +29,6 @@ type Table struct {
 
 	byKey  map[string]*tableGroup // by canonical key
 	groups []*tableGroup          // in order of first appearance
-	bytes  int
 	key    []byte
 }
 
@@ -80,7 +79,14 @@ func (t *Table) addRow(spelledKey []byte) error {
 	}
 	g.count++
 	for i := range g.accumulators {
-		t.expander.walk(t.expander.fieldSources[i], g.accumulators[i].Add)
+		a := &g.accumulators[i]
+		before := cap(a.text)
+		t.expander.walk(t.expander.fieldSources[i], a.Add)
+		if grown := cap(a.text) - before; grown > 0 { // An extreme string is also in its sort key and in the result.
+			if err := t.options.Reserve(3 * grown); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -94,10 +100,8 @@ func (t *Table) ensureGroup(spelledKey []byte) (*tableGroup, error) {
 		return g, nil
 	}
 	fields := t.options.Aggregates.Fields
-	if t.bytes += 3*len(t.key) + tableGroupBytes + len(fields)*tableAggregateBytes; t.bytes > t.options.BytesMax {
-		return nil, fault.Errorf(fault.TooLarge,
-			"the query has more than %d groups, which exceed the limit of %d MiB: narrow it with where, or define a map-reduce index",
-			len(t.groups), t.options.BytesMax>>20)
+	if err := t.options.Reserve(3*len(t.key) + tableGroupBytes + len(fields)*tableAggregateBytes); err != nil {
+		return nil, err
 	}
 	g := &tableGroup{key: slices.Clone(spelledKey), accumulators: make([]Accumulator, len(fields))}
 	for i := range fields {

@@ -134,7 +134,9 @@ func (h *handler) writeDryRunQueryResult(r *web.Request, dryRun *index.DryRun, q
 		if err := h.writeQueryResult(r, v.Tx, result, false, start); err != nil {
 			return err
 		}
-		r.Buf = result.AppendSearchExtras(r.Buf)
+		if r.Buf, err = result.AppendSearchExtras(r.Buf); err != nil {
+			return err
+		}
 		r.Str(`}`)
 		return nil
 	})

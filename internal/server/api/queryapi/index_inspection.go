@@ -268,6 +268,9 @@ func writeTerms(r *web.Request, reader *inverted.Reader, field string, limit int
 			r.Str(`,`)
 		}
 		r.Quote(term.Text)
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
 		if n == limit {
 			break
 		}

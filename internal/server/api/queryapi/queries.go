@@ -190,7 +190,9 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 		if r.DB.IsLargeResult(result.Returned) {
 			h.server.Alerts().RecordLargeResult(r.DB.Name(), q.Shape().Text, result.Returned)
 		}
-		r.Buf = result.AppendSearchExtras(r.Buf)
+		if r.Buf, err = result.AppendSearchExtras(r.Buf); err != nil {
+			return err
+		}
 		r.Warnings(v.Warnings())
 		writeHints(r.Response, result.Hints)
 		if q.Plan.WantsTimings() {
@@ -334,6 +336,7 @@ func writeIndexTime(r *web.Response, t time.Time) {
 // writeRows appends the results of a query, separated by commas, and flushes the response as it
 // fills.
 func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
+	result.Output = r
 	if !metadataOnly {
 		result.SkipUnusedBodies()
 	}

@@ -11,19 +11,8 @@ import (
 // Includes, with no comma before it. The caller must have read all results of the query, because
 // the results determine what is included.
 func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
-	related, err := result.IncludedDocuments()
+	err := writeIncludedDocuments(r, result)
 	if err != nil {
-		return err
-	}
-	found := make([]render.LoadedDocument, 0, len(related))
-	for i := range related {
-		// Other callers rely on every included document having a body.
-		if d := &related[i]; !d.Conflicted || r.FromOfficialClient() {
-			found = append(found, render.LoadedDocument{Doc: d.Document, Found: true, Conflicted: d.Conflicted})
-		}
-	}
-	r.Str(`"Includes":`)
-	if err := render.Includes(r.Response, found); err != nil {
 		return err
 	}
 	included := result.Included()
@@ -50,6 +39,28 @@ func (h *handler) writeIncludes(r *web.Request, result *query.Result) error {
 	if included.CompareExchangeKeys != nil {
 		return h.writeCompareExchangeIncludes(r, included.CompareExchangeKeys)
 	}
+	return nil
+}
+
+func writeIncludedDocuments(r *web.Request, result *query.Result) error {
+	r.Str(`"Includes":{`)
+	count := 0
+	for d, err := range result.IncludedDocuments() {
+		if err != nil {
+			return err
+		}
+		if d.Conflicted && !r.FromOfficialClient() {
+			continue // Other callers rely on every included document having a body.
+		}
+		r.Comma(count)
+		count++
+		r.Quote(d.ID)
+		r.Str(`:`)
+		if err := render.Document(r.Response, &render.LoadedDocument{Doc: d.Document, Found: true, Conflicted: d.Conflicted}, false); err != nil {
+			return err
+		}
+	}
+	r.Str(`}`)
 	return nil
 }
 

@@ -236,6 +236,7 @@ func writeDocumentLines(r *web.Response, docs iter.Seq2[docstore.Document, error
 // writeRowLines appends each result of a query between prefix and suffix. The suffix must end the
 // line.
 func writeRowLines(r *web.Response, result *query.Result, prefix, suffix string) error {
+	result.Output = r
 	for row, err := range result.Rows() {
 		if err != nil {
 			return err

@@ -29,8 +29,14 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 	}
 	var parser jsondoc.Parser
 	var buf []byte
+	reserved := r.Memory().NewReservation()
+	defer reserved.Release()
 	withParsed := func(fn func(jsondoc.Doc) error) func(row []byte) error {
 		return func(row []byte) error {
+			const rowCopies = 2 // the parsed row, and its cells
+			if err := reserved.Resize(r.HTTP.Context(), max(rowCopies*int64(len(row)), reserved.Bytes())); err != nil {
+				return err
+			}
 			if buf, err = parser.Append(buf[:0], row); err != nil {
 				return err
 			}

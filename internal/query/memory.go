@@ -1,0 +1,145 @@
+package query
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/rql"
+)
+
+// Close releases the memory and the temporary files of r, which may be nil. Only its exported fields
+// may be used afterwards.
+func (r *Result) Close() {
+	if r == nil {
+		return
+	}
+	if r.sorted != nil {
+		r.sorted.Close()
+	}
+	if r.summaryText != nil {
+		r.summaryText.Close()
+	}
+	for i := range r.extraTexts {
+		r.extraTexts[i].Close()
+	}
+	r.memory.Release()
+	r.included.memory.Release()
+	r.rowMemory.Release()
+}
+
+// reserve reserves n bytes until r is closed.
+func (r *Result) reserve(n int) error { return r.memory.Grow(r.ctx, int64(n)) }
+
+// reserveForRow reserves n bytes until the next row.
+func (r *Result) reserveForRow(n int) error {
+	if r.isInScript {
+		return r.rowMemory.Use(int64(n))
+	}
+	return r.rowMemory.UseOrWait(r.ctx, int64(n))
+}
+
+// reserveOutput accounts for a buffer of the current row that has the given size.
+func (r *Result) reserveOutput(size int) error {
+	if size < r.outputBytes+outputChunkBytes {
+		return nil
+	}
+	return r.growOutput(size)
+}
+
+func (r *Result) growOutput(size int) error {
+	err := r.reserveForRow(2 * (size - r.outputBytes)) // A buffer is copied when it grows.
+	if err == nil {
+		r.outputBytes = size
+	}
+	return err
+}
+
+// beginRow keeps the memory of the previous row reserved for the next one, which is probably similar.
+func (r *Result) beginRow() {
+	r.rowMemory.Trim()
+	r.rowMemory.Rewind(int64(r.relatedCacheBytes))
+	r.outputBytes = 0
+}
+
+// A Flusher sends long output in pieces. Its method is a FlushFunc.
+type Flusher interface {
+	FlushSliceIfFull(text []byte) ([]byte, error)
+}
+
+// appendSpooled appends text in pieces, and passes them to r.Output.
+func (r *Result) appendSpooled(dst []byte, text *io.SectionReader) (_ []byte, err error) {
+	if r.Output == nil {
+		if err := r.reserve(3 * int(text.Size())); err != nil { // The caller may also parse the text.
+			return dst, err
+		}
+	}
+	for offset := int64(0); offset < text.Size() && err == nil; offset += outputChunkBytes {
+		start, n := len(dst), int(min(text.Size()-offset, outputChunkBytes))
+		dst = slices.Grow(dst, n)[:start+n]
+		if _, err = text.ReadAt(dst[start:], offset); err == nil && r.Output != nil {
+			dst, err = r.Output.FlushSliceIfFull(dst)
+		}
+	}
+	return dst, err
+}
+
+// TextBytes returns the approximate memory of the syntax tree and the plan for a query text.
+func TextBytes(text string) int64 {
+	return int64(len(text))*textCopies + countWords(text)*wordBytes
+}
+
+// ParameterBytes returns the approximate memory that the plan of q needs for its parameters. Each use
+// of a parameter counts, except in scripts, which read it in place. text is the source of q.
+func ParameterBytes(q *rql.Query, text string, params jsondoc.Doc) (total int64) {
+	uses := map[string]int64{}
+	count := func(text string, delta int64) {
+		_, text, _ = strings.Cut(text, "$")
+		for part := range strings.SplitSeq(text, "$") {
+			rest := strings.TrimLeftFunc(part, func(c rune) bool { return c == '_' || unicode.IsLetter(c) || unicode.IsDigit(c) })
+			uses[part[:len(part)-len(rest)]] += delta
+		}
+	}
+	count(text, 1)
+	for _, s := range collectScripts(q) {
+		count(s.Text, -1)
+	}
+	if q.Update != nil {
+		count(q.Update.Text, -1)
+	}
+	for name, n := range uses {
+		v, ok := params.Root().Field(name)
+		if !ok || n <= 0 {
+			continue
+		}
+		var items int64
+		if v.Kind() == jsondoc.String { // It may be the words of a search.
+			items = countWords(v.Raw())
+		}
+		v.Flatten(func(jsondoc.Value) bool {
+			items++
+			return true
+		})
+		total += n * (int64(len(v.Raw()))*textCopies + items*listItemBytes)
+	}
+	return total
+}
+
+// countWords returns the approximate number of values and names in text.
+func countWords[T string | []byte](text T) (n int64) {
+	isInWord := false
+	for i := range len(text) {
+		switch text[i] {
+		case ' ', '\t', '\n', '\r', ',', '(', ')', '=', '<', '>':
+			isInWord = false
+		default:
+			if !isInWord {
+				n++
+			}
+			isInWord = true
+		}
+	}
+	return n
+}
