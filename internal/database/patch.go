@@ -172,7 +172,10 @@ func (c *Patch) runScript(ctx context.Context, tx storage.Tx, state *patch.PlanS
 func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
 	c.runner, c.writerBudget = &db.patches, writerBudget
 	c.plan, c.memoryBytes = nil, 0
-	c.planErr = db.View(func(tx *storage.ReadTx) error { return c.runScript(ctx, tx, planningBudget) })
+	c.planErr = db.View(func(tx *storage.ReadTx) error {
+		tx.SetReserver(planningBudget)
+		return c.runScript(ctx, tx, planningBudget)
+	})
 	if c.planErr != nil {
 		return c.planErr
 	}

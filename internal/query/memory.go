@@ -41,6 +41,16 @@ func (r *Result) reserveForRow(n int) error {
 	return r.rowMemory.UseOrWait(r.ctx, int64(n))
 }
 
+// expectOutput makes room for a column of up to the given size, which reserveOutput sees only once it
+// exists. The column may be much smaller, so its size alone is no reason to refuse the query.
+func (r *Result) expectOutput(size int) error {
+	if size < outputChunkBytes {
+		return nil
+	}
+	defer r.rowMemory.Rewind(r.rowMemory.UsedBytes())
+	return r.reserveForRow(int(min(int64(size), max(r.rowMemory.AvailableBytes()/2, 0))))
+}
+
 // reserveOutput accounts for a buffer of the current row that has the given size.
 func (r *Result) reserveOutput(size int) error {
 	if size < r.outputBytes+outputChunkBytes {

@@ -106,11 +106,8 @@ func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 	if sel.programBuildsRow {
 		return p.appendObject(dst, sel)
 	}
-	// A column copies at most the documents of the row, so this leaves room for the next one.
-	if size := len(p.row.Document.Data) + p.loadedBytes(); size > outputChunkBytes {
-		if err := p.r.reserveForRow(int(min(int64(size), max(p.r.rowMemory.AvailableBytes()/4, 0)))); err != nil {
-			return dst, err
-		}
+	if err := p.r.expectOutput(len(p.row.Document.Data) + p.loadedBytes()); err != nil {
+		return dst, err
 	}
 	rowStart := len(dst)
 	if sel.columnIsRow {
@@ -172,8 +169,10 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 type wholeDocument int
 
 func (slot wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if err := p.r.reserveOutput(p.loadedBytes()); err != nil {
-		return dst, false, err
+	if slot > 0 && p.slots.Loaded[slot-1].IsArray { // It can have the same document many times.
+		if err := p.r.reserveOutput(p.loadedBytes()); err != nil {
+			return dst, false, err
+		}
 	}
 	f := binding.Field{Slot: int(slot)}
 	dst, ok := f.AppendJSON(dst, &p.slots)

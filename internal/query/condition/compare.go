@@ -97,20 +97,20 @@ func kindName(v jsondoc.Value) string {
 // as its items.
 func (b *builder) in(c *rql.In) predicate {
 	f := b.operand(c.Operand)
-	var list []jsondoc.Value
-	for _, v := range c.List {
-		list = appendFlattened(list, b.value(v))
+	var predicates []predicate
+	set := valueSet{mode: f.mode}
+	for _, list := range c.List {
+		b.value(list).Flatten(func(v jsondoc.Value) bool {
+			if c.All {
+				predicates = append(predicates, f.equal(v))
+			} else {
+				set.add(v)
+			}
+			return true
+		})
 	}
 	if c.All {
-		predicates := make([]predicate, len(list))
-		for i, v := range list {
-			predicates[i] = f.equal(v)
-		}
 		return allOf(predicates)
-	}
-	set := valueSet{mode: f.mode}
-	for _, v := range list {
-		set.add(v)
 	}
 	return f.matching(set.has)
 }

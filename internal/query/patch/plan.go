@@ -67,7 +67,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 	doc, exists, err := state.getLazily(tx, r.Store, request.ID, p)
 	defer doc.Release()
 	if err == nil && request.Show != (Show{}) {
-		err = state.decompress(&doc)
+		err = doc.Decompress()
 	}
 	if err == nil && request.Show.Original {
 		err = state.Memory.Use(int64(len(doc.Data)))
@@ -129,7 +129,7 @@ func (r *Runner) planUpdate(ctx context.Context, tx storage.Tx, p *Plan, doc *do
 		if planned, err := r.planOverwrite(ctx, p, doc.Segmented, state); planned || err != nil {
 			return err
 		}
-		if err := state.decompress(doc); err != nil {
+		if err := doc.Decompress(); err != nil {
 			return err
 		}
 		p.original = doc.Document

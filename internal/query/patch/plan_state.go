@@ -30,6 +30,12 @@ type PlanState struct {
 	pending map[string]pendingDocument
 }
 
+// ReserveValue makes room in s.Memory for a document that is about to be decompressed.
+func (s *PlanState) ReserveValue(bytes int64) error { return s.Memory.UseBriefly(bytes) }
+
+// ReservePages makes room in s.Memory for the pages that one plan has read.
+func (s *PlanState) ReservePages(totalBytes int64) error { return s.Memory.UseBriefly(totalBytes) }
+
 // pendingDocument is a document that a command is going to write, with the fields of a Write. It is
 // zero for a delete.
 type pendingDocument struct {
@@ -84,20 +90,9 @@ func (r *documentRead) isCurrent(tx storage.Tx, store *bundle.Store) (bool, erro
 // writes earlier, if any, and otherwise the stored one. It records the read in p.
 func (s *PlanState) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.BorrowedDocument, exists bool, err error) {
 	if doc, exists, err = s.getLazily(tx, store, id, p); err == nil {
-		err = s.decompress(&doc)
+		err = doc.Decompress()
 	}
 	return doc, exists, err
-}
-
-// decompress decompresses doc if there is room for it. A caller that keeps the result must add it to
-// s.Memory.
-func (s *PlanState) decompress(doc *docstore.BorrowedDocument) error {
-	if doc.Segmented != nil {
-		if err := s.Memory.UseBriefly(int64(doc.Segmented.Len())); err != nil {
-			return err
-		}
-	}
-	return doc.Decompress()
 }
 
 // getLazily is like get, but reads a stored document with docstore.Store.BorrowLazily.

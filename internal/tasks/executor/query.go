@@ -53,13 +53,26 @@ type Source struct {
 	// Index is an index snapshot that was opened for the same request before the snapshot of View
 	// was taken. If Index is nil, the query opens its own.
 	Index *IndexSnapshot
+	// Reserver reserves memory for the reads of the latest snapshot. If it is nil, the query uses the
+	// account of its context.
+	Reserver storage.Reserver
 }
 
-func (s *Source) view(fn func(*storage.ReadTx) error) error {
+func (s *Source) view(ctx context.Context, fn func(*storage.ReadTx) error) error {
 	if s.View == nil {
-		return s.DB.View(fn)
+		return s.viewLatest(ctx, fn)
 	}
 	return s.View(fn)
+}
+
+func (s *Source) viewLatest(ctx context.Context, fn func(*storage.ReadTx) error) error {
+	if s.Reserver == nil {
+		return s.DB.ViewContext(ctx, fn)
+	}
+	return s.DB.View(func(tx *storage.ReadTx) error {
+		tx.SetReserver(s.Reserver)
+		return fn(tx)
+	})
 }
 
 // Query is a planned request that can be run any number of times. It is not safe for concurrent
@@ -139,7 +152,7 @@ func (q *Query) parseWithMemory(ctx context.Context) (err error) {
 // most need half as much. A plan that would leave no room for the run therefore reserves only enough to
 // run nearly alone, or half of its estimate.
 func (q *Query) reservePlan(ctx context.Context, estimate int64) error {
-	q.planBytes = max(min(estimate, memory.FromContext(ctx).BytesMax()/3*2), estimate/2)
+	q.planBytes = max(min(estimate, memory.FromContext(ctx).EstimateMax()), estimate/2)
 	return q.planMemory.Resize(ctx, q.planBytes)
 }
 
@@ -150,7 +163,7 @@ func (q *Query) Release() { q.planMemory.Release() }
 func (q *Query) planEnv(ctx context.Context) query.PlanEnv {
 	e, source := q.executor, &q.Source
 	loadDocument := func(id string) (text jsondoc.Doc, found bool, err error) {
-		err = source.view(func(tx *storage.ReadTx) error {
+		err = source.view(ctx, func(tx *storage.ReadTx) error {
 			doc, ok, err := source.DB.Store().Documents().Get(tx, id)
 			text, found = slices.Clone(doc.Data), ok
 			return err
@@ -188,7 +201,7 @@ func (q *Query) isStored(ctx context.Context, path fieldpath.Path) (bool, error)
 		}
 		var err error
 		if q.Source.IsHistorical {
-			err = q.Source.view(prove)
+			err = q.Source.view(ctx, prove)
 		} else {
 			err = prove(nil)
 		}
@@ -305,18 +318,18 @@ func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Databas
 	db.Archived = source.DB.Indexes().AutoArchived()
 	switch {
 	case !q.Plan.NeedsIndex():
-		return source.view(func(tx *storage.ReadTx) error { return fn(tx, db) })
+		return source.view(ctx, func(tx *storage.ReadTx) error { return fn(tx, db) })
 	case source.Index != nil:
 		q.observeIndex(source.Index)
 		q.execution.Duration += source.Index.openTime // spent before this run began
-		return source.Index.view(source.view, db, fn)
+		return source.Index.view(func(fn func(*storage.ReadTx) error) error { return source.view(ctx, fn) }, db, fn)
 	case source.IsHistorical:
-		return source.view(func(tx *storage.ReadTx) error { return q.viewHistorical(ctx, tx, db, fn) })
+		return source.view(ctx, func(tx *storage.ReadTx) error { return q.viewHistorical(ctx, tx, db, fn) })
 	}
 	snapshot := q.openIndex(ctx, q.execution.StartedAt)
 	defer snapshot.close()
 	q.observeIndex(snapshot)
-	return snapshot.view(source.DB.View, db, fn)
+	return snapshot.view(func(fn func(*storage.ReadTx) error) error { return source.viewLatest(ctx, fn) }, db, fn)
 }
 
 // viewHistorical calls fn with the older snapshot tx, and with the index as it would be if nothing

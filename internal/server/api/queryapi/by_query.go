@@ -37,6 +37,7 @@ func (h *handler) readUpdate(r *web.Request) (update *executor.Update, err error
 	if err != nil {
 		return nil, err
 	}
+	r.ReleaseExpected()
 	inner, ok := body.Field("Query")
 	if !ok || inner.Kind() != jsondoc.Object {
 		return nil, web.FieldError("Query", inner, `an object with a "Query"`)

@@ -29,6 +29,7 @@ func ReadQueryFromBody(r *web.Request) (req executor.Request, err error) {
 	if err != nil {
 		return req, err
 	}
+	r.ReleaseExpected()
 	return readQuery(body)
 }
 
@@ -102,7 +103,7 @@ func ReadQueryFromURL(r *web.Request) (req executor.Request, err error) {
 
 // querySource returns the database, snapshot and index from which the queries of r read.
 func querySource(r *web.Request) executor.Source {
-	return executor.Source{DB: r.DB, View: r.View, IsHistorical: r.SnapshotToken != "", Index: r.QueryIndex}
+	return executor.Source{DB: r.DB, View: r.View, IsHistorical: r.SnapshotToken != "", Index: r.QueryIndex, Reserver: r.Hold().Reserver}
 }
 
 // PlanQuery parses a query and plans its execution. It also stores the query text in r, where

@@ -73,6 +73,14 @@ func (r *Request) reserve(n, expectedBytes int64) error {
 	return nil
 }
 
+// ReleaseExpected releases what was reserved with the body for a commit. A handler calls it if it does
+// not store the body.
+func (r *Request) ReleaseExpected() {
+	if m := r.memory; m != nil {
+		m.reservation.Shrink(m.reservation.Bytes() - m.usedBytes)
+	}
+}
+
 // ReleaseReserved releases the memory of the body and of Reserve. A handler calls it if it goes on
 // for long without needing them.
 func (r *Request) ReleaseReserved() {
