@@ -39,7 +39,9 @@ func (w *Workspace) Use(n int64) error {
 	}
 	if missing := w.usedBytes + n - w.reserved.Bytes(); missing > 0 {
 		if err := w.reserved.TryGrow(missing); err != nil {
-			w.wantedBytes = w.usedBytes + n
+			if memory.IsBusy(err) {
+				w.wantedBytes = w.usedBytes + n
+			}
 			return err
 		}
 	}
@@ -77,7 +79,7 @@ func (w *Workspace) Release() {
 	w.Trim()
 }
 
-// IsShort reports whether Use has failed since the last Wait.
+// IsShort reports whether Use has returned a *memory.BusyError since the last Wait.
 func (w *Workspace) IsShort() bool { return w.wantedBytes > 0 }
 
 // Wait waits for the memory that Use was refused, and meanwhile holds only what is in use. If the work

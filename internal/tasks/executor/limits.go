@@ -44,6 +44,8 @@ const (
 	// The plan of a request is not accounted for if the size of its text, times that of its parameters, is
 	// at most smallRequestProduct. The product counts because a text can use a parameter many times.
 	smallRequestProduct = 64 << 10
+	// setupCopies is the memory of the facets from a setup document, as a multiple of its size.
+	setupCopies = 16
 
 	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
 	// exist. Each attempt costs a Raft command. If more consecutive IDs than this are taken, the

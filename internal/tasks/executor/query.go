@@ -131,13 +131,13 @@ func (e *Executor) parse(ctx context.Context, source Source, req Request) (q *Qu
 
 // parseWithMemory sets q.parsed, and reserves memory for it and for the plan.
 func (q *Query) parseWithMemory(ctx context.Context) (err error) {
+	q.planMemory = memory.FromContext(ctx).NewReservation()
 	const parameterBytesMin = 64
 	isSmall := int64(len(q.Text))*int64(max(len(q.Parameters), parameterBytesMin)) <= smallRequestProduct
 	if isSmall || len(q.Text) > rql.TextBytesMax {
 		q.parsed, err = q.executor.parsed.parse(q.Text)
 		return err
 	}
-	q.planMemory = memory.FromContext(ctx).NewReservation()
 	estimate := query.TextBytes(q.Text)
 	if err := q.reservePlan(ctx, estimate); err != nil {
 		return err
@@ -165,7 +165,12 @@ func (q *Query) planEnv(ctx context.Context) query.PlanEnv {
 	loadDocument := func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = source.view(ctx, func(tx *storage.ReadTx) error {
 			doc, ok, err := source.DB.Store().Documents().Get(tx, id)
-			text, found = slices.Clone(doc.Data), ok
+			if err == nil {
+				err = q.planMemory.Grow(ctx, setupCopies*int64(len(doc.Data)))
+			}
+			if err == nil {
+				text, found = slices.Clone(doc.Data), ok
+			}
 			return err
 		})
 		return text, found, err

@@ -68,6 +68,7 @@ func (s *scorer) rowsByScore(expected int) iter.Seq2[uint32, error] {
 		// Each pass finds eight times as many rows as the previous one, because a caller that takes
 		// more rows than expected usually takes many more.
 		for remaining := s.rows.count; remaining > 0; n *= 8 {
+			n = min(n, remaining)
 			if n > topRowsMax() {
 				if err := s.sortByScore(s.rows.count-remaining, yield); err != nil {
 					yield(0, err)
