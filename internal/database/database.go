@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
+	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -163,6 +164,7 @@ type DB struct {
 	replicas          atomic.Pointer[Replicas] // nil until SetReplicas
 
 	uniqueConstraints atomic.Pointer[func() UniqueConstraints] // nil until SetUniqueConstraints
+	uniqueUpdater     *unique.Updater
 
 	sequencer           atomic.Pointer[Sequencer] // nil until SetSequencer
 	proposedEtag        atomic.Int64              // see ProposedEtag
@@ -232,6 +234,7 @@ func open(o Options, envOptions storage.Options) (*DB, error) {
 	db.tracedCommits = trace.NewCommits(o.Tracer, o.Name)
 	db.indexes = index.Open(o.indexOptions(db))
 	db.cleaner.init(db)
+	db.uniqueUpdater = unique.NewUpdater(db.store.Documents(), o.Memory, o.Name)
 	return db, nil
 }
 
@@ -242,6 +245,7 @@ func (db *DB) Close() error {
 	db.indexes.Close()
 	db.cleaner.close()
 	db.queue.close()
+	db.uniqueUpdater.Close()
 	if proposed := db.proposedEtag.Load(); proposed > 0 {
 		last, _ := db.lastEtag() // After an error, the writes count as missing.
 		db.lacksProposedWrites.Store(last < proposed)

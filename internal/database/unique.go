@@ -117,11 +117,11 @@ func retryAfterUniqueUpdate(ctx context.Context, db *DB, cmd Command, err error)
 		return err
 	}
 	for start := db.options.Now(); ok && db.options.Now().Sub(start) < uniqueWaitMax; {
-		update := UpdateUniqueIndex{Index: stale.index}
-		if err := db.commitOnce(ctx, &update); err != nil {
-			return err
+		isUpToDate, updateErr := db.UpdateUniqueIndex(ctx, stale.index)
+		if updateErr != nil {
+			return updateErr
 		}
-		if !update.IsUpToDate {
+		if !isUpToDate {
 			continue
 		}
 		for err = errResubmit; errors.Is(err, errResubmit); {
@@ -132,37 +132,41 @@ func retryAfterUniqueUpdate(ctx context.Context, db *DB, cmd Command, err error)
 	return err
 }
 
-// UpdateUniqueIndex runs one step of building or updating an index; see unique.Index.Update.
-type UpdateUniqueIndex struct {
-	Index      *unique.Index
-	IsUpToDate bool // the result
+// UpdateUniqueIndex runs one step of building or updating an index; see unique.Updater.Update.
+func (db *DB) UpdateUniqueIndex(ctx context.Context, x *unique.Index) (isUpToDate bool, err error) {
+	return db.uniqueUpdater.Update(ctx, newUniqueDatabase(ctx, db, Bookkeeping), x)
 }
-
-// Run implements Command.
-func (c *UpdateUniqueIndex) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
-	c.IsUpToDate, err = c.Index.Update(tx, store.Documents())
-	return err
-}
-
-// SizeBytes returns an estimate, so that a batch takes only a few steps.
-func (c *UpdateUniqueIndex) SizeBytes() int { return mergeBytesMax / 4 }
-
-// Traits implements Command.
-func (c *UpdateUniqueIndex) Traits() Traits { return Bookkeeping }
 
 // DeleteUniqueIndex runs one step of deleting an index; see unique.Index.Delete.
-type DeleteUniqueIndex struct{ Index *unique.Index }
-
-// Run implements Command.
-func (c *DeleteUniqueIndex) Run(tx *storage.WriteTx, _ *bundle.Store) error {
-	return c.Index.Delete(tx)
+func (db *DB) DeleteUniqueIndex(ctx context.Context, x *unique.Index) error {
+	return db.uniqueUpdater.Delete(ctx, newUniqueDatabase(ctx, db, Bookkeeping|FreesSpace), x)
 }
 
-// SizeBytes implements Command.
-func (c *DeleteUniqueIndex) SizeBytes() int { return 0 }
+// uniqueDatabase runs the transactions of a unique.Updater as commands.
+type uniqueDatabase struct {
+	*DB
+	update func(func(*storage.WriteTx) error) error
+}
 
-// Traits implements Command.
-func (c *DeleteUniqueIndex) Traits() Traits { return Bookkeeping | FreesSpace }
+func newUniqueDatabase(ctx context.Context, db *DB, traits Traits) uniqueDatabase {
+	return uniqueDatabase{DB: db, update: func(fn func(*storage.WriteTx) error) error {
+		return db.commit(ctx, &uniqueStep{run: fn, traits: traits})
+	}}
+}
+
+func (d uniqueDatabase) Update(fn func(*storage.WriteTx) error) error { return d.update(fn) }
+
+type uniqueStep struct {
+	run    func(*storage.WriteTx) error
+	traits Traits
+}
+
+func (c *uniqueStep) Run(tx *storage.WriteTx, _ *bundle.Store) error { return c.run(tx) }
+
+// SizeBytes returns an estimate.
+func (c *uniqueStep) SizeBytes() int { return mergeBytesMax / 4 }
+
+func (c *uniqueStep) Traits() Traits { return c.traits }
 
 // FindDuplicates reports the duplicates in an index that is nearly up to date. It is an ordered
 // command, so in a strict database the log confirms that it has seen all earlier writes.

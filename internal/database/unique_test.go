@@ -30,7 +30,9 @@ func TestUnique_WriteWaitsForStaleIndex(t *testing.T) {
 	}
 	mustDo(&batch)
 	x := unique.NewIndex(unique.Definition{Collection: "Users", Fields: []string{"N"}})
-	mustDo(&database.UpdateUniqueIndex{Index: x})
+	if _, err := db.UpdateUniqueIndex(t.Context(), x); err != nil {
+		t.Fatal(err)
+	}
 	mustDo(&database.Delete{ID: "users/0"})
 	if n, err := db.CleanTombstones(t.Context(), math.MaxInt64); n != 0 || err != nil {
 		t.Errorf("CleanTombstones = %d, %v, want the tombstone to be kept for the index", n, err)

@@ -3,7 +3,6 @@ package unique
 import (
 	"bytes"
 	"iter"
-	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -80,20 +79,15 @@ func (x *Index) checkDocuments(tx storage.Tx, store *docstore.Store, lastEtag in
 	return counts, nil
 }
 
-type entry struct{ treeKey, value []byte }
-
 // expectedEntries returns the entries of d. The entry of a duplicate counts for its first document.
 func (x *Index) expectedEntries(tx storage.Tx, d *docstore.Document) (entries []entry, err error) {
 	id := docstore.FoldCase(d.ID)
-	keys, isOversized := x.keys(d)
-	if isOversized {
-		entries = append(entries, entry{treeKey: x.treeKey(oversizedEntry, nil, id)})
-	}
-	if len(keys) > 0 {
-		entries = append(entries, entry{treeKey: x.treeKey(documentEntry, nil, id), value: slices.Concat(keys...)})
-	}
-	for _, key := range keys {
-		entries = append(entries, entry{treeKey: x.treeKey(keyEntry, key, id)})
+	entries = x.entries(d)
+	for _, e := range entries {
+		key, ok := e.key()
+		if !ok {
+			continue
+		}
 		ids, err := x.listIDs(tx, key, 2)
 		if err != nil {
 			return nil, err

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -50,6 +51,15 @@ type header struct {
 	// because their keys are of another version.
 	isObsolete bool
 }
+
+// buildHeader returns the header of an index that only a build can complete, and to which that build
+// has written entryCount entries. Tombstones after removedEtag are kept for it.
+func buildHeader(removedEtag, entryCount int64) header {
+	return header{writtenEtag: -1 - entryCount, removedEtag: removedEtag, isObsolete: true}
+}
+
+func (h header) needsBuild() bool       { return h.isObsolete && h.writtenEtag < 0 }
+func (h header) builtEntryCount() int64 { return -1 - h.writtenEtag }
 
 // appendHeader appends h and a definition, which is a JSON object.
 //
@@ -121,6 +131,33 @@ func List(tx storage.Tx) (list []*Index, err error) {
 // treeKey returns the tree key of an entry. Either of key and id may be nil.
 func (x *Index) treeKey(kind byte, key, id []byte) []byte {
 	return slices.Concat(x.id[:], []byte{kind}, key, id)
+}
+
+type entry struct{ treeKey, value []byte }
+
+// key returns the key in an entry of kind keyEntry, and false for other kinds.
+func (e entry) key() ([]byte, bool) {
+	const start, end = idBytes + 1, idBytes + 1 + keyBytes
+	if len(e.treeKey) < end || e.treeKey[idBytes] != keyEntry {
+		return nil, false
+	}
+	return e.treeKey[start:end], true
+}
+
+// entries returns the entries of d, apart from those of kind duplicateEntry.
+func (x *Index) entries(d *docstore.Document) (entries []entry) {
+	id := docstore.FoldCase(d.ID)
+	keys, isOversized := x.keys(d)
+	if isOversized {
+		entries = append(entries, entry{treeKey: x.treeKey(oversizedEntry, nil, id)})
+	}
+	if len(keys) > 0 {
+		entries = append(entries, entry{treeKey: x.treeKey(documentEntry, nil, id), value: slices.Concat(keys...)})
+	}
+	for _, key := range keys {
+		entries = append(entries, entry{treeKey: x.treeKey(keyEntry, key, id)})
+	}
+	return entries
 }
 
 func get(tx storage.Tx, treeName string, key []byte) (value []byte, exists bool, err error) {

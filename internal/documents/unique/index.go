@@ -67,10 +67,11 @@ func (x *Index) mustRebuild(tx storage.Tx, store *docstore.Store, h header) (boo
 }
 
 // Update indexes a bounded number of changes, and reports whether the index is then up to date. It
-// writes nothing if the index was up to date before.
+// writes nothing if the index was up to date before. If one call does not complete a new index, only an
+// Updater can.
 func (x *Index) Update(tx *storage.WriteTx, store *docstore.Store) (isUpToDate bool, err error) {
 	w, err := x.newWriter(tx, store)
-	if err != nil {
+	if err != nil || w.header.needsBuild() {
 		return false, err
 	}
 	mustRebuild, err := x.mustRebuild(tx, store, w.header)
@@ -80,14 +81,15 @@ func (x *Index) Update(tx *storage.WriteTx, store *docstore.Store) (isUpToDate b
 	if mustRebuild {
 		return false, x.Delete(tx)
 	}
-	for {
+	for isFull := false; !isUpToDate && !isFull; isFull = w.isFull() {
 		if isUpToDate, err = w.applyChunk(); err != nil {
 			return false, err
 		}
-		if isUpToDate || w.isFull() {
-			return isUpToDate, w.saveHeader()
-		}
 	}
+	if w.isNew && !isUpToDate {
+		w.header = buildHeader(w.header.removedEtag, 0)
+	}
+	return isUpToDate, w.saveHeader()
 }
 
 // Enforce indexes all changes since the index was last up to date, which must have been in tx. It
@@ -143,20 +145,11 @@ func (x *Index) listIDs(tx storage.Tx, key []byte, limit int) ([][]byte, error) 
 // Delete deletes a bounded number of entries, and with the last one the index. The caller repeats it
 // while List returns the index. The trees are dropped with the last index.
 func (x *Index) Delete(tx *storage.WriteTx) error {
-	suffixes, err := listSuffixes(tx, x.id[:], updateEntriesMax)
+	isEmpty, err := x.deleteEntries(tx)
 	if err != nil {
 		return err
 	}
-	entries, err := tx.WriteTree(entriesTree)
-	if err != nil {
-		return err
-	}
-	for _, suffix := range suffixes {
-		if _, err := entries.Delete(slices.Concat(x.id[:], suffix)); err != nil {
-			return err
-		}
-	}
-	if len(suffixes) == updateEntriesMax {
+	if !isEmpty {
 		return x.putHeader(tx, header{isObsolete: true})
 	}
 	indexes, err := tx.WriteTree(indexesTree)
@@ -170,6 +163,24 @@ func (x *Index) Delete(tx *storage.WriteTx) error {
 		return err
 	}
 	return tx.Drop(indexesTree)
+}
+
+// deleteEntries deletes a bounded number of entries, and reports whether they were the last.
+func (x *Index) deleteEntries(tx *storage.WriteTx) (isEmpty bool, err error) {
+	suffixes, err := listSuffixes(tx, x.id[:], updateEntriesMax)
+	if err != nil {
+		return false, err
+	}
+	entries, err := tx.WriteTree(entriesTree)
+	if err != nil {
+		return false, err
+	}
+	for _, suffix := range suffixes {
+		if _, err := entries.Delete(slices.Concat(x.id[:], suffix)); err != nil {
+			return false, err
+		}
+	}
+	return len(suffixes) < updateEntriesMax, nil
 }
 
 // PurgeLimit returns the etag up to which tombstones can be purged without forcing an index to be

@@ -1,6 +1,7 @@
 package unique_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,10 +23,11 @@ import (
 )
 
 type fixture struct {
-	t     rapid.TB
-	env   *storage.Env
-	store *docstore.Store
-	index *unique.Index
+	t       rapid.TB
+	env     *storage.Env
+	store   *docstore.Store
+	index   *unique.Index
+	updater *unique.Updater
 }
 
 func newFixture(t rapid.TB, d unique.Definition) *fixture {
@@ -34,6 +36,7 @@ func newFixture(t rapid.TB, d unique.Definition) *fixture {
 	d.Collection = "users"
 	store := docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: random})
 	f := &fixture{t: t, env: env, store: store, index: unique.NewIndex(d)}
+	f.updater = unique.NewUpdater(store, nil, "db")
 	f.must(err)
 	return f
 }
@@ -54,15 +57,18 @@ func (f *fixture) put(tx *storage.WriteTx, id, collection, fields string) {
 	f.must(err)
 }
 
-// update brings the index up to date, and returns the number of transactions that it has taken.
+// update brings the index up to date, and returns the number of steps that it has taken.
 func (f *fixture) update() (steps int) {
 	for isUpToDate := false; !isUpToDate; steps++ {
-		f.must(f.env.Update(func(tx *storage.WriteTx) (err error) {
-			isUpToDate, err = f.index.Update(tx, f.store)
-			return err
-		}))
+		isUpToDate = f.step()
 	}
 	return steps
+}
+
+func (f *fixture) step() (isUpToDate bool) {
+	isUpToDate, err := f.updater.Update(context.Background(), f.env, f.index)
+	f.must(err)
+	return isUpToDate
 }
 
 func (f *fixture) check() error {

@@ -18,6 +18,7 @@ type writer struct {
 
 	header       header
 	storedHeader header
+	isNew        bool // the writer has created the index
 
 	entryCount int // the changes and keys that were read
 	readBytes  int // the size of the documents that were read
@@ -46,7 +47,7 @@ func (x *Index) newWriter(tx *storage.WriteTx, store *docstore.Store) (*writer, 
 			err = x.putHeader(tx, h)
 		}
 	}
-	return &writer{index: x, tx: tx, store: store, header: h, storedHeader: h}, err
+	return &writer{index: x, tx: tx, store: store, header: h, storedHeader: h, isNew: !exists}, err
 }
 
 func (w *writer) saveHeader() error {
@@ -57,8 +58,11 @@ func (w *writer) saveHeader() error {
 }
 
 func (w *writer) isFull() bool {
-	return w.entryCount >= updateEntriesMax || w.readBytes >= updateBytesMax ||
-		max(w.tx.MemoryShare(), w.tx.PinnedShare()) >= updateMemoryShareMax
+	return w.entryCount >= updateEntriesMax || w.readBytes >= updateBytesMax || isTxFull(w.tx)
+}
+
+func isTxFull(tx *storage.WriteTx) bool {
+	return max(tx.MemoryShare(), tx.PinnedShare()) >= updateMemoryShareMax
 }
 
 // applyChunk applies the next few changes, and reports whether they were the last.

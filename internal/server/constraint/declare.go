@@ -131,8 +131,9 @@ func (r *Replica) DryRun(ctx context.Context, d state.UniqueDefinition) error {
 	x := newIndex(d)
 	r.pin(x)
 	defer r.unpin(x)
-	for update := (&database.UpdateUniqueIndex{Index: x}); !update.IsUpToDate; {
-		if err := r.db.Do(ctx, update); err != nil {
+	for isUpToDate := false; !isUpToDate; {
+		var err error
+		if isUpToDate, err = r.db.UpdateUniqueIndex(ctx, x); err != nil {
 			return err
 		}
 	}

@@ -101,7 +101,7 @@ func (r *Replica) enforcedConstraints() database.UniqueConstraints {
 // Update starts or wakes the replica's goroutine, if the database has constraints or unique indexes.
 func (r *Replica) Update() {
 	if len(r.record().UniqueConstraints) == 0 {
-		if steps, err := r.plan(); err == nil && len(steps) == 0 {
+		if stale, unused, err := r.plan(); err == nil && len(stale)+len(unused) == 0 {
 			return
 		}
 	}
@@ -180,31 +180,36 @@ func (r *Replica) run(ctx context.Context) {
 // updateIndexes returns once the declared indexes are up to date, and the unused ones are deleted.
 func (r *Replica) updateIndexes(ctx context.Context) error {
 	for isDone := false; !isDone; {
-		steps, err := r.plan()
+		stale, unused, err := r.plan()
 		if err != nil {
 			return err
 		}
-		isDone = true
-		for _, step := range steps {
-			if err := r.db.Do(ctx, step); err != nil {
+		isDone = len(unused) == 0
+		for _, x := range stale {
+			isUpToDate, err := r.db.UpdateUniqueIndex(ctx, x)
+			if err != nil {
 				return err
 			}
-			update, isUpdate := step.(*database.UpdateUniqueIndex)
-			isDone = isDone && isUpdate && update.IsUpToDate
+			isDone = isDone && isUpToDate
+		}
+		for _, x := range unused {
+			if err := r.db.DeleteUniqueIndex(ctx, x); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// plan returns the next step for each index that is stale or unused. An outdated plan is harmless:
+// plan returns the indexes to update and to delete. An outdated plan is harmless:
 // an index that is needed again after a step of its deletion is rebuilt.
-func (r *Replica) plan() (steps []database.Command, err error) {
+func (r *Replica) plan() (stale, unused []*unique.Index, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
-		unused, err := unique.List(tx)
+		stored, err := unique.List(tx)
 		if err != nil {
 			return err
 		}
-		unused = slices.DeleteFunc(unused, r.isPinned)
+		unused = slices.DeleteFunc(stored, r.isPinned)
 		for _, c := range r.record().UniqueConstraints {
 			x := newIndex(c.UniqueDefinition)
 			unused = slices.DeleteFunc(unused, x.Equal)
@@ -213,15 +218,12 @@ func (r *Replica) plan() (steps []database.Command, err error) {
 				return err
 			}
 			if !isUpToDate {
-				steps = append(steps, &database.UpdateUniqueIndex{Index: x})
+				stale = append(stale, x)
 			}
-		}
-		for _, x := range unused {
-			steps = append(steps, &database.DeleteUniqueIndex{Index: x})
 		}
 		return nil
 	})
-	return steps, err
+	return stale, unused, err
 }
 
 // sleep waits for d, or until ctx ends.
