@@ -201,8 +201,17 @@ func (b *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error
 	if err := b.Reads.check(tx, store.Documents()); err != nil {
 		return err
 	}
+	putsEnd := 0 // where the current sequence of attachments for one document ends
 	for i, cmd := range b.Commands {
-		if err := cmd.Run(tx, store); err != nil {
+		if put, ok := cmd.(*PutAttachment); ok {
+			if i >= putsEnd {
+				putsEnd = i + countAttachmentPuts(b.Commands[i:])
+			}
+			err = put.run(tx, store, i+1 < putsEnd)
+		} else {
+			err = cmd.Run(tx, store)
+		}
+		if err != nil {
 			b.Failed = i
 			return err
 		}

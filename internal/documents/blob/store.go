@@ -41,10 +41,12 @@ func (b *Blob) Chunks() int { return int((b.Length + ChunkBytes - 1) / ChunkByte
 
 // fields returns the row fields of b.
 func (b *Blob) fields() [][]byte {
-	return [][]byte{
-		fieldHash: b.Hash[:], fieldNumber: b.Number.key(), fieldLength: binary.BigEndian.AppendUint64(nil, uint64(b.Length)),
-		fieldReferences: binary.BigEndian.AppendUint64(nil, uint64(b.References)),
+	buf := make([]byte, 0, 3*8+len(b.Hash))
+	for _, n := range [...]uint64{uint64(b.Number), uint64(b.Length), uint64(b.References)} {
+		buf = binary.BigEndian.AppendUint64(buf, n)
 	}
+	buf = append(buf, b.Hash[:]...)
+	return [][]byte{fieldNumber: buf[:8], fieldLength: buf[8:16], fieldReferences: buf[16:24], fieldHash: buf[24:]}
 }
 
 // decodeRow decodes and validates a row of the blobs table.

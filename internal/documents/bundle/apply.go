@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -60,6 +61,33 @@ func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
 		e.Counters, e.TimeSeries = found.Counters, found.TimeSeries
 	})
 	return err
+}
+
+// syncList is like SyncExtensionLists, for a caller that knows how it has changed the rows.
+func (s *Store) syncList(tx *storage.WriteTx, id string, kind listKind, edits ...listEdit) error {
+	doc, ok, err := s.getUnconflicted(tx, id)
+	if err != nil || !ok {
+		return err
+	}
+	old := *kind.in(&doc.Extensions)
+	list, ok := kind.edit(old, edits)
+	if !ok {
+		return s.SyncExtensionLists(tx, id)
+	}
+	defer bufpool.Put(list)
+	if !bytes.Equal(list, old) {
+		_, err = s.putList(tx, id, docstore.ExtensionUpdate{Source: version.RestoredExtension}, kind, list)
+	}
+	return err
+}
+
+// syncSeriesList calls syncList for one time series.
+func (s *Store) syncSeriesList(tx *storage.WriteTx, id, name string, existed bool) error {
+	edit, err := s.seriesEdit(tx, id, name, existed)
+	if err != nil {
+		return err
+	}
+	return s.syncList(tx, id, seriesList, edit)
 }
 
 // adoptSeriesNames records the casing that another replica uses for the names of a document's time

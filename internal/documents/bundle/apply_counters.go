@@ -27,7 +27,7 @@ func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, e
 	}
 	for i := range outcomes {
 		if out := &outcomes[i]; out.Existed != out.Exists || out.Renamed {
-			if err := s.SyncExtensionLists(tx, id); err != nil {
+			if err := s.syncList(tx, id, counterList, counterEdits(outcomes)...); err != nil {
 				return false, err
 			}
 			break

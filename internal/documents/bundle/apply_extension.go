@@ -37,5 +37,5 @@ func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err != nil || !renamed {
 		return err
 	}
-	return s.SyncExtensionLists(tx, id)
+	return s.syncSeriesList(tx, id, name, true)
 }

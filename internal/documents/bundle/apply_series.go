@@ -45,7 +45,7 @@ func (s *Store) applySeries(
 	tx *storage.WriteTx, r *row.Row, apply func(*storage.WriteTx, *table.Row, string) (seriesstore.WriteResult, error),
 	timeRange SeriesRange, event changes.EventType,
 ) (changed bool, err error) {
-	id, _, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
+	id, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey))
 	doc, exists, err := s.getUnconflicted(tx, id)
 	if err != nil {
 		return false, err
@@ -56,7 +56,7 @@ func (s *Store) applySeries(
 		return false, err
 	}
 	if out.Created || out.Removed {
-		if err := s.SyncExtensionLists(tx, id); err != nil {
+		if err := s.syncSeriesList(tx, id, name, !out.Created); err != nil {
 			return false, err
 		}
 	}

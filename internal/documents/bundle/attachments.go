@@ -18,6 +18,10 @@ type PutAttachment struct {
 	ContentType string
 	Expected    docstore.Expected // applies to the attachment, not the document
 	Content     Content
+	// HasSuccessor is the caller's promise that its next use of the transaction is another PutAttachment
+	// for this document, and that it rolls back if that fails. The document's attachment list is then left
+	// to the last of these calls. The results and the final state are the same.
+	HasSuccessor bool
 }
 
 // AttachResult is the result of a write that stored an attachment.
@@ -37,17 +41,26 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 	if err := attachment.CheckNames(in.Name, in.ContentType); err != nil {
 		return AttachResult{}, err
 	}
-	id, err := s.requireDocument(tx, in.DocumentID)
+	doc, err := s.requireDocument(tx, in.DocumentID)
 	if err != nil {
 		return AttachResult{}, err
 	}
-	if _, _, err := s.getExpected(tx, id, in.Name, in.Expected); err != nil {
+	if _, _, err := s.getExpected(tx, doc.ID, in.Name, in.Expected); err != nil {
 		return AttachResult{}, err
 	}
 	if err := s.storeContent(tx, in.Content); err != nil {
 		return AttachResult{}, err
 	}
-	return s.attach(tx, id, Attachment{Name: in.Name, ContentType: in.ContentType, Hash: in.Content.Hash, Length: in.Content.Length})
+	a := Attachment{Name: in.Name, ContentType: in.ContentType, Hash: in.Content.Hash, Length: in.Content.Length}
+	if !in.HasSuccessor || s.HasRevisionPolicy(doc.Collection) {
+		return s.attach(tx, doc.ID, a)
+	}
+	if err := s.putAttachmentRow(tx, doc.ID, &a); err != nil {
+		return AttachResult{}, err
+	}
+	// The placeholder is shorter than editedListBytesMin, so the last call derives the list.
+	vector, err := s.putList(tx, doc.ID, docstore.ExtensionUpdate{Source: version.Extension}, attachmentList, []byte("[]"))
+	return AttachResult{DocumentID: doc.ID, Attachment: a, DocumentVector: vector}, err
 }
 
 // DeleteAttachment removes an attachment and returns the document's new change vector. If the
@@ -69,7 +82,7 @@ func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e
 	if _, err := s.attachments.Delete(tx, foldID(documentID), name); err != nil {
 		return "", err
 	}
-	return s.updateAttachmentList(tx, documentID)
+	return s.updateAttachmentList(tx, documentID, listEdit{name: a.Name, existed: true})
 }
 
 // RecordRemovedAttachmentsTo makes deletions of attachments and documents append the attachments that
@@ -140,10 +153,12 @@ func (s *Store) MoveAttachment(tx *storage.WriteTx, in AttachmentTransfer) (Atta
 	if _, err := s.attachments.Delete(tx, foldID(in.DocumentID), in.Name); err != nil {
 		return AttachResult{}, err
 	}
-	if !sameDocument {
-		if _, err := s.updateAttachmentList(tx, in.DocumentID); err != nil {
-			return AttachResult{}, err
-		}
+	removal := listEdit{name: in.Name, existed: true}
+	if sameDocument {
+		return s.attach(tx, toID, a, removal)
+	}
+	if _, err := s.updateAttachmentList(tx, in.DocumentID, removal); err != nil {
+		return AttachResult{}, err
 	}
 	return s.attach(tx, toID, a)
 }
@@ -157,7 +172,8 @@ func (s *Store) prepareTransfer(tx *storage.WriteTx, in AttachmentTransfer) (a A
 	if _, err = s.requireDocument(tx, in.DocumentID); err != nil {
 		return a, "", err
 	}
-	if toID, err = s.requireDocument(tx, in.ToID); err != nil {
+	to, err := s.requireDocument(tx, in.ToID)
+	if err != nil {
 		return a, "", err
 	}
 	a, exists, err := s.getExpected(tx, in.DocumentID, in.Name, in.Expected)
@@ -165,51 +181,55 @@ func (s *Store) prepareTransfer(tx *storage.WriteTx, in AttachmentTransfer) (a A
 		err = &attachment.MissingError{Document: in.DocumentID, Name: in.Name}
 	}
 	a.Name = in.ToName
-	return a, toID, err
+	return a, to.ID, err
 }
 
 // attach stores a and updates the document's attachment list. The caller must have taken a
-// reference to the content.
+// reference to the content. edits are its own changes, which the list lacks so far.
 //
 // If the current version of the document must be kept as a revision, attach saves it first, while
 // the contents of its attachments are still referenced. Etags are then assigned in this order: the
 // attachment, its document, the document's new revision, and the attachments of that revision.
-func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (AttachResult, error) {
+func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment, edits ...listEdit) (AttachResult, error) {
 	if err := s.EnsureRevision(tx, documentID, false); err != nil {
 		return AttachResult{}, err
 	}
-	etag, vector, err := s.AllocateEtag(tx)
+	_, existed, err := s.attachments.Get(tx, foldID(documentID), a.Name)
+	if err == nil {
+		err = s.putAttachmentRow(tx, documentID, &a)
+	}
 	if err != nil {
 		return AttachResult{}, err
 	}
+	edits = append(edits, listEdit{name: a.Name, existed: existed, entry: a.AppendEntry(nil)})
+	documentVector, err := s.updateAttachmentList(tx, documentID, edits...)
+	return AttachResult{DocumentID: documentID, Attachment: a, DocumentVector: documentVector}, err
+}
+
+// putAttachmentRow gives a the etag and the change vector of a new local write, and stores it.
+func (s *Store) putAttachmentRow(tx *storage.WriteTx, documentID string, a *Attachment) error {
+	etag, vector, err := s.AllocateEtag(tx)
+	if err != nil {
+		return err
+	}
 	a.Etag, a.ChangeVector = etag, string(vector)
 	s.mayHaveGarbage = true
-	if err := s.attachments.Put(tx, foldID(documentID), a); err != nil {
-		return AttachResult{}, err
-	}
-	documentVector, err := s.updateAttachmentList(tx, documentID)
-	return AttachResult{DocumentID: documentID, Attachment: a, DocumentVector: documentVector}, err
+	return s.attachments.Put(tx, foldID(documentID), *a)
 }
 
 // updateAttachmentList writes the document with its current attachment list, and returns its new
 // change vector.
-func (s *Store) updateAttachmentList(tx *storage.WriteTx, documentID string) (string, error) {
-	list, err := s.attachments.List(tx, foldID(documentID))
-	if err != nil {
-		return "", err
-	}
-	doc, err := s.UpdateExtensions(tx, documentID, docstore.ExtensionUpdate{Source: version.Extension}, func(e *docstore.Extensions) { e.Attachments = list })
-	return doc.ChangeVector, err
+func (s *Store) updateAttachmentList(tx *storage.WriteTx, documentID string, edits ...listEdit) (string, error) {
+	return s.updateList(tx, documentID, docstore.ExtensionUpdate{Source: version.Extension}, attachmentList, edits...)
 }
 
-// requireDocument returns the ID of a document in its stored casing, or a
-// *docstore.MissingDocumentError.
-func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
-	doc, ok, err := s.Get(tx, id)
+// requireDocument returns a document without its body, or a *docstore.MissingDocumentError.
+func (s *Store) requireDocument(tx storage.Tx, id string) (docstore.Document, error) {
+	doc, ok, err := s.GetWithoutBody(tx, id)
 	if err == nil && !ok {
 		err = &docstore.MissingDocumentError{ID: id}
 	}
-	return doc.ID, err
+	return doc, err
 }
 
 // getExpected returns the named attachment of a document, or an error of kind fault.Conflict if it

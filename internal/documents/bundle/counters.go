@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"bytes"
 	"iter"
 	"strconv"
 
@@ -51,7 +50,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 
 // ChangeCountersAs is like ChangeCounters, and writes the document by the rules of the given source.
 func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id string, ops []counter.Op) (CountersResult, error) {
-	doc, ok, err := s.Get(tx, id)
+	doc, ok, err := s.GetWithoutBody(tx, id)
 	if err != nil {
 		return CountersResult{}, err
 	}
@@ -79,7 +78,8 @@ func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id 
 		namesChanged = namesChanged || out.Existed != out.Exists || out.Changed && op.Kind == counter.Merge
 	}
 	if namesChanged {
-		if doc, err = s.updateCounterList(tx, doc.ID, key, update); err != nil {
+		doc.ChangeVector, err = s.updateList(tx, doc.ID, update, counterList, counterEdits(result.Outcomes)...)
+		if err != nil {
 			return CountersResult{}, err
 		}
 		if doc.ChangeVector != result.ChangeVector {
@@ -89,20 +89,6 @@ func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id 
 	s.MarkCollectionTouched(doc.Collection)
 	s.recordCounterChanges(&doc, result.Outcomes)
 	return result, nil
-}
-
-// updateCounterList writes the document with its current counter names, unless its list already
-// matches. update is the result of prepareUpdate.
-func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, update docstore.ExtensionUpdate) (docstore.Document, error) {
-	names, err := s.counterNames(tx, key)
-	if err != nil {
-		return docstore.Document{}, err
-	}
-	doc, _, err := s.Get(tx, id)
-	if err != nil || bytes.Equal(names, doc.Extensions.Counters) {
-		return doc, err
-	}
-	return s.UpdateExtensions(tx, id, update, func(e *docstore.Extensions) { e.Counters = names })
 }
 
 // recordCounterChanges records one change event for each changed counter, however many operations
@@ -172,32 +158,26 @@ func (s *Store) CounterGroups(tx storage.Tx) int64 { return s.counters.GroupCoun
 
 // counterNames returns the names of a document's counters as a JSON array, or nil if it has none.
 func (s *Store) counterNames(tx storage.Tx, key []byte) (list []byte, err error) {
-	for c, err := range s.counters.All(tx, key) {
-		if err != nil {
-			return nil, err
-		}
-		list = jsondoc.AppendString(append(list, ','), c.Name)
-	}
+	err = s.counters.VisitTotals(tx, key, func(name []byte, _ int64) {
+		list = jsondoc.AppendString(append(list, ','), string(name))
+	})
 	if list != nil {
 		list[0] = '['
 		list = append(list, ']')
 	}
-	return list, nil
+	return list, err
 }
 
 // counterValues returns a document's counters as a JSON object of names and totals, or nil if it
 // has none.
 func (s *Store) counterValues(tx storage.Tx, key []byte) (object []byte, err error) {
-	for c, err := range s.counters.All(tx, key) {
-		if err != nil {
-			return nil, err
-		}
-		object = append(jsondoc.AppendString(append(object, ','), c.Name), ':')
-		object = strconv.AppendInt(object, c.Total, 10)
-	}
+	err = s.counters.VisitTotals(tx, key, func(name []byte, total int64) {
+		object = append(jsondoc.AppendString(append(object, ','), string(name)), ':')
+		object = strconv.AppendInt(object, total, 10)
+	})
 	if object != nil {
 		object[0] = '{'
 		object = append(object, '}')
 	}
-	return object, nil
+	return object, err
 }

@@ -4,8 +4,8 @@
 // Start at Store (store.go), which embeds the document store and adds the stores of the extensions.
 // Each extension has a file here with its operations. A document's metadata has one extension list
 // for each kind, which names its attachments, counters or time series (docstore.Extensions). An
-// operation changes the rows of the extension, and then updates that list. An extension whose
-// document does not exist is hidden: it is stored, but reads do not return it.
+// operation changes the rows of the extension, and then updates that list (lists.go). An extension
+// whose document does not exist is hidden: it is stored, but reads do not return it.
 //
 // The extension packages know neither each other nor documents. This package connects them and
 // defines the order of their operations, such as what a delete removes along with the document and

@@ -4,6 +4,9 @@ const (
 	// ConsumerNameBytesMax limits the name of a change feed consumer, which is used as a tree key.
 	ConsumerNameBytesMax = 1024
 
+	// editedListBytesMin is the size from which an extension list is edited, and not derived from its rows.
+	editedListBytesMin = 512
+
 	// copyEntriesMax limits the time series entries that CopySeries holds in memory to a few
 	// megabytes.
 	copyEntriesMax = 1 << 16

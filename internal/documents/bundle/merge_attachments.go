@@ -30,12 +30,23 @@ func mergeAttachments(a, b attachmentSet) []Attachment {
 		a, b = a.withComparableVectors(), b.withComparableVectors()
 	}
 	merged := a.survivors(b)
+	isMerged := vectorSet(merged)
 	for _, candidate := range b.survivors(a) {
-		if !slices.ContainsFunc(merged, func(existing Attachment) bool { return existing.ChangeVector == candidate.ChangeVector }) {
+		if !isMerged[candidate.ChangeVector] {
+			isMerged[candidate.ChangeVector] = true
 			merged = append(merged, candidate)
 		}
 	}
 	return resolveNames(merged)
+}
+
+// vectorSet returns the change vectors of the attachments.
+func vectorSet(list []Attachment) map[string]bool {
+	set := make(map[string]bool, len(list))
+	for i := range list {
+		set[list[i].ChangeVector] = true
+	}
+	return set
 }
 
 // withComparableVectors returns s with changevector.Vector.Version applied to all its change
@@ -81,11 +92,12 @@ func (s *Store) liveVersionsVector(tx storage.Tx, id string) (changevector.Vecto
 
 // survivors returns the attachments of s that the other version has not deleted.
 func (s attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
+	isInOther := vectorSet(other.list)
 	for _, a := range s.list {
 		vector, err := changevector.Parse(a.ChangeVector)
 		order := changevector.Compare(vector, other.seen)
 		seenByOther := err == nil && (order == changevector.Before || order == changevector.Equal)
-		if !seenByOther || slices.ContainsFunc(other.list, func(b Attachment) bool { return b.ChangeVector == a.ChangeVector }) {
+		if !seenByOther || isInOther[a.ChangeVector] {
 			kept = append(kept, a)
 		}
 	}

@@ -77,7 +77,7 @@ func (s *Store) FindMissing(tx storage.Tx, p Probe) (missing Probe, err error) {
 // roll back tx.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	stamp := func() (int64, []byte, error) { return s.AllocateEtag(tx) }
-	for _, ref := range missing.Counters {
+	for i, ref := range missing.Counters {
 		if reason := (counter.Parts{ref.Part}).Problem(); reason != "" {
 			return InvalidItem("the probe response has %s", reason)
 		}
@@ -85,6 +85,9 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 			return err
 		}
 		id := string(ref.Document)
+		if i+1 < len(missing.Counters) && string(missing.Counters[i+1].Document) == id {
+			continue // The document's last counter updates its list.
+		}
 		if err := s.SyncExtensionLists(tx, id); err != nil {
 			return err
 		}
@@ -119,7 +122,7 @@ func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.Segm
 	}
 	id := string(probe.Document)
 	if out.Removed {
-		if err := s.SyncExtensionLists(tx, id); err != nil {
+		if err := s.syncSeriesList(tx, id, probe.Name, true); err != nil {
 			return err
 		}
 	}

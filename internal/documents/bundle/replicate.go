@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -338,12 +339,78 @@ func (s *Store) applyVersion(tx *storage.WriteTx, in docstore.IncomingVersion, a
 	if err != nil || plan.Outcome == version.Skipped {
 		return err
 	}
+	if plan.ReplacesDocument && isSortedByName(attachments) {
+		return s.applySuccessor(tx, in, settled, local.list, attachments)
+	}
 	if local.seen = plan.LocalVector; plan.Outcome == version.MergedIntoConflict {
 		if local.seen, err = s.liveVersionsVector(tx, in.ID); err != nil {
 			return err
 		}
 	}
 	return s.applyWithAttachments(tx, in, attachments, settled, local, plan)
+}
+
+// isSortedByName reports whether the lower-case names ascend strictly, as those of stored rows do.
+func isSortedByName(list []Attachment) bool {
+	var previous, name []byte
+	for i := range list {
+		if name = docrow.AppendFolded(name[:0], list[i].Name); bytes.Compare(previous, name) >= 0 {
+			return false
+		}
+		previous, name = name, previous
+	}
+	return true
+}
+
+// applySuccessor applies a document that replaces the local one without a merge. It writes only the
+// attachments that differ. The others keep their etags, as they do on the replica that made the change.
+func (s *Store) applySuccessor(
+	tx *storage.WriteTx, in docstore.IncomingVersion, settled changevector.Vector, local, remote []Attachment,
+) error {
+	unmatched := make(map[string]*Attachment, len(local))
+	for i := range local {
+		unmatched[local[i].Name] = &local[i]
+	}
+	var added, removed []Attachment
+	list := make([]Attachment, 0, len(remote))
+	for _, a := range remote {
+		if stored, ok := unmatched[a.Name]; ok {
+			if a.Etag = stored.Etag; a == *stored {
+				delete(unmatched, a.Name)
+				list = append(list, a)
+				continue
+			}
+		}
+		found, _, err := s.addAvailableContentRefs(tx, []Attachment{a}, nil)
+		if err != nil {
+			return err
+		}
+		added = append(added, found...)
+		list = append(list, found...)
+	}
+	for _, a := range local {
+		if unmatched[a.Name] != nil {
+			removed = append(removed, a)
+		}
+	}
+	if err := s.addContentRefs(tx, removed); err != nil { // The local version may be kept as a revision.
+		return err
+	}
+	key := foldID(in.ID)
+	for _, a := range removed {
+		if _, err := s.attachments.Delete(tx, key, a.Name); err != nil {
+			return err
+		}
+	}
+	if err := s.addAttachments(tx, key, added, true); err != nil {
+		return err
+	}
+	in.Attachments = attachment.AppendList(nil, list)
+	in.MergedAttachments = in.Attachments
+	if _, err := s.Store.Apply(tx, in, settled); err != nil {
+		return err
+	}
+	return s.releaseContentRefs(tx, removed)
 }
 
 // applyWithAttachments applies a version of a document when that version or the local one has

@@ -200,19 +200,27 @@ func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachmen
 	if err := s.attachments.DeleteAll(tx, key); err != nil {
 		return nil, err
 	}
+	if err := s.addAttachments(tx, key, list, keepVectors); err != nil {
+		return nil, err
+	}
+	return s.attachments.List(tx, key)
+}
+
+// addAttachments is like putAttachments, but keeps the attachments with other names.
+func (s *Store) addAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keepVectors bool) error {
 	for _, a := range list {
 		etag, vector, err := s.AllocateEtag(tx)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if a.Etag = etag; !keepVectors {
 			a.ChangeVector = string(vector)
 		}
 		if err := s.attachments.Put(tx, key, a); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return s.attachments.List(tx, key)
+	return nil
 }
 
 // RestoreRevision stores a revision from another database or a dump; see

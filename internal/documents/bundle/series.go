@@ -236,12 +236,12 @@ func (w *seriesWrite) finish() (SeriesResult, error) {
 	if w.err != nil || w.existed == w.exists {
 		return out, w.err
 	}
-	names, err := w.store.seriesNames(w.tx, w.seriesID.Document)
+	edit, err := w.store.seriesEdit(w.tx, w.document.ID, w.seriesID.Name, w.existed)
 	if err != nil {
 		return out, err
 	}
-	doc, err := w.store.UpdateExtensions(w.tx, w.document.ID, w.update, func(e *docstore.Extensions) { e.TimeSeries = names })
-	out.DocumentChangeVector, out.Previous = doc.ChangeVector, w.document.ChangeVector
+	out.Previous = w.document.ChangeVector
+	out.DocumentChangeVector, err = w.store.updateList(w.tx, w.document.ID, w.update, seriesList, edit)
 	return out, err
 }
 

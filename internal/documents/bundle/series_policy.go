@@ -51,7 +51,8 @@ func (s *Store) ApplySeriesPolicies(
 		return false, s.series.DropEmptyRecords(tx, foldID(id))
 	}
 	update, err := s.prepareUpdate(tx, version.Extension, &doc)
-	policies, namesChanged := config.Collection(doc.Collection), false
+	policies := config.Collection(doc.Collection)
+	var edits []listEdit
 	for name != "" && !more && err == nil {
 		var result seriesstore.PolicyResult
 		seriesID := seriesstore.SeriesID{Document: foldID(doc.ID), Name: name}
@@ -62,7 +63,12 @@ func (s *Store) ApplySeriesPolicies(
 		if result.Rollup.Changed || result.Retention.Changed {
 			s.MarkCollectionTouched(doc.Collection)
 		}
-		namesChanged = namesChanged || result.Rollup.Created || result.Rollup.Removed || result.Retention.Removed
+		if result.Rollup.Created || result.Rollup.Removed {
+			edits = append(edits, listEdit{name: result.Rollup.Name, existed: !result.Rollup.Created})
+		}
+		if result.Retention.Removed {
+			edits = append(edits, listEdit{name: name, existed: true})
+		}
 		if result.Rollup.Changed {
 			s.RecordChange(changes.TimeSeries{
 				Type: changes.Put, Name: result.Rollup.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: result.Rollup.Vector,
@@ -71,12 +77,11 @@ func (s *Store) ApplySeriesPolicies(
 		rule, _ := policies.Rule(name)
 		name, more = rule.Target, result.HasMoreWork
 	}
-	if err != nil || !namesChanged {
-		return more, err
+	for i := 0; i < len(edits) && err == nil; i++ {
+		edits[i], err = s.seriesEdit(tx, doc.ID, edits[i].name, edits[i].existed)
 	}
-	names, err := s.seriesNames(tx, foldID(doc.ID))
-	if err == nil {
-		_, err = s.UpdateExtensions(tx, doc.ID, update, func(e *docstore.Extensions) { e.TimeSeries = names })
+	if err == nil && len(edits) > 0 {
+		_, err = s.updateList(tx, doc.ID, update, seriesList, edits...)
 	}
 	return more, err
 }

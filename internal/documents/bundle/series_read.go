@@ -82,8 +82,8 @@ func (s *Store) seriesSnapshot(tx storage.Tx, key []byte) ([]byte, error) {
 		list = append(list, ',')
 		list = append(jsondoc.AppendString(list, r.Name), `:{"Count":`...)
 		list = strconv.AppendInt(list, int64(r.Entries), 10)
-		list = append(append(list, `,"Start":"`...), r.Start.String()...)
-		list = append(append(list, `","End":"`...), r.End.String()...)
+		list = r.Start.Append(append(list, `,"Start":"`...))
+		list = r.End.Append(append(list, `","End":"`...))
 		list = append(list, `"}`...)
 	}
 	if len(list) == 0 {

@@ -32,6 +32,32 @@ func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	}
 }
 
+// VisitTotals calls visit for the counters that All yields, without allocating for each. The name
+// points into a page.
+func (s *Store) VisitTotals(tx storage.Tx, document []byte, visit func(name []byte, total int64)) error {
+	var g countrow.Group
+	var parts Parts
+	for row, err := range s.groups.AscendPrefix(tx, "", append(bytes.Clone(document), 0)) {
+		if err != nil {
+			return err
+		}
+		ok := g.Decode(row.Field(countrow.FieldCounters), s.replicaID)
+		for rest := g.Entries; ok && len(rest) > 0; {
+			var e countrow.Entry
+			if e, rest, ok = countrow.NextEntry(rest); ok {
+				parts, ok = g.DecodePartsInto(parts, e.Parts)
+			}
+			if total, _ := parts.Total(); ok && parts.Live() {
+				visit(e.Name, total)
+			}
+		}
+		if !ok {
+			return corruptError(document, "a group cannot be decoded")
+		}
+	}
+	return nil
+}
+
 // AllWithDeleted is like All, but includes deleted counters, which other replicas need for merging.
 func (s *Store) AllWithDeleted(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) {

@@ -36,6 +36,22 @@ func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, update Extensio
 	return w.commitDocument()
 }
 
+// GetWithoutBody is like Get, but leaves Data nil, and so never decompresses.
+func (s *Store) GetWithoutBody(tx storage.Tx, id string) (Document, bool, error) {
+	row, ok, err := s.findRow(tx, id)
+	if !ok {
+		return Document{}, false, err
+	}
+	d, err := s.decodeWithoutBody(&row, id)
+	return d, err == nil, err
+}
+
+// HasRevisionPolicy reports whether writes to a collection may create revisions. Only the writer may
+// call it.
+func (s *Store) HasRevisionPolicy(collection string) bool {
+	return s.writerConfig().RevisionPolicy(collectionKey(collection)) != nil
+}
+
 // startUpdate starts a write that keeps the body of a document, which must be live.
 func (s *Store) startUpdate(tx *storage.WriteTx, source version.Source, id string) (*write, error) {
 	w, err := s.startWriteOf(tx, id, withBody)

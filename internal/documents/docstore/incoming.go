@@ -60,6 +60,8 @@ type ApplyPlan struct {
 	Deleted      bool                // the document would be deleted afterwards
 	AddsConflict bool                // the version would be added as a conflicting version
 	LocalVector  changevector.Vector // the change vector of the local document or tombstone
+	// ReplacesDocument is true if a live document would be replaced with another, without a merge.
+	ReplacesDocument bool
 }
 
 // PlanApply returns what Apply would do, without writing anything.
@@ -71,6 +73,8 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in IncomingVersion, settled chang
 	}
 	plan := ApplyPlan{Outcome: outcome, AddsConflict: w.change.Action == version.AddConflict}
 	plan.Deleted = w.change.Deleted && !plan.AddsConflict
+	staysLive := w.old.State == version.Live && !plan.Deleted && !plan.AddsConflict
+	plan.ReplacesDocument = staysLive && outcome == version.Stored
 	plan.LocalVector, err = changevector.Parse(string(w.old.Vector))
 	return plan, err
 }

@@ -23,7 +23,16 @@ func InstantOf(t time.Time) Instant { return Instant(t.UnixMilli()) }
 func (i Instant) Time() time.Time { return time.UnixMilli(int64(i)).UTC() }
 
 // String formats i as clients do: 2024-01-02T03:04:05.6780000Z.
-func (i Instant) String() string { return i.Time().Format("2006-01-02T15:04:05.000") + "0000Z" }
+func (i Instant) String() string { return string(i.Append(make([]byte, 0, 32))) }
+
+// Append appends the result of String.
+func (i Instant) Append(dst []byte) []byte {
+	t := i.Time()
+	dst = t.AppendFormat(dst, time.RFC3339) // This layout is several times as fast as others.
+	ms := t.Nanosecond() / int(time.Millisecond)
+	dst = append(dst[:len(dst)-len("Z")], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10))
+	return append(dst, "0000Z"...)
+}
 
 // inRange reports whether i is between InstantMin and InstantMax.
 func (i Instant) inRange() bool { return i >= InstantMin && i <= InstantMax }

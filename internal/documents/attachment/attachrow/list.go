@@ -1,7 +1,11 @@
 package attachrow
 
 import (
+	"bytes"
+	"encoding/base64"
+	"slices"
 	"strconv"
+	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/blob/blobrow"
@@ -19,9 +23,13 @@ type Attachment struct {
 	ChangeVector string
 }
 
+// entryBytes is the usual size of an element of an attachment list.
+const entryBytes = 128
+
 // AppendList appends the attachments as a JSON array, in the given order: the first element is
 // preceded by "[", and each later one by ",". It appends nothing if there are none.
 func AppendList(dst []byte, attachments []Attachment) []byte {
+	dst = slices.Grow(dst, len(attachments)*entryBytes)
 	for i := range attachments {
 		dst = attachments[i].AppendEntry(append(dst, "[,"[min(i, 1)]))
 	}
@@ -33,8 +41,9 @@ func AppendList(dst []byte, attachments []Attachment) []byte {
 
 // AppendEntry appends a as one element of an attachment list.
 func (a *Attachment) AppendEntry(dst []byte) []byte {
+	dst = slices.Grow(dst, entryBytes)
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), a.Name)
-	dst = append(append(dst, `,"Hash":"`...), a.Hash.String()...)
+	dst = base64.StdEncoding.AppendEncode(append(dst, `,"Hash":"`...), a.Hash[:])
 	dst = jsondoc.AppendString(append(dst, `","ContentType":`...), a.ContentType)
 	dst = strconv.AppendInt(append(dst, `,"Size":`...), a.Length, 10)
 	return append(dst, '}')
@@ -46,6 +55,9 @@ func ParseList(list []byte) ([]Attachment, bool) {
 	if len(list) == 0 {
 		return nil, true
 	}
+	if out, ok := parsePlainList(list); ok {
+		return out, true
+	}
 	doc, err := jsondoc.Parse(list)
 	if err != nil || doc.Root().Kind() != jsondoc.Array {
 		return nil, false
@@ -54,6 +66,44 @@ func ParseList(list []byte) ([]Attachment, bool) {
 	for item := range doc.Root().Items() {
 		a, ok := parseEntry(item)
 		if !ok {
+			return nil, false
+		}
+		out = append(out, a)
+	}
+	return out, true
+}
+
+// parsePlainList is the fast path of ParseList, which runs for each revision. It accepts only the output
+// of AppendList, and only without escape sequences.
+func parsePlainList(list []byte) ([]Attachment, bool) {
+	rest, ok := list, utf8.Valid(list)
+	// field consumes a prefix and the text before the byte end, and returns that text.
+	field := func(prefix string, end byte) []byte {
+		if ok = ok && bytes.HasPrefix(rest, []byte(prefix)); !ok {
+			return nil
+		}
+		text := rest[len(prefix):]
+		n := slices.IndexFunc(text, func(c byte) bool { return c == end || c < ' ' || c == '\\' })
+		if ok = n >= 0 && text[n] == end; !ok {
+			return nil
+		}
+		rest = text[n:]
+		return text[:n]
+	}
+	encoding := base64.StdEncoding.Strict()
+	var buf [64]byte
+	out := make([]Attachment, 0, len(list)/entryBytes+1)
+	for prefix := `[{"Name":"`; len(out) == 0 || string(rest) != "}]"; prefix = `},{"Name":"` {
+		a := Attachment{Name: string(field(prefix, '"'))}
+		hash, err := encoding.AppendDecode(buf[:0], field(`","Hash":"`, '"'))
+		if err != nil || len(hash) != len(a.Hash) {
+			return nil, false
+		}
+		a.Hash = blobrow.Hash(hash)
+		a.ContentType = string(field(`","ContentType":"`, '"'))
+		size := field(`","Size":`, '}')
+		a.Length, err = strconv.ParseInt(string(size), 10, 64)
+		if err != nil || !bytes.Equal(size, strconv.AppendInt(buf[:0], a.Length, 10)) {
 			return nil, false
 		}
 		out = append(out, a)

@@ -115,7 +115,12 @@ func (g *Group) replicaIndex(id string) int {
 
 // DecodeParts decodes the parts of a counter. ok is false if AppendEntry cannot have written src.
 func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
-	parts = make(Parts, 0, len(g.Replicas))
+	return g.DecodePartsInto(make(Parts, 0, len(g.Replicas)), src)
+}
+
+// DecodePartsInto is like DecodeParts, but reuses the memory of buf.
+func (g *Group) DecodePartsInto(buf Parts, src []byte) (parts Parts, ok bool) {
+	parts = buf[:0]
 	for len(src) > 0 {
 		p := Part{}
 		var replicaIndex, first, lastOffset, removed uint64
