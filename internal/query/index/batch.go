@@ -125,6 +125,7 @@ func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 		return b.withCompareExchange(func() error {
 			return x.set.opts.Documents.View(func(tx *storage.ReadTx) (err error) {
 				x.mapCtx.tx, x.mapCtx.archived = tx, x.program.archived
+				tx.SetReserver(x.meter)
 				clear(x.mapCtx.producesCache)
 				defer func() { x.mapCtx.tx = nil }()
 				if b.snapshotEtag, err = x.set.store.LastEtag(tx); err != nil {

@@ -93,6 +93,7 @@ func (b *batch) releaseMaps() {
 		x.meter.Forget(pacing.Item)
 	}
 	x.meter.Forget(pacing.Shape)
+	x.meter.Forget(pacing.Reads)
 }
 
 // extraFlushBytes returns the amount of unflushed pages that the index may have on top of

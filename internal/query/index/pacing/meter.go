@@ -14,6 +14,7 @@ type Use uint8
 // The uses of memory.
 const (
 	Item    Use = iota // the item that is being mapped, what its maps load, and their output
+	Reads              // the copies of the pages with documents, if their file is encrypted or not mapped
 	Shape              // a spatial value while it is parsed
 	Entries            // the buffered rows of the inverted index
 	Groups             // the buffered input of a reduce
@@ -84,6 +85,12 @@ func (m *Meter) grow(use Use, n int64) error {
 	return nil
 }
 
+// ReservePages lets m serve as the storage.Reserver of the snapshot of the documents.
+func (m *Meter) ReservePages(totalBytes int64) error { return m.Cover(Reads, totalBytes) }
+
+// ReserveValue does nothing, because Item covers the decompressed documents.
+func (m *Meter) ReserveValue(int64) error { return nil }
+
 // Err returns the first error of Cover since the last reset.
 func (m *Meter) Err() error {
 	if m == nil {
@@ -122,7 +129,7 @@ func (m *Meter) Reset(uses ...Use) {
 
 // Wait prepares m for a batch that needs about n bytes. It returns early only if ctx ends.
 func (m *Meter) Wait(ctx context.Context, n int64) {
-	m.Reset(Item, Shape, Entries, Groups, Links, Changes, Copies, Pages)
+	m.Reset(Item, Reads, Shape, Entries, Groups, Links, Changes, Copies, Pages)
 	n = min(n, m.account.BytesMax())
 	if n <= m.heldBytes {
 		m.account.Shrink(m.heldBytes - n)
