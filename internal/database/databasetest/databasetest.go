@@ -5,6 +5,7 @@ package databasetest
 
 import (
 	"context"
+	"log/slog"
 	"math/rand/v2"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -26,7 +28,8 @@ type DB struct {
 	t    rapid.TB
 	disk *memfs.FS
 
-	scripts *script.Engine
+	scripts    *script.Engine
+	quarantine *quarantine.Registry
 }
 
 // Open creates a database whose clock is set to now. The database does not flush in the background.
@@ -51,12 +54,31 @@ func (d *DB) Now() time.Time { return *d.now.Load() }
 // SetNow sets the database's clock.
 func (d *DB) SetNow(now time.Time) { d.now.Store(&now) }
 
+// MustQuarantine reopens the database as if the named work had crashed on an item, until that is
+// quarantined.
+func (d *DB) MustQuarantine(work string, item quarantine.Item) *quarantine.Registry {
+	d.t.Helper()
+	now := d.Now()
+	o := quarantine.Options{
+		FS: d.disk, Path: "quarantine", Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler),
+		IsAfterCrash: true,
+	}
+	for len(d.quarantine.List()) == 0 {
+		now = now.Add(time.Hour)
+		d.must(d.Guard(work).Begin(item))
+		d.quarantine = quarantine.Open(o)
+		d.MustReopen()
+	}
+	return d.quarantine
+}
+
 func (d *DB) open() {
 	d.t.Helper()
 	var err error
 	d.DB, err = database.Open(database.Options{
 		Name: "db1", Dir: "db1", FS: d.disk, NodeTag: "A", DatabaseID: "0123456789012345678901",
 		Now: d.Now, Scripts: d.scripts, Rand: rand.New(rand.NewPCG(1, 2)), Storage: database.StorageOptions{ManualFlush: true},
+		Quarantine: d.quarantine,
 	})
 	d.must(err)
 }

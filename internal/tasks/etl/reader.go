@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -18,6 +19,7 @@ import (
 type reader struct {
 	*session
 	retries
+	guard *quarantine.Guard
 	// every feed row up to this etag has been added to a batch, or is of no interest to the
 	// transform
 	readUpTo int64
@@ -33,6 +35,7 @@ type reader struct {
 // without a schedule instead waits for more work at the end of the feed, and then starts its next
 // batch no sooner than batchIntervalMin after the previous one.
 func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
+	r.guard = r.options.DB.Guard("ETL " + r.task.Definition.Name + "/" + r.pipe.name)
 	lastEtagAtStart, err := r.collectAllRetries()
 	if err != nil {
 		return err
@@ -153,7 +156,7 @@ func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func
 // transformRow runs the script on a row. A script error is recorded in the item rather than
 // returned.
 func (r *reader) transformRow(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
-	result, err := r.pipe.transformer.Apply(ctx, r.options.DB, tx, row)
+	result, err := r.applyScript(ctx, tx, row)
 	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, isExtensionOnly: row.ExtensionChange != nil}
 	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
 		it.failure, err = &failure{step: transformStep, message: scriptErr.Message, line: scriptErr.Line}, nil
@@ -162,6 +165,19 @@ func (r *reader) transformRow(ctx context.Context, tx *storage.ReadTx, row *feed
 		it.change, it.bytes = load.Change{ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, Deleted: row.Deleted}, 0
 	}
 	return it, err
+}
+
+// applyScript runs the script on a row. A quarantined row fails with a *transform.Error instead.
+func (r *reader) applyScript(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (transform.Result, error) {
+	err := r.guard.Begin(quarantine.Item{ID: row.ID, Version: row.Etag})
+	if errors.Is(err, quarantine.ErrQuarantined) {
+		err = &transform.Error{Message: err.Error()}
+	}
+	if err != nil {
+		return transform.Result{}, err
+	}
+	defer r.guard.Done()
+	return r.pipe.transformer.Apply(ctx, r.options.DB, tx, row)
 }
 
 // awaitWork blocks until the feed or the dead letters may have something new.

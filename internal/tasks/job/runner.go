@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
@@ -187,7 +189,7 @@ func (r *runner) runsElsewhere() bool {
 // failure.
 func (r *runner) runPass(ctx context.Context, p Plan) Run {
 	start, monotonicStart := r.options.Now(), time.Now()
-	done, err := p.Pass(ctx)
+	done, err := r.guardPass(p)(ctx)
 	switch _, paused := errors.AsType[*pausedError](err); {
 	case paused:
 		r.options.Logger.Warn("task paused itself", r.logAttrs(err)...)
@@ -202,6 +204,23 @@ func (r *runner) runPass(ctx context.Context, p Plan) Run {
 		r.options.Task.update(func(p Progress) Progress { return p.withRun(run, tag) })
 	}
 	return run
+}
+
+// guardPass returns p.Pass. For a built-in periodic job, the result fails instead if the passes keep
+// crashing the node. Other jobs guard their items themselves, or must never skip any.
+func (r *runner) guardPass(p Plan) func(context.Context) (int64, error) {
+	isBuiltin := slices.ContainsFunc(builtinJobs, func(j Job) bool { return j.Name == r.job.Name })
+	if !isBuiltin || p.Interval == 0 {
+		return p.Pass
+	}
+	return func(ctx context.Context) (int64, error) {
+		guard := r.options.DB.Guard("job " + r.job.Name)
+		if err := guard.Begin(quarantine.Item{}); err != nil {
+			return 0, err
+		}
+		defer guard.Done()
+		return p.Pass(ctx)
+	}
 }
 
 // logAttrs returns the log attributes for an error. They include the task name if the job has many

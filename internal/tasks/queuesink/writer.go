@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -72,6 +74,7 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 // transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	planState, start, bytes := patch.PlanState{Background: true}, time.Now(), 0
+	guard := s.DB.Guard("queue sink " + s.Definition.Name + "/" + items[0].message.Queue)
 	plannedReceipts := map[string]bool{} // the receipts that earlier items of this batch will write, by ID
 	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(start) < planTimeMax); n++ {
 		it := &items[n]
@@ -83,6 +86,12 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 			receiptID, seen, err := s.isDuplicate(tx, it.message)
 			if err != nil || seen || plannedReceipts[receiptID] {
 				return err
+			}
+			if guard != nil {
+				if err := guard.Begin(quarantineItem(it.message)); err != nil {
+					return err
+				}
+				defer guard.Done()
 			}
 			if it.plan, err = it.program.plan(ctx, tx, it.message, &planState); err == nil && receiptID != "" {
 				plannedReceipts[receiptID] = true
@@ -111,6 +120,16 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 		bytes += it.sizeBytes()
 	}
 	return n, nil
+}
+
+// quarantineItem identifies a message across deliveries, even if it has neither an ID nor an offset.
+func quarantineItem(m *consume.Message) quarantine.Item {
+	const idBytesMax = 256
+	id := m.ID[:min(len(m.ID), idBytesMax)]
+	if m.Place != nil {
+		id = fmt.Sprintf("partition %d, offset %d", m.Place.Partition, m.Place.Offset)
+	}
+	return quarantine.Item{ID: id, Version: int64(len(m.Body))<<32 | int64(crc32.ChecksumIEEE(m.Body))}
 }
 
 // isDuplicate reports whether a message with m's ID was already stored, as shown by its receipt:

@@ -3,7 +3,9 @@ package subscription
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query"
@@ -14,6 +16,7 @@ import (
 type source struct {
 	options state.SubscriptionOptions
 	matcher *query.Matcher
+	guard   *quarantine.Guard // may be nil
 }
 
 // feedSource returns the feed.Source to read.
@@ -35,6 +38,14 @@ func (s source) deliversDeletes() bool { return s.options.Deletes || s.matcher.M
 // passed. The upcoming refresh rewrites the document without the date, and that write is delivered.
 // The document is thus delivered once, and takes no memory while it waits.
 func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
+	err := s.guard.Begin(quarantine.Item{ID: r.ID, Version: r.Etag})
+	if errors.Is(err, quarantine.ErrQuarantined) {
+		return r.AppendMetadataOnly(dst), query.Match{OK: true, Exception: err.Error()}, nil
+	}
+	if err != nil {
+		return dst, query.Match{}, err
+	}
+	defer s.guard.Done()
 	switch {
 	case r.Deleted && (!s.deliversDeletes() || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
 		!r.Deleted && !docstore.ArchivedBehavior(s.options.Archived).Includes(r.Flags),
