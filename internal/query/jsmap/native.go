@@ -254,7 +254,7 @@ func (n *nativeMap) fanoutBytes(document jsondoc.Value) int {
 	if list.Kind() != jsondoc.Array {
 		return 0
 	}
-	return int(min(int64(list.Len())*int64(len(n.fields)+1)*entry.FieldBytes, math.MaxInt))
+	return int(min(int64(list.Len())*int64(len(n.fields)*entry.FieldBytes+entry.FieldBytes/2), math.MaxInt))
 }
 
 // buildEntry adds the entry for one element of the mapped array to b, and returns false if the

@@ -236,6 +236,7 @@ func (m *Map) emitEntry(r *run) {
 		}
 	}
 	builder.entries = append(builder.entries, e)
-	r.reserve((len(entryFields)+1)*entry.FieldBytes + 4*(len(builder.computedJSON)-computedBytes))
+	// The reservation of the loop's iteration covers the entry itself.
+	r.reserve(len(entryFields)*entry.FieldBytes + 4*(len(builder.computedJSON)-computedBytes))
 	r.checkResultSize(len(builder.computedJSON))
 }

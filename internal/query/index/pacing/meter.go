@@ -79,6 +79,7 @@ func (m *Meter) grow(use Use, n int64) error {
 	if m.err = m.account.TryGrow(m.neededBytes - m.heldBytes); m.err != nil {
 		return m.err
 	}
+	memory.CollectBefore(min(m.neededBytes, m.heldBytes) - m.usedBytes) // This part was used before.
 	m.coveredBytes[use] = n
 	m.usedBytes = m.neededBytes
 	m.heldBytes = max(m.heldBytes, m.usedBytes)
