@@ -164,14 +164,20 @@ func readCgroups(root fs.FS) []cgroup {
 const unlimitedBytes = math.MaxInt64 - 1<<20
 
 // readLimit returns the memory limit of the cgroup in dir, and false if it has none or the limit
-// cannot be read.
+// cannot be read. In cgroup v2 it is the lower of memory.max, above which the kernel kills the
+// process, and memory.high, above which the kernel throttles it almost to a halt.
 func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
-	name := "memory.limit_in_bytes"
+	names := []string{"memory.limit_in_bytes"}
 	if v2 {
-		name = "memory.max" // contains "max" if there is no limit
+		names = []string{"memory.max", "memory.high"} // each contains "max" if there is no limit
 	}
-	bytes, ok := readNumber(root, path.Join(dir, name))
-	return bytes, ok && bytes > 0 && bytes < unlimitedBytes
+	limit := int64(unlimitedBytes)
+	for _, name := range names {
+		if bytes, ok := readNumber(root, path.Join(dir, name)); ok && bytes > 0 {
+			limit = min(limit, bytes)
+		}
+	}
+	return limit, limit < unlimitedBytes
 }
 
 // A mount describes a mounted cgroup hierarchy. subtree is the path of the cgroup that is mounted,

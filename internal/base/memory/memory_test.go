@@ -53,6 +53,12 @@ func TestDetect_FindsLowestLimit(t *testing.T) {
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/memory.max": "268435456\n",
 	}, 256<<20, memory.CgroupV2)
+	for _, limits := range [][2]string{{"max", "1073741824"}, {"2147483648", "1073741824"}, {"1073741824", "2147483648"}} {
+		check("version 2 with memory.high", map[string]string{
+			"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n", "proc/self/mountinfo": mountV2,
+			"sys/fs/cgroup/memory.max": limits[0], "sys/fs/cgroup/memory.high": limits[1],
+		}, gib, memory.CgroupV2)
+	}
 	check("version 2 without a limit", map[string]string{
 		"proc/meminfo": meminfo, "proc/self/cgroup": "0::/app\n", "proc/self/mountinfo": mountV2,
 		"sys/fs/cgroup/app/memory.max": "max\n",
