@@ -155,6 +155,7 @@ func (s *Server) newServices(o Options) {
 		Sampler:      s.sampler,
 		Machine:      o.Machine,
 		Profile:      s.memoryProfile,
+		Budget:       s.memory,
 		PageMemory:   s.pageMemory,
 		ReportAgeMax: s.membership.ObserverOptions().ReportAgeMax(),
 		Version:      s.version,

@@ -21,6 +21,7 @@ func sharedTypes() []openapi.Type {
 			type: string, title: string, status: int, detail: string, TraceId?: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object,
 			Output?: string[], Constraint?: UniqueConstraint, OtherId?: string,
+			Collection?: string, Violations?: {Path: string, Pointer: string, Keyword: string, Message: string}[], HasMoreViolations?: bool,
 			Hints?: Hint[], TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
 		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool}`},
 		{
@@ -28,6 +29,12 @@ func sharedTypes() []openapi.Type {
 			Definition: `{Id: string, Name: string, Severity: 'hint' | 'warning' | 'critical', Node: string, Database: string,
 			Subject: string, Since: time, Text: string, Cure: string, Dismissed: bool, PostponedUntil: time | null,
 			ReportedBy: string[], CausedBy?: string, Examples?: {Key: string, Text: string, At: time}[]}`,
+		},
+		{
+			Name: "MemoryBudget", Description: "Who holds the memory of a node, in bytes.",
+			Definition: `{Kinds: {Kind: string, Held: int, Limit: int}[],
+			Holders: {Kind: string, Database: string, Name: string, Count: int, Held: int, Awaited: int}[],
+			HolderLimit: int, Spilled: int, Waiting: int, Waits: int, Refusals: int}`,
 		},
 		{Name: "Moved", Description: "The data that has changed since it was read.", Definition: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
 			Prefixes: string[], Collections: string[]}`},

@@ -47,9 +47,10 @@ type Options struct {
 	Machine      *memory.Machine // nil means that memory is not monitored
 	OmitProcess  bool            // turns off the metrics of the process
 	Profile      memory.Profile  // sizes of caches and budgets
-	PageMemory   *secret.Arena   // holds decrypted pages
-	ReportAgeMax time.Duration   // age beyond which the observer ignores the report of a node
-	Version      string          // the product version
+	Budget       *memory.Budget
+	PageMemory   *secret.Arena // holds decrypted pages
+	ReportAgeMax time.Duration // age beyond which the observer ignores the report of a node
+	Version      string        // the product version
 	StartedAt    time.Time
 	Now          func() time.Time
 	Logger       *slog.Logger
@@ -104,6 +105,7 @@ func New(opts Options) *Service {
 		reportNow:    make(chan struct{}, 1),
 	}
 	s.addSources()
+	s.sampler.AddSource(sampler.Source{Name: "memory", Read: budgetSource{opts.Budget}.read})
 	if !opts.OmitProcess {
 		s.sampler.AddSource(sampler.Source{Name: "process", Read: (&processSource{service: s}).read})
 	}

@@ -25,7 +25,7 @@ func (h *handler) diagnosisRoutes() []web.Route {
 			Handler: h.getCPU,
 			Summary: "Profiles the node, and returns the CPU time of each index, task, operation and query, largest first.",
 			Query:   []openapi.Param{{"seconds", "number = 2", "how long to measure; 60 at most"}},
-			Responses: []string{`200 {Seconds: number, Cores: int, CpuSeconds: number,
+			Responses: []string{`200 {Seconds: number, Cores: int, CpuSeconds: number, Memory: MemoryBudget,
 				Results: {Kind: string, Database: string, Name: string, CpuSeconds: number, Share: number, Function: string}[]}`},
 		},
 	})
@@ -44,5 +44,5 @@ func (h *handler) getCPU(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.JSON(report)
+	return r.JSON(diagnosis.TopReport{CPUReport: report, Memory: diagnosis.NewBudgetReport(h.server.Memory().Stats())})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/monitor/diagnosis"
 )
 
 // memoryPart is one line of the memory breakdown in a response.
@@ -67,8 +68,10 @@ func (h *handler) getMemoryStats(r *web.Request) error {
 	r.Str(`]`)
 	writeDatabaseMemory(r.Response, h.monitor.DatabaseMemory())
 	writeMemoryProfile(r.Response, h.monitor.MemoryProfile())
+	r.Str(`,"Budget":`)
+	err := r.JSON(diagnosis.NewBudgetReport(h.server.Memory().Stats()))
 	r.Str(`}`)
-	return nil
+	return err
 }
 
 // writeMemoryStatus appends the limits of memory and address space, and how close the process is to

@@ -3,6 +3,7 @@ package monitorapi_test
 import (
 	"net/http"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -63,5 +64,27 @@ func TestStatsHistory_ReportsProcessSamples(t *testing.T) {
 	goroutines, _ := resp.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {
 		t.Errorf("first sample = %s, want a heap of at least 64 KiB and at least 2 goroutines", resp.Body)
+	}
+}
+
+func TestMemoryStats_NameHolders(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, name := range []string{"index A", "index B", "index B"} {
+		account := n.Server.Memory().Open(memory.Holder{Kind: memory.Job, Database: "other", Name: name})
+		defer account.Close()
+		account.ForceGrow(100e6)
+	}
+	resp := n.Want(http.StatusOK, "GET", "/admin/debug/memory/stats", "")
+	resp.WantField(t, "index B", "Budget", "Holders", 0, "Name")
+	resp.WantField(t, 2.0, "Budget", "Holders", 0, "Count")
+	resp.WantField(t, 200e6, "Budget", "Holders", 0, "Held")
+
+	n.Server.Monitor().Sampler().SampleNow(t.Context())
+	body := n.Want(http.StatusOK, "GET", "/metrics", "").Body
+	for _, want := range []string{`memory_held_bytes{kind="job"} 3`, `memory_database_held_bytes{database="other"} 3`} {
+		if !strings.Contains(body, want) {
+			t.Errorf("the metrics lack %s", want)
+		}
 	}
 }

@@ -185,7 +185,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Summary: "Returns memory usage details.",
 			Responses: []string{`200 {Resident: int, Explained: int, Untouched: int, Anonymous: int, Limit: {Bytes: int, Source: string}, Severity: string, Available: int, LowLimit: int,
 				Changes: object[], TimesGivenBack: int, AddressSpace: {Used: int, Limit: int, Warning: bool}, Parts: {Name: string, Bytes: int, InMemory: bool}[],
-				DataFiles: {Path: string, Mapped: int, Resident: int}[], Databases: {Name: string, PagesHeld: int, PagesUnflushed: int}[], Profile: {[name]: int}}`},
+				DataFiles: {Path: string, Mapped: int, Resident: int}[], Databases: {Name: string, PagesHeld: int, PagesUnflushed: int}[], Profile: {[name]: int},
+				Budget: MemoryBudget}`},
 		},
 	})
 }

@@ -61,3 +61,6 @@ const (
 	// packagedRecordBytesMax limits the records of the ring file in a debug package.
 	packagedRecordBytesMax = 512 << 10
 )
+
+// holdersMax keeps a BudgetReport readable.
+const holdersMax = 50

@@ -40,6 +40,7 @@ func Lookup(name Name) (Definition, bool) {
 var definitions = slices.Concat(
 	diagnosisDefinitions,
 	mainDefinitions,
+	memoryDefinitions,
 	ravenDefinitions,
 	traceDefinitions,
 	viewDefinitions,

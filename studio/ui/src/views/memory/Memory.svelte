@@ -24,7 +24,7 @@
   import HorizontalScroll from "../../components/HorizontalScroll.svelte";
   import TimeRange, { selectedMinutes } from "../../components/TimeRange.svelte";
   import { get } from "../../lib/api";
-  import { formatBytes, formatCount, formatDuration, parseTimestamp, formatTime } from "../../lib/format";
+  import { formatBytes, formatCount, formatDuration, parseTimestamp, formatTime, pluralize } from "../../lib/format";
   import { openFeed } from "../../lib/live";
 
   // Sample holds the state of the server process at one point in time.
@@ -58,6 +58,16 @@
     Changes: { At: string; Severity: string; Available: number }[];
     DataFiles: { Path: string; Mapped: number; Resident: number }[];
     Databases: { Name: string; PagesHeld: number; PagesUnflushed: number }[];
+    Budget?: Budget; // missing on a node with an older version
+  }
+
+  // Budget says who has reserved memory. A holder stands for Count requests or jobs of the same name.
+  interface Budget {
+    Kinds: { Kind: string; Held: number; Limit: number }[];
+    Holders: { Kind: string; Database: string; Name: string; Count: number; Held: number; Awaited: number }[];
+    Spilled: number;
+    Waits: number;
+    Refusals: number;
   }
 
   const HISTORY_SECONDS = 1800; // how long samples are kept
@@ -75,6 +85,14 @@
     Binary: "Executable",
     OtherFiles: "Other files",
   };
+
+  // The pools of the budget, with the kinds of holders that share each.
+  const POOLS = [
+    { name: "Requests, jobs and replication", kinds: ["request", "job", "replication"] },
+    { name: "Transfers to and from clients", kinds: ["transfer"] },
+    { name: "Subscription and ETL batches", kinds: ["delivery"] },
+    { name: "Caches", kinds: ["cache"] },
+  ];
 
   let samples = $state.raw<Sample[]>([]);
   let parts = $state.raw<Part[]>([]);
@@ -180,6 +198,13 @@
         ]
       : [],
   );
+  const budget = $derived(details?.Budget);
+  const pools = $derived(
+    POOLS.map(({ name, kinds }) => {
+      const usages = budget?.Kinds.filter((k) => kinds.includes(k.Kind)) ?? [];
+      return { name, held: usages.reduce((sum, k) => sum + k.Held, 0), limit: usages[0]?.Limit ?? 0 };
+    }),
+  );
   const files = $derived([...(details?.DataFiles ?? [])].sort((a, b) => b.Resident - a.Resident).slice(0, FILES_MAX));
   const databasesRetainingPages = $derived((details?.Databases ?? []).filter((d) => d.PagesHeld > 0));
 </script>
@@ -216,6 +241,55 @@
           </table>
         </HorizontalScroll>
       </section>
+      {#if budget}
+        <section class="card">
+          <h2>Memory budget</h2>
+          <HorizontalScroll>
+            <table class="data-table">
+              <thead><tr><th>Pool</th><th class="number">Held</th><th class="number">Size</th></tr></thead>
+              <tbody>
+                {#each pools as pool (pool.name)}
+                  <tr>
+                    <td>{pool.name}</td>
+                    <td class="number">{formatBytes(pool.held)}</td>
+                    <td class="number">{formatBytes(pool.limit)}</td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+          </HorizontalScroll>
+          <p class="muted">
+            {formatBytes(budget.Spilled)} in temporary files. {pluralize(budget.Waits, "wait")} and {pluralize(budget.Refusals, "refusal")} since
+            the start.
+          </p>
+        </section>
+        <section class="card">
+          <h2>Who holds memory</h2>
+          {#if budget.Holders.length}
+            <HorizontalScroll>
+              <table class="data-table">
+                <thead><tr><th>Holder</th><th class="number">Held</th><th class="number">Waiting for</th></tr></thead>
+                <tbody>
+                  {#each budget.Holders as holder}
+                    <tr>
+                      <td class="path" title={holder.Name}>
+                        {holder.Name}
+                        <div class="muted">
+                          {[holder.Database, holder.Kind, holder.Count > 1 && `${holder.Count} at once`].filter(Boolean).join(", ")}
+                        </div>
+                      </td>
+                      <td class="number">{formatBytes(holder.Held)}</td>
+                      <td class="number">{holder.Awaited ? formatBytes(holder.Awaited) : "–"}</td>
+                    </tr>
+                  {/each}
+                </tbody>
+              </table>
+            </HorizontalScroll>
+          {:else}
+            <p class="muted">No request or job holds memory.</p>
+          {/if}
+        </section>
+      {/if}
       {#if files.length}
         <section class="card">
           <h2>Data files in memory</h2>
