@@ -65,7 +65,30 @@ func (e *UniqueError) Unwrap() error { return e.ServerError }
 
 // A SchemaError reports that a document does not match the JSON Schema of its collection. Nothing of
 // the transaction was saved. The message has a line for each violation.
-type SchemaError struct{ *ServerError }
+type SchemaError struct {
+	*ServerError
+	ID, Collection string
+
+	violations *[]SchemaViolation // a pointer keeps the type comparable
+	// HasMoreViolations reports that the document has more violations than Violations returns.
+	HasMoreViolations bool
+}
+
+// A SchemaViolation is a rule of a JSON Schema that a value breaks.
+type SchemaViolation struct {
+	Path    string // such as Lines[2].Price; empty for the document itself
+	Pointer string // the same as a JSON Pointer: /Lines/2/Price
+	Keyword string // such as "minimum" or "required"
+	Message string
+}
+
+// Violations returns up to 20 violations, or nil if the server has only sent a message.
+func (e *SchemaError) Violations() []SchemaViolation {
+	if e.violations == nil {
+		return nil
+	}
+	return *e.violations
+}
 
 func (e *SchemaError) Unwrap() error { return e.ServerError }
 

@@ -18,7 +18,12 @@ func TestPut_ReturnsSchemaError(t *testing.T) {
 	defer func() { must(t, store.Close(t.Context())) }()
 
 	_, err = store.Put(t.Context(), &object{"Price": 1}, "teas/1", client.InCollection("Teas"))
-	if !errors.As(err, new(*client.SchemaError)) || !strings.Contains(err.Error(), "Name") {
-		t.Errorf("got %v, want a *SchemaError that names the property", err)
+	invalid, ok := errors.AsType[*client.SchemaError](err)
+	if !ok || !strings.Contains(err.Error(), "Name") {
+		t.Fatalf("got %v, want a *SchemaError that names the property", err)
+	}
+	want := client.SchemaViolation{Path: "Name", Pointer: "/Name", Keyword: "required", Message: "'Name': required property 'Name' is missing"}
+	if got := invalid.Violations(); len(got) != 1 || got[0] != want || invalid.ID != "teas/1" || invalid.Collection != "Teas" {
+		t.Errorf("got %+v for %q in %q, want %+v for teas/1 in Teas", got, invalid.ID, invalid.Collection, want)
 	}
 }

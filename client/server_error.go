@@ -15,6 +15,9 @@ type errorBody struct {
 	expected, actual string // change vectors
 	readSetConflicts []string
 	otherID          string
+	collection       string
+	violations       *[]SchemaViolation
+	hasMore          bool // violations
 	constraint       struct {
 		Name   string
 		Fields []string
@@ -46,11 +49,14 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 		names = append(names, d.ID)
 	}
 	_ = json.Unmarshal(properties["Constraint"], &body.constraint)
+	_ = json.Unmarshal(properties["Violations"], &body.violations)
 	return errorBody{
 		readSetConflicts: slices.Concat(names, moved.Prefixes, moved.Collections),
 		class:            stringProperty("Type"), message: stringProperty("Message"), id: cmp.Or(stringProperty("Id"), stringProperty("DocId")),
 		expected: stringProperty("ExpectedChangeVector"), actual: stringProperty("ActualChangeVector"),
 		otherID: stringProperty("OtherId"), constraint: body.constraint,
+		collection: stringProperty("Collection"), violations: body.violations,
+		hasMore: string(properties["HasMoreViolations"]) == "true",
 	}, true
 }
 
@@ -93,7 +99,9 @@ func errorForClass(e *ServerError, body errorBody) error {
 			ServerError: e, Constraint: body.constraint.Name, Fields: body.constraint.Fields, ID: body.id, OtherID: body.otherID,
 		}
 	case "SchemaValidationException":
-		return &SchemaError{e}
+		return &SchemaError{
+			ServerError: e, ID: body.id, Collection: body.collection, violations: body.violations, HasMoreViolations: body.hasMore,
+		}
 	case "DocumentConflictException":
 		return &ConflictError{ServerError: e, ID: body.id}
 	case "DatabaseDoesNotExistException":

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 )
 
 // ensureVersionFor rejects a command that needs a higher cluster version, since nodes with older
@@ -20,7 +21,12 @@ import (
 // but conflicts are resolved more safely with it (see state.StartsReplication). The same applies to
 // a rolling index, whose deployment is recorded only from that version on.
 func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error {
-	if property := state.ActivatedProperty(cmd); property != "" {
+	if property, value := state.ActivatedProperty(cmd); property != "" {
+		// An older build cannot compile such a pattern, and would leave all schemas of the database unapplied.
+		mayHaveOlderBuilds := c.State().ClusterVersion() < state.WritePathVersion
+		if property == state.SchemaValidationProperty && mayHaveOlderBuilds && validation.ExceedsRE2(value) {
+			return c.RequireVersion(ctx, "a schema with a pattern that is invalid in RE2", state.WritePathVersion)
+		}
 		return c.RequireVersion(ctx, property, state.VectorVersion)
 	}
 	if state.SelectsStrictMode(cmd) {

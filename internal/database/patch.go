@@ -26,7 +26,7 @@ type Patch struct {
 	runner       *patch.Runner
 	plan         *patch.Plan      // made in advance, or by the writer if there was no valid plan
 	planErr      error            // why planning in advance failed
-	schemaErr    error            // a violation in that plan, which only a dry run reports
+	schemaErr    error            // why that plan fails validation
 	memoryBytes  int64            // what plan uses of the command's workspace
 	writerBudget *patch.PlanState // the time budget in the writer, shared by all patches of one command
 }
@@ -179,7 +179,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 	if c.planErr != nil {
 		return c.planErr
 	}
-	c.schemaErr = c.plan.Validate(db.store)
+	c.schemaErr = c.plan.Validate(ctx, db.store)
 	planningBudget.RecordPlan(c.plan)
 	return nil
 }
@@ -204,6 +204,9 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		valid, err = c.plan.IsValid(tx, store)
 	}
 	if err == nil && !valid {
+		if fault.Of(c.schemaErr) == fault.TooLarge {
+			return c.schemaErr // A new plan would make the writer spend the same budget again.
+		}
 		err = c.replan(tx)
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package database
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"strconv"
 	"strings"
@@ -68,7 +69,7 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // DryRun checks the schema and sets Found, without writing. It compares the fields and the metadata
 // of the documents, not their extensions.
-func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
+func (c *Restore) DryRun(ctx context.Context, tx storage.Tx, store *bundle.Store) error {
 	existing, err := c.findExisting(tx, store)
 	if err != nil {
 		return err
@@ -79,7 +80,7 @@ func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
 			return nil // Run would neither write nor validate it.
 		}
 	}
-	_, err = store.Validate(c.In.Put.ID, c.In.Put.Data)
+	_, err = store.Validate(ctx, c.In.Put.ID, c.In.Put.Data)
 	return err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"runtime/debug"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
@@ -42,7 +43,9 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 		return err
 	}
 	if len(db.store.Config().Schemas) > 0 {
-		prevalidate(db.store, cmd)
+		if err := prevalidate(ctx, db.store, cmd); memory.IsBusy(err) {
+			return err
+		}
 	}
 	if p, ok := asPlanner(cmd); ok {
 		return db.doPlanned(ctx, cmd, p)
@@ -55,21 +58,28 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 }
 
 // prevalidate checks the documents of cmd against their schemas in the caller's goroutine, so that
-// other writes do not wait for that. It leaves errors to the writer, where a retry may find its
-// receipt or an earlier command may fail first.
-func prevalidate(store *bundle.Store, cmd Command) {
+// other writes do not wait for that. It stops at an error that the writer cannot get past. Reporting a
+// verdict is left to the writer, where a retry may find its receipt or an earlier command may fail first.
+func prevalidate(ctx context.Context, store *bundle.Store, cmd Command) (err error) {
 	switch cmd := cmd.(type) {
 	case *Put:
-		cmd.In.ValidatedBy, _ = store.Validate(cmd.In.ID, cmd.In.Data)
+		if cmd.In.Source.ChecksSchema() {
+			cmd.In.Verdict, err = store.Validate(ctx, cmd.In.ID, cmd.In.Data)
+		}
 	case *Restore:
-		cmd.In.Put.ValidatedBy, _ = store.Validate(cmd.In.Put.ID, cmd.In.Put.Data)
+		put := &cmd.In.Put
+		put.Verdict, err = store.Validate(ctx, put.ID, put.Data)
+		if put.Verdict != nil {
+			return nil // The writer skips even an invalid document if it is already stored.
+		}
 	case *OrderedTransaction:
-		prevalidate(store, &Batch{Commands: cmd.Writes})
+		return prevalidate(ctx, store, &Batch{Commands: cmd.Writes})
 	case *Batch:
-		for _, inner := range cmd.Commands {
-			prevalidate(store, inner)
+		for i := 0; i < len(cmd.Commands) && err == nil; i++ {
+			err = prevalidate(ctx, store, cmd.Commands[i])
 		}
 	}
+	return err
 }
 
 // submit makes one attempt to commit cmd, which DB.commit may repeat. It queues cmd and waits

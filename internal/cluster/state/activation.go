@@ -48,9 +48,9 @@ func activeValue(stored []byte) []byte {
 	return MustMarshal(object)
 }
 
-// ActivatedProperty returns a property that cmd stores with its activation, or "". Such a command
-// needs VectorVersion, because an older build would ignore the property.
-func ActivatedProperty(cmd Command) string {
+// ActivatedProperty returns a property that cmd stores with its activation, or "", and its value. Such
+// a command needs VectorVersion, because an older build would ignore the property.
+func ActivatedProperty(cmd Command) (name string, value []byte) {
 	var text json.RawMessage
 	switch cmd := cmd.(type) {
 	case PutRecordFields:
@@ -61,14 +61,14 @@ func ActivatedProperty(cmd Command) string {
 		text = cmd.Record
 	}
 	if !bytes.Contains(text, []byte(activationMarker)) {
-		return ""
+		return "", nil
 	}
 	var record map[string]json.RawMessage
 	_ = json.Unmarshal(text, &record) // Apply rejects an invalid record.
 	for _, property := range []string{SchemaValidationProperty, DataArchivalProperty} {
-		if activeValue(record[property]) != nil {
-			return property
+		if value := activeValue(record[property]); value != nil {
+			return property, value
 		}
 	}
-	return ""
+	return "", nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/revision"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -27,6 +28,7 @@ type ClusterWrite struct {
 	Version    *ClusterVersion // nil if each replica makes the version; see legacy_cluster_tx.go
 	// IsPending reports that HasClusterTx was false before the first write of the transaction.
 	IsPending bool
+	Verdict   *validation.Verdict // as in Put; only for ClusterPlanner
 }
 
 // ClusterVersion holds what the proposer has decided for a cluster-wide write. It is stored as JSON in
@@ -138,7 +140,7 @@ func (p *ClusterPlanner) planPut(in *ClusterWrite) error {
 }
 
 func (p *ClusterPlanner) decidePut(in *ClusterWrite) error {
-	put := Put{ID: in.ID, Data: in.Data, Source: version.ClusterWide, SaveBefore: in.SaveBefore}
+	put := Put{ID: in.ID, Data: in.Data, Source: version.ClusterWide, SaveBefore: in.SaveBefore, Verdict: in.Verdict}
 	p.request = version.Request{ID: in.ID}
 	if err := p.parseBody(&put); err != nil {
 		return err

@@ -30,10 +30,8 @@ func hasArchivedFlag(data jsondoc.Doc) bool {
 // PrepareClusterPut validates a document for a cluster-wide transaction, and returns the document to
 // propose. Its @flags records whether it is archived, because all replicas must get the same result,
 // whichever version they have when they apply the transaction. ClusterTx.Serial is the exception.
+// The caller must check the schema.
 func (s *Store) PrepareClusterPut(tx storage.Tx, id string, data jsondoc.Doc) (jsondoc.Doc, error) {
-	if _, err := s.Validate(id, data); err != nil {
-		return nil, err
-	}
 	input, err := version.ParseInput(id, data)
 	if err != nil {
 		return nil, err

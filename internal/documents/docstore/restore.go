@@ -64,7 +64,7 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 		return false, nil
 	}
 	// A document that is not written need not satisfy the schema.
-	in.ValidatedBy, in.SkipUnchanged = w.cfg.Schema(w.old.CollectionKey), true
+	in.Verdict, in.SkipUnchanged = w.cfg.Schema(w.old.CollectionKey).Accepted(), true
 	w.request.ID = in.ID
 	if err := w.parseBody(&in); err != nil {
 		return false, err

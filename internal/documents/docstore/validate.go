@@ -14,23 +14,6 @@ func (s *Store) Schema(collection string) *validation.Schema {
 	return nil
 }
 
-// Validate checks a document against the schema of its collection, outside the writer. It returns
-// the value for Put.ValidatedBy, which is nil after an error.
-func (s *Store) Validate(id string, data jsondoc.Doc) (*validation.Schema, error) {
-	if len(s.Config().Schemas) == 0 {
-		return nil, nil
-	}
-	input, err := version.ParseInput(id, data)
-	if err != nil {
-		return nil, err
-	}
-	schema := s.Schema(string(input.CollectionName()))
-	if err := input.Validate(id, schema); err != nil {
-		return nil, err
-	}
-	return schema, nil
-}
-
 // CheckPut validates a document and its complete ID without consulting the store, for example
 // before a cluster-wide transaction is proposed. It returns an *InvalidIDError or an
 // *InvalidDocumentError if every store would reject the document.

@@ -36,9 +36,9 @@ type Put struct {
 	Separator byte
 	Restore   RestoreOptions
 	Archive   version.ArchiveChange // only for the sources whose rules allow a choice
-	// ValidatedBy is the result of Store.Validate for Data. If the collection still has that schema,
-	// the writer does not validate the document again.
-	ValidatedBy *validation.Schema
+	// Verdict is nil, or the result of bundle.Store.Validate for Data. If the collection still has the
+	// same schema, the writer does not validate the document again.
+	Verdict *validation.Verdict
 }
 
 // DataBytes returns the length of the encoded document, without compression.
@@ -114,7 +114,7 @@ func (d *draft) requestPut(tx storage.Tx, in *Put) error {
 	req.Collection, req.CollectionKey = d.collection, d.collectionKey
 	req.Source = in.Source
 	req.Archive = in.Archive
-	req.ValidatedBy = in.ValidatedBy
+	req.Verdict = in.Verdict
 	req.SaveBefore = in.SaveBefore
 	req.SkipUnchanged = in.SkipUnchanged
 	req.At = in.Restore.At

@@ -13,7 +13,7 @@ import (
 
 func prepare(t testing.TB, schema, document string) (*validation.Schema, jsondoc.Doc) {
 	t.Helper()
-	s, err := validation.Compile(schema)
+	s, err := validation.Compile(t.Context(), schema)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,11 +24,20 @@ func prepare(t testing.TB, schema, document string) (*validation.Schema, jsondoc
 	return s, doc
 }
 
+func check(t testing.TB, s *validation.Schema, doc jsondoc.Doc) *validation.Verdict {
+	t.Helper()
+	verdict, err := s.Check(t.Context(), doc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return verdict
+}
+
 func TestCheck_NamesPathRuleAndValue(t *testing.T) {
 	f := func(rule, value, want string) {
 		t.Helper()
 		s, doc := prepare(t, `{"additionalProperties":false,"properties":{"A":`+rule+`}}`, `{"A":`+value+`,"@metadata":{}}`)
-		if got := strings.Join(s.Check(doc), "\n"); got != want {
+		if got := check(t, s, doc).String(); got != want {
 			t.Errorf("%s against %s:\n got %s\nwant %s", value, rule, got, want)
 		}
 	}
@@ -47,10 +56,15 @@ func TestCheck_NamesPathRuleAndValue(t *testing.T) {
 	f(`{"format":"date-time"}`, `"2024-01-02T03:04:05+02:00"`, ``)
 	f(`{"format":"date-time"}`, `"2024-01-02"`, `'A': format is date-time, but the value is "2024-01-02"`)
 	f(`{"dependencies":{"B":["C"]}}`, `{"B":1}`, `'A': dependency: properties 'C' required, if 'B' exists, but the value is {"B":1}`)
+	f(`{"pattern":"^(?![.]$)[0-9.]+$"}`, `"1.5"`, ``)
+	f(`{"pattern":"^(?![.]$)[0-9.]+$"}`, `"."`, `'A': pattern is ^(?![.]$)[0-9.]+$, but the value is "."`)
+	f(`{"pattern":"^\\s$"}`, `"\u00a0"`, ``)
+	f(`{"pattern":"^\\S$"}`, `"\u00a0"`, ``) // as in RE2
+	f(`{"format":"regex"}`, `"(?<=a)b"`, ``)
 	f(`true`, `1,"B\n":2`, `'B\n': additionalProperties: the property is not allowed, but the value is 2`)
 
 	s, doc := prepare(t, `{"properties":{"A":{"items":false}}}`, `{"A":[`+strings.Repeat("1,", 500)+`1]}`)
-	if got := len(s.Check(doc)); got != 21 {
+	if got := strings.Count(check(t, s, doc).String(), "\n") + 1; got != 21 {
 		t.Errorf("got %d lines, want 20 violations and a note", got)
 	}
 }
@@ -62,7 +76,7 @@ func TestCompile_RejectsInvalidSchemas(t *testing.T) {
 	}
 	f := func(schema, want string) {
 		t.Helper()
-		if _, err := validation.Compile(schema); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := validation.Compile(t.Context(), schema); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Compile(%.80s) = %v, want %q", schema, err, want)
 		}
 	}
@@ -70,7 +84,8 @@ func TestCompile_RejectsInvalidSchemas(t *testing.T) {
 	f(fmt.Sprintf(`{"$schema":%q}`, "file://"+filepath.ToSlash(file)), "cannot load")
 	f(`{"$ref":"other.json"}`, "cannot load")
 	f(`{"minimum":"1"}`, `'minimum': type is number, but the value is "1"`)
-	f(`{"pattern":"(?=a)"}`, "without lookaround")
+	f(`{"pattern":"(?=a"}`, "missing )")
+	f(`{"$ref":"#"}`, "cycle")
 	f(``, "not JSON")
 	f(strings.Repeat(" ", validation.SchemaBytesMax)+"{}", "at most")
 }
@@ -78,10 +93,12 @@ func TestCompile_RejectsInvalidSchemas(t *testing.T) {
 func FuzzCheck(f *testing.F) {
 	f.Add(`{"properties":{"A":{"anyOf":[{"$ref":"#"},{"minimum":1}]}},"propertyNames":{"maxLength":1}}`, `{"A":0,"BB":[]}`)
 	f.Fuzz(func(t *testing.T, schema, document string) {
-		s, _ := validation.Compile(schema)
+		s, _ := validation.Compile(t.Context(), schema)
 		if doc, err := jsondoc.Parse([]byte(document)); s != nil && err == nil {
-			if lines := s.Check(doc); strings.Contains(strings.Join(lines, ""), "\n") {
-				t.Errorf("a violation has several lines: %q", lines)
+			for _, v := range check(t, s, doc).Violations {
+				if strings.Contains(v.Message, "\n") {
+					t.Errorf("a violation has several lines: %q", v.Message)
+				}
 			}
 		}
 	})
@@ -96,7 +113,7 @@ func BenchmarkCheck(b *testing.B) {
 		`{"Company":"companies/1-A","Lines":[`+strings.Repeat(line+",", 9)+line+`]}`)
 	b.ReportAllocs()
 	for b.Loop() {
-		if s.Check(doc) != nil {
+		if verdict, _ := s.Check(b.Context(), doc); !verdict.IsValid() {
 			b.Fatal("the document is invalid")
 		}
 	}

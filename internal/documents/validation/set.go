@@ -3,6 +3,7 @@ package validation
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsonerror"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
@@ -63,9 +65,50 @@ func MergeConfigurations(stored, imported []byte) ([]byte, error) {
 	return json.Marshal(configuration{ValidatorsPerCollection: merged})
 }
 
-// ParseConfiguration compiles a configuration, which may be empty. It reuses the unchanged schemas of
-// previous. A schema must be valid even if it is disabled.
+// ParseConfiguration compiles a stored configuration, which may be empty. It reuses the unchanged schemas
+// of previous.
 func ParseConfiguration(text []byte, previous Set) (Set, error) {
+	return parseConfiguration(text, func(key, source string) (*Schema, error) {
+		if s := previous[key]; s != nil && s.text == source {
+			return s, nil
+		}
+		return compileStored(source)
+	})
+}
+
+// CheckConfiguration checks a configuration before it is stored, with the limits of Compile. It trusts
+// the unchanged schemas of previous. A schema must be valid even if it is disabled.
+func CheckConfiguration(ctx context.Context, text []byte, previous Set) error {
+	var totalBytes int64
+	limitBytes := memory.FromContext(ctx).BytesMax() / configurationShare
+	_, err := parseConfiguration(text, func(key, source string) (_ *Schema, err error) {
+		s := previous[key]
+		if s == nil || s.text != source {
+			if s, err = Compile(ctx, source); err != nil {
+				return nil, err
+			}
+		}
+		if totalBytes += s.sizeBytes; totalBytes > limitBytes {
+			return nil, &LimitError{Limit: limitBytes >> 20, Unit: "MiB for all schemas of a database (see Memory.LimitInMb)"}
+		}
+		return nil, nil
+	})
+	return err
+}
+
+// ExceedsRE2 reports whether a valid configuration has a pattern that is invalid in RE2.
+func ExceedsRE2(text []byte) (exceeds bool) {
+	_, _ = parseConfiguration(text, func(_, source string) (*Schema, error) {
+		s, err := compileStored(source)
+		if err == nil && s.exceedsRE2 {
+			exceeds = true
+		}
+		return nil, err
+	})
+	return exceeds
+}
+
+func parseConfiguration(text []byte, compile func(key, source string) (*Schema, error)) (Set, error) {
 	var c configuration
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields() // a misspelled name would silently turn validation off
@@ -82,12 +125,9 @@ func ParseConfiguration(text []byte, previous Set) (Set, error) {
 			return nil, fault.Errorf(fault.Invalid, "collection %q has two schemas, whose names differ only in case", collection)
 		}
 		seen[key] = true
-		schema := previous[key]
-		if schema == nil || schema.text != validator.Schema {
-			var err error
-			if schema, err = Compile(validator.Schema); err != nil {
-				return nil, fmt.Errorf("collection %q: %w", collection, err)
-			}
+		schema, err := compile(key, validator.Schema)
+		if err != nil {
+			return nil, fmt.Errorf("collection %q: %w", collection, err)
 		}
 		if !c.Disabled && !validator.Disabled {
 			set[key] = schema

@@ -2,6 +2,7 @@ package version
 
 import (
 	"bytes"
+	"context"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -161,15 +162,20 @@ func (d *Input) appendStripped(dst []byte, collection string) []byte {
 	return append(dst, text[end-1:]...)
 }
 
-// Validate returns a *validation.Error if the document violates schema, which may be nil.
-func (d *Input) Validate(id string, schema *validation.Schema) error {
+// Validate returns an error unless the document satisfies schema, which may be nil. It checks the
+// document only if verdict is nil, or comes from another schema.
+func (d *Input) Validate(id string, schema *validation.Schema, verdict *validation.Verdict) (err error) {
 	if schema == nil {
 		return nil
 	}
-	if violations := schema.Check(d.Data); violations != nil {
-		return &validation.Error{ID: id, Collection: string(d.CollectionName()), Violations: violations}
+	if !verdict.IsFor(schema) {
+		// The writer can neither be canceled nor wait for memory, so only the check's own limits apply.
+		verdict, err = schema.Check(context.Background(), d.Data)
 	}
-	return nil
+	if err != nil || verdict.IsValid() {
+		return err
+	}
+	return verdict.Err(id, string(d.CollectionName()))
 }
 
 // Stripper removes server-owned metadata from documents. The zero value is ready to use. A

@@ -31,8 +31,8 @@ type Request struct {
 	// Input is the body of a put. Collection and CollectionKey name its collection as in Version.
 	Input                     Input
 	Collection, CollectionKey []byte
-	Stripper                  *Stripper          // holds the body if its metadata has to be stripped
-	ValidatedBy               *validation.Schema // a schema that Input is known to satisfy
+	Stripper                  *Stripper           // holds the body if its metadata has to be stripped
+	Verdict                   *validation.Verdict // of an earlier check of Input, or nil
 	Archive                   ArchiveChange
 	SkipUnchanged             bool // change nothing if the stored document has the same body
 
@@ -94,9 +94,9 @@ func NeedsBody(old *Head, req *Request, cfg *docpolicy.Config) bool {
 	return old.State != Live || changesBody || readsBody
 }
 
-// requiredSchema returns the schema against which the body has yet to be checked, or nil.
+// requiredSchema returns the schema that the body must satisfy and is not known to, or nil.
 func requiredSchema(req *Request, cfg *docpolicy.Config) *validation.Schema {
-	if schema := cfg.Schema(req.CollectionKey); req.Source.ChecksSchema() && schema != req.ValidatedBy {
+	if schema := cfg.Schema(req.CollectionKey); req.Source.ChecksSchema() && req.Verdict != schema.Accepted() {
 		return schema
 	}
 	return nil
@@ -109,7 +109,7 @@ func (c *Change) setBody(old *Head, req *Request, cfg *docpolicy.Config) error {
 	if old.State == Live && !bytes.Equal(req.CollectionKey, old.CollectionKey) {
 		return &CollectionMismatchError{ID: id, Existing: string(old.Collection), Given: string(in.CollectionName())}
 	}
-	if err := in.Validate(id, requiredSchema(req, cfg)); err != nil {
+	if err := in.Validate(id, requiredSchema(req, cfg), req.Verdict); err != nil {
 		return err
 	}
 	if err := c.updateArchived(old, req, cfg); err != nil {

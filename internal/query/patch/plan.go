@@ -458,10 +458,10 @@ func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 }
 
 // Validate checks the pending documents against their schemas, which Apply then need not repeat.
-func (p *Plan) Validate(store *bundle.Store) (err error) {
+func (p *Plan) Validate(ctx context.Context, store *bundle.Store) (err error) {
 	for w := range p.Writes() {
 		if w.Data != nil && err == nil {
-			w.validatedBy, err = store.Validate(w.ID, w.Data)
+			w.verdict, err = store.Validate(ctx, w.ID, w.Data)
 		}
 	}
 	return err

@@ -28,9 +28,9 @@ type Write struct {
 	ArchiveAt        *time.Time
 	Unarchive        bool
 
-	plainBytes  int    // the size of Body after decompression
-	compressed  []byte // see docstore.Put.Compressed
-	validatedBy *validation.Schema
+	plainBytes int    // the size of Body after decompression
+	compressed []byte // see docstore.Put.Compressed
+	verdict    *validation.Verdict
 }
 
 // IsDocument reports whether w puts or deletes the document itself, as opposed to one of its
@@ -69,7 +69,7 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 	case w.Data == nil && w.Body == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:
-		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body, ValidatedBy: w.validatedBy})
+		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body, Verdict: w.verdict})
 	}
 	return doc, err
 }

@@ -323,6 +323,7 @@ func appendError(r *web.Request, typ, message string, err error) {
 		r.Raw(state.MustMarshal(refused.Hints))
 	}
 	docapi.WriteUniqueViolation(r, err)
+	docapi.WriteSchemaViolations(r, err)
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {
 		r.Str(`,"Import":`)
 		if r.JSON(stopped.Report) != nil {

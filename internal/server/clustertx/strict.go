@@ -1,6 +1,7 @@
 package clustertx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -155,17 +156,18 @@ func (c *condition) Check(tx storage.Tx, store *docstore.Store) (bool, error) {
 		err = c.checkDocuments(tx, store)
 	}
 	if err == nil && c.conflict != nil {
-		err = c.checkSchemas(store)
+		err = c.checkSchemas()
 	}
 	return c.conflict == nil, err
 }
 
 // checkSchemas makes an invalid document take precedence over a conflict, as it does in an available
 // database. Retrying such a transaction would not help.
-func (c *condition) checkSchemas(store *docstore.Store) error {
+func (c *condition) checkSchemas() error {
 	for _, put := range c.puts {
-		if _, err := store.Validate(put.ID, put.Data); err != nil {
-			return err
+		if put.Verdict != nil && !put.Verdict.IsValid() {
+			collection, err := docstore.ReadCollection(put.ID, put.Data)
+			return cmp.Or(err, put.Verdict.Err(put.ID, cmp.Or(collection, docstore.EmptyCollection)))
 		}
 	}
 	return nil

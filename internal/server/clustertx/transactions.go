@@ -164,13 +164,16 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 	isSerial := s.cluster.State().ClusterVersion() >= state.VectorVersion && (record.IsStrict() || len(record.Topology.Nodes()) == 1)
 	return db.View(func(tx *storage.ReadTx) error {
 		if !isSerial && s.cluster.State().ClusterVersion() >= state.WritePathVersion {
-			return planVersions(tx, db.Store().Documents(), cmd.Documents)
+			return planVersions(ctx, tx, db.Store(), cmd.Documents)
 		}
 		for i, write := range cmd.Documents {
 			if write.Document == nil {
 				continue
 			}
 			data, err := jsondoc.Parse(write.Document)
+			if err == nil {
+				_, err = db.Store().Validate(ctx, write.ID, data)
+			}
 			if err == nil {
 				data, err = db.Store().PrepareClusterPut(tx, write.ID, data)
 			}

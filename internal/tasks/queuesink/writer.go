@@ -111,6 +111,7 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 			_, thrown := errors.AsType[*script.ScriptError](err)
 			it.failure, it.failureIsFinal = err, n == 0 || !thrown
 		case it.plan != nil:
+			_ = it.plan.Validate(ctx, s.DB.Store()) // Plan.Apply reports the verdict.
 			for w := range it.plan.Writes() {
 				if w.IsDocument() {
 					planState.RecordWrite(w.ID, w.Data)

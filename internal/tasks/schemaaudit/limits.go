@@ -7,6 +7,8 @@ const (
 	ErrorsDefault = 1024
 	ErrorsMax     = 100_000
 	errorBytesMax = 32 << 20
+	// documentBytesMax limits the violations that a result repeats as data.
+	documentBytesMax = 2 << 20
 
 	// snapshotBytesMax limits the documents that are read from one snapshot, so that the audit does
 	// not delay flushes.

@@ -236,7 +236,7 @@ func (c *committer) writeOne(ctx context.Context, e *entry) error {
 // take effect or none does.
 func (c *committer) writeCommands(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
-		return c.dryRunWrite(entries)
+		return c.dryRunWrite(ctx, entries)
 	}
 	batchCmd := database.Batch{Commands: make([]database.Command, len(entries))}
 	for i, e := range entries {

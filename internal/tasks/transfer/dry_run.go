@@ -14,7 +14,7 @@ import (
 // dryRunWrite replaces writeCommands in a dry run. It validates the documents and, if the import
 // has a database, compares them with those in it. If the server would generate a document's ID, the
 // number 1 is appended to the ID prefix to get an ID to validate.
-func (c *committer) dryRunWrite(entries []*entry) error {
+func (c *committer) dryRunWrite(ctx context.Context, entries []*entry) error {
 	for _, e := range entries {
 		if cmd, ok := e.command.(*database.Restore); ok {
 			id := e.id
@@ -33,7 +33,7 @@ func (c *committer) dryRunWrite(entries []*entry) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for _, e := range entries {
 			if cmd, ok := e.command.(*database.Restore); ok {
-				if err := cmd.DryRun(tx, db.Store()); err != nil {
+				if err := cmd.DryRun(ctx, tx, db.Store()); err != nil {
 					return err
 				}
 			}

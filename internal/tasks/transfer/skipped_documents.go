@@ -94,7 +94,7 @@ func (imp *importer) recallDocument(ctx context.Context, item *dump.Item, e *ent
 	err := imp.prepare(ctx, item, e)
 	isStored := err == nil
 	if cmd, ok := e.command.(*database.Restore); ok && imp.options.ResumeCompleteness == Incomplete {
-		isStored, err = imp.isStored(cmd)
+		isStored, err = imp.isStored(ctx, cmd)
 	}
 	if !isStored {
 		imp.committer.recordRejection(e)
@@ -103,9 +103,9 @@ func (imp *importer) recallDocument(ctx context.Context, item *dump.Item, e *ent
 }
 
 // isStored reports whether the database accepts the document of cmd, and has that version of it.
-func (imp *importer) isStored(cmd *database.Restore) (isStored bool, err error) {
+func (imp *importer) isStored(ctx context.Context, cmd *database.Restore) (isStored bool, err error) {
 	err = imp.db.View(func(tx *storage.ReadTx) error {
-		if err := cmd.DryRun(tx, imp.db.Store()); err != nil {
+		if err := cmd.DryRun(ctx, tx, imp.db.Store()); err != nil {
 			return err
 		}
 		stored, exists, err := imp.db.Store().Get(tx, cmd.In.Put.ID)

@@ -155,7 +155,7 @@ func (imp *importer) putCompareExchange(ctx context.Context, writes []values.Exc
 }
 
 func (imp *importer) putRecordPart(ctx context.Context, name string, value []byte) error {
-	if err := checkRecordPart(name, value); err != nil {
+	if err := checkRecordPart(ctx, name, value); err != nil {
 		return err
 	}
 	switch {
@@ -188,7 +188,7 @@ func (imp *importer) putRecordField(ctx context.Context, name string, value []by
 }
 
 // checkRecordPart rejects a configuration that a database could not apply.
-func checkRecordPart(name string, value []byte) (err error) {
+func checkRecordPart(ctx context.Context, name string, value []byte) (err error) {
 	switch name {
 	case "Revisions":
 		_, err = docpolicy.ParseRevisionConfig(value)
@@ -199,7 +199,7 @@ func checkRecordPart(name string, value []byte) (err error) {
 	case state.DataArchivalProperty:
 		_, err = expiry.ParseConfiguration(docstore.Archival, value)
 	case state.SchemaValidationProperty:
-		_, err = validation.ParseConfiguration(value, nil)
+		err = validation.CheckConfiguration(ctx, value, nil)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, value)
 	case "TimeSeries":

@@ -1,12 +1,14 @@
 package dbdef
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -45,7 +47,9 @@ func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	case state.DataArchivalProperty:
 		_, err = expiry.ParseConfiguration(docstore.Archival, text)
 	case state.SchemaValidationProperty:
-		_, err = validation.ParseConfiguration(text, nil)
+		account := env.Server.Memory().Open(memory.Holder{Name: "compile schemas"})
+		defer account.Close()
+		err = validation.CheckConfiguration(memory.NewContext(context.Background(), account), text, nil)
 	case "Refresh":
 		_, err = expiry.ParseConfiguration(docstore.Refresh, text)
 	case "DocumentsCompression":

@@ -3,6 +3,7 @@ package docapi
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 
@@ -29,7 +30,7 @@ func (h *handler) postSchemaValidation(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := validation.ParseConfiguration(text, r.DB.Store().Config().Schemas); err != nil {
+	if err := validation.CheckConfiguration(r.HTTP.Context(), text, r.DB.Store().Config().Schemas); err != nil {
 		return err
 	}
 	return h.env.WithRecordEtag(r, func(expected uint64) error {
@@ -75,11 +76,25 @@ func readAuditOptions(r *web.Request) (o schemaaudit.Options, err error) {
 	case o.DocumentsMax < 1 || o.StartEtag < 0:
 		err = fault.Errorf(fault.Invalid, "MaxDocumentsToValidate must be positive, and StartEtag must not be negative")
 	case body.SchemaDefinition != "":
-		o.Schema, err = validation.Compile(body.SchemaDefinition)
+		o.Schema, err = validation.Compile(r.HTTP.Context(), body.SchemaDefinition)
 	default:
 		if o.Schema = r.DB.Store().Schema(o.Collection); o.Schema == nil {
 			err = &web.InvalidError{What: "property SchemaDefinition", Want: fmt.Sprintf("a schema, because none is enabled for %q", o.Collection)}
 		}
 	}
 	return o, err
+}
+
+// WriteSchemaViolations adds the details of err to an error response, if a schema has caused it.
+func WriteSchemaViolations(r *web.Request, err error) {
+	if invalid, ok := errors.AsType[*validation.Error](err); ok {
+		r.Str(`,"Id":`)
+		r.Quote(invalid.ID)
+		r.Str(`,"Collection":`)
+		r.Quote(invalid.Collection)
+		r.Str(`,"Violations":`)
+		r.Raw(state.MustMarshal(invalid.Report.Violations))
+		r.Str(`,"HasMoreViolations":`)
+		r.Bool(invalid.Report.HasMore)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
@@ -85,6 +86,8 @@ func TestSchema_AuditFindsStoredViolations(t *testing.T) {
 	rest := n.AwaitStartedOperation(n.Want(202, "POST", auditPath, `{"Collection":"Users","StartEtag":2}`))
 	rest.WantField(t, 1.0, "Result", "ValidatedCount")
 	rest.WantField(t, strings.ReplaceAll(lengthViolation, `\`, ""), "Result", "Errors", "b")
+	rest.WantField(t, "b", "Result", "Documents", 0, "Id")
+	rest.WantField(t, "/Email", "Result", "Documents", 0, "Violations", 0, "Pointer")
 }
 
 func TestSchema_ImportKeepsSchemasOfOtherCollections(t *testing.T) {
@@ -120,4 +123,15 @@ func TestSchemaAndArchival_OfEarlierReleaseStayInactive(t *testing.T) {
 	n.Want(200, "POST", schemasPath, shortEmails)
 	n.Want(200, "POST", "/databases/db1/admin/data-archival/config", `{"Disabled":false}`)
 	wantStatus(400)
+}
+
+func TestSchema_LookaheadNeedsClusterVersion(t *testing.T) {
+	t.Parallel()
+	const schemas = `{"ValidatorsPerCollection":{"users":{"Schema":"{\"pattern\":\"%s\"}"}}}`
+	older := apitest.StartWith(t, memfs.New(), apitest.NewHandler, "--Cluster.MaximalAllowedClusterVersion=9")
+	older.Want(200, "POST", schemasPath, fmt.Sprintf(schemas, "a."))
+	if resp := older.Do("POST", schemasPath, fmt.Sprintf(schemas, "(?=a)")); !strings.Contains(resp.Body, "invalid in RE2") {
+		t.Errorf("got %d %s, want a refusal", resp.Status, resp.Body)
+	}
+	apitest.Start(t).Want(200, "POST", schemasPath, fmt.Sprintf(schemas, "(?=a)"))
 }
