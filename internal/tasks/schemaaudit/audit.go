@@ -53,7 +53,7 @@ func Run(ctx context.Context, db *database.DB, o Options, report func(Result)) (
 	err := a.account.Grow(ctx, o.Schema.SizeBytes())
 	for more := true; more && err == nil; {
 		report(Result{ValidatedCount: a.result.ValidatedCount, ErrorCount: a.result.ErrorCount, LastEtag: a.result.LastEtag})
-		err = db.View(func(tx *storage.ReadTx) (err error) {
+		err = db.ViewContext(ctx, func(tx *storage.ReadTx) (err error) {
 			more, err = a.checkSnapshot(ctx, tx)
 			return err
 		})

@@ -298,6 +298,9 @@ func (h *handler) putDocument(r *web.Request) error {
 			return err
 		}
 	}
+	if len(r.DB.Store().Config().Schemas) > 0 {
+		r.Memory() // Even a small document can need memory for its validation.
+	}
 	cmd := database.Put{In: docstore.Put{ID: r.Params.Get("id"), Expected: readPrecondition(r), Data: doc}}
 	if err := h.executor.Do(r.HTTP.Context(), r.DB, &cmd); err != nil {
 		return err
