@@ -284,6 +284,54 @@ zabbix_export:
             - type: PROMETHEUS_PATTERN
               parameters: [rookery_cluster_settings_differing, value, '']
               error_handler: DISCARD_VALUE
+        - uuid: 281b4f07eacb49d3b15cee4a051a0aab
+          name: memory_spilled_bytes
+          description: "Size of the temporary files for data that does not fit in memory."
+          type: DEPENDENT
+          key: rookery.memory_spilled_bytes
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_memory_spilled_bytes, value, '']
+              error_handler: DISCARD_VALUE
+        - uuid: 718ea56d276642b890d2c86028b9c808
+          name: memory_waiting
+          description: "Requests and jobs that are waiting for memory."
+          type: DEPENDENT
+          key: rookery.memory_waiting
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_memory_waiting, value, '']
+              error_handler: DISCARD_VALUE
+        - uuid: ac79d23933dc472aafc430b1fcece889
+          name: memory_waits_total
+          description: "Reservations that had to wait for memory."
+          type: DEPENDENT
+          key: rookery.memory_waits_total
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_memory_waits_total, value, '']
+              error_handler: DISCARD_VALUE
+        - uuid: 202ced3daf484d17a5d8c1d3086315aa
+          name: memory_refusals_total
+          description: "Reservations that were refused for lack of memory."
+          type: DEPENDENT
+          key: rookery.memory_refusals_total
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_memory_refusals_total, value, '']
+              error_handler: DISCARD_VALUE
         - uuid: c9b8ddc49ec04919bac897b394aa1d4f
           name: spans_dropped_total
           description: "Spans lost because the queue was full or the collector did not accept them."
@@ -1016,4 +1064,16 @@ zabbix_export:
               preprocessing:
                 - type: PROMETHEUS_PATTERN
                   parameters: ['rookery_backup_unprotected_seconds{database="{#DATABASE}"}', value, '']
+                  error_handler: DISCARD_VALUE
+            - uuid: 26acaeca11d84f9495a788a997a8bba9
+              name: '{#DATABASE}: memory_database_held_bytes'
+              description: "Memory reserved for work on a database. Absent while there is none."
+              type: DEPENDENT
+              key: 'rookery.memory_database_held_bytes["{#DATABASE}"]'
+              delay: '0'
+              value_type: FLOAT
+              master_item: {key: rookery.metrics}
+              preprocessing:
+                - type: PROMETHEUS_PATTERN
+                  parameters: ['rookery_memory_database_held_bytes{database="{#DATABASE}"}', value, '']
                   error_handler: DISCARD_VALUE
