@@ -125,8 +125,8 @@ func ParameterBytes(q *rql.Query, text string, params jsondoc.Doc) (total int64)
 			continue
 		}
 		var items int64
-		if v.Kind() == jsondoc.String { // It may be the words of a search.
-			items = countWords(v.Raw())
+		if v.Kind() == jsondoc.String { // It may be the words of a search, which take more than values.
+			items = 2 * countWords(v.Raw())
 		}
 		v.Flatten(func(jsondoc.Value) bool {
 			items++

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -141,13 +142,17 @@ func existsQuery(field string) inverted.Query {
 
 func (t *translator) translateIn(c *rql.In) inverted.Query {
 	field := t.operandField(c.Operand)
-	values := t.evalList(c.List)
 	if field == inverted.FieldID && !c.All {
-		return inverted.IDs{IDs: distinctIDs(filterStrings(values))}
+		return inverted.IDs{IDs: distinctIDs(filterStrings(t.evalList(c.List)))}
 	}
-	terms := make([]inverted.Query, len(values))
-	for i, v := range values {
-		terms[i] = t.equalQuery(field, v)
+	terms := make([]inverted.Query, 0, len(c.List))
+	for _, operand := range c.List {
+		list := t.evalValue(operand)
+		terms = slices.Grow(terms, list.Len())
+		list.Flatten(func(v jsondoc.Value) bool {
+			terms = append(terms, t.equalQuery(field, v))
+			return true
+		})
 	}
 	switch {
 	case c.All:
@@ -159,7 +164,7 @@ func (t *translator) translateIn(c *rql.In) inverted.Query {
 }
 
 func filterStrings(values []jsondoc.Value) []string {
-	var texts []string
+	texts := slices.Grow([]string(nil), len(values))
 	for _, v := range values {
 		if v.Kind() == jsondoc.String {
 			texts = append(texts, v.Str())
