@@ -103,7 +103,6 @@ func (s *Server) newServices(o Options) {
 		Replicas:   newReplicaSource(s, func(r *localReplica) *subscriptions.Replica { return r.subscriptions }),
 		Metrics:    s.sampler.History,
 		TaskConfig: s.taskConfig,
-		Profile:    s.memoryProfile,
 	})
 	s.membership = membership.New(membership.Options{
 		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
@@ -142,7 +141,6 @@ func (s *Server) newServices(o Options) {
 		Drivers:    o.Drivers,
 		Consumers:  o.Consumers,
 		Scripts:    s.scripts,
-		Profile:    s.memoryProfile,
 		Events:     s.events,
 	})
 	s.monitor = monitor.New(monitor.Options{

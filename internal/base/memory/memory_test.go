@@ -175,7 +175,7 @@ func TestSetGCLimit_SetsLimitOnlyIfNoneIsSet(t *testing.T) {
 }
 
 // The values of each Profile are, in order: FlushAboveBytes, MaxUnflushedBytes, PoolBytesMax,
-// TxPageBytesMax, RenewSnapshotBytes, BatchBytesMax, DeliveryBytes and LowBytes.
+// TxPageBytesMax, RenewSnapshotBytes, BatchBytesMax and LowBytes.
 func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 	const mib = 1 << 20
 	check := func(bytes int64, wordBits int, want memory.Profile) {
@@ -184,16 +184,16 @@ func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 			t.Errorf("%d MiB, %d bits:\n got %+v\nwant %+v", bytes/mib, wordBits, got, want)
 		}
 	}
-	check(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 8 * mib, 128 * mib / 10})
-	check(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 32 * mib, 512 * mib / 10})
-	check(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 128 * mib, 2 * gib / 10})
-	check(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 512 * mib, 8 * gib / 10})
-	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, gib, 2 * gib}
+	check(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 128 * mib / 10})
+	check(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 512 * mib / 10})
+	check(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 2 * gib / 10})
+	check(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 8 * gib / 10})
+	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, 2 * gib}
 	check(32*gib, 64, large)
 	check(0, 64, large) // an unknown limit counts as a large machine
 	large.RenewSnapshotBytes = 256 * mib
 	check(512*gib, 64, large)
-	check(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})
+	check(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, 2 * gib})
 	previous := memory.NewProfile(1)
 	for bytes := int64(1 * mib); bytes < 1<<40; bytes += bytes / 3 {
 		p := memory.NewProfile(bytes)

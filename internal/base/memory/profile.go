@@ -12,10 +12,7 @@ type Profile struct {
 	TxPageBytesMax     int64 // pages that one transaction may pin in memory if the data file is not mapped
 	RenewSnapshotBytes int64 // data that a long read consumes before it moves to a new snapshot
 	BatchBytesMax      int64 // documents that one group commit writes
-	// DeliveryBytes limits the batches held by subscription workers, across all databases. ETL
-	// tasks have a separate budget of the same size.
-	DeliveryBytes int64
-	LowBytes      int64 // memory is low if less than this is available
+	LowBytes           int64 // memory is low if less than this is available
 }
 
 // NewProfile returns the profile for a memory limit. A limit of 0 selects the profile of a machine
@@ -38,7 +35,6 @@ func newProfile(limitBytes int64, wordBits int) Profile {
 		TxPageBytesMax:     clamp(limitBytes/16, 16<<20, 256<<20),
 		RenewSnapshotBytes: renewSnapshotBytes(limitBytes),
 		BatchBytesMax:      clamp(limitBytes/64, 2<<20, 16<<20),
-		DeliveryBytes:      clamp(limitBytes/16, 8<<20, 1<<30),
 		LowBytes:           low,
 	}
 }

@@ -131,6 +131,11 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 // plainBody returns the uncompressed body for a stored field: the field itself, or a copy if it is
 // compressed. The copy uses buf if that is large enough.
 func (s *Store) plainBody(buf []byte, tx storage.Tx, field []byte) ([]byte, error) {
+	if metered, ok := tx.(*MeteredTx); ok {
+		if err := metered.reserveBody(field); err != nil {
+			return nil, err
+		}
+	}
 	if !zdict.IsCompressed(field) {
 		return field, storage.ReserveValue(tx, len(field))
 	}

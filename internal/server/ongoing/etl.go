@@ -33,7 +33,7 @@ func etlHooks() kindHooks {
 func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	settings := s.config.ETL
 	return etl.New(etl.Options{
-		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Budget: s.etlBudget, Now: s.now,
+		DB: rep.DB, DatabaseID: rep.Record.ID, Replicas: rep.Links, Scripts: s.scripts, Memory: rep.DB.Memory(), Now: s.now,
 		Logger: withhold.For(rep.Record).Logger(s.log),
 		Settings: etl.Settings{
 			DocumentsMax: settings.DocumentsMax, FileDocumentsMax: settings.FileDocumentsMax, BatchBytesMax: settings.BatchBytesMax,

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -48,7 +47,6 @@ type Options struct {
 	Drivers    load.Drivers     // for the destinations of ETL tasks
 	Consumers  consume.Drivers  // for the brokers of queue sinks
 	Scripts    *script.Engine
-	Profile    memory.Profile // sizes of caches and budgets
 	Events     *eventlog.Log
 	Now        func() time.Time
 	Logger     *slog.Logger
@@ -71,7 +69,6 @@ type Service struct {
 	now        func() time.Time
 	log        *slog.Logger
 
-	etlBudget    *memory.BatchBudget // shared by the ETL tasks of all databases
 	queryVectors embeddings.QueryCache
 }
 
@@ -91,6 +88,5 @@ func New(o Options) *Service {
 		events:     o.Events,
 		now:        o.Now,
 		log:        o.Logger,
-		etlBudget:  memory.NewBatchBudget(o.Profile.DeliveryBytes),
 	}
 }

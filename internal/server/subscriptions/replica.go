@@ -47,7 +47,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 		Replicas:       r.Links,
 		Values:         executor.NewValues(s.cluster, name, id),
 		Webhook:        runWebhook,
-		Budget:         s.batchBudget,
+		Memory:         r.DB.Memory(),
 		ConnectionsMax: s.config.WorkersMax,
 		Now:            s.now,
 		Logger:         s.log,

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -15,7 +14,6 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
-	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // Node is the part of the server that the service depends on.
@@ -40,7 +38,6 @@ type Options struct {
 	Cluster    *cluster.Cluster
 	Security   *security.Service // nil on a node without TLS
 	TaskConfig *taskconfig.Service
-	Profile    memory.Profile // sizes of caches and budgets
 	Metrics    func() *metrics.History
 	Now        func() time.Time
 	Logger     *slog.Logger
@@ -58,22 +55,19 @@ type Service struct {
 	metrics    func() *metrics.History
 	now        func() time.Time
 	log        *slog.Logger
-
-	batchBudget *subscription.Budget // memory for batches, shared by the subscriptions of all databases
 }
 
 // New returns a Service. It starts no goroutines.
 func New(o Options) *Service {
 	return &Service{
-		node:        o.Node,
-		replicas:    o.Replicas,
-		config:      o.Config,
-		cluster:     o.Cluster,
-		security:    o.Security,
-		taskConfig:  o.TaskConfig,
-		metrics:     o.Metrics,
-		now:         o.Now,
-		log:         o.Logger,
-		batchBudget: subscription.NewBudget(o.Profile.DeliveryBytes),
+		node:       o.Node,
+		replicas:   o.Replicas,
+		config:     o.Config,
+		cluster:    o.Cluster,
+		security:   o.Security,
+		taskConfig: o.TaskConfig,
+		metrics:    o.Metrics,
+		now:        o.Now,
+		log:        o.Logger,
 	}
 }

@@ -81,6 +81,7 @@ func (e *encoder) heartbeat() error {
 // sendBatch sets the unacknowledged flag, and then writes the messages of b that the protocol
 // version supports.
 func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *atomic.Bool) error {
+	defer b.ReleaseData()
 	buf := bufferPool.Get().(*[]byte)
 	defer bufferPool.Put(buf)
 	e.mu.Lock()

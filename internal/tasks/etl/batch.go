@@ -7,18 +7,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // batch is a group of documents passed from the reader to the loader. The reader also passes empty
 // batches, so that the loader advances the position and learns that the reader has caught up.
 type batch struct {
-	items         []item
-	rendered      load.Rendered // the items to send, rendered; nil if the loader must render them
-	caughtUp      bool          // the feed had no more rows
-	stats         BatchStats
-	spans         trace.Batch
-	reservedBytes int           // reserved from the memory budget
-	done          chan struct{} // closed when the loader has finished with the batch
+	items    []item
+	rendered load.Rendered // the items to send, rendered; nil if the loader must render them
+	caughtUp bool          // the feed had no more rows
+	stats    BatchStats
+	spans    trace.Batch
+	memory   *feed.BatchMemory
+	done     chan struct{} // closed when the loader has finished with the batch
 
 	// Used only by the loader.
 	itemsAddedToWindow int // number of leading items that checkFailures has already added to worker.window
@@ -121,10 +122,10 @@ func openEtags(items []*item) []int64 {
 
 // newBatch reserves memory for a batch, and returns the size limit for its items. The limit is half
 // of the reservation; the other half is for the rendered form.
-func (s *session) newBatch() (b *batch, bytesMax int) {
+func (s *session) newBatch(batchMemory *feed.BatchMemory) (b *batch, bytesMax int) {
 	limit := s.options.Settings.BatchBytesMax
-	reserved := s.options.Budget.Reserve(2*min(batchBytesMin, limit), 2*limit)
-	b = &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}
+	reserved := batchMemory.Grant(2*min(batchBytesMin, limit), 2*limit)
+	b = &batch{memory: batchMemory, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}
 	b.spans = s.options.DB.TracedCommits().NewBatch("etl", trace.Client)
 	return b, reserved / 2
 }
@@ -136,13 +137,14 @@ func (s *session) recordMemoryAndTransformTime(b *batch, start time.Time) {
 	// Double the size, to allow for the rendered form. Anything beyond BatchBytesMax is taken to be
 	// the content of an attachment, which is streamed rather than held in memory.
 	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax)
-	s.options.Budget.Add(used - b.reservedBytes)
-	b.reservedBytes, b.stats.Transform = used, time.Since(start)
+	b.memory.Finish(used)
+	b.stats.Transform = time.Since(start)
 }
 
 func (s *session) releaseBatch(b *batch) {
-	s.options.Budget.Add(-b.reservedBytes)
 	s.endSpans(b)
+	b.items, b.rendered = nil, nil
+	b.memory.Close()
 	close(b.done)
 }
 

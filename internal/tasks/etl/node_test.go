@@ -65,7 +65,7 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), destination: &loadtest.Store{}}
 		defer n.db.MustClose()
 		n.options = etl.Options{
-			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBatchBudget(64 << 20), Settings: s,
+			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Memory: memory.NewBudget(memory.BudgetOptions{LimitBytes: 1 << 30}), Settings: s,
 			Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 			OnEvent: func(e etl.Event) { n.withLock(func() { n.events = append(n.events, e) }) },
 		}
@@ -79,8 +79,8 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 		defer func() {
 			_ = n.stopRun()
 			advanceClock(loadtest.LateBy)
-			if r := n.destination.Record(); len(r.Violations) > 0 || r.OpenDestinations != 0 || n.options.Budget.UsedBytes() != 0 {
-				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.OpenDestinations, n.options.Budget.UsedBytes(), r.Violations)
+			if r := n.destination.Record(); len(r.Violations) > 0 || r.OpenDestinations != 0 || n.reservedBytes() != 0 {
+				t.Errorf("after the test, %d destinations are open, %d bytes are reserved, violations = %q; want none", r.OpenDestinations, n.reservedBytes(), r.Violations)
 			}
 		}()
 		test(n)
@@ -273,4 +273,9 @@ func (o *fakeOwnership) Pause(ctx context.Context, reason error) error {
 func (o *fakeOwnership) lastReported() (err error) {
 	o.node.withLock(func() { err = o.reportedErr })
 	return err
+}
+
+func (n *node) reservedBytes() int64 {
+	held := n.options.Memory.Stats().HeldBytes
+	return held[memory.Delivery] + held[memory.Job]
 }

@@ -28,7 +28,7 @@ type Options struct {
 	DatabaseID string        // the database's ID in the cluster state
 	Replicas   feed.Replicas // nil if there are no other replicas
 	Scripts    *script.Engine
-	Budget     *memory.BatchBudget // shared by the batches of all databases
+	Memory     *memory.Budget // of the node; nil means no limit
 	Settings   Settings
 	Now        func() time.Time
 	Logger     *slog.Logger

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -28,6 +30,8 @@ type reader struct {
 	carriedItem *item
 	// closed when the loader has finished all batches sent so far; nil before the first batch
 	lastBatchDone chan struct{}
+	// refusedBytes is the size of the document for which the last batch had no memory, or 0.
+	refusedBytes int64
 }
 
 // run sends batches to the loader until ctx is done or an error occurs. It returns nil when a
@@ -77,9 +81,19 @@ func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	} else if due {
 		fill = r.fillWithRetries
 	}
+	batchMemory := feed.NewBatchMemory(r.options.Memory, r.options.DB.Name(), "ETL "+r.task.Definition.Name)
+	if err := batchMemory.Await(ctx, r.refusedBytes); err != nil {
+		batchMemory.Close()
+		return nil, err
+	}
+	ctx = batchMemory.Context(ctx)
 	start := time.Now()
-	b, bytesMax := r.newBatch()
+	b, bytesMax := r.newBatch(batchMemory)
 	err := fill(ctx, b, bytesMax)
+	r.refusedBytes = batchMemory.RefusedBytes()
+	if errors.Is(err, backpressure.ErrNoRoom) {
+		err = nil
+	}
 	if toSend, _ := b.split(); err == nil && len(toSend) > 0 {
 		b.rendered, err = r.dest.render(ctx, newLoadBatch(toSend))
 		// If rendering refuses some items, leave the batch unrendered. The loader renders it again,
@@ -124,7 +138,7 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 			return err
 		}
 		if err := r.options.DB.View(func(tx *storage.ReadTx) (err error) {
-			b.caughtUp, err = r.readSnapshot(ctx, tx, func(it item) bool { take(it); return !isFull() })
+			b.caughtUp, err = r.readSnapshot(ctx, tx, b, func(it item) bool { take(it); return !isFull() })
 			return err
 		}); err != nil {
 			return err
@@ -135,9 +149,11 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 
 // readSnapshot transforms rows of one snapshot for up to snapshotTimeMax, or until take returns
 // false.
-func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func(item) bool) (caughtUp bool, err error) {
+func (r *reader) readSnapshot(
+	ctx context.Context, tx *storage.ReadTx, b *batch, take func(item) bool,
+) (caughtUp bool, err error) {
 	start := time.Now()
-	for row, err := range r.cursor.Read(tx) {
+	for row, err := range r.cursor.Read(b.memory.Meter(tx)) {
 		if err != nil {
 			return false, err
 		}
@@ -158,7 +174,7 @@ func (r *reader) readSnapshot(ctx context.Context, tx *storage.ReadTx, take func
 func (r *reader) transformRow(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
 	result, err := r.applyScript(ctx, tx, row)
 	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, isExtensionOnly: row.ExtensionChange != nil}
-	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil {
+	if scriptErr, ok := errors.AsType[*transform.Error](err); ok && ctx.Err() == nil && !memory.IsBusy(err) {
 		it.failure, err = &failure{step: transformStep, message: scriptErr.Message, line: scriptErr.Line}, nil
 	}
 	if it.skip || it.failure != nil {

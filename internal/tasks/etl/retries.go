@@ -118,6 +118,7 @@ func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) er
 				}
 				seen[name] = true
 				if err := r.addRetry(ctx, tx, b, key); err != nil {
+					r.due = slices.Insert(r.due, 0, key) // The next batch may have the memory for it.
 					return err
 				}
 			}
@@ -137,7 +138,7 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	if err != nil || !ok || letter.Dead {
 		return err
 	}
-	row, ok, err := r.cursor.GetVersion(tx, letter.ID, feed.Version{ChangeVector: letter.ChangeVector, Deleted: letter.Deleted})
+	row, ok, err := r.cursor.GetVersion(b.memory.Meter(tx), letter.ID, feed.Version{ChangeVector: letter.ChangeVector, Deleted: letter.Deleted})
 	switch {
 	case err != nil:
 		return err

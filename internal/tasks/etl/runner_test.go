@@ -148,8 +148,8 @@ func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 		for i, limit := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
 			s, record := n.status(), n.destination.Record()
 			wait := time.Until(s.NextTry)
-			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.BeginCalls != i+1 || record.OpenDestinations != 0 || n.options.Budget.UsedBytes() != 0 {
-				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.BeginCalls, wait, record.OpenDestinations, n.options.Budget.UsedBytes())
+			if limit *= time.Second; wait > limit || wait < limit*4/5 || record.BeginCalls != i+1 || record.OpenDestinations != 0 || n.reservedBytes() != 0 {
+				t.Fatalf("try %d: backoff of %v with %d connections and %d reserved bytes; want exponential backoff and no resources held", record.BeginCalls, wait, record.OpenDestinations, n.reservedBytes())
 			}
 			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.ownership.lastReported() == nil || s.Lag.Documents != 10 {
 				t.Fatalf(`status = %+v (reported: %v), want Retrying with reason "the *** is down", a lag of 10 documents and a non-nil report`, s, n.ownership.lastReported())
@@ -222,7 +222,7 @@ func TestRun_AdaptsBatchSize(t *testing.T) {
 	}
 	wantBatchSizes(etl.Settings{BatchBytesMax: 450 << 10}, putLargeDocuments, 5, 5)
 	wantBatchSizes(etl.Settings{}, func(n *node) {
-		n.options.Budget = memory.NewBatchBudget(0)
+		n.options.Memory = memory.NewBudget(memory.BudgetOptions{LimitBytes: 8 << 20})
 		n.takeOver()
 		putLargeDocuments(n)
 	}, 3, 3, 3, 1)
@@ -331,4 +331,25 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 	if size := len(state.MustMarshal(job.Progress{Position: p.String(), LastError: job.Failure{Message: allQuotes[:1024]}})); size > state.TaskProgressBytesMax-256 {
 		t.Errorf("the progress has %d bytes, want it to fit in TaskProgressBytesMax", size)
 	}
+}
+
+func TestRun_WaitsForMemoryOfLargeDocument(t *testing.T) {
+	withNode(t, etl.Settings{}, func(n *node) {
+		other := n.options.Memory.Open(memory.Holder{})
+		other.ForceGrow(other.BytesMax())
+		another := n.options.Memory.Open(memory.Holder{})
+		another.ForceGrow(another.BytesMax())
+		n.def.Transforms[0].Script = ""
+		n.putMany(0, 3, func(i int) string { return `,"Text":"` + strings.Repeat("x", i<<20) + `"` })
+		n.start()
+		advanceClock(time.Minute)
+		if got := n.destination.Record().BatchSizes; !slices.Equal(got, []int{1}) {
+			t.Errorf("got batches of %v without memory, want only the small document", got)
+		}
+		other.Close()
+		advanceClock(time.Minute)
+		if got := n.destination.Record().BatchSizes; !slices.Equal(got, []int{1, 2}) {
+			t.Errorf("got batches of %v, want 1 and 2", got)
+		}
+	})
 }

@@ -3,8 +3,11 @@ package feed
 import (
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -29,7 +32,8 @@ func NewScanner(db *database.DB, source Source, after int64) *Scanner {
 
 // Scan calls visit for up to rowsMax further rows of a new snapshot, in etag order. It also
 // stops once the documents add up to scannerBytesMax. The Row is valid only during the call. more
-// reports that Scan stopped before the end of the snapshot.
+// reports that Scan stopped before the end of the snapshot. Scan does not wait for the memory of a
+// large document, but returns backpressure.ErrNoRoom.
 //
 // A Shortlist may omit a row only if isOptional is set. A cursor keeps no record of an omitted row,
 // and relies on the next cut to cover it. So a row is not optional if the replica's known vector
@@ -48,6 +52,10 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 	if s.known, err = knownVector(tx, store); err != nil {
 		return err
 	}
+	account := s.db.Memory().Open(memory.Holder{Kind: memory.Job, Database: s.db.Name(), Name: "subscriptions"})
+	defer account.Close()
+	body := backpressure.NewPeak(account)
+	bodyTx := &docstore.MeteredTx{Tx: tx, Reserve: body.TryRaise}
 	var row Row
 	visited, visitedBytes := 0, 0
 	for step, err := range s.source.steps(tx, store, s.upTo) {
@@ -59,7 +67,7 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 			if err != nil {
 				return err
 			}
-			if err := s.source.decode(tx, store, step, &row, nil); err != nil {
+			if err := s.source.decode(bodyTx, store, step, &row, nil); err != nil {
 				return err
 			}
 			visitedBytes += len(row.Data)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
@@ -189,7 +190,10 @@ func (r *runner) runsElsewhere() bool {
 // failure.
 func (r *runner) runPass(ctx context.Context, p Plan) Run {
 	start, monotonicStart := r.options.Now(), time.Now()
-	done, err := r.guardPass(p)(ctx)
+	db := r.options.DB
+	account := db.Memory().Open(memory.Holder{Kind: memory.Job, Database: db.Name(), Name: r.name.Name})
+	defer account.Close()
+	done, err := r.guardPass(p)(memory.NewContext(ctx, account))
 	switch _, paused := errors.AsType[*pausedError](err); {
 	case paused:
 		r.options.Logger.Warn("task paused itself", r.logAttrs(err)...)

@@ -14,6 +14,29 @@ type Batch struct {
 	// These fields hold the included documents, counters and time series. Each is the JSON object
 	// that the official clients expect under the field's name, or nil if there is nothing to send.
 	Includes, CounterIncludes, IncludedCounterNames, TimeSeriesIncludes []byte
+
+	delivery *delivery // nil in a dry run
+}
+
+// ReleaseData frees the documents and includes of a batch that has been sent, so that they take no
+// memory while the worker processes them. The caller must not read them afterwards.
+func (b *Batch) ReleaseData() {
+	d := b.delivery
+	if d == nil {
+		return
+	}
+	hub := d.worker.run.hub
+	hub.mu.Lock()
+	defer hub.mu.Unlock()
+	if d.outcome != acknowledged { // Otherwise the buffer has become Worker.spareBuffer.
+		hub.buffers.put(d.buffer)
+	}
+	for i := range b.Items {
+		b.Items[i].Data = nil
+	}
+	b.Includes, b.CounterIncludes, b.IncludedCounterNames, b.TimeSeriesIncludes = nil, nil, nil, nil
+	d.buffer = nil
+	d.memory.Close()
 }
 
 // Item is one document of a batch.

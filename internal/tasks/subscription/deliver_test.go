@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -264,8 +265,8 @@ func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
 // used up, and must still get one document.
 func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		budget := subscription.NewBudget(1 << 20)
-		n := newNode(t, nil, subscription.Options{Budget: budget})
+		budget := memory.NewBudget(memory.BudgetOptions{LimitBytes: 16 << 20})
+		n := newNode(t, nil, subscription.Options{Memory: budget})
 		n.putMany(12, func(int) string { return fmt.Sprintf(`"Text":%q`, strings.Repeat("x", 100<<10)) })
 		var sizes []int
 		for i := range 10 {
@@ -278,8 +279,8 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 		if sizes[0] != 3 || sizes[9] != 1 {
 			t.Errorf("batch sizes = %v, want the first to be 3 and the last 1", sizes)
 		}
-		if n.hub.Close(); budget.UsedBytes() != 0 {
-			t.Errorf("%d bytes of the budget were not released", budget.UsedBytes())
+		if n.hub.Close(); budget.Stats().HeldBytes[memory.Delivery] != 0 {
+			t.Errorf("%d bytes of the budget were not released", budget.Stats().HeldBytes[memory.Delivery])
 		}
 	})
 }
@@ -304,5 +305,25 @@ func TestTry_ReturnsMatchesWithoutAdvancing(t *testing.T) {
 		check("", nil, 1, "a; 1 false")
 		check("LastDocument", nil, 10, "; 0 true")
 		check("", []string{"C", "b", "missing"}, 10, "c; 2 true")
+	})
+}
+
+func TestBudget_LargeDocumentsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := memory.NewBudget(memory.BudgetOptions{LimitBytes: 16 << 20})
+		n := newNode(t, nil, subscription.Options{Memory: budget})
+		n.putMany(1, func(int) string { return fmt.Sprintf(`"Text":%q`, strings.Repeat("x", 2<<20)) })
+		first := n.create("first", "from Orders", options{}).start().connect(workerOptions{})
+		second := n.create("second", "from Orders", options{}).start().connect(workerOptions{})
+		if first.nextWithin(time.Second) == "" || second.nextWithin(time.Minute) != "" {
+			t.Fatal("want only the first worker to hold the document")
+		}
+		if got := budget.Stats().HeldBytes[memory.Job]; got != 0 {
+			t.Errorf("%d bytes of work memory wait for a worker", got)
+		}
+		first.batch.ReleaseData()
+		if second.nextWithin(time.Second) == "" {
+			t.Error("the second worker got nothing after the first batch was sent")
+		}
 	})
 }

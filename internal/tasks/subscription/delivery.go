@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // delivery tracks a batch from when it is filled until it is confirmed or returned to the queue.
@@ -17,6 +18,7 @@ type delivery struct {
 	buffer  []byte   // backs the batch's items
 	entries []*entry // owned by the dispatcher
 	worker  *Worker
+	memory  *feed.BatchMemory
 	// isCaughtUp is set if the batch took all documents that were available, and had room for more.
 	isCaughtUp bool
 	// confirmed is closed when the batch has been acknowledged and the position has been saved.
@@ -186,7 +188,7 @@ func (r *run) settleLocked(d *delivery, res result) {
 	// release the batch's share of the budget, except after a timeout: it may still be in transit
 	// to the worker
 	if res.outcome != timedOut {
-		w.setHeldBytesLocked(0)
+		d.memory.Close()
 	}
 	if res.outcome == acknowledged {
 		w.spareBuffer, w.batchSize = d.buffer, nextBatchSize(w.batchSize, len(d.batch.Items), time.Since(d.sentAt), w.visibilityTimeout())

@@ -31,6 +31,8 @@ type dispatcher struct {
 	advancedAt    time.Time // when the dispatcher last passed the position to the task; monotonic
 	// pause is how long the pacer requires the dispatcher to sleep, after a read without a match.
 	pause time.Duration
+	// refusedBytes is the size of the document for which the last batch had no memory, or 0.
+	refusedBytes int64
 }
 
 // dispatch serves the workers of r until ctx is canceled or an error occurs.
@@ -203,10 +205,10 @@ func (d *dispatcher) assign(del *delivery) {
 	w := del.worker
 	del.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
 	b := del.batch
-	sizeBytes := cap(del.buffer) + len(b.Includes) + len(b.CounterIncludes) + len(b.IncludedCounterNames) + len(b.TimeSeriesIncludes)
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	if w.err != nil {
+		del.memory.Close()
 		del.outcome, d.settled = released, append(d.settled, del)
 		return
 	}
@@ -215,7 +217,7 @@ func (d *dispatcher) assign(del *delivery) {
 	}
 	d.deliveries[b.ID], d.requesting, d.stallReason = del, removeWorker(d.requesting, w), ""
 	w.delivery, w.isRequesting = del, false
-	w.setHeldBytesLocked(sizeBytes)
+	w.memory = del.memory
 	notify(w.wake)
 }
 

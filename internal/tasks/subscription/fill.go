@@ -3,8 +3,10 @@ package subscription
 import (
 	"bytes"
 	"context"
+	"errors"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/query"
@@ -18,32 +20,47 @@ import (
 type batchBuilder struct {
 	*dispatcher
 	itemBuffer
-	tx         storage.Tx
-	shortlist  feed.Shortlist // from the router; made before tx began
-	matches    *query.MatchBatch
-	selection  *selection
-	spans      trace.Batch
-	startedAt  time.Time // monotonic
-	bytesMax   int
-	rows       int  // feed rows read so far
-	reachedEnd bool // the feed has been read to the end of tx
-	progressed bool // the queue or the cursor has advanced, so another attempt may find more
+	tx            storage.Tx
+	meteredTx     storage.Tx     // tx, for reading the documents of the batch
+	isOutOfMemory bool           // a large document has to wait for the next batch
+	shortlist     feed.Shortlist // from the router; made before tx began
+	matches       *query.MatchBatch
+	selection     *selection
+	spans         trace.Batch
+	startedAt     time.Time // monotonic
+	bytesMax      int
+	rows          int  // feed rows read so far
+	reachedEnd    bool // the feed has been read to the end of tx
+	progressed    bool // the queue or the cursor has advanced, so another attempt may find more
 }
 
 // fill builds a batch for the worker in req. If it finds no documents to send, del is nil, and
 // progressed reports whether it is worth trying again immediately.
 func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery, progressed bool, err error) {
-	budget := d.hub.opts.Budget
-	builder := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.getBuffer()}, startedAt: time.Now(), bytesMax: budget.grantBatch()}
-	defer budget.Add(-builder.bytesMax)
 	db := d.hub.opts.DB
+	batchMemory := feed.NewBatchMemory(d.hub.opts.Memory, db.Name(), "subscription "+d.def.Name)
+	defer func() {
+		d.refusedBytes = batchMemory.RefusedBytes()
+		if del == nil {
+			batchMemory.Close()
+		}
+	}()
+	if err := batchMemory.Await(ctx, d.refusedBytes); err != nil {
+		return nil, false, err
+	}
+	builder := &batchBuilder{
+		dispatcher: d,
+		itemBuffer: itemBuffer{buffer: d.hub.buffers.get()},
+		startedAt:  time.Now(),
+		bytesMax:   batchMemory.Grant(batchBytesMin, batchBytesMax),
+	}
 	builder.spans = db.TracedCommits().NewBatch("deliver", trace.Client)
 	d.snapshotAt, d.recordWritten, d.sourceWritten = d.hub.opts.Now(), db.NextWrite(deadletter.Collection), db.NextWrite(d.matcher.Collection())
 	builder.shortlist = d.route.shortlist(d.queue.readTo)
 	var includes query.BatchIncludes
 	err = db.View(func(tx *storage.ReadTx) (err error) {
-		builder.tx = tx
-		includes, err = builder.build(ctx, req)
+		builder.tx, builder.meteredTx = tx, batchMemory.Meter(tx)
+		includes, err = builder.build(batchMemory.Context(ctx), req)
 		return err
 	})
 	d.positionDirty = d.cursor.TakeSkipped() || d.positionDirty
@@ -55,16 +72,19 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 		if isCaughtUp && builder.rows > 0 && req.mayPause {
 			d.pause = d.hub.pacer.reserve(&d.pacing, emptyReadCost, time.Now())
 		}
-		budget.recycle(builder.buffer)
+		d.hub.buffers.put(builder.buffer)
 		return nil, builder.progressed, err
 	}
 	del = &delivery{entries: builder.selection.entries, worker: req.worker, spans: builder.spans, confirmed: make(chan struct{})}
 	del.isCaughtUp = isCaughtUp && d.queue.waitingCount() == 0
 	if large := builder.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
 		builder.buffer = bytes.Clone(large)
-		budget.recycle(large)
+		d.hub.buffers.put(large)
 	}
 	del.batch, del.buffer = builder.batch(includes), builder.buffer
+	del.memory, del.batch.delivery = batchMemory, del
+	includedBytes := len(includes.Documents) + len(includes.Counters) + len(includes.CounterNames) + len(includes.TimeSeries)
+	batchMemory.Finish(cap(del.buffer) + includedBytes)
 	return del, true, nil
 }
 
@@ -120,7 +140,11 @@ func (b *batchBuilder) isExhausted() bool {
 func (b *batchBuilder) takeWaiting() error {
 	for e := range b.selection.waiting() {
 		b.progressed = true
-		r, ok, err := b.loadEntryRow(b.tx, e)
+		r, ok, err := b.loadEntryRow(b.meteredTx, e)
+		if errors.Is(err, backpressure.ErrNoRoom) {
+			b.isOutOfMemory = true
+			return nil
+		}
 		if err != nil {
 			return err
 		}
@@ -147,11 +171,15 @@ func (b *batchBuilder) takeWaiting() error {
 // to the queue, not to the batch.
 func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 	q := b.queue
-	isDone := func() bool { return hasEnough() || b.isExhausted() || !q.mayRead() }
+	isDone := func() bool { return b.isOutOfMemory || hasEnough() || b.isExhausted() || !q.mayRead() }
 	if isDone() {
 		return nil
 	}
-	for r, err := range b.cursor.ReadShortlist(b.tx, b.shortlist) {
+	for r, err := range b.cursor.ReadShortlist(b.meteredTx, b.shortlist) {
+		if errors.Is(err, backpressure.ErrNoRoom) {
+			b.isOutOfMemory, b.progressed = true, true
+			return nil
+		}
 		if err == nil {
 			b.rows, b.progressed = b.rows+1, true
 			err = b.addRow(r)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
@@ -25,7 +26,7 @@ type Options struct {
 	Now        func() time.Time            // defaults to time.Now
 	Logger     *slog.Logger                // nil disables logging
 
-	Budget *Budget // shared by all hubs of the node; if nil, this hub gets its own 64 MiB
+	Memory *memory.Budget // of the node; nil means no limit
 	// ConnectionsMax limits the workers of all subscriptions, including those on standby but not
 	// webhooks; 0 means ConnectionsDefault.
 	ConnectionsMax int
@@ -70,6 +71,7 @@ type Hub struct {
 	// running counts the calls of Run that Close waits for.
 	running sync.WaitGroup
 	routers routers
+	buffers bufferPool
 	pacer   pacer
 
 	mu        sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
@@ -87,7 +89,6 @@ func New(o Options) *Hub {
 		o.Now = time.Now
 	}
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
-	o.Budget = cmp.Or(o.Budget, NewBudget(budgetDefault))
 	o.ConnectionsMax = cmp.Or(o.ConnectionsMax, ConnectionsDefault)
 	o.Processors = cmp.Or(o.Processors, min(runtime.GOMAXPROCS(0), runtime.NumCPU()))
 	return &Hub{

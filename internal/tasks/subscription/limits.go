@@ -37,8 +37,6 @@ const (
 	// batchBytesMin is granted even if the budget is exhausted, so that stalled workers slow the
 	// others down but do not stop them.
 	batchBytesMin = 64 << 10
-	// budgetDefault is the size of the budget of a Hub that is given none.
-	budgetDefault = 64 << 20
 
 	// pacedDocsMin is the size of a concurrent worker's first batch. Later batches are sized to
 	// keep it busy for pacedBatchDuration, but are normally no smaller than the first (see

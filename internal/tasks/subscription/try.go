@@ -2,9 +2,13 @@ package subscription
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
@@ -24,6 +28,7 @@ type dryRunner struct {
 	cursor   *feed.Cursor
 	matches  *query.MatchBatch
 	limit    int
+	body     backpressure.Peak // the memory of the largest document
 	scanned  int64
 	complete bool
 }
@@ -45,6 +50,7 @@ func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOpt
 		return nil, err
 	}
 	runner := &dryRunner{source: source{options: o, matcher: matcher}, limit: min(max(limit, 1), TryDocsMax)}
+	runner.body = backpressure.NewPeak(memory.FromContext(ctx)) // It lasts until the response is sent.
 	if runner.cursor, err = feed.Open(h.opts.DB, runner.feedSource(), position, nil); err != nil {
 		return nil, err
 	}
@@ -56,16 +62,21 @@ func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOpt
 			if runner.matches == nil {
 				runner.matches = matcher.Begin(ctx, tx, db)
 			}
+			metered := &docstore.MeteredTx{Tx: tx, Reserve: runner.reserve}
 			if runner.matches.Resume(tx); byID {
-				ids, err = runner.fetchByID(tx, db, ids)
+				ids, err = runner.fetchByID(metered, db, ids)
 			} else {
-				err = runner.scan(tx)
+				err = runner.scan(metered)
 			}
 			if done = runner.complete || runner.isFull() || time.Since(start) >= tryTimeout; done && err == nil {
 				includes, err = runner.matches.Includes()
 			}
 			return err
 		})
+		if errors.Is(err, backpressure.ErrNoRoom) {
+			done = false
+			err = runner.body.Wait(ctx)
+		}
 		if err == nil {
 			err = ctx.Err()
 		}
@@ -75,6 +86,9 @@ func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOpt
 	}
 	return &DryRun{Batch: *runner.batch(includes), Scanned: runner.scanned, Complete: runner.complete}, nil
 }
+
+// reserve reserves memory for a body, its item, and its copy in the response.
+func (d *dryRunner) reserve(bodyBytes int64) error { return d.body.TryRaise(3 * bodyBytes) }
 
 func (d *dryRunner) isFull() bool { return len(d.items) >= d.limit || len(d.buffer) >= batchBytesMax }
 
@@ -100,14 +114,14 @@ func (d *dryRunner) fetchByID(tx storage.Tx, db query.Database, ids []string) (r
 	for start := time.Now(); len(ids) > 0 && !d.isFull() && time.Since(start) < fillTimeMax; ids = ids[1:] {
 		doc, _, err := db.Store.Get(tx, ids[0])
 		if err != nil {
-			return nil, err
+			return ids, err
 		}
 		r, ok, err := d.cursor.GetVersion(tx, ids[0], feed.Version{ChangeVector: doc.ChangeVector})
 		if err == nil && ok {
 			err = d.addRow(&r)
 		}
 		if err != nil {
-			return nil, err
+			return ids, err
 		}
 	}
 	d.complete = len(ids) == 0

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // workerKind says how a worker was created, which determines its visibility timeout and lifetime.
@@ -30,13 +32,13 @@ type Worker struct {
 
 	// The fields below are guarded by Hub.mu.
 	err               error
-	takeOverTimer     *time.Timer // ends the previous worker after takeOverWait
-	isRequesting      bool        // the worker is in run.requesting
-	delivery          *delivery   // the current batch, until it is confirmed or returned to the queue
-	lastBatchTimedOut bool        // the last batch timed out, and the worker has not asked for another since
-	heldBytes         int         // bytes of the budget that the worker holds
-	spareBuffer       []byte      // buffer of an acknowledged batch, recycled by the next call of Next
-	batchSize         int         // size of the next batch; used only if isPaced
+	takeOverTimer     *time.Timer       // ends the previous worker after takeOverWait
+	isRequesting      bool              // the worker is in run.requesting
+	delivery          *delivery         // the current batch, until it is confirmed or returned to the queue
+	lastBatchTimedOut bool              // the last batch timed out, and the worker has not asked for another since
+	memory            *feed.BatchMemory // of the last batch; may be nil or closed
+	spareBuffer       []byte            // buffer of an acknowledged batch, recycled by the next call of Next
+	batchSize         int               // size of the next batch; used only if isPaced
 	// delivered is the number of documents that the worker has handled in confirmed batches.
 	delivered     int64
 	reportedError string // the last error passed to Report
@@ -94,7 +96,7 @@ func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	r.hub.opts.Budget.recycle(w.spareBuffer)
+	r.hub.buffers.put(w.spareBuffer)
 	w.spareBuffer, w.lastBatchTimedOut = nil, false
 	switch {
 	case w.err != nil:
@@ -102,7 +104,7 @@ func (w *Worker) requestBatch() (*delivery, error) {
 	case w.delivery != nil && w.delivery.sentAt.IsZero():
 		return w.delivery, nil
 	case w.delivery == nil && !w.isRequesting:
-		w.setHeldBytesLocked(0)
+		w.memory.Close()
 		w.isRequesting, r.requesting = true, append(r.requesting, w)
 		r.wakeDispatcher()
 	}
@@ -194,15 +196,9 @@ func (w *Worker) endLocked(err error) {
 	if w.delivery != nil {
 		r.settleLocked(w.delivery, result{outcome: released})
 	}
-	w.setHeldBytesLocked(0)
+	w.memory.Close()
 	r.promoteStandbyLocked()
 	r.wakeDispatcher()
-}
-
-// setHeldBytesLocked sets how much of the budget the worker holds.
-func (w *Worker) setHeldBytesLocked(bytes int) {
-	w.run.hub.opts.Budget.Add(bytes - w.heldBytes)
-	w.heldBytes = bytes
 }
 
 func (w *Worker) describe() string {

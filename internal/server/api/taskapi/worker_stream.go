@@ -124,6 +124,7 @@ var errWorkerDisconnected = errors.New("the worker's connection is lost")
 
 // send writes a batch, in several writes if it is large, and flushes once at the end.
 func (s *workerStream) send(batch *subscription.Batch) error {
+	defer batch.ReleaseData()
 	s.writeLock <- struct{}{}
 	defer func() { <-s.writeLock }()
 	r := s.r

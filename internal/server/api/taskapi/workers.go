@@ -61,6 +61,7 @@ func (h *handler) nextBatch(r *web.Request) error {
 }
 
 func writePolledBatch(r *web.Response, batch *subscription.Batch) error {
+	defer batch.ReleaseData()
 	r.Str(`{"Batch":`)
 	r.Quote(batch.ID)
 	r.Str(`,"Items":[`)
