@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"io"
-	"runtime"
 
 	"github.com/klauspost/compress/flate"
 	"github.com/klauspost/compress/zstd"
@@ -23,6 +22,8 @@ type blockCompressor struct {
 	out io.Writer
 	// gzip selects the format: gzip if true, zstd otherwise.
 	gzip bool
+	// pendingMax limits the blocks that are compressed while the next one is filled.
+	pendingMax int
 	// started is true once the first block has been submitted for compression.
 	started bool
 	// filling is the block that receives the next text. It is nil if no block is partly filled.
@@ -52,7 +53,7 @@ func (c *blockCompressor) Write(p []byte) (n int, err error) {
 		size := min(len(p)-n, blockBytes-len(blk.text))
 		if blk.text, n = append(blk.text, p[n:n+size]...), n+size; len(blk.text) == blockBytes {
 			c.submit(false)
-			err = c.drainTo(min(runtime.GOMAXPROCS(0), blocksMax))
+			err = c.drainTo(c.pendingMax)
 		}
 	}
 	return n, err

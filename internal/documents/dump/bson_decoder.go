@@ -36,6 +36,10 @@ func startsWithBSON(w *window) bool {
 	if b[bsonLengthBytes] > bsonLastType || len(w.lookAhead(n)) < n {
 		return false
 	}
+	if err := w.memory.ReserveItem(bsonCopies * int64(n)); err != nil {
+		w.endErr = err
+		return false
+	}
 	_, err := bsonToJSON(w.buffered()[:n])
 	return err == nil
 }
@@ -86,11 +90,17 @@ func (d *bsonDecoder) peekDocument() ([]byte, error) {
 		return nil, &truncation{"a BSON document"}
 	}
 	n := bsonLength(b)
+	if n > max(len(d.text.buf), reusedBufferBytesMax) {
+		d.text.resize(n)
+	}
 	if b = d.text.lookAhead(n); len(b) < n {
 		return nil, &truncation{"a BSON document"}
 	}
 	if n == 0 || b[n-1] != 0 {
 		return nil, &SyntaxError{At: d.text.position(0), Msg: "a BSON document has an invalid length", Hint: "the file is damaged, or is not BSON"}
+	}
+	if err := d.text.memory.ReserveItem(bsonCopies * int64(n)); err != nil {
+		return nil, err
 	}
 	return b[:n:n], nil
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
@@ -130,9 +131,31 @@ func (d *csvDecoder) consume(keep bool) ([]byte, error) {
 	case !keep:
 		return nil, nil
 	}
-	body, err := d.convert(d.text.buffered()[:n], n == len(d.text.buffered()))
-	d.text.advance(n)
+	isUnterminated := n == len(d.text.buffered())
+	text, err := d.text.take(n)
+	if err != nil {
+		return nil, err
+	}
+	isLarge := len(text) >= backpressure.SpillBytes
+	if isLarge && escapedBytes(text) > int64(d.opts.ItemBytesMax) {
+		return nil, tooLarge(d.opts.ItemBytesMax)
+	}
+	body, err := d.convert(text, isUnterminated)
+	if isLarge {
+		d.row, d.json = row{line: d.row.line}, nil
+	}
 	return body, err
+}
+
+// escapedBytes returns about the length of text as a JSON string.
+func escapedBytes(text []byte) int64 {
+	n := int64(len(text))
+	for _, c := range text {
+		if c < ' ' && !isBlank(c) {
+			n += int64(len("u0000"))
+		}
+	}
+	return n
 }
 
 // measureRow returns the length of the row at the start of the window, without its newline. If keep
@@ -143,15 +166,18 @@ func (d *csvDecoder) measureRow(keep bool) (n int, tooBig bool, err error) {
 	for {
 		used, done := scanner.scan(d.text.buffered()[n:])
 		n += used
-		if keep && n > d.opts.ItemBytesMax {
+		if keep && d.text.memory.SpilledBytes()+n > d.opts.ItemBytesMax {
 			keep, tooBig = false, true
 		}
 		if !keep {
-			d.text.advance(n)
+			d.text.discard(n)
 			n = 0
 		}
 		if done {
 			return n, tooBig, nil
+		}
+		if d.columns != nil { // The first row must stay in the window, because it may not be a header.
+			n = d.text.spillIfLarge(n)
 		}
 		if !d.text.fill() {
 			break

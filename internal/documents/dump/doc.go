@@ -38,7 +38,8 @@
 //     export of all columns. Each of its cells has its own type, so no column type is inferred
 //     (csv_exact.go).
 //
-// The package opens no files, reads no clock and takes no locks. Its only goroutines are the
+// Apart from ReadOptions.Memory, which may wait, and keeps large input in temporary files,
+// the package opens no files, reads no clock and takes no locks. Its only goroutines are the
 // short-lived ones that compress one block each (block_compressor.go). Readers and Writers are not
 // safe for concurrent use.
 package dump

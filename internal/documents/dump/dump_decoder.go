@@ -245,9 +245,7 @@ func consumeValue(w *window, limit int, keep bool) ([]byte, error) {
 	if tooBig {
 		return nil, tooLarge(limit)
 	}
-	body := w.buffered()[:n:n]
-	w.advance(n)
-	return body, nil
+	return w.take(n)
 }
 
 func tooLarge(limit int) *badItemError {

@@ -28,14 +28,16 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	tooBig := false
 	for {
 		buffered := d.text.buffered()
+		limit := d.itemBytesMax - d.text.memory.SpilledBytes()
 		if i := bytes.IndexByte(buffered[n:], '\n'); i >= 0 {
-			return d.consumeLine(n+i, tooBig || n+i > d.itemBytesMax, keep)
+			return d.consumeLine(n+i, tooBig || n+i > limit, keep)
 		}
 		n = len(buffered)
-		if tooBig = tooBig || n > d.itemBytesMax; tooBig || !keep {
-			d.text.advance(n)
+		if tooBig = tooBig || n > limit; tooBig || !keep {
+			d.text.discard(n)
 			n = 0
 		}
+		n = d.text.spillIfLarge(n)
 		if !d.text.fill() {
 			break
 		}
@@ -47,15 +49,13 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 }
 
 // consumeLine consumes the n buffered bytes that remain of a line, and leaves its newline to be
-// skipped as white space. These bytes are the whole line unless tooBig is true or keep is false, in
-// which case consume may have discarded the start of the line already.
+// skipped as white space. It returns the whole line, unless tooBig is true or keep is false.
 func (d *linesDecoder) consumeLine(n int, tooBig, keep bool) ([]byte, error) {
-	body := d.text.buffered()[:n:n]
-	d.text.advance(n)
 	if tooBig && keep {
+		d.text.discard(n)
 		return nil, tooLarge(d.itemBytesMax)
 	}
-	return body, nil
+	return d.text.take(n)
 }
 
 // arrayDecoder reads one or more consecutive JSON arrays of documents. It accepts a trailing comma

@@ -48,6 +48,8 @@ const (
 	// bsonBytesMax and bsonDepthMax limit a BSON document as MongoDB does internally.
 	bsonBytesMax = 16<<20 + 16<<10
 	bsonDepthMax = 200
+	// bsonCopies estimates the memory for converting a BSON document, as a multiple of its size.
+	bsonCopies = 10
 	// archiveCollectionsMax limits the collections of a mongodump archive, whose names are kept.
 	archiveCollectionsMax = 50_000
 	// couchWinnersMax limits the CouchDB documents whose revision a reader remembers. They take

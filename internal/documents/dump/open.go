@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
@@ -68,6 +69,8 @@ type ReadOptions struct {
 	// times as large. Larger items are bad items. 0 means the constant ItemBytesMax, which is also
 	// the highest valid value.
 	ItemBytesMax int
+	// Memory accounts for the reader's buffers and for each item. It may be nil.
+	Memory *backpressure.Input
 	// BadMax is the number of bad items that Next skips, collecting their errors in the report.
 	// Next returns the error of each further bad item. With 0, it returns the error of the first.
 	BadMax int
@@ -125,9 +128,17 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	if err != nil {
 		return nil, asTruncated(err)
 	}
-	r := &Reader{opts: opts, input: plain, text: newWindow(plain), format: opts.Format}
-	if err = r.initDecoder(); err != nil {
+	bufferBytes := int64(windowBytes)
+	if plain.compression == Zstd {
+		bufferBytes += zstdWindowMax
+	}
+	if err := opts.Memory.AdjustBuffers(bufferBytes); err != nil {
 		plain.close()
+		return nil, err
+	}
+	r := &Reader{opts: opts, input: plain, text: newWindow(plain, opts.Memory), format: opts.Format}
+	if err = r.initDecoder(); err != nil {
+		_ = r.Close() // never fails
 		return nil, err
 	}
 	return r, nil

@@ -5,7 +5,10 @@ import (
 	"io"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spill"
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
@@ -42,6 +45,8 @@ type Reader struct {
 	decoder decoder
 	csv     *csvDecoder  // nil unless the format is CSV or Workbook
 	sheet   *sheetReader // nil unless the format is Workbook
+
+	workbookFile *spill.File // the archive of a workbook; may be nil
 
 	originDetected bool
 	wrapping       wrapping
@@ -148,9 +153,31 @@ func (r *Reader) step() (Item, error) {
 		return Item{}, nil
 	}
 	if err == nil {
+		err = r.reserveItem(body)
+	}
+	if err == nil {
 		err = r.parseItem(&item, body)
 	}
-	return r.finish(item, err)
+	item, err = r.finish(item, err)
+	if cap(r.doc) > backpressure.SpillBytes {
+		r.doc = nil // The memory of a large item ends with the item.
+	}
+	return item, err
+}
+
+// reserveItem reserves the memory for the item with the given text. One that can never fit is a bad item.
+func (r *Reader) reserveItem(body []byte) error {
+	err := r.opts.Memory.ReserveJSON(body)
+	if _, neverFits := errors.AsType[*memory.LimitError](err); neverFits {
+		return &badItemError{err}
+	}
+	return err
+}
+
+// StateBytes estimates the memory that grows with the number of items read.
+func (r *Reader) StateBytes() int64 {
+	const couchWinnerBytes = 80
+	return int64(len(r.couchWinners)) * couchWinnerBytes
 }
 
 // begin advances to the next item. Before the first document of a JSON file, it also detects the
@@ -172,9 +199,6 @@ func (r *Reader) begin() (Item, error) {
 
 // parse parses the text of an item into r.doc.
 func (r *Reader) parse(body []byte) error {
-	if cap(r.doc) > reusedBufferBytesMax && len(body) < reusedBufferBytesMax/2 {
-		r.doc, r.parser = nil, jsondoc.Parser{} // release the memory of an earlier huge item
-	}
 	doc, err := r.parser.Append(r.doc[:0], body)
 	r.doc = doc
 	if err != nil {
@@ -348,6 +372,7 @@ func (r *Reader) Format() Format { return r.format }
 // idempotent.
 func (r *Reader) Close() error {
 	r.input.close()
+	_ = r.workbookFile.Close() // The next start removes a file that remains.
 	r.input.close = func() {}
 	if r.err == nil {
 		r.err = errClosed

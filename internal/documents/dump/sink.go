@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -24,12 +25,19 @@ type sink struct {
 	err        error
 }
 
+// SerialOutput marks a file whose writer compresses one block at a time, which takes less memory.
+type SerialOutput struct{ io.Writer }
+
 // newSink returns a sink with compression c. AnyCompression means gzip.
 func newSink(w io.Writer, c Compression) *sink {
 	s := &sink{}
 	switch c {
 	case AnyCompression, Gzip, Zstd:
-		s.compressor = &blockCompressor{out: w, gzip: c != Zstd}
+		pendingMax := min(runtime.GOMAXPROCS(0), blocksMax)
+		if _, isSerial := w.(SerialOutput); isSerial {
+			pendingMax = 0
+		}
+		s.compressor = &blockCompressor{out: w, gzip: c != Zstd, pendingMax: pendingMax}
 	case Plain:
 		s.compressor = plainCompressor{w}
 	}

@@ -130,7 +130,8 @@ func (s *valueScanner) trackBracket(c byte) bool {
 
 // scanValue returns the length n of the JSON value at the start of the window, without consuming
 // it. In two cases it consumes the value without buffering it, and n is 0: if keep is false, and if
-// the value is longer than limit. In the second case, tooBig is true.
+// the value is longer than limit. In the second case, tooBig is true. If limit allows a large
+// value, n may cover only its end, and the caller must use take.
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
 func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
@@ -141,16 +142,17 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 		if scanner.problem != "" {
 			return n, false, &SyntaxError{At: wi.position(n), Msg: scanner.problem}
 		}
-		if keep && n > limit {
+		if keep && wi.memory.SpilledBytes()+n > limit {
 			keep, tooBig = false, true
 		}
 		if !keep {
-			wi.advance(n)
+			wi.discard(n)
 			n = 0
 		}
 		if done {
 			return n, tooBig, nil
 		}
+		n = wi.spillIfLarge(n)
 		if !wi.fill() {
 			if scanner.started && scanner.depth == 0 && !scanner.inString { // a number at the end of the text
 				return n, tooBig, nil

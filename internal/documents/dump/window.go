@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 )
 
 // window is a growable buffer through which a decoder reads the uncompressed text. It also tracks
@@ -20,12 +22,13 @@ type window struct {
 	lineOff int64 // offset of the start of that line
 	endErr  error // the error that ended the input: io.EOF or a read error
 
+	memory   *backpressure.Input // may be nil
 	encoding textEncoding
 	isBinary bool // positions have no line and column
 }
 
-func newWindow(in io.Reader) *window {
-	return &window{in: in, buf: make([]byte, windowBytes), line: 1}
+func newWindow(in io.Reader, memory *backpressure.Input) *window {
+	return &window{in: in, buf: make([]byte, windowBytes), line: 1, memory: memory}
 }
 
 // buffered returns the bytes that are available without reading.
@@ -34,10 +37,12 @@ func (wi *window) buffered() []byte { return wi.buf[wi.r:wi.w] }
 // fill reads at least one more byte. It returns false if there is no more data, and wi.endErr then
 // holds the reason.
 func (wi *window) fill() bool {
+	if wi.endErr == nil {
+		wi.reserveSpace()
+	}
 	if wi.endErr != nil {
 		return false
 	}
-	wi.reserveSpace()
 	for range emptyReadsMax {
 		n, err := wi.in.Read(wi.buf[wi.w:])
 		wi.w += n
@@ -65,9 +70,47 @@ func (wi *window) reserveSpace() {
 		wi.r = 0
 		return
 	}
-	grown := make([]byte, 2*len(wi.buf))
-	wi.w = copy(grown, wi.buffered())
-	wi.buf, wi.r = grown, 0
+	wi.resize(2 * len(wi.buf))
+}
+
+// resize moves the buffered bytes into a buffer of n bytes. Without memory for it, the input ends.
+func (wi *window) resize(n int) {
+	if err := wi.memory.AdjustBuffers(int64(n - len(wi.buf))); err != nil {
+		wi.endErr = err
+		return
+	}
+	buf := make([]byte, n)
+	wi.w = copy(buf, wi.buffered())
+	wi.buf, wi.r = buf, 0
+}
+
+// spillIfLarge is called when all n buffered bytes belong to an incomplete item. It may consume them
+// and set them aside for take. It returns the number of bytes that remain buffered.
+func (wi *window) spillIfLarge(n int) int {
+	if !wi.memory.ShouldSpill(n) {
+		return n
+	}
+	if err := wi.memory.Spill(wi.buffered()); err != nil {
+		wi.endErr = err
+	}
+	wi.advance(n)
+	if len(wi.buf) > windowBytes {
+		wi.resize(windowBytes)
+	}
+	return 0
+}
+
+// take consumes the last n bytes of an item, and returns its whole text.
+func (wi *window) take(n int) ([]byte, error) {
+	rest := wi.buffered()[:n:n]
+	wi.advance(n)
+	return wi.memory.Complete(rest)
+}
+
+// discard consumes n bytes of an item that is not needed.
+func (wi *window) discard(n int) {
+	wi.memory.DiscardSpilled()
+	wi.advance(n)
 }
 
 // advance consumes the first n buffered bytes. It shrinks a buffer that has grown for a huge item.
@@ -80,9 +123,7 @@ func (wi *window) advance(n int) {
 	wi.off += int64(n)
 	wi.r += n
 	if remaining := wi.w - wi.r; len(wi.buf) > reusedBufferBytesMax && remaining <= windowBytes/2 {
-		small := make([]byte, windowBytes)
-		wi.w = copy(small, wi.buffered())
-		wi.buf, wi.r = small, 0
+		wi.resize(windowBytes)
 	} else if remaining == 0 {
 		wi.r, wi.w = 0, 0
 	}

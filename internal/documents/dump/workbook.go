@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 	"github.com/rookerydb/rookery/internal/documents/dump/xlsx"
@@ -40,13 +41,18 @@ func (r *Reader) initWorkbook() error {
 	if otherFormatErr != nil && !hasPrefix(r.text.buffered(), zipMagic) {
 		return otherFormatErr
 	}
+	if err := r.spillWorkbook(); err != nil {
+		return err
+	}
 	if r.opts.BeforeWorkbook != nil {
 		if err := r.opts.BeforeWorkbook(); err != nil {
 			return err
 		}
 	}
-	book, err := xlsx.Open(r.text)
+	book, err := r.openWorkbook()
 	switch {
+	case memory.IsRefusal(err):
+		return err
 	case r.text.readError() != nil:
 		return asTruncated(r.text.readError())
 	case errors.Is(err, xlsx.ErrNotWorkbook) && otherFormatErr != nil:
@@ -58,7 +64,7 @@ func (r *Reader) initWorkbook() error {
 	if err := r.sheet.selectSheet(book, r.opts.Sheet); err != nil {
 		return err
 	}
-	r.text = newWindow(r.sheet)
+	r.text = newWindow(r.sheet, r.opts.Memory)
 	r.text.encoding.name = utf8Name
 	r.opts.Delimiter = ','
 	r.report.Origin = r.opts.Origin
@@ -66,6 +72,27 @@ func (r *Reader) initWorkbook() error {
 	r.csv.isSheet = true
 	r.decoder, r.converter = r.csv, r.csvConverter()
 	return r.checkOptionsForFormat()
+}
+
+// spillWorkbook receives the archive into a temporary file, if there can be one, so that a slow
+// upload holds no memory.
+func (r *Reader) spillWorkbook() (err error) {
+	account := r.opts.Memory.Account()
+	if !account.CanSpill() || len(r.text.lookAhead(windowBytes)) < windowBytes {
+		return nil
+	}
+	if r.workbookFile, err = account.CreateSpillFile(); err != nil {
+		return err
+	}
+	_, err = io.Copy(r.workbookFile, io.LimitReader(r.text, xlsx.MemoryBytesMax+1))
+	return asTruncated(err)
+}
+
+func (r *Reader) openWorkbook() (*xlsx.Workbook, error) {
+	if r.workbookFile == nil {
+		return xlsx.Open(r.text, r.opts.Memory.AdjustBuffers)
+	}
+	return xlsx.OpenAt(r.workbookFile, r.workbookFile.Size(), r.opts.Memory.AdjustBuffers)
 }
 
 // selectSheet opens the named sheet. Without a name, it opens the first visible sheet that has

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
@@ -28,6 +29,9 @@ type Reader struct {
 	started, ended bool
 
 	commandBytesMax int
+
+	// Memory, if set before the first call of Next, holds large commands while they arrive.
+	Memory *backpressure.Input
 }
 
 // NewReader returns a Reader for src. It is buffered, and may read past the current command.
@@ -83,20 +87,41 @@ func (r *Reader) readCommand() (Command, error) {
 	var s scanner
 	n := s.findEnd(r.buf[r.next:])
 	for n == 0 {
-		if s.pos >= r.commandBytesMax {
+		if r.Memory.SpilledBytes()+s.pos >= r.commandBytesMax {
 			err := r.syntaxError(fmt.Sprintf("a command is larger than %d MiB", r.commandBytesMax>>20))
 			err.tooLarge = true
 			return Command{}, err
+		}
+		if r.Memory.ShouldSpill(s.pos) {
+			if err := r.spill(); err != nil {
+				return Command{}, err
+			}
+			s.pos = 0
 		}
 		if err := r.fill(); err != nil {
 			return Command{}, err
 		}
 		n = s.findEnd(r.buf[r.next:])
 	}
+	text, err := r.Memory.Complete(r.buf[r.next : r.next+n : r.next+n])
+	if err != nil {
+		return Command{}, err
+	}
 	r.lastNumber++
-	c := Command{Number: r.lastNumber, Offset: r.offset, Text: r.buf[r.next : r.next+n : r.next+n]}
-	r.advance(n)
+	c := Command{Number: r.lastNumber, Offset: r.offset, Text: text}
+	r.next += n
+	r.offset += int64(len(text))
 	return c, nil
+}
+
+// spill sets the buffered part of a command aside. The offset remains at the start of the command.
+func (r *Reader) spill() error {
+	err := r.Memory.Spill(r.buf[r.next:])
+	r.buf, r.next = r.buf[:0], 0
+	if cap(r.buf) > bufferBytes {
+		r.buf = make([]byte, 0, bufferBytes)
+	}
+	return err
 }
 
 // Raw returns a reader for the next n bytes, which are not a command. The content of an attachment

@@ -11,7 +11,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spill"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/bulkinsert"
 )
 
@@ -229,4 +233,19 @@ func BenchmarkReader(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/1000, "ns/command")
+}
+
+func TestReader_SpillsLargeCommands(t *testing.T) {
+	budget := memory.NewBudget(memory.BudgetOptions{Spill: spill.NewDir(memfs.New(), "tmp")})
+	account := budget.Open(memory.Holder{})
+	large := `{"t":"` + strings.Repeat(`}\"`, 900_000) + `"}`
+	r := bulkinsert.NewReader(strings.NewReader("[" + large + ",{}]"))
+	r.Memory = backpressure.NewInput(memory.NewContext(t.Context(), account), nil)
+	defer r.Memory.Close()
+	if c, err := r.Next(); err != nil || string(c.Text) != large || c.Offset != 1 || account.HeldBytes() < int64(len(large)) {
+		t.Errorf("got %d bytes at %d, %v, with %d reserved", len(c.Text), c.Offset, err, account.HeldBytes())
+	}
+	if c, err := r.Next(); err != nil || string(c.Text) != "{}" || c.Offset != int64(len(large))+2 {
+		t.Errorf("got %q at %d, %v, want the second command", c.Text, c.Offset, err)
+	}
 }

@@ -2,7 +2,9 @@ package transfer
 
 import (
 	"errors"
+	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -17,6 +19,7 @@ type batch struct {
 	messageLog
 	entries    []entry
 	sizeBytes  int
+	memory     backpressure.Peak        // released by the committer
 	counts     [dump.Unknown + 1]Counts // counts of the items read since the previous batch, indexed by dump.Kind
 	exclusions exclusions
 	mark       dump.Mark // the marker after the last item
@@ -71,6 +74,8 @@ func (e *entry) sizeBytes() int {
 	size := 256 // the entry itself
 	if e.command != nil {
 		size += e.command.SizeBytes()
+	} else {
+		size += len(e.id)
 	}
 	if e.compareExchange != nil {
 		size += len(e.compareExchange.Value)
@@ -96,7 +101,19 @@ func (e *entry) setProblem(item *dump.Item, err error) bool {
 }
 
 func (e *entry) newProblem(message string) *Problem {
-	return &Problem{Line: e.position.Line, Column: e.position.Col, Byte: e.position.Off, Item: e.ordinal, Kind: e.kind.String(), ID: e.id, Message: message}
+	return &Problem{
+		Line: e.position.Line, Column: e.position.Col, Byte: e.position.Off, Item: e.ordinal, Kind: e.kind.String(),
+		ID: shorten(e.id), Message: shorten(message),
+	}
+}
+
+// shorten limits a text of a report, which may quote any amount of the file.
+func shorten(text string) string {
+	if len(text) <= reportTextBytesMax {
+		return text
+	}
+	const half = reportTextBytesMax / 2
+	return strings.ToValidUTF8(text[:half]+"…"+text[len(text)-half:], "")
 }
 
 // isItemFault reports whether err is caused by one item, as opposed to a failure that would affect

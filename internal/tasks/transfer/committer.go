@@ -36,7 +36,13 @@ func startCommitter(ctx context.Context, imp *importer) *committer {
 	go func() {
 		defer close(c.done)
 		for b := range c.batches {
-			if c.err = c.commit(ctx, b); c.err != nil {
+			if b == nil {
+				continue
+			}
+			c.err = c.commit(ctx, b)
+			b.entries = nil
+			b.memory.Release()
+			if c.err != nil {
 				return
 			}
 			imp.report(c.currentReport("Importing."))
@@ -49,7 +55,7 @@ func startCommitter(ctx context.Context, imp *importer) *committer {
 // committer.err.
 var errStopped = errors.New("the import was stopped")
 
-// submit waits for the previous batch to be written, and hands over the next one.
+// submit waits for the previous batch to be written, and hands over the next one, unless b is nil.
 func (c *committer) submit(b *batch) error {
 	select {
 	case c.batches <- b:

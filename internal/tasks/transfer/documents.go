@@ -32,7 +32,7 @@ func (e *exporter) eachDocument(kind dump.Kind, visit func(tx *storage.ReadTx, d
 		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
-		for d, err := range e.db.Store().ByID(tx, after) {
+		for d, err := range e.db.Store().ByID(e.memory.meter(tx), after) {
 			if err != nil {
 				return false, err
 			}
@@ -117,7 +117,7 @@ func (e *exporter) eachRevision(kind dump.Kind, visit func(tx *storage.ReadTx, d
 		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
-		for d, err := range e.db.Store().Revisions().Since(tx, after) {
+		for d, err := range e.db.Store().Revisions().Since(e.memory.meter(tx), after) {
 			if err != nil {
 				return false, err
 			}
@@ -205,7 +205,7 @@ func (e *exporter) exportTombstones() error {
 func (e *exporter) exportConflicts() error {
 	after := ""
 	return e.walk(dump.Conflicts, func(tx *storage.ReadTx) (more bool, err error) {
-		for versions, err := range e.db.Store().DocumentsInConflict(tx, after) {
+		for versions, err := range e.db.Store().DocumentsInConflict(e.memory.meter(tx), after) {
 			if err != nil {
 				return false, err
 			}

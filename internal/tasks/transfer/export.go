@@ -2,10 +2,12 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -66,6 +68,8 @@ func newExporter(ctx context.Context, db *database.DB, c Cluster, o ExportOption
 // run writes the file.
 func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 	ctx := e.ctx
+	w = e.memory.open(ctx, e.db, w)
+	defer e.memory.close()
 	if e.out, err = e.newOutput(w); err != nil {
 		return Report{}, err
 	}
@@ -141,6 +145,7 @@ type exporter struct {
 	excluded        idSet
 	longRead        *database.LongRead
 	out             output
+	memory          exportMemory
 	dumpWriter      *dump.Writer // the writer behind out, if the output is a dump
 	batch           exportBatch
 	pendingBlobs    []attachment.Attachment // contents to write after the current batch
@@ -193,11 +198,18 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 				return err
 			}
 			more, err = next(tx)
+			if errors.Is(err, backpressure.ErrNoRoom) {
+				more, err = true, nil
+			}
 			return err
 		}); err != nil {
 			return err
 		}
 		if err := e.writeBatch(kind); err != nil {
+			return err
+		}
+		e.batch.reset()
+		if err := e.memory.finishBatch(e.ctx); err != nil {
 			return err
 		}
 		e.report(e.currentReport("Exporting " + kind.String() + "."))

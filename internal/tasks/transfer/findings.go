@@ -102,6 +102,11 @@ func (f *findings) addPreview(id string, doc jsondoc.Doc) {
 	if !f.dryRun || f.previewFull {
 		return
 	}
+	if n := len(doc.Text()); n > previewBytesMax {
+		f.previewBytes += n
+		f.previewFull = true
+		return
+	}
 	doc, err := jsondoc.Set(doc, []string{"@metadata", "@id"}, jsondoc.AppendString(nil, id))
 	if err != nil {
 		return // the committer's validation of the document reports the problem

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/documents/version"
@@ -71,7 +72,7 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 	if o.batchSize == 0 {
 		o.batchSize = batchItemsMax
 	}
-	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: o.restore}
+	imp := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, restore: o.restore}
 	imp.ids.seen = o.seenIDs
 	imp.deferredRecord = map[string][]byte{}
 	if o.DryRun {
@@ -91,7 +92,9 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 		defer release()
 		o.Read.BeforeWorkbook = acquire
 	}
-	if imp.file, err = dump.Open(file, o.Read); err != nil {
+	err = imp.openFile(ctx, file, o.Read)
+	defer imp.memory.Close()
+	if err != nil {
 		return Report{}, orCanceled(ctx, err)
 	}
 	defer func() { _ = imp.file.Close() }() // only releases memory, and never fails
@@ -100,6 +103,8 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 	}
 	imp.committer = startCommitter(ctx, imp)
 	err = imp.run(ctx)
+	imp.isWriting = false
+	imp.batch.memory.Release()
 	if commitErr := imp.committer.close(); commitErr != nil {
 		err = commitErr // the error of imp.run is then just errStopped
 	}
@@ -171,6 +176,10 @@ type importer struct {
 	stripper version.Stripper
 	restore  *restoreState // nil unless this is a restore
 
+	memory     *backpressure.Input
+	stateBytes int64 // reserved by reserveState
+	isWriting  bool  // the committer runs, and the marker of an earlier import has been passed
+
 	hasListedExtensions bool // omitListedExtensions has reported a document
 
 	deferredRecord map[string][]byte // the values of the deferredParts in the file, by name
@@ -185,6 +194,7 @@ func (imp *importer) run(ctx context.Context) error {
 	if err := imp.detectOwnDocuments(); err != nil {
 		return err
 	}
+	imp.isWriting = true
 	for imp.options.Limit == 0 || imp.file.Mark().Items < imp.options.Limit {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -205,10 +215,8 @@ func (imp *importer) run(ctx context.Context) error {
 		}
 		imp.batch.add(&entry)
 		imp.batch.mark = imp.guard.resumeMark()
-		if imp.batch.isFull(imp.options.batchSize) {
-			if err := imp.submitBatch(ctx); err != nil {
-				return err
-			}
+		if err := imp.finishItem(ctx); err != nil {
+			return err
 		}
 	}
 	imp.guard.skipDeferredRevisions(imp.batch)
@@ -222,9 +230,13 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 		return err
 	}
 	full := imp.batch
-	imp.batch = &batch{mark: full.mark}
+	imp.batch = imp.newBatch(full.mark)
 	full.progress, full.file = imp.file.Progress(), imp.fileState()
-	return imp.committer.submit(full)
+	err := imp.committer.submit(full)
+	if err != nil {
+		full.memory.Release()
+	}
+	return err
 }
 
 // resume skips to the marker of an earlier import. In a dump, it recovers what that import kept in
@@ -251,6 +263,10 @@ func (imp *importer) resume(ctx context.Context) error {
 		if err == nil || e.setProblem(&item, err) {
 			err = imp.guard.check(imp.batch, &item, &e)
 		}
+		if err == nil {
+			imp.memory.FinishItem(&imp.batch.memory, 0)
+			err = imp.reserveState()
+		}
 		if err != nil {
 			return err
 		}
@@ -258,7 +274,7 @@ func (imp *importer) resume(ctx context.Context) error {
 	if imp.file.Mark() != mark {
 		return &dump.MarkError{Mark: mark}
 	}
-	imp.batch = &batch{mark: mark}
+	imp.batch = imp.newBatch(mark)
 	return nil
 }
 

@@ -37,7 +37,7 @@ func eachSince[T any](
 		if has, err := e.mayHaveKind(tx, kind); err != nil || !has {
 			return false, err
 		}
-		for row, err = range rows(tx, after) {
+		for row, err = range rows(e.memory.meter(tx), after) {
 			if err != nil {
 				return false, err
 			}
@@ -77,7 +77,7 @@ func (e *exporter) eachChanged(kind dump.Kind, visit func(*storage.ReadTx, *docs
 func (e *exporter) eachConflict(kind dump.Kind, visit func(*storage.ReadTx, []docstore.Version) error) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
-		for versions, err := range e.db.Store().DocumentsInConflict(tx, after) {
+		for versions, err := range e.db.Store().DocumentsInConflict(e.memory.meter(tx), after) {
 			if err == nil {
 				err = visit(tx, versions)
 			}

@@ -1,5 +1,7 @@
 package transfer
 
+import "time"
+
 // Limits of exports and imports.
 const (
 	// exportBatchBytes is the approximate size of one read of the database: large enough to
@@ -12,6 +14,20 @@ const (
 	// and block other writers longer.
 	batchBytes    = 4 << 20
 	batchItemsMax = 4096
+	// itemShare limits an item to 1/itemShare of the memory that an import can have.
+	itemShare = 4
+	// idleAfter is how long an import waits for more of its file before it commits an incomplete batch.
+	idleAfter = time.Second
+	// reportTextBytesMax limits each ID and message in a report.
+	reportTextBytesMax = 2 << 10
+
+	// exportBufferBytes estimates the buffers of an export, and serialExportBufferBytes those of one that
+	// compresses one block at a time.
+	exportBufferBytes       = 8 << 20
+	serialExportBufferBytes = 3 << 20
+	// exportCopies estimates the memory for exporting a document, as a multiple of its size.
+	exportCopies = 5
+
 	// exchangesMax limits the compare-exchange values in one Raft command.
 	exchangesMax = 1024
 	// exchangeAttemptsMax limits the retries of such a command when one of its values was written

@@ -40,7 +40,7 @@ type messageLog struct {
 
 func (l *messageLog) note(format string, args ...any) {
 	if len(l.notes) < ReportEntriesMax {
-		l.notes = append(l.notes, fmt.Sprintf(format, args...))
+		l.notes = append(l.notes, shorten(fmt.Sprintf(format, args...)))
 	}
 }
 
@@ -49,7 +49,7 @@ func (l *messageLog) omit(format string, args ...any) {
 	l.note(format, args...)
 	l.omissionCount++
 	if len(l.omissions) < ReportEntriesMax {
-		l.omissions = append(l.omissions, fmt.Sprintf(format, args...))
+		l.omissions = append(l.omissions, shorten(fmt.Sprintf(format, args...)))
 	}
 }
 

@@ -13,16 +13,25 @@ var errTooLarge = fmt.Errorf("the file and its distinct strings exceed %d MiB", 
 type blockBuffer struct {
 	blocks [][]byte
 	size   int64
-	budget *int // bytes that the buffers of one workbook may still allocate
+	budget *memoryBudget
+}
+
+// memoryBudget is shared by the buffers of one workbook.
+type memoryBudget struct {
+	remaining int64 // bytes that they may still allocate
+	reserve   func(bytes int64) error
 }
 
 func (b *blockBuffer) Write(p []byte) (n int, err error) {
 	for n < len(p) {
 		if b.size%blockBytes == 0 {
-			if *b.budget < blockBytes {
+			if b.budget.remaining < blockBytes {
 				return n, errTooLarge
 			}
-			*b.budget -= blockBytes
+			if err := b.budget.reserve(blockBytes); err != nil {
+				return n, err
+			}
+			b.budget.remaining -= blockBytes
 			b.blocks = append(b.blocks, make([]byte, blockBytes))
 		}
 		copied := copy(b.blocks[len(b.blocks)-1][b.size%blockBytes:], p[n:])

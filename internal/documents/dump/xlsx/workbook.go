@@ -37,24 +37,39 @@ type Sheet struct {
 	part   string
 }
 
-// Open reads file to its end, and loads everything but the rows.
-func Open(file io.Reader) (*Workbook, error) { return open(file, MemoryBytesMax) }
+// Open reads file to its end, and loads everything but the rows. It calls reserve before it
+// allocates memory that the Workbook keeps, and returns any error of that call.
+func Open(file io.Reader, reserve func(bytes int64) error) (*Workbook, error) {
+	return open(file, &memoryBudget{remaining: MemoryBytesMax, reserve: reserve})
+}
 
-func open(file io.Reader, budget int) (*Workbook, error) {
-	content := &blockBuffer{budget: &budget}
+// OpenAt is like Open for a file that remains readable, and so need not be held in memory.
+func OpenAt(file io.ReaderAt, size int64, reserve func(bytes int64) error) (*Workbook, error) {
+	if size > MemoryBytesMax {
+		return nil, errTooLarge
+	}
+	return openAt(file, size, &memoryBudget{remaining: MemoryBytesMax - size, reserve: reserve})
+}
+
+func open(file io.Reader, budget *memoryBudget) (*Workbook, error) {
+	content := &blockBuffer{budget: budget}
 	if _, err := io.Copy(content, file); err != nil {
 		return nil, err
 	}
+	return openAt(content, content.size, budget)
+}
+
+func openAt(content io.ReaderAt, size int64, budget *memoryBudget) (*Workbook, error) {
 	limiter := &directoryLimiter{file: content, remaining: directoryBytesMax}
-	archive, err := zip.NewReader(limiter, content.size)
+	archive, err := zip.NewReader(limiter, size)
 	if err != nil {
 		return nil, fmt.Errorf("the file is incomplete or damaged: %w", err)
 	}
 	limiter.remaining = math.MaxInt64
 	w := &Workbook{
 		files:         map[string]*zip.File{},
-		sharedText:    blockBuffer{budget: &budget},
-		sharedOffsets: blockBuffer{budget: &budget},
+		sharedText:    blockBuffer{budget: budget},
+		sharedOffsets: blockBuffer{budget: budget},
 	}
 	for _, f := range archive.File {
 		w.files[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f

@@ -38,7 +38,7 @@ func readCells(t *testing.T, row, format, shared string) (cells []Cell, _ error)
 	if err := archive.Close(); err != nil {
 		t.Fatal(err)
 	}
-	book, err := open(&file, 1<<20)
+	book, err := open(&file, &memoryBudget{remaining: 1 << 20, reserve: func(int64) error { return nil }})
 	if err != nil || len(book.Sheets) == 0 {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -106,6 +107,8 @@ type bulkInsert struct {
 	batches      []*insertBatch // all allocated batches, at most four
 	readErr      error          // the error that ended the stream; valid once fullBatches is closed
 
+	memory *backpressure.Input // owned by the reader
+
 	progress insertProgress
 }
 
@@ -123,6 +126,9 @@ type insertProgress struct {
 // run is the body of the operation. Batches that were stored are not rolled back if it fails later.
 func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 	report(b.progress)
+	readCtx, stopReading := context.WithCancel(ctx)
+	defer stopReading()
+	b.memory = backpressure.NewInput(readCtx, b.flush)
 	b.reader.Go(b.readBatches)
 	err := b.storeAll(ctx, report)
 	close(b.stopped)
@@ -142,6 +148,7 @@ func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	ticker := time.NewTicker(insertWaitMax)
 	defer ticker.Stop()
+	var totalAtTick int64
 	var prev *inflightBatch // submitted, but not yet awaited and added to b.progress
 	for {
 		var batch *insertBatch
@@ -152,6 +159,10 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 			}
 			batch = next
 		case <-ticker.C:
+			if b.progress.Total == totalAtTick && prev == nil {
+				b.dropSpareBuffers()
+			}
+			totalAtTick = b.progress.Total
 			select {
 			case batch = <-b.partialBatch:
 			default:
@@ -280,7 +291,51 @@ func (b *bulkInsert) recycle(batch *insertBatch) {
 	select {
 	case b.freeBatches <- batch:
 	default:
+		batch.dropBuffers()
 	}
+}
+
+// dropSpareBuffers frees the buffers of the recycled batches, for which no memory is reserved.
+func (b *bulkInsert) dropSpareBuffers() {
+	for range cap(b.freeBatches) {
+		select {
+		case batch := <-b.freeBatches:
+			b.recycle(batch) // Resetting an empty batch drops its buffers.
+		default:
+		}
+	}
+}
+
+// flush stores all commands that the reader has decoded, which releases their memory. Once storeAll
+// has taken the second nil, it has awaited the batch before the first.
+func (b *bulkInsert) flush() error {
+	for _, batch := range []*insertBatch{b.currentBatch, nil, nil} {
+		select {
+		case b.fullBatches <- batch:
+		case <-b.stopped:
+			return errStopped
+		}
+	}
+	b.dropSpareBuffers()
+	b.currentBatch = b.nextBatch()
+	return nil
+}
+
+// addCommand reserves the memory for a command, and adds it to the current batch.
+func (b *bulkInsert) addCommand(stream *bulkinsert.Reader, c bulkinsert.Command) error {
+	if err := b.memory.ReserveJSON(c.Text); err != nil {
+		return fmt.Errorf("command %d of the stream, byte %d: %w", c.Number, c.Offset, err)
+	}
+	if err := b.decode(stream, c); err != nil {
+		return err
+	}
+	if b.memory.FinishItem(&b.currentBatch.memory, b.currentBatch.memoryBytes()) {
+		return nil
+	}
+	if err := b.flush(); err != nil {
+		return err
+	}
+	return b.memory.AwaitBatch(&b.currentBatch.memory)
 }
 
 // add counts the first n commands of a batch as stored.
@@ -319,13 +374,15 @@ func (e *BulkInsertError) Unwrap() error { return e.err }
 // end of the stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) readBatches() {
 	defer close(b.fullBatches)
+	defer b.memory.Close()
 	b.currentBatch = b.nextBatch()
 	stream := bulkinsert.NewReader(b)
+	stream.Memory = b.memory
 	stream.SetCommandBytesMax(b.r.BodyBytesMax())
 	for {
 		command, err := stream.Next()
 		if err == nil {
-			err = b.decode(stream, command)
+			err = b.addCommand(stream, command)
 		}
 		if err == nil && !b.currentBatch.isFull() {
 			continue
@@ -374,7 +431,7 @@ func (b *bulkInsert) nextBatch() *insertBatch {
 	case batch := <-b.freeBatches:
 		return batch
 	default:
-		batch := newInsertBatch(b.batchCommandsMax)
+		batch := &insertBatch{commandsMax: b.batchCommandsMax, memory: backpressure.NewPeak(b.memory.Account())}
 		b.batches = append(b.batches, batch)
 		return batch
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -20,10 +21,11 @@ type insertBatch struct {
 
 	commands  []database.Command
 	positions []insertPosition // parallel to commands
-	// backing array for the puts in commands; never reallocated, because commands point into it
+	// backing array for the puts in commands; when it is full, a larger one takes the further puts
 	puts      []database.Put
 	data      []byte // backing buffer for the documents of puts
 	parser    jsondoc.Parser
+	memory    backpressure.Peak
 	sizeBytes int                 // total size of the commands
 	uploads   []*database.Uploads // attachment uploads, closed when the batch is stored or discarded
 }
@@ -64,15 +66,11 @@ func (k insertKind) progressCounter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
 
-// newInsertBatch returns an empty batch. Its data buffer is a quarter larger than
-// insertBatchBytesMax, because a batch is full only after the command that reaches the limit has
-// been added.
-func newInsertBatch(commandsMax int) *insertBatch {
-	return &insertBatch{
-		commandsMax: commandsMax,
-		puts:        make([]database.Put, 0, commandsMax),
-		data:        make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4),
-	}
+// memoryBytes estimates the memory of the batch until it is committed.
+func (b *insertBatch) memoryBytes() int64 {
+	const commandBytes = 512
+	n := int64(b.sizeBytes)
+	return n + database.CommitBytes(n) + int64(len(b.commands))*commandBytes
 }
 
 // isFull reports whether the batch has reached its count or size limit.
@@ -80,9 +78,10 @@ func (b *insertBatch) isFull() bool {
 	return len(b.commands) >= b.commandsMax || b.sizeBytes >= insertBatchBytesMax
 }
 
-// reset empties the batch and closes its uploads. It drops the data buffer if a huge document made
-// it grow.
+// reset empties the batch and closes its uploads. It drops the buffers if a huge document made them
+// grow, or if the stream has slowed down so that they were mostly unused.
 func (b *insertBatch) reset() {
+	isOversized := cap(b.data) > 2*insertBatchBytesMax || b.sizeBytes <= cap(b.data)/16
 	for _, u := range b.uploads {
 		u.Close()
 	}
@@ -92,8 +91,28 @@ func (b *insertBatch) reset() {
 	clear(b.positions)
 	clear(b.puts)
 	b.commands, b.positions, b.puts, b.data = b.commands[:0], b.positions[:0], b.puts[:0], b.data[:0]
-	if cap(b.data) > 2*insertBatchBytesMax {
-		b.data = make([]byte, 0, insertBatchBytesMax+insertBatchBytesMax/4)
+	if isOversized {
+		b.dropBuffers()
+	}
+	b.memory.Release()
+}
+
+// dropBuffers frees the buffers of an empty batch.
+func (b *insertBatch) dropBuffers() {
+	b.commands, b.positions, b.puts, b.data = nil, nil, nil, nil
+	b.parser = jsondoc.Parser{}
+}
+
+// prepareBuffers makes room for a put. It replaces full buffers instead of copying them, because
+// earlier commands point into them. The data buffer grows to a quarter more than insertBatchBytesMax,
+// because a batch is full only after the command that reaches the limit.
+func (b *insertBatch) prepareBuffers(textBytes int) {
+	const growth, dataBytesMax = 8, insertBatchBytesMax + insertBatchBytesMax/4
+	if len(b.puts) == cap(b.puts) {
+		b.puts = make([]database.Put, 0, min(growth*max(cap(b.puts), growth), b.commandsMax))
+	}
+	if cap(b.data)-len(b.data) < 2*textBytes && cap(b.data) < dataBytesMax && textBytes < dataBytesMax {
+		b.data = make([]byte, 0, min(max(growth*cap(b.data), 2*textBytes), dataBytesMax))
 	}
 }
 
@@ -152,6 +171,7 @@ func (b *bulkInsert) decodeObject(stream *bulkinsert.Reader, c bulkinsert.Comman
 // addPut adds a document put to the current batch.
 func (b *bulkInsert) addPut(c bulkinsert.Command, id string, document []byte) error {
 	batch := b.currentBatch
+	batch.prepareBuffers(len(document))
 	start := len(batch.data)
 	data, err := batch.parser.Append(batch.data, document)
 	if err != nil {
