@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bufio"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -79,6 +80,28 @@ func (c *Conn) Send(kind byte, body []byte) error {
 	return c.w.Flush()
 }
 
+// SendFrom is like Send for a body of n > 0 bytes, which it reads a frame at a time. After an error,
+// the connection is unusable.
+func (c *Conn) SendFrom(kind byte, body io.Reader, n int) error {
+	if n > MessageBytesMax {
+		return &MessageTooLargeError{Bytes: n}
+	}
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	c.wrote = true
+	for buf := make([]byte, min(n, frameBodyMax)); n > 0; {
+		part := buf[:min(n, len(buf))]
+		if _, err := io.ReadFull(body, part); err != nil {
+			return err
+		}
+		n -= len(part)
+		if err := writeFrame(c.w, kind, part, n); err != nil {
+			return err
+		}
+	}
+	return c.w.Flush()
+}
+
 // writeLocked is like Send, but does not flush. writeMu must be held.
 func (c *Conn) writeLocked(kind byte, body []byte) error {
 	c.wrote = true
@@ -94,11 +117,17 @@ func (c *Conn) Receive() (kind byte, body []byte, err error) {
 // ReceiveLimited is like Receive, but returns a *MessageTooLargeError instead of reading a message
 // of more than bytesMax bytes.
 func (c *Conn) ReceiveLimited(bytesMax int) (kind byte, body []byte, err error) {
+	return c.ReceiveTo(nil, bytesMax)
+}
+
+// ReceiveTo is like ReceiveLimited, but returns at most the last MiB of the message, and writes what
+// precedes that to head, unless head is nil.
+func (c *Conn) ReceiveTo(head io.Writer, bytesMax int) (kind byte, body []byte, err error) {
 	for {
 		if cap(c.buf) > bufferBytes {
 			c.buf = nil // do not retain the memory of one large message
 		}
-		kind, c.buf, err = readMessage(c.r, c.buf[:0], bytesMax)
+		kind, c.buf, err = readFrames(c.r, c.buf[:0], bytesMax, head)
 		if err != nil || kind != kindKeepalive {
 			return kind, c.buf, err
 		}

@@ -38,24 +38,27 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 	for {
 		part := body[:min(len(body), frameBodyMax)]
 		body = body[len(part):]
-		var header [frameHeaderBytes]byte
-		binary.BigEndian.PutUint32(header[:], uint32(len(part)))
-		header[frameKindOff] = kind
-		if len(body) > 0 {
-			header[frameFlagsOff] = flagMore
-		}
-		sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, part)
-		binary.BigEndian.PutUint32(header[frameChecksumOff:], sum)
-		if _, err := w.Write(header[:]); err != nil {
+		if err := writeFrame(w, kind, part, len(body)); err != nil || len(body) == 0 {
 			return err
-		}
-		if _, err := w.Write(part); err != nil {
-			return err
-		}
-		if len(body) == 0 {
-			return nil
 		}
 	}
+}
+
+// writeFrame writes a part of a message, of which remainingBytes follow in further frames.
+func writeFrame(w io.Writer, kind byte, part []byte, remainingBytes int) error {
+	var header [frameHeaderBytes]byte
+	binary.BigEndian.PutUint32(header[:], uint32(len(part)))
+	header[frameKindOff] = kind
+	if remainingBytes > 0 {
+		header[frameFlagsOff] = flagMore
+	}
+	sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, part)
+	binary.BigEndian.PutUint32(header[frameChecksumOff:], sum)
+	if _, err := w.Write(header[:]); err != nil {
+		return err
+	}
+	_, err := w.Write(part)
+	return err
 }
 
 // readMessage appends the next message to dst. dst grows one frame at a time, so a peer cannot
@@ -63,6 +66,12 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 // between two messages. Otherwise it is an error of kind fault.Invalid, a *MessageTooLargeError or
 // the error of r.
 func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte, err error) {
+	return readFrames(r, dst, bytesMax, nil)
+}
+
+// readFrames is like readMessage. If head is not nil, it gets all frames but the last instead of dst.
+func readFrames(r io.Reader, dst []byte, bytesMax int, head io.Writer) (kind byte, body []byte, err error) {
+	headBytes := 0
 	for first := true; ; first = false {
 		var header [frameHeaderBytes]byte
 		if _, err := io.ReadFull(r, header[:]); err != nil {
@@ -80,8 +89,8 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 			return 0, dst, invalidFrame("it is empty, but marked as continued")
 		case !first && header[frameKindOff] != kind:
 			return 0, dst, invalidFrame("a new message started before the previous one ended")
-		case len(dst)+size > bytesMax:
-			return 0, dst, &MessageTooLargeError{Bytes: len(dst) + size}
+		case headBytes+len(dst)+size > bytesMax:
+			return 0, dst, &MessageTooLargeError{Bytes: headBytes + len(dst) + size}
 		}
 		kind = header[frameKindOff]
 		start := len(dst)
@@ -98,6 +107,13 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		}
 		if !more {
 			return kind, dst, nil
+		}
+		if head != nil {
+			if _, err := head.Write(dst); err != nil {
+				return 0, dst, err
+			}
+			headBytes += len(dst)
+			dst = dst[:0]
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 )
 
@@ -14,6 +15,7 @@ type exporter struct {
 	*exchange
 	reader       externalReader
 	spans        sentSpans
+	memory       *sessionMemory
 	lastAck      externalAck // the latest acknowledgement
 	requestsSent int         // number of batches and offers (see sendOffer) sent
 	sentUpTo     int64       // etag at which the last batch ended
@@ -45,6 +47,9 @@ func (e *exporter) run(ctx context.Context) error {
 	if err := e.start(); err != nil {
 		return err
 	}
+	e.memory = e.set.newSessionMemory("outgoing external replication")
+	defer e.memory.close()
+	e.reader.bodyTx.Reserve = e.memory.reserveBody
 	e.spans = sentSpans{peer: e.remoteHello.Database + "/" + e.remoteHello.Tag, peerTraces: e.remoteHello.Traces}
 	defer e.spans.abort()
 	defer e.updatePeer(func(p *peer) { p.checkpoints = e.reader.pendingCheckpoints })
@@ -112,7 +117,13 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	if r.needsOffer() {
 		return 0, e.sendOffer(ctx)
 	}
+	defer e.memory.work.Release()
 	b, err := r.next()
+	for errors.Is(err, backpressure.ErrNoRoom) {
+		if err = e.memory.work.Wait(ctx); err == nil {
+			b, err = r.next()
+		}
+	}
 	if err != nil || b.Items == 0 {
 		return r.pause, err
 	}
@@ -120,10 +131,11 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	e.spans.add(&b)
 	e.unackedRows = append(e.unackedRows, int64(b.Items))
 	text := appendBatch(nil, &b)
+	b.items = nil
 	e.set.epochs.recordSentExternally(b.To.Own)
 	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.readUpTo, append(e.allowedContents, r.contents)
 	e.updatePeer(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
-	return 0, e.conn.Send(batchKind, text)
+	return 0, e.memory.send(e.conn, text, nil)
 }
 
 // recordProgress updates the destination's record, which the group shares. Only the safe position

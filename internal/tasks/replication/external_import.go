@@ -92,7 +92,7 @@ func (im *importer) run(ctx context.Context) error {
 			if next.kind == offerKind {
 				err = im.handleOffer(next.body, replicated)
 			} else {
-				err = im.applyBatch(ctx, next.body)
+				err = im.applyBatch(ctx, next)
 			}
 			im.ack.Answered, needsAck = im.ack.Answered+1, true
 		case <-changed:
@@ -163,7 +163,12 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 // isRestricted). It removes all holders but the sender's own group from the change vectors. It also
 // does not accept change vectors that name writes not yet received from this group's other replicas
 // (see store).
-func (im *importer) applyBatch(ctx context.Context, body []byte) error {
+func (im *importer) applyBatch(ctx context.Context, received message) error {
+	defer im.importMemory.work.Release()
+	body, err := im.importMemory.load(ctx, received.head, received.body)
+	if err != nil {
+		return err
+	}
 	h, items, err := decodeExternalBatch(body, im.inFlow)
 	if err != nil {
 		return err

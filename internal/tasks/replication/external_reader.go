@@ -7,11 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -24,9 +26,10 @@ import (
 // replica. Once the destination has everything that this replica had at a checkpoint, it also has
 // the other feeds up to the recorded positions, and any replica can resume from its own position.
 type externalReader struct {
-	set   *Set
-	flow  Flow
-	delay time.Duration
+	set    *Set
+	flow   Flow
+	delay  time.Duration
+	bodyTx docstore.MeteredTx // the current snapshot, for reading documents
 	// senderID and receiverID are the IDs under which change vectors list this group and the
 	// destination as holders, that is, as groups that have the change.
 	senderID, receiverID string
@@ -106,7 +109,13 @@ func (r *externalReader) next() (b batch, err error) {
 		if r.readUpTo < r.backlogEnd {
 			upto = r.offeredUpTo
 		}
+		from := r.readUpTo
+		r.bodyTx.Tx = tx
 		ended, err := r.collect(tx, &b, upto)
+		if errors.Is(err, backpressure.ErrNoRoom) {
+			r.readUpTo = from // Ending the batch here could split a transaction.
+			return err
+		}
 		if r.isAtEnd = ended && upto == last; errors.Is(err, errDelayed) {
 			err = nil
 		} else if !r.isAtEnd {
@@ -164,7 +173,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		if c.Etag <= r.resendUpTo || r.hasLostWrite(vector) {
 			receiverID = "" // resend even changes that list the destination as a holder
 		}
-		if item, ok, err = store.MakeExternalItem(tx, *c, r.senderID, receiverID); ok && len(item.Attachments) > 0 {
+		if item, ok, err = store.MakeExternalItem(&r.bodyTx, *c, r.senderID, receiverID); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
 		}
 		if !r.sendsOrigins {

@@ -6,11 +6,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
@@ -18,10 +20,11 @@ import (
 // dispatches each message to the exporter or the importer.
 type exchange struct {
 	agreement
-	set     *Set
-	session Session
-	conn    *transport.Conn
-	peer    *peer
+	set          *Set
+	session      Session
+	conn         *transport.Conn
+	peer         *peer
+	importMemory *sessionMemory
 	// rollbacks is peer.Rollbacks at the start of the session. If that count grows later, the
 	// progress of this session is obsolete and is not recorded.
 	rollbacks int
@@ -39,6 +42,7 @@ type exchange struct {
 type message struct {
 	kind byte
 	body []byte
+	head *backpressure.Spool // for a batch, the bytes before body
 }
 
 // externalAck is the only message that an importer sends. Answered, Stored and Safe are cumulative,
@@ -137,13 +141,15 @@ func (x *exchange) sendJSON(kind byte, v any) error {
 // a refusal by this side, run sends it to the other side before it closes the connection.
 func (x *exchange) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
+	x.importMemory = x.set.newSessionMemory("incoming external replication")
+	defer x.importMemory.close()
 	var wg sync.WaitGroup
 	readDone := make(chan struct{})
 	wg.Go(func() {
 		defer close(readDone)
 		fail(x.readLoop(ctx))
 		for { // Keep reading: closing with unread data could discard our refusal before the other side gets it.
-			if _, _, err := x.conn.ReceiveLimited(transport.MessageBytesMax); err != nil || !isLocalRefusal(context.Cause(ctx)) {
+			if _, _, err := x.conn.ReceiveTo(io.Discard, transport.MessageBytesMax); err != nil || !isLocalRefusal(context.Cause(ctx)) {
 				return
 			}
 		}
@@ -168,6 +174,9 @@ func (x *exchange) run(ctx context.Context) error {
 	}
 	_ = x.conn.Close()
 	wg.Wait()
+	for len(x.requests) > 0 {
+		(<-x.requests).head.Reset()
+	}
 	return err
 }
 
@@ -187,13 +196,13 @@ func (x *exchange) readLoop(ctx context.Context) error {
 	if x.inFlow != nil {
 		limit = transport.MessageBytesMax
 	}
+	head := x.importMemory.newSpool()
+	defer func() { head.Reset() }()
 	for ctx.Err() == nil {
-		kind, body, err := x.conn.ReceiveLimited(limit)
+		kind, body, err := x.receive(head, limit)
 		switch {
 		case err != nil:
 			return err
-		case kind != batchKind && len(body) > controlBytesMax:
-			return refusedf("a message of %d bytes is too long", len(body))
 		case kind == refuseKind:
 			return &RefusedError{Reason: sanitize(string(body)), Remote: true}
 		case kind == ackKind && x.outFlow != nil:
@@ -208,7 +217,8 @@ func (x *exchange) readLoop(ctx context.Context) error {
 			}
 		case (kind == batchKind || kind == offerKind) && x.inFlow != nil:
 			select {
-			case x.requests <- message{kind, bytes.Clone(body)}:
+			case x.requests <- message{kind: kind, body: bytes.Clone(body), head: head}:
+				head = x.importMemory.newSpool()
 			default:
 				return refusedf("more than %d batches were sent without an acknowledgment", inFlightMax)
 			}
@@ -216,12 +226,26 @@ func (x *exchange) readLoop(ctx context.Context) error {
 			if kind != chunkKind {
 				x.pendingContents.Add(-1)
 			}
-			sendOrDone(ctx, x.chunks, message{kind, bytes.Clone(body)})
+			sendOrDone(ctx, x.chunks, message{kind: kind, body: bytes.Clone(body)})
 		default:
 			return refusedf("a message of kind %d was not expected", kind)
 		}
 	}
 	return ctx.Err()
+}
+
+// receive returns the next message. The start of a batch remains in head.
+func (x *exchange) receive(head *backpressure.Spool, bytesMax int) (kind byte, body []byte, err error) {
+	kind, body, err = x.conn.ReceiveTo(head, bytesMax)
+	if err != nil || kind == batchKind {
+		return kind, body, err
+	}
+	defer head.Reset()
+	if n := head.Size() + int64(len(body)); n > controlBytesMax {
+		return 0, nil, refusedf("a message of %d bytes is too long", n)
+	}
+	body, err = joinMessage(head, body)
+	return kind, body, err
 }
 
 // sendOrDone sends v on a channel, or gives up when ctx is canceled.

@@ -30,9 +30,9 @@ func (s *session) feedStep(ctx context.Context) error {
 		}
 	}
 	start := s.set.opts.Now()
-	b, ok, err := r.next(s.peerKnown)
+	b, ok, err := s.nextBatch(ctx)
 	if err == nil && ok {
-		err = s.sendBatch(&b)
+		err = s.sendBatch(ctx, &b)
 	}
 	if paced {
 		// Charge the pacer only for the backlog's share of the batch, which is pacedItems of

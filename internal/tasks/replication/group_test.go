@@ -18,6 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spill"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
@@ -117,6 +119,7 @@ func (g *group) start(r *testReplica) {
 		Name: "db", Dir: "db", FS: r.fs, NodeTag: r.tag, DatabaseID: replicaID(g.idBase + r.index),
 		GroupID: replicaID(g.idBase + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(r.index))),
 		Logger: slog.New(slog.DiscardHandler), Encryption: encryption,
+		Memory: memory.NewBudget(memory.BudgetOptions{LimitBytes: 32 << 20, Spill: spill.NewDir(memfs.New(), "tmp")}),
 	})
 	if err != nil {
 		g.t.Fatal(err)

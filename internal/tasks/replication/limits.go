@@ -18,6 +18,10 @@ const (
 	// that a transaction of the source is applied atomically. Larger transactions are split.
 	transactionBytesMax = 16 << 20
 	transactionItemsMax = 64 << 10
+	// spooledBytesMin is the size from which a batch is sent from a spool; see sessionMemory.
+	spooledBytesMin = 2 * batchBytesMax
+	// sendCopies is the number of copies of a document that exist at one time while it is encoded.
+	sendCopies = 3
 	// inFlightMax limits the unacknowledged batches. With two, one is transferred while the other
 	// is applied.
 	inFlightMax = 2

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
@@ -169,6 +170,7 @@ type session struct {
 	*link
 	conn            *sealedConn
 	reader          reader
+	memory          *sessionMemory
 	spans           sentSpans
 	consumer        *database.Consumer
 	deliveredEtag   int64      // the receiver needs no more changes up to this etag, neither local nor relayed ones
@@ -235,6 +237,9 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	}
 	s.spans = sentSpans{peer: l.member.Tag, peerTraces: response.Traces}
 	defer s.spans.abort()
+	s.memory = l.set.newSessionMemory("replication to " + l.member.Tag)
+	defer s.memory.close()
+	s.reader.bodyTx.Reserve = s.memory.reserveBody
 	s.reader.refillState = l.set.opts.RefillState
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
@@ -307,7 +312,7 @@ func (s *session) run(ctx context.Context) error {
 		s.recordsPublished = s.set.external.nextPublish()
 		s.knownChanged = s.set.nextKnownChange()
 		s.reader.appliedTxVector = s.set.appliedTransactions()
-		b, ok, err := s.reader.next(s.peerKnown)
+		b, ok, err := s.nextBatch(ctx)
 		if err != nil {
 			return err
 		}
@@ -330,20 +335,56 @@ func (s *session) run(ctx context.Context) error {
 			s.sentLocalWrites = false
 			continue
 		}
-		if err := s.sendBatch(&b); err != nil {
+		if err := s.sendBatch(ctx, &b); err != nil {
 			return err
 		}
 	}
 }
 
-func (s *session) sendBatch(b *batch) error {
+// nextBatch is reader.next with the memory for large documents. If it has to wait, it reads the whole
+// batch again, because ending the batch early could split a transaction.
+func (s *session) nextBatch(ctx context.Context) (b batch, ok bool, err error) {
+	for {
+		before := s.reader
+		b, ok, err = s.reader.next(s.peerKnown)
+		if !ok {
+			s.memory.work.Release()
+		}
+		if !errors.Is(err, backpressure.ErrNoRoom) {
+			return b, ok, err
+		}
+		s.reader = before
+		if err := s.memory.work.Wait(ctx); err != nil {
+			return batch{}, false, err
+		}
+	}
+}
+
+// awaitEarlierBatches waits until only the batch that is being sent is unacknowledged. The receiver
+// reads nothing while it stores a batch or waits for memory, which could make a long write time out.
+func (s *session) awaitEarlierBatches(ctx context.Context) error {
+	for s.inFlight > 1 {
+		if err := s.await(ctx, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *session) sendBatch(ctx context.Context, b *batch) error {
 	if s.inFlight++; b.hasLocalWrites {
 		s.sentLocalWrites = true
 		s.updateState(func(st *LinkState) { st.LastWrite = s.set.opts.Now() })
 	}
 	s.spans.add(b)
 	s.set.epochs.recordSent(s.member.ReplicaID, b.To)
-	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
+	message := appendBatch(nil, b)
+	b.items = nil
+	if cap(s.reader.buffer) >= spooledBytesMin {
+		s.reader.buffer = nil
+	}
+	awaitReceiver := func() error { return s.awaitEarlierBatches(ctx) }
+	if err := s.memory.send(s.conn.Conn, s.conn.seal(batchKind, message), awaitReceiver); err != nil {
 		return s.preferRemoteError(err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/version"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -20,8 +21,10 @@ import (
 // replicas wait for relayDelay, because those replicas usually send them directly. After the delay,
 // the reader relays whatever the receiver still lacks.
 type reader struct {
-	db  *database.DB
-	now func() time.Time
+	db     *database.DB
+	now    func() time.Time
+	bodyTx docstore.MeteredTx // the current snapshot, for reading documents
+
 	// how far the feed has been read, for local writes (Own) and for relayed changes (Relayed)
 	readPos bundle.Position
 	// sentPos is the position at which the last batch ended. Skipping changes that the receiver
@@ -255,6 +258,7 @@ func (r *reader) collect(
 	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
 ) (ended bool, err error) {
 	store := r.db.Store()
+	r.bodyTx.Tx = tx
 	return appendChanges(store.Feed(tx, *at, bundle.ReplicatedKinds), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
@@ -267,7 +271,7 @@ func (r *reader) collect(
 		if r.isOldBuild && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
 			return item, false, nil
 		}
-		return store.MakeItem(tx, *c)
+		return store.MakeItem(&r.bodyTx, *c)
 	})
 }
 

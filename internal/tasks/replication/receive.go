@@ -66,13 +66,23 @@ func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) er
 		return err
 	}
 	s.epochs.awaitHandshakes(ctx)
+	m := s.newSessionMemory("replication from " + req.Tag)
+	defer m.close()
+	head := m.newSpool()
+	defer head.Reset()
 	for {
 		s.mentorTurn.setWaiting(r, s.opts.Now())
-		kind, body, err := conn.Receive()
+		kind, body, err := conn.ReceiveTo(head, transport.MessageBytesMax)
 		if err != nil {
 			return err
 		}
 		s.mentorTurn.setWaiting(r, time.Time{})
+		if body, err = m.load(ctx, head, body); err != nil {
+			return err
+		}
+		if body, err = conn.open(kind, body); err != nil {
+			return err
+		}
 		var response ack
 		switch kind {
 		case batchKind:
@@ -82,6 +92,7 @@ func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) er
 		default:
 			err = bundle.InvalidItem("unexpected message kind")
 		}
+		m.work.Release()
 		if err == nil {
 			err = sendJSON(conn, ackKind, response)
 		}

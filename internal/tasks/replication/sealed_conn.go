@@ -76,30 +76,41 @@ func (c *sealedConn) associatedData(side, kind byte, number uint64) []byte {
 
 // Send seals and sends a message.
 func (c *sealedConn) Send(kind byte, body []byte) error {
+	return c.Conn.Send(kind, c.seal(kind, body))
+}
+
+// seal returns the form in which to send the next message.
+func (c *sealedConn) seal(kind byte, body []byte) []byte {
 	if c.sendKeys == nil {
-		return c.Conn.Send(kind, body)
+		return body
 	}
 	var nonce [crypt.ExternalNonceBytes]byte
-	if _, err := rand.Read(nonce[:]); err != nil {
-		return err
-	}
+	_, _ = rand.Read(nonce[:]) // never fails
 	sealed := c.sendKeys.AppendValue(nil, body, &nonce, c.associatedData(c.localSide, kind, c.sent))
 	c.sent++
-	return c.Conn.Send(kind, sealed)
+	return sealed
 }
 
 // Receive waits for a message, and authenticates and decrypts it. Refusals are in plaintext,
 // because the refusing node may not have the key.
 func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
 	kind, body, err = c.Conn.Receive()
-	if err != nil || c.receiveKeys == nil || kind == refuseKind {
-		return kind, body, err
+	if err == nil {
+		body, err = c.open(kind, body)
+	}
+	return kind, body, err
+}
+
+// open authenticates and decrypts the next message.
+func (c *sealedConn) open(kind byte, body []byte) ([]byte, error) {
+	if c.receiveKeys == nil || kind == refuseKind {
+		return body, nil
 	}
 	plain, ok := c.receiveKeys.OpenValue(nil, body, c.associatedData(c.remoteSide, kind, c.received))
 	if c.received++; !ok {
-		return 0, nil, errKeyMismatch
+		return nil, errKeyMismatch
 	}
-	return kind, plain, nil
+	return plain, nil
 }
 
 // encodeHash returns h in the form used in a ContentRequest. That request is sent in plaintext, so

@@ -43,7 +43,7 @@ func (s *session) poll(ctx context.Context) (polled bool, err error) {
 	b.Complete = s.reader.sentInitialChanges
 	b.Refill = s.reader.sentRefill
 	b.hasLocalWrites = true // The log has sent them.
-	return true, s.sendBatch(&b)
+	return true, s.sendBatch(ctx, &b)
 }
 
 // detectStalledReceiver sets r.isReceiverStalled if the receiver of a strict database lacks writes
