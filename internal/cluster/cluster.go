@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/measure"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -67,6 +68,8 @@ type Options struct {
 	NodeURL string // URL of a node that has no log yet; may be empty until a SetNodeURL command
 
 	Encryption values.Encryption // encrypts (seals) the stored values of encrypted databases
+
+	Memory *memory.Budget // of the node; nil means no limit
 
 	CommandBytesMax int // size limit of one command; 0 means 128 MiB
 	SnapshotEvery   int // entries applied between snapshots; 0 means 1,024

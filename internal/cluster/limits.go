@@ -8,6 +8,10 @@ const (
 	reservedBytesMax = 256 << 10
 	// requestIDBytesMax limits the length of a request ID. A GUID has 36 bytes.
 	requestIDBytesMax = 256
+	// A command of at least reservedProposalBytesMin reserves proposalCopies times its size: it is encoded,
+	// sent to each follower, saved, decoded and applied.
+	reservedProposalBytesMin = 256 << 10
+	proposalCopies           = 8
 	// commandBytesDefault is the default of Options.CommandBytesMax. A larger command would block
 	// the log for too long.
 	commandBytesDefault = 128 << 20

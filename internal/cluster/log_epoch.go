@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -76,6 +77,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.AppliedIndex(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
 		OnStatusChange: c.onLeadershipChange, OnVote: c.onVote, DiskStalled: c.tickAndCheckDisk,
+		Memory: c.options.Memory.Open(memory.Holder{Kind: memory.Replication, Name: "Raft log"}),
 	})
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
@@ -122,6 +123,11 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 		return Result{}, err
 	}
 	defer pp.sealer.Close()
+	reservation, err := reserveProposal(ctx, p.Command, len(pp.data))
+	if err != nil {
+		return Result{}, &withdrawnError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
+	}
+	defer reservation.Release()
 	result, err := c.submit(ctx, p, pp)
 	if err != nil || pp.sealer == nil {
 		return result, cmp.Or(err, result.Err)
@@ -132,6 +138,18 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 	}
 	result.Outcome, result.Err = decrypted.Outcome, decrypted.Err
 	return result, result.Err
+}
+
+// reserveProposal reserves the memory of a large command from the proposer's account, since the Raft
+// loop cannot wait. A write set comes from a database's writer, which must not wait either.
+func reserveProposal(ctx context.Context, cmd state.Command, dataBytes int) (memory.Reservation, error) {
+	if _, isWriteSet := cmd.(values.AppendWriteSet); isWriteSet || dataBytes < reservedProposalBytesMin {
+		return memory.Reservation{}, nil
+	}
+	account := memory.FromContext(ctx)
+	reservation := account.NewReservation()
+	err := reservation.Grow(ctx, min(proposalCopies*int64(dataBytes), account.BytesMax()-account.HeldBytes()))
+	return reservation, err
 }
 
 // submit sends pp to the Raft loop and waits for its result. An error means that there is no

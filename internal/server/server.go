@@ -266,6 +266,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		SnapshotEvery: s.sizes.SnapshotEvery,
 		OnApplied:     o.OnApplied,
 		Intercept:     intercept,
+		Memory:        s.memory,
 		DiskStalled:   s.disk.StalledRecently, StallTimeout: s.disk.StallAfter(),
 	})
 	if err != nil {

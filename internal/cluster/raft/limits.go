@@ -26,6 +26,11 @@ const (
 	// uncommittedBytesDefault limits the uncommitted entries that a leader accumulates while it has
 	// no majority. Further proposals wait.
 	uncommittedBytesDefault = 256 << 20
+	// On a small node, those two defaults are 1/share of the most that a memory account can hold.
+	inflightShare    = 32
+	uncommittedShare = 16
+	// entryCopies estimates the memory for saving or applying an entry, as a multiple of its size.
+	entryCopies = 4
 	// checkpointEveryDefault is the number of entries applied between snapshots. Replaying that
 	// many entries takes milliseconds.
 	checkpointEveryDefault = 1024

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -46,10 +47,13 @@ type Options struct {
 	DurableIndex uint64
 
 	CheckpointEvery  int    // entries applied between snapshots; 0 means 1,024
-	InflightBytesMax uint64 // limit of the unacknowledged entries per follower; 0 means 64 MiB; at least 4 MiB
+	InflightBytesMax uint64 // limit of the unacknowledged entries per follower; 0 means up to 64 MiB; at least 4 MiB
 	// UncommittedBytesMax limits a leader's uncommitted entries; further proposals wait. 0 means
-	// 256 MiB.
+	// up to 256 MiB.
 	UncommittedBytesMax uint64
+	// Memory records the entries that are being saved or applied, so that other work waits for them. The
+	// log itself never waits. It may be nil.
+	Memory *memory.Account
 }
 
 // Log is this node's replica of the Raft log. It persists entries and the hard state, sends and
@@ -93,6 +97,7 @@ type Log struct {
 
 	inflightBytesMax    uint64
 	uncommittedBytesMax uint64
+	memory              memory.Reservation
 }
 
 // unsavedProposal is a proposal with the term in which the library accepted it.
@@ -120,10 +125,10 @@ func Open(o Options) (l *Log, err error) {
 		o.CheckpointEvery = checkpointEveryDefault
 	}
 	if o.InflightBytesMax == 0 {
-		o.InflightBytesMax = inflightBytesDefault
+		o.InflightBytesMax = uint64(min(max(o.Memory.BytesMax()/inflightShare, messageBytesMax), inflightBytesDefault))
 	}
 	if o.UncommittedBytesMax == 0 {
-		o.UncommittedBytesMax = uncommittedBytesDefault
+		o.UncommittedBytesMax = uint64(min(max(o.Memory.BytesMax()/uncommittedShare, messageBytesMax), uncommittedBytesDefault))
 	}
 	identity, _ := o.Store.Identity()
 	index := snap.GetMetadata().GetIndex()
@@ -135,6 +140,7 @@ func Open(o Options) (l *Log, err error) {
 		checkpointIndex: index, checkpointEvery: uint64(o.CheckpointEvery),
 		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},
 		inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
+		memory: o.Memory.NewReservation(),
 	}
 	if err := l.startNode(max(index, o.DurableIndex)); err != nil {
 		return nil, err

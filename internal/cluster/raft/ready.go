@@ -23,6 +23,8 @@ import (
 //
 // After an error, the library is ahead of the store and must be restarted.
 func (l *Log) handleReady(ready *raft.Ready) error {
+	l.memory.ForceGrow(entryCopies * (dataBytes(ready.Entries) + dataBytes(ready.CommittedEntries)))
+	defer l.memory.Release()
 	l.send(coalesce(ready.Messages), true)
 	if mutation.Is(mutation.AckBeforeDurable) {
 		l.send(ready.Messages, false)
@@ -38,6 +40,13 @@ func (l *Log) handleReady(ready *raft.Ready) error {
 	l.completeReads(ready.ReadStates)
 	l.node.Advance(*ready)
 	return l.takeCheckpoint()
+}
+
+func dataBytes(entries []*raftpb.Entry) (n int64) {
+	for _, e := range entries {
+		n += int64(len(e.GetData()))
+	}
+	return n
 }
 
 // send sends a subset of messages. If beforeSave is true, it sends the messages that may go out

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -84,6 +86,12 @@ func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 // database has applied. Afterwards it captures the cluster data, including any later transactions,
 // and lets the cluster discard them again.
 func (s *snapshot) write(ctx context.Context) error {
+	// The parts in flight are compressed, and together take about as much as one plain part.
+	buffers := backpressure.NewPeak(memory.FromContext(ctx))
+	defer buffers.Release()
+	if err := buffers.Raise(ctx, partPages*archive.PageBytes); err != nil {
+		return err
+	}
 	if err := s.copyIndexes(ctx); err != nil { // indexes first: an index must not be ahead of its documents
 		return err
 	}

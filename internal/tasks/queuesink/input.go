@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -122,6 +123,9 @@ func messageArgs(m *consume.Message) (jsondoc.Doc, error) {
 // isMessageFault reports whether err was caused by the message or its script rather than by the
 // node. Only such errors create dead letters.
 func isMessageFault(err error) bool {
+	if memory.IsBusy(err) {
+		return false
+	}
 	if _, limit := errors.AsType[*script.LimitError](err); limit {
 		return true
 	}

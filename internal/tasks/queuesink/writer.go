@@ -7,9 +7,12 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/quarantine"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -29,6 +32,14 @@ var errContended = fmt.Errorf("other writes keep changing what the script reads,
 // again. After a transaction that stored only some of the items, the next one takes at most twice
 // as many plus one, which avoids planning many items that would not be committed either.
 func (s *sink) store(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
+	// The scripts of a sink run concurrently, so each call has its own account.
+	account := s.DB.Memory().Open(memory.Holder{Kind: memory.Job, Database: s.DB.Name(), Name: "queue sink"})
+	defer account.Close()
+	ctx = memory.NewContext(ctx, account)
+	reserved := backpressure.NewPeak(account)
+	if err := reserved.Raise(ctx, storeBytes(items)); err != nil {
+		return total, 0, err
+	}
 	for itemsMax, attemptsWithoutProgress := len(items), 0; len(items) > 0; {
 		n, err := s.planAhead(ctx, items[:min(itemsMax, len(items))])
 		if err == nil {
@@ -154,4 +165,14 @@ func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string,
 		seen = vector.Etag(s.DB.Store().LastWriter()) > *firstWriteAfter
 	}
 	return receiptID, seen, err
+}
+
+// storeBytes estimates the memory for storing items: their messages, documents of the same size, and
+// the commit.
+func storeBytes(items []item) int64 {
+	var n int64
+	for i := range items {
+		n += int64(len(items[i].message.Body))
+	}
+	return 2*n + database.CommitBytes(min(n, transactionBytesMax))
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -60,6 +62,11 @@ func (c Copy) Run(ctx context.Context, p plan.RestorePath) (Result, error) {
 	for _, e := range p.Indexes {
 		run.addToTotal(e.Parts, e.Tail)
 	}
+	buffers := backpressure.NewPeak(memory.FromContext(ctx))
+	defer buffers.Release()
+	if err := buffers.Raise(ctx, min(run.counts.TotalBytes, concurrentFetchesMax*run.fileBytesMax)); err != nil {
+		return Result{}, err
+	}
 	var notes []string
 	// Write the indexes first. The data file of the documents is then the last file to get its
 	// final name, so its presence means that the restore is complete.
@@ -110,7 +117,8 @@ func RequiredBytes(p plan.RestorePath) (bytes int64) {
 // copier holds the state of one call to Copy.Run.
 type copier struct {
 	Copy
-	readers [concurrentFetchesMax]archive.PartReader
+	readers      [concurrentFetchesMax]archive.PartReader
+	fileBytesMax int64 // the size of the largest file to read
 
 	mu     sync.Mutex // guards counts, and serializes the calls to Copy.Progress
 	counts Progress
@@ -120,9 +128,11 @@ func (c *copier) addToTotal(parts []archive.Part, log []archive.LogFile) {
 	c.counts.TotalFiles += len(parts) + len(log)
 	for _, p := range parts {
 		c.counts.TotalBytes += p.Size
+		c.fileBytesMax = max(c.fileBytesMax, p.Size)
 	}
 	for _, f := range log {
 		c.counts.TotalBytes += f.Size
+		c.fileBytesMax = max(c.fileBytesMax, f.Size)
 	}
 }
 
