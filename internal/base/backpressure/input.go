@@ -26,6 +26,7 @@ type Input struct {
 // it calls flush, which must commit and release all batches, including the incomplete one.
 func NewInput(ctx context.Context, flush func() error) *Input {
 	account := memory.FromContext(ctx)
+	account.DisableTimeout() // A client cannot simply repeat a stream of which a part is stored.
 	return &Input{ctx: ctx, account: account, flush: flush, buffers: account.NewReservation(), item: NewPeak(account)}
 }
 

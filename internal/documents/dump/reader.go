@@ -18,6 +18,7 @@ type Item struct {
 	Ordinal int64       // index in the file, from 0, counting bad and skipped items too
 	At      Position    // start of the item's text
 	Doc     jsondoc.Doc // an object; valid until the next call to Next, so copy it to keep it
+	OwnsDoc bool        // Doc is large, and remains valid without a copy
 
 	// The remaining fields apply to files from other databases.
 
@@ -160,6 +161,7 @@ func (r *Reader) step() (Item, error) {
 	}
 	item, err = r.finish(item, err)
 	if cap(r.doc) > backpressure.SpillBytes {
+		item.OwnsDoc = len(item.Doc) > 0 && &item.Doc[0] == &r.doc[:1][0]
 		r.doc = nil // The memory of a large item ends with the item.
 	}
 	return item, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
@@ -165,6 +166,7 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 // (see store).
 func (im *importer) applyBatch(ctx context.Context, received message) error {
 	defer im.importMemory.work.Release()
+	ctx = memory.NewContext(ctx, im.importMemory.workAccount)
 	body, err := im.importMemory.load(ctx, received.head, received.body)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
@@ -378,6 +379,7 @@ func (s *session) sendBatch(ctx context.Context, b *batch) error {
 	}
 	s.spans.add(b)
 	s.set.epochs.recordSent(s.member.ReplicaID, b.To)
+	memory.CollectBefore(int64(len(b.items)))
 	message := appendBatch(nil, b)
 	b.items = nil
 	if cap(s.reader.buffer) >= spooledBytesMin {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -68,6 +69,7 @@ func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) er
 	s.epochs.awaitHandshakes(ctx)
 	m := s.newSessionMemory("replication from " + req.Tag)
 	defer m.close()
+	ctx = memory.NewContext(ctx, m.workAccount)
 	head := m.newSpool()
 	defer head.Reset()
 	for {

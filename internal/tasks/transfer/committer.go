@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
@@ -39,6 +40,7 @@ func startCommitter(ctx context.Context, imp *importer) *committer {
 			if b == nil {
 				continue
 			}
+			memory.CollectBefore(database.CommitBytes(int64(b.sizeBytes)))
 			c.err = c.commit(ctx, b)
 			b.entries = nil
 			b.memory.Release()

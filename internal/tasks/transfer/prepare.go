@@ -160,9 +160,13 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		e.guardID = e.id
 	}
 	flags := docstore.ParseFlags(stringField(meta, "@flags"))
+	data := doc // The writer strips a large document.
+	if !item.OwnsDoc || imp.transform != nil {
+		data = imp.stripper.Strip(doc)
+	}
 	cmd := &database.Restore{In: bundle.RestoredDocument{
 		Put: docstore.Put{
-			ID: e.id, Data: imp.stripper.Strip(doc), Source: version.Import, Separator: docstore.NoSeparator,
+			ID: e.id, Data: data, Source: version.Import, Separator: docstore.NoSeparator,
 			Restore: docstore.RestoreOptions{
 				At: parseTimeField(meta, "@last-modified"), SkipRevision: imp.options.SkipRevisionCreation,
 				HasRevisions: flags&docstore.HasRevisions != 0 && imp.file.Format() == dump.Dump &&
