@@ -52,11 +52,17 @@ func (f buildFixture) deleteIndex() {
 	}
 }
 
-// build builds the index, and returns the bytes that it has written to the journal.
+// build builds the index, and returns the bytes that it has written to the journal and the data file.
+// It flushes after each step, as a node does whose memory is small for the index.
 func (f buildFixture) build() int64 {
-	before := f.env.Stats().JournaledBytes
-	f.update()
-	return f.env.Stats().JournaledBytes - before
+	f.must(f.env.Flush())
+	before := f.env.Stats()
+	for isUpToDate := false; !isUpToDate; {
+		isUpToDate = f.step()
+		f.must(f.env.Flush())
+	}
+	after := f.env.Stats()
+	return after.JournaledBytes - before.JournaledBytes + after.FlushedBytes - before.FlushedBytes
 }
 
 func (f buildFixture) checkComplete(wantDuplicates int64) {
@@ -151,7 +157,8 @@ func TestBuild_StartsAgainAfterDamagedRun(t *testing.T) {
 func TestBuild_WritesLinearBytes(t *testing.T) {
 	t.Parallel()
 	tiertest.Medium(t)
-	small, large := newBuildFixture(t, 10_000, "users/").build(), newBuildFixture(t, 100_000, "users/").build()
+	small, large := newBuildFixture(t, 5000, "users/").build(), newBuildFixture(t, 50_000, "users/").build()
+	t.Logf("wrote %d and %d bytes", small, large)
 	if large > 11*small {
 		t.Errorf("ten times the documents take %d bytes instead of %d", large, small)
 	}
@@ -163,12 +170,7 @@ func BenchmarkBuild(b *testing.B) {
 			f := newBuildFixture(b, n, "users/")
 			b.ReportAllocs()
 			for b.Loop() {
-				f.must(f.env.Flush())
-				before := f.env.Stats().FlushedBytes
-				journaled := f.build()
-				f.must(f.env.Flush())
-				b.ReportMetric(float64(journaled)/1e6, "journal-MB")
-				b.ReportMetric(float64(f.env.Stats().FlushedBytes-before)/1e6, "data-MB")
+				b.ReportMetric(float64(f.build())/1e6, "written-MB")
 				b.StopTimer()
 				f.deleteIndex()
 				b.StartTimer()
