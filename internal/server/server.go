@@ -207,7 +207,11 @@ func Open(o Options) (*Server, error) {
 		s.sizes.JournalBytesMax = playground.JournalBytesMax
 	}
 	s.spill = spill.NewDir(s.fs, s.layout.spill())
-	s.memory = memory.NewBudget(memory.BudgetOptions{LimitBytes: memoryLimitBytes(o), Spill: s.spill})
+	budget := memory.BudgetOptions{LimitBytes: memoryLimitBytes(o)}
+	if !o.Config.RunInMemory { // Its files would take memory that no account holds.
+		budget.Spill = s.spill
+	}
+	s.memory = memory.NewBudget(budget)
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)

@@ -41,7 +41,7 @@ func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	if executor.MayBeIDPrefix(id) {
 		b.generatedPuts[id] = c
 	}
-	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil
+	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, reserveUncompressed(b.r, c.In.Data)
 }
 
 // decodeDelete decodes a DELETE of one document, or of all documents with an ID prefix.

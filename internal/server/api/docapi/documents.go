@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
 // getDocuments serves the three forms of GET docs: load by ID, list by ID prefix, and list all
@@ -293,6 +294,9 @@ func (h *handler) putDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	if err := reserveUncompressed(r, doc); err != nil {
+		return err
+	}
 	if r.Params.Has("collection") {
 		if doc, err = withCollection(doc, r.Params.Get("collection")); err != nil {
 			return err
@@ -318,6 +322,15 @@ func (h *handler) putDocument(r *web.Request) error {
 	}
 	r.Str(`}`)
 	return nil
+}
+
+// reserveUncompressed reserves for the commit of a document that is too large to be compressed. For
+// other documents that cost is only an estimate, which never gets a request refused.
+func reserveUncompressed(r *web.Request, doc jsondoc.Doc) error {
+	if len(doc) <= zdict.RawBytesMax {
+		return nil
+	}
+	return r.Reserve(database.CommitBytes(int64(len(doc))))
 }
 
 // deleteDocument deletes one document. It succeeds even if the document does not exist.

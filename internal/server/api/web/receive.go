@@ -160,7 +160,7 @@ func (r *Request) readSpooled(kind BodyKind, src io.Reader, chunk []byte) (_ []b
 	defer s.reset()
 	var meter jsondoc.Meter
 	for isComplete := false; ; {
-		if size := s.sizeBytes + int64(len(chunk)); size > r.BodyBytesMax() {
+		if size := s.Size() + int64(len(chunk)); size > r.BodyBytesMax() {
 			return nil, bodyTooLarge(size, r.BodyBytesMax())
 		}
 		meter.Add(chunk)
@@ -175,11 +175,11 @@ func (r *Request) readSpooled(kind BodyKind, src io.Reader, chunk []byte) (_ []b
 		}
 	}
 	r.BodyReader.Done()
-	size := bodySize{textBytes: s.sizeBytes, docBytes: meter.DocBytes(), parseBytes: meter.ParseBytes(), values: meter.Values()}
+	size := bodySize{textBytes: s.Size(), docBytes: meter.DocBytes(), parseBytes: meter.ParseBytes(), values: meter.Values()}
 	if err := r.reserve(kind.cost(size)); err != nil {
 		return nil, err
 	}
-	text := bytes.NewBuffer(bufpool.Get(int(s.sizeBytes)))
-	err = s.writeTo(text)
-	return text.Bytes(), err
+	text := bufpool.Get(int(s.Size()))[:s.Size()]
+	_, err = io.ReadFull(s.Reader(), text)
+	return text, err
 }
