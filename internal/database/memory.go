@@ -35,7 +35,7 @@ func (db *DB) Memory() *memory.Budget { return db.options.Memory }
 // ReadMemory is a storage.Reserver that uses the account in a context. It holds enough for the largest
 // document read so far and one copy of it. It is safe for concurrent use.
 type ReadMemory struct {
-	ctx context.Context
+	ctx context.Context //nolint:containedctx // Reads of storage take no context.
 
 	mu         sync.Mutex // not held while waiting for memory
 	valueBytes int64
@@ -45,12 +45,12 @@ type ReadMemory struct {
 // NewReadMemory returns a ReadMemory for the account in ctx. The caller must release it.
 func NewReadMemory(ctx context.Context) *ReadMemory { return &ReadMemory{ctx: ctx} }
 
-func (m *ReadMemory) ReserveValue(bytes int64) error {
+func (m *ReadMemory) ReserveValue(bytes int64) error { //nolint:revive // storage.Reserver documents it.
 	// A stored document must stay readable, even if a node with more memory has accepted it.
 	return m.growTo(&m.valueBytes, min(2*bytes, memory.FromContext(m.ctx).BytesMax()/2))
 }
 
-func (m *ReadMemory) ReservePages(totalBytes int64) error { return m.growTo(&m.pageBytes, totalBytes) }
+func (m *ReadMemory) ReservePages(totalBytes int64) error { return m.growTo(&m.pageBytes, totalBytes) } //nolint:revive // as above
 
 func (m *ReadMemory) growTo(heldBytes *int64, bytes int64) error {
 	m.mu.Lock()
@@ -102,7 +102,7 @@ func (db *DB) ViewContext(ctx context.Context, fn func(tx *storage.ReadTx) error
 // document, for example to list a new attachment, and only the writer finds that out. The writer must
 // not wait, so without room the command fails, and its caller waits and submits it again.
 type writeMemory struct {
-	ctx          context.Context
+	ctx          context.Context //nolint:containedctx // It belongs to the caller that waits for the command.
 	heldBytes    int64
 	missingBytes int64 // in the last run of the command
 }

@@ -100,7 +100,7 @@ func (db *DB) submit(ctx context.Context, cmd Command) error {
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
 	p.traits = traits
-	p.memory.ctx = ctx
+	p.memory.ctx = ctx //nolint:fatcontext // It is stored, not wrapped.
 	p.tracked = tracker != nil
 	db.startSpans(ctx, p)
 	isCommitter, err := db.queue.add(p)

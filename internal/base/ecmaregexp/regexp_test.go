@@ -49,7 +49,7 @@ func TestMatch(t *testing.T) {
 	f(`^[[:alpha:]].$`, "bc", "a]c")
 	f(`^[^]]+.$`, "bc", "a]c")
 
-	for _, pattern := range strings.Fields(`( ) [ \ a** a{2,1} [b-a] \1 \k<a> \p{Tea} \u12 \u{110000} (?=a)\z (?<a`) {
+	for pattern := range strings.FieldsSeq(`( ) [ \ a** a{2,1} [b-a] \1 \k<a> \p{Tea} \u12 \u{110000} (?=a)\z (?<a`) {
 		if ecmaregexp.IsValid(pattern, &budget{1e9}) {
 			t.Errorf("%s is valid", pattern)
 		}

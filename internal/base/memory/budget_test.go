@@ -17,10 +17,9 @@ import (
 
 const oneMiB = 1 << 20
 
-// withBudget runs test in virtual time. The work pool has 40 MiB, and the largest account 64.
-func withBudget(t *testing.T, test func(t *testing.T, b *memory.Budget)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(t, memory.NewBudget(memory.BudgetOptions{LimitBytes: 100 * oneMiB})) })
+// newBudget returns a budget whose work pool has 40 MiB, and whose largest account has 64.
+func newBudget() *memory.Budget {
+	return memory.NewBudget(memory.BudgetOptions{LimitBytes: 100 * oneMiB})
 }
 
 func hold(t *testing.T, b *memory.Budget, kind memory.Kind, mebibytes int64) *memory.Account {
@@ -42,7 +41,8 @@ func startGrow(ctx context.Context, a *memory.Account, mebibytes int64) <-chan e
 }
 
 func TestGrow_RefusesWhatCanNeverFit(t *testing.T) {
-	withBudget(t, func(t *testing.T, b *memory.Budget) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
 		a := hold(t, b, memory.Request, 64)
 		for _, n := range []int64{1, math.MaxInt64} {
 			if err := a.Grow(t.Context(), n); fault.Of(err) != fault.TooLarge {
@@ -55,7 +55,8 @@ func TestGrow_RefusesWhatCanNeverFit(t *testing.T) {
 func TestGrow_WaitsAccordingToKind(t *testing.T) {
 	f := func(kind memory.Kind, mebibytes int64, wantWait time.Duration, isWanted func(error) bool) {
 		t.Helper()
-		withBudget(t, func(t *testing.T, b *memory.Budget) {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBudget()
 			hold(t, b, memory.Job, 20)
 			hold(t, b, memory.Job, 20)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
@@ -77,7 +78,8 @@ func TestGrow_WaitsAccordingToKind(t *testing.T) {
 }
 
 func TestGrow_RefusesYoungerHolderOfDeadlock(t *testing.T) {
-	withBudget(t, func(t *testing.T, b *memory.Budget) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
 		older, younger := hold(t, b, memory.Job, 15), hold(t, b, memory.Job, 15)
 		youngerResult := startGrow(t.Context(), younger, 15)
 		olderResult := startGrow(t.Context(), older, 15)
@@ -92,7 +94,8 @@ func TestGrow_RefusesYoungerHolderOfDeadlock(t *testing.T) {
 }
 
 func TestGrow_DefersToEarlierWaiterOnlyForAWhile(t *testing.T) {
-	withBudget(t, func(t *testing.T, b *memory.Budget) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
 		hold(t, b, memory.Job, 20)
 		startGrow(t.Context(), hold(t, b, memory.Job, 0), 30)
 		start := time.Now()
@@ -106,7 +109,8 @@ func TestGrow_DefersToEarlierWaiterOnlyForAWhile(t *testing.T) {
 // Jobs have no timeout, so synctest fails this test if any of them wait for each other.
 func TestGrow_RandomJobsCompleteWithinTheLimit(t *testing.T) {
 	for seed := range uint64(50) {
-		withBudget(t, func(t *testing.T, b *memory.Budget) {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBudget()
 			var allocated atomic.Int64
 			attempt := func(random *rand.Rand) bool {
 				a := b.Open(memory.Holder{Kind: memory.Job})

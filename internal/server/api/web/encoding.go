@@ -96,7 +96,7 @@ type decompressingReader struct {
 	decoder    io.Reader
 	err        error
 
-	ctx    context.Context
+	ctx    context.Context //nolint:containedctx // Read takes no context.
 	window memory.Reservation
 }
 

@@ -14,7 +14,7 @@ import (
 // holds nothing that others wait for. Only without a usable disk does it take work memory.
 type spool struct {
 	*backpressure.Spool
-	ctx      context.Context
+	ctx      context.Context //nolint:containedctx // A response is written without a context.
 	transfer *memory.Account
 	overflow memory.Reservation
 }
