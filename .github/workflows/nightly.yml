@@ -15,7 +15,7 @@ jobs:
     container:
       image: ${{ matrix.part == 'operations' && 'buildpack-deps:bookworm' || '' }}
       options: --privileged
-    timeout-minutes: 60
+    timeout-minutes: ${{ matrix.part == 'limits' && 240 || 60 }}
     strategy:
       fail-fast: false
       matrix:
@@ -46,6 +46,7 @@ jobs:
           - studio
           - variants
           - words32
+          - limits
           - small
           - sdcard
           - arm

@@ -133,7 +133,7 @@ func routesWithoutSample() map[string]string {
 			POST /admin/timeseries/config, PUT /admin/timeseries/policy, DELETE /admin/timeseries/policy`,
 		"they change no replicated data": `
 			POST /operations/kill, POST /debug/queries/kill, PATCH /queries/test, DELETE /queries/test,
-			POST /schema-validation/validate,
+			POST /schema-validation/validate, DELETE /admin/quarantine,
 			POST /admin/connection-strings/test, POST /admin/backups/test, POST /admin/backups/drill,
 			POST /admin/backups/verify, POST /admin/backup/database, POST /admin/backup,
 			POST /admin/pull-replication/generate-certificate, POST /subscriptions/drop, POST /subscriptions/try,
