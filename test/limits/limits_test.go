@@ -179,7 +179,10 @@ func (n *node) runRound(t *testing.T, c *testCase, count int, body string) map[i
 	for _, r := range responses {
 		statuses[r.status]++
 		// A playground cuts off a response at its time limit.
-		isFailure := r.status == 0 && !n.isPlayground || r.status >= 500 && !c.isGenerated
+		isCutOff := r.status == 0 && !n.isPlayground
+		// A script that exceeds its own limit gets 500, like any script that fails.
+		isScriptLimit := strings.Contains(r.start, "script stopped: over the limit")
+		isFailure := isCutOff || r.status >= 500 && !c.isGenerated && !isScriptLimit
 		if r.status/100 == 2 {
 			served++
 		} else if isFailure && statuses[r.status] == 1 {

@@ -78,10 +78,16 @@ func TestMemory_LargeWorkWaitsAndSmallWorkDoesNot(t *testing.T) {
 func TestMemory_RefusesBodyThatExpandsBeyondTheLimit(t *testing.T) {
 	t.Parallel()
 	n := startSmallNode(t)
-	got := n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.DocsPath, `{"Ids":[`+strings.Repeat(`"",`, 250_000)+`""]}`)
+	got := n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.DocsPath, `{"Ids":[`+strings.Repeat(`"",`, 400_000)+`""]}`)
 	if !strings.Contains(got.Body, "Memory.LimitInMb") {
 		t.Errorf("the error does not name the limit: %s", got.Body)
 	}
+}
+
+func TestMemory_ServesRequestWhoseEstimateExceedsTheLimit(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--Memory.LimitInMb=64")
+	n.Want(http.StatusOK, "POST", apitest.DocsPath, `{"Ids":[`+strings.Repeat(`"",`, 110_000)+`""]}`)
 }
 
 func TestMemory_SpooledDataIsUnchanged(t *testing.T) {

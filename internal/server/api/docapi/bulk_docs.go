@@ -73,7 +73,7 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Reserve(commandsBytes(body)); err != nil {
+	if err := r.ReserveEstimate(commandsBytes(body)); err != nil {
 		return err
 	}
 	mode, err := web.StringField(body, "TransactionMode")
@@ -175,17 +175,24 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) {
 }
 
 // commandsBytes estimates the memory of a batch's commands and results, apart from its documents.
-func commandsBytes(body jsondoc.Value) (n int64) {
+func commandsBytes(body jsondoc.Value) (minBytes, maxBytes int64) {
 	list, _ := body.Field("Commands")
 	for command := range list.Items() {
-		n += commandBytes
+		count, listBytes := int64(1), int64(0)
 		if size := int64(len(command.Raw())); size > commandBytes {
 			document, _ := command.Field("Document")
 			ids, _ := command.Field("Ids")
-			n += commandTextFactor*(size-int64(len(document.Raw()))) + int64(ids.Len())*commandBytes
+			count += int64(ids.Len())
+			listBytes = size - int64(len(document.Raw()))
+		}
+		maxBytes += count*commandBytes + commandTextFactor*listBytes
+		if kind, _ := command.Field("Type"); string(kind.Raw()) == `"DELETE"` {
+			minBytes += deleteBytesMin
+		} else {
+			minBytes += count*commandBytesMin + listBytes
 		}
 	}
-	return n
+	return minBytes, maxBytes
 }
 
 // decodeCommands decodes the entries of the property Commands.

@@ -8,6 +8,9 @@ const (
 	// share of pages. Lists inside a command take commandTextFactor times their text.
 	commandBytes      = 1024
 	commandTextFactor = 3
+	// The least that a command and a delete take. Only these amounts can get a batch refused.
+	commandBytesMin = 704
+	deleteBytesMin  = 288
 	// mapEntryBytes is the memory of an entry in a set of strings, without its text.
 	mapEntryBytes = 64
 	// leaseSecondsDefault is the default lifetime of a snapshot. It is enough for a few loads and a

@@ -10,6 +10,8 @@ const (
 	// LoadedDocumentBytes is the memory of a LoadedDocument in a list, with its strings but without
 	// its body.
 	LoadedDocumentBytes = 384
+	// missingDocumentBytes is that memory without the strings.
+	missingDocumentBytes = 208
 	// keptBytesMax limits the bodies that a Loader keeps. It covers the usual loads of a session.
 	keptBytesMax = 2 << 20
 )
@@ -75,12 +77,17 @@ func (l *Loader) Load(key string) (LoadedDocument, error) {
 
 // LoadAll looks up a document for each key.
 func (l *Loader) LoadAll(keys []string) (_ []LoadedDocument, err error) {
-	if err := l.request.Reserve(int64(len(keys)) * LoadedDocumentBytes); err != nil {
+	count := int64(len(keys))
+	if err := l.request.ReserveEstimate(count*missingDocumentBytes, count*LoadedDocumentBytes); err != nil {
 		return nil, err
 	}
 	loaded := make([]LoadedDocument, len(keys))
 	for i, key := range keys {
-		if loaded[i], err = l.load(key); err != nil {
+		loaded[i], err = l.load(key)
+		if err == nil {
+			err = l.request.Reserve(int64(len(loaded[i].Doc.ChangeVector)))
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

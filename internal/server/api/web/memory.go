@@ -49,6 +49,12 @@ func (m *requestMemory) transferAccount() *memory.Account {
 // Reserve reserves n more bytes until the handler returns. It may wait.
 func (r *Request) Reserve(n int64) error { return r.reserve(n, 0) }
 
+// ReserveEstimate is like Reserve for work that takes between minBytes and maxBytes. It reserves
+// maxBytes, or enough to run alone. Only minBytes can make the request too large.
+func (r *Request) ReserveEstimate(minBytes, maxBytes int64) error {
+	return r.reserve(minBytes, maxBytes-minBytes)
+}
+
 // TryReserve is like Reserve, but never waits. It reports whether there was room.
 func (r *Request) TryReserve(n int64) bool {
 	m := r.openMemory()
