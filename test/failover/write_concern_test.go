@@ -133,7 +133,7 @@ func routesWithoutSample() map[string]string {
 			POST /admin/timeseries/config, PUT /admin/timeseries/policy, DELETE /admin/timeseries/policy`,
 		"they change no replicated data": `
 			POST /operations/kill, POST /debug/queries/kill, PATCH /queries/test, DELETE /queries/test,
-			POST /schema-validation/validate, DELETE /admin/quarantine,
+			POST /schema-validation/validate,
 			POST /admin/connection-strings/test, POST /admin/backups/test, POST /admin/backups/drill,
 			POST /admin/backups/verify, POST /admin/backup/database, POST /admin/backup,
 			POST /admin/pull-replication/generate-certificate, POST /subscriptions/drop, POST /subscriptions/try,
@@ -147,7 +147,7 @@ func routesWithoutSample() map[string]string {
 // no documents, and therefore need no writeSample.
 const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
-	/admin/alerts/
+	/admin/alerts/ /admin/quarantine
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
 	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session
 	/monitoring/snmp/bulk`
