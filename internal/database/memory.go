@@ -45,12 +45,14 @@ type ReadMemory struct {
 // NewReadMemory returns a ReadMemory for the account in ctx. The caller must release it.
 func NewReadMemory(ctx context.Context) *ReadMemory { return &ReadMemory{ctx: ctx} }
 
-func (m *ReadMemory) ReserveValue(bytes int64) error { //nolint:revive // storage.Reserver documents it.
+// ReserveValue implements storage.Reserver.
+func (m *ReadMemory) ReserveValue(bytes int64) error {
 	// A stored document must stay readable, even if a node with more memory has accepted it.
 	return m.growTo(&m.valueBytes, min(2*bytes, memory.FromContext(m.ctx).BytesMax()/2))
 }
 
-func (m *ReadMemory) ReservePages(totalBytes int64) error { return m.growTo(&m.pageBytes, totalBytes) } //nolint:revive // as above
+// ReservePages implements storage.Reserver.
+func (m *ReadMemory) ReservePages(totalBytes int64) error { return m.growTo(&m.pageBytes, totalBytes) }
 
 func (m *ReadMemory) growTo(heldBytes *int64, bytes int64) error {
 	m.mu.Lock()

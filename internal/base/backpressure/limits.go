@@ -4,7 +4,7 @@ import "time"
 
 const (
 	// peakSixteenths caps a Peak, as a share of Account.BytesMax. Two such accounts do not fit into one
-	// pool, so more would exclude nobody else, and the rest remains for scripts.
+	// pool, so the holder already runs alone. The rest of the account remains for scripts.
 	peakSixteenths = 9
 	// retryPause is the time after which a Peak that was refused asks again.
 	retryPause = 100 * time.Millisecond

@@ -82,13 +82,14 @@ func (a *Account) growOrEnqueue(n int64) (*waiter, error) {
 	}
 	a.budget.waits++
 	w := &waiter{account: a, bytes: n, result: make(chan error, 1)}
+	w.overdueAfter = time.Duration(1+a.pool.victims()) * overtakeAfter
 	a.pool.enqueue(w)
 	a.pool.update()
 	return w, nil
 }
 
 func (a *Account) wait(ctx context.Context, w *waiter) error {
-	overdue := time.After(overtakeAfter)
+	overdue := time.After(w.overdueAfter)
 	var timeout <-chan time.Time
 	if a.holder.Kind == Replication {
 		overdue = time.After(overdrawAfter)

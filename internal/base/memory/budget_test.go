@@ -108,7 +108,7 @@ func TestGrow_DefersToEarlierWaiterOnlyForAWhile(t *testing.T) {
 
 // Jobs have no timeout, so synctest fails this test if any of them wait for each other.
 func TestGrow_RandomJobsCompleteWithinTheLimit(t *testing.T) {
-	for seed := range uint64(50) {
+	for seed := range uint64(400) {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBudget()
 			var allocated atomic.Int64
@@ -129,10 +129,15 @@ func TestGrow_RandomJobsCompleteWithinTheLimit(t *testing.T) {
 				}
 				return true
 			}
+			start := time.Now()
 			var jobs sync.WaitGroup
 			for job := range uint64(12) {
 				jobs.Go(func() {
 					for !attempt(rand.New(rand.NewPCG(seed, job))) {
+						if time.Since(start) > 10*time.Minute {
+							t.Errorf("seed %d: job %d is refused again and again: %v", seed, job, b.Stats().Holders)
+							return
+						}
 						<-time.After(time.Millisecond)
 					}
 				})
@@ -143,4 +148,17 @@ func TestGrow_RandomJobsCompleteWithinTheLimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestGrow_BreaksDeadlockWhileAnotherHolderCanContinue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
+		older, younger := hold(t, b, memory.Job, 15), hold(t, b, memory.Job, 15)
+		startGrow(t.Context(), older, 15)
+		startGrow(t.Context(), hold(t, b, memory.Job, 1), 2)
+		start := time.Now()
+		if err := younger.Grow(t.Context(), 15*oneMiB); !memory.IsBusy(err) || time.Since(start) > 0 {
+			t.Errorf("got %v after %v, want a BusyError at once", err, time.Since(start))
+		}
+	})
 }

@@ -3,6 +3,7 @@ package memory
 import (
 	"cmp"
 	"slices"
+	"time"
 )
 
 // A pool is a share of a Budget, with the accounts that wait for it. Budget.mu guards it.
@@ -26,8 +27,10 @@ type waiter struct {
 	account *Account
 	bytes   int64
 	// isOverdue is set once the waiter no longer defers to others; see pool.canGrant.
-	isOverdue bool
-	result    chan error // buffered
+	isOverdue    bool
+	overdueAfter time.Duration
+	victims      int        // the younger accounts that were refused because of a deadlock with this one
+	result       chan error // buffered
 }
 
 func newPool(bytes int64) *pool {
@@ -67,10 +70,14 @@ func (p *pool) fitsNow(a *Account, n int64) bool {
 // An account that is about to become large defers to earlier waiters, so that a stream of such
 // accounts cannot starve a larger one. It does so only until it is overdue, because the earlier
 // waiter may itself depend on a holder that takes long.
+//
+// After a deadlock, new jobs defer even if they are small, and each victim extends the delay.
+// Otherwise, jobs that retry could take back what they had to release, and none would complete.
 func (p *pool) canGrant(w *waiter, isBehind bool) bool {
 	a := w.account
 	becomesLarge := a.heldBytes <= smallAccountBytes && a.heldBytes+w.bytes > smallAccountBytes
-	if isBehind && becomesLarge && !w.isOverdue && a.holder.Kind != Replication {
+	isNewJob := a.holder.Kind == Job && a.heldBytes == 0
+	if isBehind && !w.isOverdue && a.holder.Kind != Replication && (becomesLarge || isNewJob && p.victims() > 0) {
 		return false
 	}
 	return p.fitsNow(a, w.bytes)
@@ -125,33 +132,51 @@ func (p *pool) grant() {
 	}
 }
 
-// breakDeadlocks refuses waiters until one of those that hold memory can continue, at the latest
-// when all running accounts have ended. That waiter then either ends or waits again, which repeats
-// this check, so holders never wait for each other. As in the wait-die scheme (Rosenkrantz et al.,
-// 1978), the youngest is refused, and the oldest always completes.
-func (p *pool) breakDeadlocks() {
+// deadlocked returns the waiters that hold memory and cannot continue even after all other accounts
+// have ended, oldest first.
+func (p *pool) deadlocked() []*waiter {
+	// Replication always continues; see canOverdraw.
+	blocked := slices.DeleteFunc(slices.Clone(p.waiters), func(w *waiter) bool {
+		return w.account.heldBytes == 0 || w.account.holder.Kind == Replication
+	})
 	for {
-		var holders []*waiter
 		var blockedBytes int64
-		for _, w := range p.waiters {
-			// Replication always continues; see canOverdraw.
-			if w.account.heldBytes == 0 || w.account.holder.Kind == Replication {
-				continue
-			}
-			if len(holders) == 0 || holders[len(holders)-1].account != w.account {
+		for i, w := range blocked {
+			if i == 0 || blocked[i-1].account != w.account {
 				blockedBytes += p.charge(w.account.heldBytes)
 			}
-			holders = append(holders, w)
 		}
-		canContinue := func(w *waiter) bool {
+		count := len(blocked)
+		blocked = slices.DeleteFunc(blocked, func(w *waiter) bool {
 			return p.fits(w.account, w.bytes, blockedBytes-p.charge(w.account.heldBytes))
+		})
+		if len(blocked) == count {
+			return blocked
 		}
-		if len(holders) == 0 || slices.ContainsFunc(holders, canContinue) {
-			return
-		}
-		youngest := holders[len(holders)-1]
-		p.finish(slices.Index(p.waiters, youngest), youngest.account.busyErrorLocked(youngest.bytes))
 	}
+}
+
+// breakDeadlocks refuses waiters until none wait for each other. As in the wait-die scheme
+// (Rosenkrantz et al., 1978), the youngest is refused. Small accounts come last, because they free little.
+func (p *pool) breakDeadlocks() {
+	for blocked := p.deadlocked(); len(blocked) > 0; blocked = p.deadlocked() {
+		victim := blocked[len(blocked)-1]
+		for _, w := range blocked[1:] {
+			if w.account.heldBytes > smallAccountBytes {
+				victim = w
+			}
+		}
+		blocked[0].victims++
+		p.finish(slices.Index(p.waiters, victim), victim.account.busyErrorLocked(victim.bytes))
+	}
+}
+
+// victims returns the highest number of accounts that were refused for the sake of one waiter.
+func (p *pool) victims() (n int) {
+	for _, w := range p.waiters {
+		n = max(n, w.victims)
+	}
+	return n
 }
 
 // update must follow each change that can affect the waiters.

@@ -84,7 +84,8 @@ func (f *File) Write(p []byte) (written int, err error) {
 	return written, nil
 }
 
-func (f *File) ReadAt(p []byte, offset int64) (int, error) { //nolint:revive // io.ReaderAt documents it.
+// ReadAt implements io.ReaderAt.
+func (f *File) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := f.file.ReadAt(p, offset)
 	if n > 0 {
 		f.keyStreamAt(offset).XORKeyStream(p[:n], p[:n])

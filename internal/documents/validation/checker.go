@@ -56,7 +56,8 @@ type result struct {
 	evaluated entrySet
 }
 
-// An entrySet has a bit for each entry of an array or object. It is nil if nobody needs it.
+// An entrySet has a bit for each entry of an array or object. It is nil unless an enclosing schema
+// has unevaluatedItems or unevaluatedProperties.
 type entrySet []uint64
 
 func (s entrySet) add(i int) {

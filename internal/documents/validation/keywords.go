@@ -66,7 +66,7 @@ var keywords = map[string]keyword{
 	"dependentSchemas":      {since: 2019, holds: namedSchemas, appliesTo: "object"},
 }
 
-// annotations are the keywords that nobody expects to reject a document.
+// annotations lists the keywords that only describe a schema, and so get no warning.
 var annotations = []string{
 	"$schema", "$id", "id", "$anchor", "$dynamicAnchor", "$recursiveAnchor", "$vocabulary", "$comment",
 	"title", "description", "default", "examples", "example", "deprecated", "readOnly", "writeOnly",

@@ -87,8 +87,8 @@ func (r *Request) ReleaseExpected() {
 	}
 }
 
-// ReleaseReserved releases the memory of the body and of Reserve. A handler calls it if it goes on
-// for long without needing them.
+// ReleaseReserved releases the memory of the body and of Reserve. A long-running handler calls it
+// once it no longer needs that memory.
 func (r *Request) ReleaseReserved() {
 	if m := r.memory; m != nil {
 		m.reservation.Release()

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// A large body is received without work memory, so that a slow client delays nobody. The request then
-// reserves what the whole body will take, in one call.
+// A large body is received without work memory, so that a slow client does not block other requests.
+// The request then reserves what the whole body will take, in one call.
 
 // A BodyKind says what a handler makes of a JSON body, which decides how much memory that takes.
 type BodyKind int
