@@ -65,7 +65,9 @@ jobs:
       - name: Install the servers that the ETL tests start
         if: matrix.part == 'etl'
         run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server rabbitmq-server kcat
-      - if: matrix.part != 'packages' && matrix.part != 'soak'
+      - if: matrix.part != 'packages' && matrix.part != 'soak' && matrix.part != 'limits'
         run: make deep PARTS=${{ matrix.part }}
       - if: matrix.part == 'packages' || matrix.part == 'soak'
         run: sudo env "PATH=$PATH" make deep PARTS=${{ matrix.part }}
+      - if: matrix.part == 'limits'
+        run: sudo env "PATH=$PATH" CGROUP=/sys/fs/cgroup make deep PARTS=limits

@@ -22,11 +22,11 @@ func newCgroup(t *testing.T, limitBytes int64) cgroup {
 		parent = filepath.Join("/sys/fs/cgroup/memory", string(m[1]))
 	}
 	if parent == "" {
-		t.Skip("set CGROUP to a cgroup whose children have the memory controller")
+		t.Fatal("set CGROUP to a cgroup whose children have the memory controller")
 	}
 	dir, err := os.MkdirTemp(parent, "rookery-limits-") //nolint:usetesting // the parent matters
 	if err != nil {
-		t.Skipf("cannot create a cgroup: %v", err)
+		t.Fatalf("cannot create a cgroup: %v", err)
 	}
 	t.Cleanup(func() { _ = os.Remove(dir) })
 	set := func(name string, value int64) error {
