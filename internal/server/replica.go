@@ -313,6 +313,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 		RefillState:   func() replication.RefillState { return r.Refill.State(r.isPromotable(s)) },
 		OnSourceState: func(source replication.RefillState) error { return r.Refill.Update(source, r.isPromotable(s)) },
 		OnCaughtUp: func(from replication.Member) {
+			r.clusterTx.MarkFilled()
 			r.initialSync.add(from.Tag)
 			r.promoteWithoutObserver(s, from)
 		},

@@ -3,13 +3,16 @@ package simulation_test
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -141,5 +144,31 @@ func TestStrict_ContinuesWithoutLostWritesAfterTwoSwitches(t *testing.T) {
 			sim.must("switch twice", errors.Join(toggleMode(c), toggleMode(c)))
 		})
 		sim.checkStrictService(survivor)
+	})
+}
+
+// The sole replica removes a time series, and keeps no record of that. When a second replica is
+// added, the log still has the write set that created the series.
+func TestStrict_NewReplicaOmitsWhatSoleReplicaRemoved(t *testing.T) {
+	simulate(t, func(sim *simulation) {
+		sim.formStrictCluster(1)
+		sim.startJobs(1)
+		ctx, sole := sim.t.Context(), sim.nodes[0].current()
+		d, _ := sole.Cluster().State().Database(dbName)
+		defer sole.Cluster().HoldTransactions(d.ID)()
+		retention := triggers[slices.IndexFunc(triggers, func(t trigger) bool { return t.name == retentionTrigger })]
+		sim.withClient(sim.nodes[0], 1, sim.rand, func(c *client) {
+			sim.must("append", c.updateOwned(retention, true))
+			sim.must("switch", toggleMode(c))
+		})
+		sleep(5 * time.Second)
+
+		added := sim.addNode()
+		added.start()
+		_, err := sole.Membership().ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: added.address}})
+		sim.must("add a node", err)
+		_, err = sole.Cluster().Propose(ctx, cluster.Proposal{Command: state.AddReplica{Name: dbName, Tag: "B"}})
+		sim.must("add a replica", err)
+		sim.checkData(2)
 	})
 }

@@ -308,6 +308,7 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 	if !ok || record.ID != rep.Record.ID {
 		record = rep.Record
 	}
+	isFilling := !rep.isFilled.Load() && slices.Contains(record.Topology.Promotables, rep.service.cluster.Tag())
 	err = rep.service.cluster.ViewValuesOf(record, func(v *values.View) error {
 		batchBytes := 0
 		for t, err := range v.Pending(after) {
@@ -317,6 +318,10 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 			}
 			if err != nil {
 				return err
+			}
+			if set, ok := cmd.(*database.ApplyWriteSet); ok && isFilling {
+				set.Base = changevector.Merge(set.Base, set.Written)
+				set.AllowGap = false
 			}
 			commands, after = append(commands, cmd), t.Index
 			if batchBytes += cmd.SizeBytes(); batchBytes >= applyBatchBytesMax || len(commands) == applyBatchTransactionsMax {
@@ -339,6 +344,11 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 	})
 	return commands, more, err
 }
+
+// MarkFilled records that replication has delivered all changes of another replica. Until then, a
+// promotable waits for replication to deliver each write set. The other replicas may have removed its
+// data before this one joined, and then kept no record of that.
+func (rep *Replica) MarkFilled() { rep.isFilled.Store(true) }
 
 // withoutOthersWrites returns t without its documents if another node was the sole replica when t was
 // proposed, and still has the database. That node has kept no tombstones or removal records for peers,
