@@ -113,9 +113,9 @@ small: ## the storage suite, and a node under load, within SMALL_MIB of memory
 	done
 
 .PHONY: limits
-limits: build ## large and concurrent requests to every route, in a cgroup of LIMITS_MIB below CGROUP; RUN selects cases
+limits: build ## large and concurrent requests to every route, in a cgroup of LIMITS_MIB below CGROUP; RUN selects cases; BASE_BINARY compares refusals with a release
 	for mib in $(or $(LIMITS_MIB),512 2048); do \
-		$(LONG_TEST) -timeout 3h -v -run '$(RUN)' ./test/limits -binary $(CURDIR)/bin/rookery -memory $$mib -cgroup '$(CGROUP)' | $(QUIET); \
+		$(LONG_TEST) -timeout 3h -v -run '$(RUN)' ./test/limits -binary $(CURDIR)/bin/rookery -base '$(BASE_BINARY)' -memory $$mib -cgroup '$(CGROUP)' | $(QUIET); \
 	done
 
 .PHONY: bin/small/rookery

@@ -41,7 +41,7 @@ func writeCases() []testCase {
 			body: list(`{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.N = 1"},"Ids":[`, `{"Id":"#"}`, `]}]}`),
 		},
 		{
-			name: "batch for the cluster", target: "POST bulk_docs", mayBeRefused: true,
+			name: "batch for the cluster", target: "POST bulk_docs?disableAtomicDocumentWrites=true", mayBeRefused: true,
 			body: list(`{"TransactionMode":"ClusterWide","Commands":[`, putCommand("d#", "Places", `"Text":"`+strings.Repeat("a", 2000)+`"`), `]}`),
 		},
 		{name: "batch of entries", database: "many", target: "POST timeseries?docId=items/2#", body: seriesBatch},
@@ -49,20 +49,31 @@ func writeCases() []testCase {
 			name: "batch of counters", database: "many", target: "POST counters",
 			body: list(`{"Documents":[{"DocumentId":"items/2","Operations":[`, `{"Type":"Increment","CounterName":"c","Delta":1}`, `]}]}`),
 		},
+		{
+			name: "batch of counter lists", database: "many", target: "POST counters", mayBeRefused: true,
+			text: list(`{"Documents":[{"DocumentId":"items/1","Operations":[{"Type":"Increment","CounterName":"c1"},`, `{"Type":"GetAll"}`, `]}]}`)(20 << 10),
+		},
 	}
 }
 
 func importCases() []testCase {
 	const target = "POST smuggler/import?collection=Rows"
+	part := func(name, content string) string {
+		return fmt.Sprintf("--b\r\nContent-Disposition: form-data; name=%q\r\n\r\n%s\r\n", name, content)
+	}
 	geoJSON := list(`{"type":"FeatureCollection","features":[`, feature, `]}`)
 	return []testCase{
 		{name: "insert documents", target: "POST bulk_insert", body: list("[", putCommand("d#", "Places", `"Place":`+feature), "]")},
 		{name: "insert one document", target: "POST bulk_insert", body: random(`[{"Type":"PUT","Id":"d","Document":{"Text":"`, `"}}]`)},
 		{name: "import lines", target: target, body: repeated("", feature, "\n", "")},
-		{name: "import one document", target: target, body: tripled(random(`{"Text":"`, `"}`)), mayBeRefused: true},
-		{name: "import GeoJSON as a dry run", target: target + "&dryRun=true", body: tripled(geoJSON), mayBeRefused: true},
-		{name: "import gzip", target: target, body: gzipped(tripled(list(`{"List":[`, `0`, `]}`))), mayBeRefused: true},
-		{name: "import a stray quote", target: target + "&format=csv", body: tripled(repeated("a,b\n1,\"x\n", "#,text", "\n", "")), mayBeRefused: true},
+		{name: "import one document", target: target, body: tripled(random(`{"Text":"`, `"}`)), mayBeRefused: true, isInvalid: true},
+		{name: "import GeoJSON as a dry run", target: target + "&dryRun=true", body: tripled(geoJSON), mayBeRefused: true, isInvalid: true},
+		{name: "import gzip", target: target, body: gzipped(tripled(list(`{"List":[`, `0`, `]}`))), mayBeRefused: true, isInvalid: true},
+		{name: "import a stray quote", target: target + "&format=csv", body: tripled(repeated("a,b\n1,\"x\n", "#,text", "\n", "")), mayBeRefused: true, isInvalid: true},
+		{
+			name: "import with a script", target: target, header: http.Header{"Content-Type": {"multipart/form-data; boundary=b"}},
+			text: part("importOptions", `{"TransformScript":"this.T = 'a'.repeat(12e6)"}`) + part("file", "{\"N\":1}\n{\"N\":2}") + "--b--",
+		},
 		{name: "import columns", target: target + "&format=csv", body: list("", "c#", "\n1\n"), mayBeRefused: true},
 		{name: "export large", database: "large", target: "GET smuggler/export"},
 		{name: "export wide", database: "wide", target: "POST smuggler/export", text: "{}"},
@@ -82,6 +93,8 @@ func loadCases() []testCase {
 		{name: "load attachment", database: "large", target: "GET attachments?id=large&name=a"},
 		{name: "load attachments", database: "large", target: "POST attachments/bulk", text: `{"Attachments":[{"DocumentId":"large","Name":"a"}]}`},
 		{name: "load compare-exchange", database: "large", target: "GET cmpxchg?key=large&key=large"},
+		{name: "load schema", database: "large", target: "GET collections/schema?name=Logs"},
+		{name: "load ranges", database: "many", target: "GET timeseries/ranges?docId=items/1" + strings.Repeat("&name=s&from=&to=", 3)},
 		{name: "load lazily", database: "large", target: "POST multi_get", text: lazy("/docs?id=large")},
 		{name: "load query lazily", database: "wide", target: "POST multi_get", text: lazy("/queries?query=from%20Posts%20limit%202000")},
 		{name: "load IDs", database: "many", target: "POST docs", body: list(`{"Ids":[`, `"items/#"`, `]}`)},
@@ -98,7 +111,14 @@ func queryCases() []testCase {
 	return []testCase{
 		query("large", "large", "from Logs"),
 		query("projection", "large", "from Logs select Lines"),
-		query("script", "large", "from Logs as l select { N: l.Lines.length }"),
+		query("script", "large", "from Logs as l select { Id: id(l) }"),
+		query("script heap", "large", "from Links as l select { N: 'a'.repeat(15e6).toUpperCase().length }"),
+		query("groups", "many", "from Items where N >= 0 group by Name select key(), count() limit 10"),
+		{
+			name: "query vectors", database: "vectors", target: "POST queries",
+			text: `{"Query":"from Points where vector.search(V, $v, 0, 10000) limit 10","QueryParameters":{"v":[1,2,3,4]},"WaitForNonStaleResults":true}`,
+		},
+		query("missing field", "large", "from Logs select Other"),
 		query("include", "large", "from Links include Log"),
 		query("facets", "many", "from index Items select facet(Name)"),
 		query("distinct", "many", "from index Items select distinct Name"),
@@ -113,7 +133,7 @@ func queryCases() []testCase {
 			body: list(`{"Query":"from index Items where Name in ($p)","QueryParameters":{"p":[`, `"#"`, `]}}`),
 		},
 		{name: "query text", database: "many", target: "POST queries", body: list(`{"Query":"from index Items where N in (`, `#`, `) limit 1"}`), mayBeRefused: true},
-		{name: "query analyzer", target: "POST analyzers/test", body: repeated(`{"Analyzer":"StandardAnalyzer","Text":"`, "w#", " ", `"}`), mayBeRefused: true},
+		{name: "query analyzer", target: "POST analyzers/test", body: repeated(`{"Code":"{\"Tokenizer\":\"Standard\"}","Text":"`, "w#", " ", `"}`), mayBeRefused: true, isInvalid: true},
 	}
 }
 
@@ -124,6 +144,15 @@ func updateCases() []testCase {
 	return []testCase{
 		{name: "update with script", database: "large", target: "PATCH docs?id=large", text: `{"Patch":{"Script":"this.N = Math.random()"}}`, mayBeRefused: true},
 		{name: "update with copies", database: "large", target: "POST bulk_docs", text: selfCopies(2048), mayBeRefused: true},
+		{
+			name: "update for the cluster", database: "large", target: "POST bulk_docs", mayBeRefused: true,
+			text: `{"TransactionMode":"ClusterWide","Commands":[{"Type":"DELETE","Id":"large"},{"Type":"CompareExchangeDELETE","Id":"large","Index":1}]}`,
+		},
+		{
+			name: "update one document repeatedly", target: "POST bulk_docs",
+			text: list(random(`{"Commands":[{"Type":"PUT","Id":"d$client","Document":{"Text":"`, `"}},`)(900<<10),
+				`{"Type":"Counters","Counters":{"DocumentId":"d$client","Operations":[{"Type":"Increment","CounterName":"c#"}]}}`, `]}`)(970 << 10),
+		},
 		{name: "update attachments", database: "large", target: "PUT attachments?id=large&name=n#", text: "text"},
 		{name: "update by detaching", database: "large", target: "DELETE attachments?id=large&name=n#"},
 		{name: "update by query", database: "large", target: "PATCH queries?allowStale=true", text: byQuery("from Logs update { this.M = 1 }")},
@@ -136,15 +165,34 @@ func updateCases() []testCase {
 func backgroundCases() []testCase {
 	const index = `{"Name":"Lines","Maps":["from l in docs.Logs from line in l.Lines select new { line }"]}`
 	return []testCase{
-		{name: "background search", database: "large", target: "POST queries", text: `{"Query":"from Logs where search(Lines, 'started')"}`},
+		{name: "background search", database: "large", target: "POST queries", text: `{"Query":"from Logs where search(Lines, 'started')","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:09:00"}`},
 		{name: "background index", database: "large", target: "PUT admin/indexes", text: `{"Indexes":[` + index + `]}`},
-		{name: "background index as a test", database: "large", target: "POST indexes/test", text: `{"IndexDefinition":` + index + `}`, mayBeRefused: true},
+		{name: "background index as a test", database: "large", target: "POST indexes/test", text: `{"Definition":` + index + `}`, mayBeRefused: true},
 		{name: "background subscription", database: "large", target: "POST subscriptions/try?pageSize=10", text: `{"Query":"from Logs"}`},
 		{
 			name: "background audit", database: "large", target: "POST schema-validation/validate",
 			text: `{"Collection":"Logs","SchemaDefinition":"{\"properties\":{\"Lines\":{\"items\":{\"type\":\"number\"}}}}"}`,
 		},
-		{name: "background backup", database: "large", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"backups"}}`},
+		{
+			name: "background ETL as a test", database: "large", target: "POST admin/etl/test", mayBeRefused: true,
+			text: `{"Configuration":` + etlTask("Links", "loadToRows(noPartition(), {Text: 'a'.repeat(12e6)})") + `}`,
+		},
+		{name: "background ETL", database: "large", target: "PUT admin/etl", text: etlTask("Logs", "loadToRows(noPartition(), {N: 1})")},
+		{
+			name: "background schemas", database: "each#", target: "POST admin/schema-validation/config",
+			text: list(`{"ValidatorsPerCollection":{`, `"C#":{"Schema":"`+list(`{\"properties\":{`, `\"#\":{}`, `}}`)(5<<10)+`"}`, `}}`)(150 << 10),
+		},
+		{name: "background backup", database: "large", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"$dir/backups"}}`},
+		{
+			name: "background restore", database: "large", target: "POST /admin/restore/database",
+			text: `{"BackupLocation":"$dir/backups","DatabaseName":"restored$client","DisableOngoingTasks":true}`,
+		},
+		{name: "background snapshot", database: "large", target: "POST admin/backup", text: `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"$dir/snapshots"}}`},
 		{name: "background compaction", database: "large", target: "POST /admin/compact", text: `{"DatabaseName":"large","Documents":true}`},
 	}
+}
+
+func etlTask(collection, script string) string {
+	return fmt.Sprintf(`{"Name":"e$client","EtlType":"Olap","ConnectionStringName":"lake",`+
+		`"Transforms":[{"Name":"t","Collections":[%q],"Script":%q}]}`, collection, script)
 }

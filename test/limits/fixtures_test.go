@@ -61,6 +61,7 @@ func tripled(body func(int) string) func(int) string {
 //   - large: a document of 42 MiB, with revisions, an attachment and a compare-exchange value
 //   - wide: 15,000 documents of 20 KB
 //   - many: 500,000 small documents with an index, and a document with many counters and entries
+//   - vectors: 20,000 vectors
 //   - each#: an empty database for each client
 func (n *node) prepare(t *testing.T, database string) {
 	t.Helper()
@@ -87,6 +88,11 @@ func (n *node) prepare(t *testing.T, database string) {
 		must("PUT docs?id=small&collection=Links", `{"Log":"large"}`)
 		must("PUT attachments?id=large&name=a", random("", "")(size))
 		must("PUT cmpxchg?key=large&index=0", random(`{"Object":"`, `"}`)(size/8))
+		if !n.isPlayground {
+			must("PUT admin/connection-strings", fmt.Sprintf(`{"Name":"lake","Type":"Olap","LocalSettings":{"FolderPath":%q}}`, n.dir+"/lake"))
+		}
+	case "vectors":
+		must("POST bulk_insert", list("[", putCommand("points/#", "Points", `"V":[1,#,3,0.#]`), "]")(size/32))
 	case "wide":
 		for range 5 {
 			must("POST bulk_insert", list("[", putCommand("posts/", "Posts", `"N":#,"Text":"`+strings.Repeat("word ", 4000)+`"`), "]")(size))

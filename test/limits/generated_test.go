@@ -64,7 +64,7 @@ func (n *node) generatedCases(t *testing.T) (cases []testCase) {
 		add := func(variant, database, query string, body func(int) string) {
 			target := strings.Replace(route, "/databases/{db}/", "", 1)
 			name := "generated " + target + " " + variant
-			cases = append(cases, testCase{name: name, database: database, target: target + query, body: body, isGenerated: true})
+			cases = append(cases, testCase{name: name, database: database, target: target + query, body: body, isGenerated: true, isInvalid: true})
 		}
 		var op operation
 		_ = json.Unmarshal(document.Paths[routePath][strings.ToLower(method)], &op) // OpenAPI has no method RESET.

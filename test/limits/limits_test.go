@@ -1,10 +1,13 @@
 package limits
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,15 +18,19 @@ import (
 
 var (
 	binaryFlag = flag.String("binary", "", "the absolute path of rookery")
+	baseFlag   = flag.String("base", "", "the absolute path of a released rookery, for TestRefusals")
 	memoryFlag = flag.Int64("memory", 512, "the memory of the node, in MiB")
 	cgroupFlag = flag.String("cgroup", "", "the cgroup below which the test creates its own")
 )
 
 const (
 	clients       = 32
+	mixedRounds   = 4
 	probeDatabase = "probes"
 	probeTimeMax  = time.Second
 )
+
+var ownLimitPattern = regexp.MustCompile("script stopped: over the limit|the playground allows|the playground's time limit")
 
 // A testCase is a request that is sent once, and then by all clients at once.
 type testCase struct {
@@ -35,9 +42,11 @@ type testCase struct {
 	header http.Header
 	// body returns a body of about the given size. The case runs with several sizes.
 	body func(bytes int) string
-	text string // a fixed body
-	// mayBeRefused allows that even the smallest request gets a status in the 400s.
+	text string // a fixed body, with "$client" for the number of the client and "$dir" for a directory
+	// mayBeRefused allows that even the smallest request exceeds a limit.
 	mayBeRefused bool
+	// isInvalid allows the status 400, which otherwise shows that a case tests nothing.
+	isInvalid bool
 	// creates is the number of documents that a successful request adds, if that is known.
 	creates int
 	// isGenerated selects smaller bodies, and allows the errors of nonsensical requests.
@@ -50,6 +59,17 @@ func (c *testCase) route() string {
 		return target
 	}
 	return strings.Replace(target, " ", " /databases/{db}/", 1)
+}
+
+func (n *node) newRequest(c *testCase, client int, body string) request {
+	number := strconv.Itoa(client)
+	if c.body == nil {
+		body = strings.NewReplacer("$client", number, "$dir", n.dir).Replace(body)
+	}
+	return request{
+		database: strings.ReplaceAll(c.database, "#", number), target: strings.ReplaceAll(c.target, "#", number),
+		header: c.header, body: body, client: client + 1,
+	}
 }
 
 // readRoutes returns the second column of a table whose first column has routes.
@@ -86,7 +106,7 @@ func TestRoutes_HaveCaseOrExemption(t *testing.T) {
 }
 
 func TestNode(t *testing.T) {
-	n := &node{bodyBytesMax: int(min(*memoryFlag<<20/8, 256<<20)) - 4096}
+	n := newNode(t, *binaryFlag)
 	n.runAll(t)
 	n.process.Kill()
 	n.start()
@@ -96,42 +116,79 @@ func TestNode(t *testing.T) {
 }
 
 func TestPlayground(t *testing.T) {
-	n := &node{bodyBytesMax: 1<<20 - 4096, isPlayground: true}
+	n := newNode(t, *binaryFlag)
+	n.bodyBytesMax = 1<<20 - 4096
+	n.isPlayground = true
 	n.settings = []string{"--Playground.Enabled=true", "--Playground.MaxRequestsPerSec=100000", "--Playground.TrustedProxies=127.0.0.1"}
 	n.runAll(t)
 }
 
 func (n *node) runAll(t *testing.T) {
 	t.Helper()
-	if *binaryFlag == "" {
-		t.Skip(`run with "make limits"`)
-	}
-	n.t, n.dir, n.fixtures = t, t.TempDir(), map[string]bool{}
-	n.group = newCgroup(t, *memoryFlag<<20)
 	n.start()
-	for _, c := range slices.Concat(dataCases(), n.generatedCases(t)) {
-		t.Run(strings.ReplaceAll(c.name, "/", "."), func(t *testing.T) { n.runCase(t, c) })
-		select {
-		case <-n.process.Exited():
-			log := n.process.Log()
-			t.Errorf("the node has died in %q:\n%s", c.name, log[max(0, len(log)-500):])
-			n.start()
-			if n.isPlayground {
-				clear(n.fixtures)
-			}
-		default:
+	checkAlive := func(name string) {
+		if log := n.restartIfDead(); log != "" {
+			t.Errorf("the node has died in %q:\n%s", name, log[max(0, len(log)-500):])
 		}
 	}
+	run := func(cases []testCase) {
+		for _, c := range cases {
+			t.Run(strings.ReplaceAll(c.name, "/", "."), func(t *testing.T) { n.runCase(t, c) })
+			checkAlive(c.name)
+		}
+	}
+	run(dataCases())
+	for seed := range uint64(mixedRounds) {
+		name := fmt.Sprint("mixed ", seed)
+		t.Run(name, func(t *testing.T) { n.runMixed(t, seed) })
+		checkAlive(name)
+	}
+	run(n.generatedCases(t))
+}
+
+// prepareCase creates the databases of c. The result deletes the one that only c uses.
+func (n *node) prepareCase(t *testing.T, c *testCase) (cleanup func()) {
+	t.Helper()
+	n.prepare(t, probeDatabase)
+	cleanup = func() {}
+	if c.database == "" {
+		c.database = fmt.Sprint("scratch", len(n.fixtures))
+		body := fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, c.database)
+		cleanup = func() { n.send(t.Context(), request{target: "DELETE /admin/databases", body: body}) }
+	}
+	n.prepare(t, c.database)
+	return cleanup
+}
+
+// runMixed lets each client send another case, with a random size.
+func (n *node) runMixed(t *testing.T, seed uint64) {
+	t.Helper()
+	random := rand.New(rand.NewPCG(seed, 0))
+	shared := testCase{isInvalid: true}
+	defer n.prepareCase(t, &shared)()
+	cases := slices.DeleteFunc(dataCases(), func(c testCase) bool {
+		return strings.Contains(c.database, "#") || strings.Contains(c.target, " /admin/")
+	})
+	requests := make([]request, clients)
+	for i := range requests {
+		c := cases[random.IntN(len(cases))]
+		c.database = cmp.Or(c.database, shared.database)
+		n.prepare(t, c.database)
+		if c.body != nil {
+			c.text = c.body(n.bodyBytesMax / (1 + random.IntN(8)))
+		}
+		requests[i] = n.newRequest(&c, i, c.text)
+	}
+	n.runRequests(t, &shared, requests)
 }
 
 func (n *node) runCase(t *testing.T, c testCase) {
 	t.Helper()
-	n.prepare(t, probeDatabase)
-	if c.database == "" {
-		c.database = fmt.Sprint("scratch", n.probes)
-		defer n.send(t.Context(), request{target: "DELETE /admin/databases", body: fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, c.database)})
+	if n.isPlayground && c.isGenerated && c.database == "" { // A restart renews its quota of definitions.
+		n.process.Kill()
+		n.restartIfDead()
 	}
-	n.prepare(t, c.database)
+	defer n.prepareCase(t, &c)()
 	c.mayBeRefused = c.mayBeRefused || c.isGenerated || n.isPlayground
 	if c.body == nil {
 		n.runRound(t, &c, clients, c.text)
@@ -147,8 +204,8 @@ func (n *node) runCase(t *testing.T, c testCase) {
 	n.runRound(t, &c, clients, c.body(concurrentBytes))
 	// The most dangerous body is the largest that is not refused for its size.
 	c.mayBeRefused = true
+	c.target = strings.ReplaceAll(c.target, "#", strconv.Itoa(clients))
 	for bytes := n.bodyBytesMax; bytes > concurrentBytes; bytes = bytes * 2 / 3 {
-		c.target = strings.ReplaceAll(c.target, "#", "#-")
 		if statuses := n.runRound(t, &c, 1, c.body(bytes)); statuses[http.StatusRequestEntityTooLarge] == 0 {
 			break
 		}
@@ -158,38 +215,48 @@ func (n *node) runCase(t *testing.T, c testCase) {
 // runRound sends a number of requests at once, and returns how often each status occurred.
 func (n *node) runRound(t *testing.T, c *testCase, count int, body string) map[int]int {
 	t.Helper()
+	requests := make([]request, count)
+	for i := range requests {
+		requests[i] = n.newRequest(c, i, body)
+	}
+	return n.runRequests(t, c, requests)
+}
+
+func (n *node) runRequests(t *testing.T, c *testCase, requests []request) map[int]int {
+	t.Helper()
 	before := 0
 	if c.creates > 0 {
 		before = n.countDocuments(t, c.database)
 	}
-	responses := make([]response, count)
+	responses := make([]response, len(requests))
 	o := n.observe(func() {
-		var requests sync.WaitGroup
-		for i := range responses {
-			number := strings.NewReplacer("#", strconv.Itoa(i))
-			r := request{database: number.Replace(c.database), target: number.Replace(c.target), header: c.header, body: body, client: i + 1}
-			requests.Go(func() { responses[i] = n.send(t.Context(), r) })
+		var senders sync.WaitGroup
+		for i, r := range requests {
+			senders.Go(func() { responses[i] = n.send(t.Context(), r) })
 		}
-		requests.Wait()
+		senders.Wait()
 		if err := n.awaitIdle(t.Context(), c.database); err != nil {
 			t.Errorf("background work does not end: %v", err)
 		}
 	})
 	statuses, served := map[int]int{}, 0
-	for _, r := range responses {
+	for i, r := range responses {
 		statuses[r.status]++
 		// A playground cuts off a response at its time limit.
 		isCutOff := r.status == 0 && !n.isPlayground
 		// A script that exceeds its own limit gets 500, like any script that fails.
-		isScriptLimit := strings.Contains(r.start, "script stopped: over the limit")
-		isFailure := isCutOff || r.status >= 500 && !c.isGenerated && !isScriptLimit
+		// So does a request that exceeds the time or the disk space of a playground.
+		isOwnLimit := ownLimitPattern.MatchString(r.start)
+		isMistaken := (r.status == http.StatusBadRequest || r.status == http.StatusNotFound) && !c.isInvalid && !n.isPlayground
+		isFailure := isCutOff || isMistaken || r.status >= 500 && !c.isGenerated && !isOwnLimit
 		if r.status/100 == 2 {
 			served++
 		} else if isFailure && statuses[r.status] == 1 {
-			t.Errorf("got %d %.400s", r.status, r.start)
+			t.Errorf("%.100s: got %s", requests[i].target, r)
 		}
 	}
-	t.Logf("%d x %d KiB: statuses %v, peak %d MiB, slowest probe %d ms", count, len(body)>>10, statuses, o.peakBytes>>20, o.slowestProbe.Milliseconds())
+	t.Logf("%d x %d KiB: statuses %v, peak %d MiB, slowest probe %d ms",
+		len(requests), len(requests[0].body)>>10, statuses, o.peakBytes>>20, o.slowestProbe.Milliseconds())
 	if o.probeErr != nil {
 		t.Fatalf("a small request failed: %v", o.probeErr)
 	}
@@ -197,7 +264,7 @@ func (n *node) runRound(t *testing.T, c *testCase, count int, body string) map[i
 		t.Errorf("a small request took %v", o.slowestProbe)
 	}
 	if served == 0 && !c.mayBeRefused {
-		t.Errorf("no request was served: %.400s", responses[0].start)
+		t.Errorf("no request was served: %s", responses[0])
 	}
 	if c.creates > 0 {
 		if got := n.countDocuments(t, c.database) - before; got != served*c.creates {

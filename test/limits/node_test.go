@@ -20,6 +20,7 @@ import (
 // A node is a server in a cgroup.
 type node struct {
 	t        *testing.T
+	binary   string
 	group    cgroup
 	dir      string
 	settings []string
@@ -32,8 +33,33 @@ type node struct {
 	probes   int             // the acknowledged writes of probe
 }
 
+func newNode(t *testing.T, binary string) *node {
+	t.Helper()
+	if binary == "" {
+		t.Skip(`run with "make limits"`)
+	}
+	return &node{
+		t: t, binary: binary, dir: t.TempDir(), group: newCgroup(t, *memoryFlag<<20),
+		bodyBytesMax: int(min(*memoryFlag<<20/8, 256<<20)) - 4096, fixtures: map[string]bool{},
+	}
+}
+
+// restartIfDead returns the log of the process if that has died, and otherwise "".
+func (n *node) restartIfDead() string {
+	if n.send(n.t.Context(), request{target: "GET /setup/alive"}).status != 0 {
+		return ""
+	}
+	n.process.Kill()
+	log := n.process.Log()
+	n.start()
+	if n.isPlayground {
+		clear(n.fixtures)
+	}
+	return log
+}
+
 func (n *node) start() {
-	args := []string{*binaryFlag, "--DataDir=data", "--ServerUrl=http://127.0.0.1:0"}
+	args := []string{n.binary, "--DataDir=data", "--ServerUrl=http://127.0.0.1:0"}
 	cmd := n.group.command(n.t, append(args, n.settings...)...)
 	cmd.Dir = n.dir
 	n.process = nodes.StartProcess(n.t, cmd)
@@ -51,6 +77,12 @@ type request struct {
 type response struct {
 	status int
 	start  string // of the body, or the error
+}
+
+func (r response) String() string {
+	var problem struct{ Message string }
+	_ = json.Unmarshal([]byte(r.start), &problem)
+	return fmt.Sprintf("%d %.400s", r.status, cmp.Or(problem.Message, r.start))
 }
 
 func (n *node) send(ctx context.Context, r request) response {
@@ -108,7 +140,9 @@ func (n *node) must(t *testing.T, database, target, body string) string {
 func (n *node) awaitIdle(ctx context.Context, database string) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 	defer cancel()
-	for target, busy := range map[string]string{"GET operations": `"InProgress"`, "GET stats": `"IsStale":true`} {
+	for target, busy := range map[string]string{
+		"GET operations": `"InProgress"`, "GET /admin/operations": `"InProgress"`, "GET stats": `"IsStale":true`,
+	} {
 		for strings.Contains(n.send(ctx, request{database: database, target: target}).start, busy) {
 			<-time.After(100 * time.Millisecond)
 		}
