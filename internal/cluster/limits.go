@@ -8,10 +8,14 @@ const (
 	reservedBytesMax = 256 << 10
 	// requestIDBytesMax limits the length of a request ID. A GUID has 36 bytes.
 	requestIDBytesMax = 256
-	// A command of at least reservedProposalBytesMin reserves proposalCopies times its size: it is encoded,
-	// sent to each follower, saved, decoded and applied.
+	// A command of at least reservedProposalBytesMin raises its account to proposalCopies times its size:
+	// it is parsed, encoded, sent to each follower, saved, decoded and applied.
 	reservedProposalBytesMin = 256 << 10
-	proposalCopies           = 8
+	proposalCopies           = 12
+	// The encoded state may take 1/stateShare of the node's memory, but at least stateLimitBytesMin. A
+	// checkpoint makes several copies of it.
+	stateShare         = 16
+	stateLimitBytesMin = 32 << 20
 	// commandBytesDefault is the default of Options.CommandBytesMax. A larger command would block
 	// the log for too long.
 	commandBytesDefault = 128 << 20
@@ -19,6 +23,8 @@ const (
 	// block when a queue is full.
 	queuedCallsMax    = 16
 	queuedMessagesMax = 1024
+	// queuedBytesMax limits the queued Raft messages, apart from the last one of each connection.
+	queuedBytesMax = 16 << 20
 	// promotionLagMax is how many entries a learner may lag behind and still be promoted to voter.
 	// A learner can catch up on that many entries quickly.
 	promotionLagMax = 1000

@@ -42,13 +42,23 @@ func (c *Cluster) openEndpoint() {
 		Addresses:            c.nodeAddresses, Admit: c.admit, OnHandshakeResponse: c.recordHandshake, Services: services,
 		Receive: func(from uint64, message []byte) {
 			c.recordContact(from, message)
-			select {
-			case c.incomingMessages <- message:
-			case <-c.done:
-			}
+			c.queueMessage(message)
 		},
 		ReceiveGossip: c.receiveGossip,
 	})
+}
+
+// queueMessage passes a message to the Raft loop. Empty messages, which the loop ignores, follow a
+// large one, so that the capacity of the queue also limits its bytes.
+func (c *Cluster) queueMessage(message []byte) {
+	for range 1 + len(message)/(queuedBytesMax/queuedMessagesMax) {
+		select {
+		case c.incomingMessages <- message:
+			message = nil
+		case <-c.done:
+			return
+		}
+	}
 }
 
 func (c *Cluster) closeEndpoint() {

@@ -128,6 +128,9 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 		return Result{}, &withdrawnError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
 	}
 	defer reservation.Release()
+	if err := c.checkStateSize(p.Command, len(pp.data)); err != nil {
+		return Result{}, &withdrawnError{err}
+	}
 	result, err := c.submit(ctx, p, pp)
 	if err != nil || pp.sealer == nil {
 		return result, cmp.Or(err, result.Err)
@@ -148,8 +151,22 @@ func reserveProposal(ctx context.Context, cmd state.Command, dataBytes int) (mem
 	}
 	account := memory.FromContext(ctx)
 	reservation := account.NewReservation()
-	err := reservation.Grow(ctx, min(proposalCopies*int64(dataBytes), account.BytesMax()-account.HeldBytes()))
+	err := reservation.Grow(ctx, max(min(proposalCopies*int64(dataBytes), account.BytesMax())-account.HeldBytes(), 0))
 	return reservation, err
+}
+
+// checkStateSize refuses a large command that could make the state too large, which every node keeps
+// in memory. Small commands, such as those that delete something, always pass.
+func (c *Cluster) checkStateSize(cmd state.Command, dataBytes int) error {
+	if _, isOnDisk := cmd.(values.Command); isOnDisk || dataBytes < reservedProposalBytesMin {
+		return nil
+	}
+	limitBytes := max(c.options.Memory.LimitBytes()/stateShare, stateLimitBytesMin)
+	if int64(dataBytes+len(state.AppendState(nil, c.State()))) <= limitBytes {
+		return nil
+	}
+	return fault.Errorf(fault.TooLarge, "the settings and definitions of all databases would exceed %d MiB, "+
+		"the limit on this node: make them smaller, or give the nodes more memory (Memory.LimitInMb)", limitBytes>>20)
 }
 
 // submit sends pp to the Raft loop and waits for its result. An error means that there is no

@@ -24,8 +24,14 @@ func (c *Cluster) ensureVersionFor(ctx context.Context, cmd state.Command) error
 	if property, value := state.ActivatedProperty(cmd); property != "" {
 		// An older build cannot compile such a pattern, and would leave all schemas of the database unapplied.
 		mayHaveOlderBuilds := c.State().ClusterVersion() < state.WritePathVersion
-		if property == state.SchemaValidationProperty && mayHaveOlderBuilds && validation.ExceedsRE2(value) {
-			return c.RequireVersion(ctx, "a schema with a pattern that is invalid in RE2", state.WritePathVersion)
+		if property == state.SchemaValidationProperty && mayHaveOlderBuilds {
+			exceeds, err := validation.ExceedsRE2(ctx, value)
+			if err != nil {
+				return err
+			}
+			if exceeds {
+				return c.RequireVersion(ctx, "a schema with a pattern that is invalid in RE2", state.WritePathVersion)
+			}
 		}
 		return c.RequireVersion(ctx, property, state.VectorVersion)
 	}

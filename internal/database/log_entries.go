@@ -49,9 +49,9 @@ func (c *ApplyEntries) Traits() Traits { return sharedTraits(c.Entries) }
 
 // MayExceedTxLimit reports whether a transaction that writes sizeBytes to the documents with the
 // given IDs could need more memory than it may have. If so, CheckTxLimit can decide.
-func (db *DB) MayExceedTxLimit(ids []string, sizeBytes int) (bool, error) {
+func (db *DB) MayExceedTxLimit(ctx context.Context, ids []string, sizeBytes int) (bool, error) {
 	remaining := db.env.TxBytesMax() - int64(len(ids))*writePageBytes - int64(sizeBytes)*writeAmplification
-	err := db.View(func(tx *storage.ReadTx) error {
+	err := db.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		for i := 0; i < len(ids) && remaining >= 0; i++ {
 			old, _, err := db.store.Get(tx, ids[i])
 			if err != nil && fault.Of(err) != fault.Conflict {

@@ -90,20 +90,13 @@ func newPlannedRun(ctx context.Context) *plannedRun {
 // retryWithMemory calls attempt with new budgets. Neither scripts nor the writer can wait for memory, so
 // if attempt lacks some, retryWithMemory waits for it while it holds none, and calls attempt again.
 func (r *plannedRun) retryWithMemory(ctx context.Context, attempt func() error) error {
-	for {
-		r.memory.Rewind(0)
+	return r.memory.Retry(ctx, func() error {
 		r.planning = patch.PlanState{TimeLeft: scriptsTimeMax, Memory: &r.memory}
 		r.writer = patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true, Memory: &r.memory}
 		err := attempt()
 		r.planning = patch.PlanState{} // It refers to the planned documents.
-		if !r.memory.IsShort() || !memory.IsBusy(err) {
-			return err
-		}
-		r.memory.Rewind(0)
-		if err := r.memory.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return err
+	})
 }
 
 // reserveCommit reserves the second half of CommitBytes, as far as the account's limit allows. Documents

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -63,6 +64,7 @@ func (r *Result) growOutput(size int) error {
 	err := r.reserveForRow(2 * (size - r.outputBytes)) // A buffer is copied when it grows.
 	if err == nil {
 		r.outputBytes = size
+		memory.CollectBefore(int64(size + size/4)) // Its earlier copies are garbage.
 	}
 	return err
 }

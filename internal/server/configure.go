@@ -92,7 +92,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	}
 	record := r.LatestRecord()
 	r.DB.Store().Configure(func(cfg *docpolicy.Config) {
-		configureWrites(cfg, record, s.cluster.State().ClusterVersion(), s.log)
+		configureWrites(cfg, record, s.cluster.State().ClusterVersion(), s.schemas, s.log)
 	})
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
@@ -117,7 +117,7 @@ func (r *localReplica) applyRecord(s *Server) {
 // An invalid property is only logged. The cluster stores records without validating them (see package
 // dbrecord), so such a property may have been stored by another version of the server, or as part of
 // a whole record that was not validated before it was proposed.
-func configureWrites(cfg *docpolicy.Config, record *state.Database, clusterVersion int, log *slog.Logger) {
+func configureWrites(cfg *docpolicy.Config, record *state.Database, clusterVersion int, cache *validation.Cache, log *slog.Logger) {
 	cfg.StoresOrigins = clusterVersion >= state.DurabilityVersion
 	cfg.ReplicatesRetention = clusterVersion >= state.WritePathVersion
 	cfg.IsStrict = record.IsStrict()
@@ -142,7 +142,7 @@ func configureWrites(cfg *docpolicy.Config, record *state.Database, clusterVersi
 	} else {
 		cfg.Compression = policy
 	}
-	if schemas, err := validation.ParseConfiguration(record.ActiveField(state.SchemaValidationProperty), cfg.Schemas); err != nil {
+	if schemas, err := cache.ParseConfiguration(record.ActiveField(state.SchemaValidationProperty), cfg.Schemas); err != nil {
 		log.Error("failed to apply the schemas", "db", record.Name, "err", err)
 	} else {
 		cfg.Schemas = schemas

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/query/embedding"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/backups"
@@ -119,6 +120,7 @@ type Server struct {
 	memoryProfile memory.Profile
 	memory        *memory.Budget
 	spill         *spill.Dir
+	schemas       *validation.Cache
 	quarantine    *quarantine.Registry
 	sizes         Sizes
 	requests      atomic.Uint64 // number of completed requests
@@ -212,6 +214,7 @@ func Open(o Options) (*Server, error) {
 		budget.Spill = s.spill
 	}
 	s.memory = memory.NewBudget(budget)
+	s.schemas = validation.NewCache(s.memory)
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
 	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
@@ -224,7 +227,7 @@ func Open(o Options) (*Server, error) {
 	}
 	s.keys = keyring.New(keyringOptions(o.Config, s.fs, o.FS, s.cryptoRand, o.Now))
 	s.pageMemory = secret.NewArena(secret.Options{})
-	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, NodeBytes: memoryLimitBytes(o), Now: o.Now})
+	s.scripts = script.New(script.Options{ProgramsMax: o.Config.Patching.ProgramsMax, Memory: s.memory, Now: o.Now})
 	s.executor = executor.New(executor.Options{
 		Node: s, Now: o.Now, FailOnHints: o.Config.Queries.FailOnHintsFor,
 		Embeddings: func(database string) embedding.Generator { return s.ongoing.Embeddings(database) },

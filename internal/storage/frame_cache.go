@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/readahead"
@@ -25,6 +26,7 @@ type frameCache struct {
 	// The other fields are unused if the file is mapped.
 	source    *frameSource
 	exemption limitExemption // see WriteTx.LiftLimits; only the writer changes it
+	mayWait   bool           // it belongs to a read transaction
 
 	mu     sync.Mutex // guards the fields below
 	byPage map[PageNo]*frame
@@ -34,7 +36,9 @@ type frameCache struct {
 	// used frame, and lru.prev the least recently used.
 	lru           frame
 	unpinnedBytes int64
-	keys          *crypt.Keys // acquired with the first page and released by reset; nil if not encrypted
+	largeBytes    int64           // the part of bytes in large frames; see large_frames.go
+	account       *memory.Account // see reserveLarge; may be nil
+	keys          *crypt.Keys     // acquired with the first page and released by reset; nil if not encrypted
 }
 
 // A frame holds one page or one overflow run.
@@ -48,20 +52,23 @@ type frame struct {
 // frameSource holds the state shared by all frame caches of an environment.
 type frameSource struct {
 	memory         pageMemory
-	keyCache       *keyCache // nil unless encrypted
-	pinnedBytesMax int64     // limit on pinned bytes per transaction
-	cachedBytesMax int64     // limit on unpinned, cached bytes per transaction
+	keyCache       *keyCache       // nil unless encrypted
+	pinnedBytesMax int64           // limit on pinned bytes per transaction
+	cachedBytesMax int64           // limit on unpinned, cached bytes per transaction
+	largeBytesMax  int64           // limit on the large frames of a transaction
+	account        *memory.Account // of the environment; may be nil
 	counts         *counters
 }
 
 // PinLimitError reports that a transaction has reached its limit of pinned pages. It can continue
 // to read after ReadTx.ReleasePages.
-type PinLimitError struct{ Bytes int64 }
+type PinLimitError struct{ LimitBytes int64 }
 
 func (*PinLimitError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *PinLimitError) Error() string {
-	return fmt.Sprintf("transaction holds %d bytes of pages, which is the limit", e.Bytes)
+	return fmt.Sprintf("the transaction would hold more than %d MiB of pages, which is the limit: "+
+		"read fewer documents at a time, or give the node more memory (Memory.LimitInMb)", e.LimitBytes>>20)
 }
 
 // page returns page no of v, or the overflow run that starts there; see fileView.page.
@@ -95,6 +102,9 @@ func (f *frameCache) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	}
 	f.byPage[no] = fr
 	f.bytes += int64(len(data))
+	if len(data) >= largeFrameBytes {
+		f.largeBytes += int64(len(data))
+	}
 	f.source.counts.framesRead.Add(1)
 	return fr, nil
 }
@@ -157,8 +167,11 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
-	if pinned := f.bytes - f.unpinnedBytes; f.exemption.exceeds(pinned+int64(n), f.source.pinnedBytesMax) {
-		return nil, &PinLimitError{Bytes: pinned}
+	if err := f.checkPinLimit(int64(n)); err != nil {
+		return nil, err
+	}
+	if err := f.reserveLarge(int64(n)); err != nil {
+		return nil, err
 	}
 	f.evict(f.source.cachedBytesMax - int64(n))
 	if total := f.bytes + int64(n); f.reserver != nil && total/reservedBytesMin != f.bytes/reservedBytesMin {
@@ -195,7 +208,11 @@ func (f *frameCache) release(mark int) {
 	invariant.Assert(mark <= len(f.stack), "release mark is above the stack of pinned pages")
 	for i, fr := range f.stack[mark:] {
 		fr.pinned = false
-		f.addToLRU(fr)
+		if len(fr.data) >= largeFrameBytes {
+			f.freeLarge(fr)
+		} else {
+			f.addToLRU(fr)
+		}
 		f.stack[mark+i] = nil
 	}
 	f.stack = f.stack[:mark]
@@ -243,6 +260,9 @@ func (f *frameCache) reset() {
 		f.keys = nil
 		f.source.keyCache.release()
 	}
+	defer f.account.Close()
+	f.account = nil
+	f.largeBytes = 0
 	if f.bytes == 0 {
 		return
 	}

@@ -101,5 +101,17 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 // However large the file is, Check stays within the memory limit of one transaction.
 func TestCheck_NeedsLittleMemory(t *testing.T) {
 	env := newUnmappedEnv(t, 20_000, 512<<10, 64<<10)
+	for range 10 { // One page refers to all of these rows.
+		err := env.Update(func(tx *storage.WriteTx) error {
+			rows, err := tx.WriteSections("large")
+			if err == nil {
+				_, err = rows.Insert(make([]byte, 100<<10))
+			}
+			return err
+		})
+		if err = errors.Join(err, env.Flush()); err != nil {
+			t.Fatal(err)
+		}
+	}
 	storagetest.Check(t, env)
 }

@@ -55,6 +55,16 @@ const (
 	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images
 	// fit into an image file's preallocated space.
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
+	// A transaction keeps freedBytesKept of the pages that it has written and freed again, for the pool.
+	// An encrypted one must keep all, up to freedFactorMax times Options.MaxUnflushedBytes.
+	freedBytesKept = 4 << 20
+	freedFactorMax = 3
+	// largeFrameBytes is the size from which an overflow run does not count against TxPageBytesMax. A
+	// transaction may pin such runs for largeRowsMax of the largest rows: a document and a revision.
+	largeFrameBytes = 1 << 20
+	largeRowsMax    = 2
+	// largeFrameWaitMax limits a reader's wait for the memory of such a run.
+	largeFrameWaitMax = time.Minute
 	// txPageBytesMax is the default of Options.TxPageBytesMax: 256 MiB, or 64 MiB on 32-bit
 	// platforms.
 	txPageBytesMax = 256 << 20 >> (2 * (64 - strconv.IntSize) / 32)

@@ -53,9 +53,10 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	e.bufferAccount.account = opts.Memory.Open(memory.Holder{Kind: memory.Storage, Database: opts.Database, Name: "pages"})
 	e.pool.bytesMax.Store(opts.PoolBytesMax)
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
-	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
+	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource, mayWait: true}} }
 	e.frameSource = frameSource{
 		memory: &heapMemory{}, pinnedBytesMax: opts.TxPageBytesMax, cachedBytesMax: opts.TxCacheBytes, counts: &e.counts,
+		largeBytesMax: max(opts.TxPageBytesMax, largeRowsMax*opts.MaxUnflushedBytes), account: e.bufferAccount.account,
 	}
 	if opts.Encryption != nil {
 		e.memory = secretMemory{opts.Encryption.Memory}

@@ -52,13 +52,15 @@ func (e *Env) View(fn func(*ReadTx) error) error {
 }
 
 // Clone opens another transaction on the same snapshot as tx, however old that is. The clone must
-// be closed separately, and Clone must not run concurrently with tx.Close.
+// be closed separately, and Clone must not run concurrently with tx.Close. It shares the
+// Reserver of tx.
 //
 // This lets one transaction keep a snapshot alive for others: as long as it reads nothing itself,
 // it pins no pages and holds no encryption keys.
 func (tx *ReadTx) Clone() *ReadTx {
 	clone := tx.env.readTxPool.Get().(*ReadTx)
 	clone.snap = tx.snap
+	clone.frames.reserver = tx.frames.reserver
 	clone.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
 	return clone
 }

@@ -30,7 +30,11 @@ func ReserveValue(tx Tx, bytes int) error {
 	if bytes < reservedBytesMin || tx.reserver() == nil {
 		return nil
 	}
-	return tx.reserver().ReserveValue(int64(bytes))
+	if err := tx.reserver().ReserveValue(int64(bytes)); err != nil {
+		return err
+	}
+	memory.CollectBefore(int64(bytes)) // The reservation may hold the garbage of an earlier value.
+	return nil
 }
 
 // bufferAccount reports the buffers that an environment keeps between transactions to the node's

@@ -19,8 +19,8 @@ type ScanPins struct {
 // NewScanPins starts to track the pages that tx pins. It returns nil if the file is mapped, or if
 // tx is a write transaction.
 func NewScanPins(tx Tx) *ScanPins {
-	read, ok := tx.(*ReadTx)
-	if !ok || !read.env.opts.NoMmap {
+	read := tx.asReadTx()
+	if read == nil || !read.env.opts.NoMmap {
 		return nil
 	}
 	return &ScanPins{
@@ -29,6 +29,9 @@ func NewScanPins(tx Tx) *ScanPins {
 		fullBytes: read.PinnedBytes() + read.env.opts.TxPageBytesMax/scanPinnedDivisor,
 	}
 }
+
+func (tx *ReadTx) asReadTx() *ReadTx { return tx }
+func (*WriteTx) asReadTx() *ReadTx   { return nil }
 
 // Full reports whether the scan has pinned so many pages that it should call Release.
 func (p *ScanPins) Full() bool { return p != nil && p.frames.pinnedBytes() > p.fullBytes }

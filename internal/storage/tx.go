@@ -37,4 +37,5 @@ type Tx interface {
 	verifyingPages() btree.Reader // in a ReadTx, verifies each page of the file on every access
 	nextPage() PageNo
 	reserver() Reserver
+	asReadTx() *ReadTx // nil in a WriteTx
 }

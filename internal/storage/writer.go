@@ -40,7 +40,8 @@ type writer struct {
 	err              error        // the first error of a page operation
 	useDeleteReserve bool         // see WriteTx.UseDeleteReserve
 
-	exemption limitExemption // see WriteTx.LiftLimits
+	exemption  limitExemption // see WriteTx.LiftLimits
+	freedBytes int64          // of the retained versions that the transaction has both written and freed
 }
 
 // begin starts a transaction on the newest state, which may not be durable yet. The caller must
@@ -63,6 +64,7 @@ func (w *writer) begin(e *Env) {
 		w.id = base.tx
 	}
 	w.table, w.tableBytes, w.err, w.useDeleteReserve = base.table, base.tableBytes, nil, false
+	w.freedBytes = 0
 	w.exemption = limitExemption{}
 	w.frames.exemption = limitExemption{}
 	w.space = freespace.New(w, base.nextPage, &w.hints)
@@ -217,7 +219,7 @@ func (w *writer) supersede(old *buffer) {
 	}
 	w.tableBytes -= int64(len(old.data))
 	if old.owner == w.owner {
-		old.freed = true // not released yet: callers may read its bytes until the transaction ends
+		w.freeOwnVersion(old)
 		return
 	}
 	if w.garbage == nil {
@@ -226,10 +228,29 @@ func (w *writer) supersede(old *buffer) {
 	w.garbage = append(w.garbage, old)
 }
 
+// freeOwnVersion frees a version that the transaction has written. Callers may read its bytes until the
+// transaction ends, so they cannot be reused. Beyond freedBytesKept, they are left to the garbage
+// collector, unless they are outside the Go heap.
+func (w *writer) freeOwnVersion(b *buffer) {
+	b.freed = true
+	size := int64(len(b.data))
+	if w.freedBytes+size > freedBytesKept && w.env.pool.secret == nil {
+		w.env.pool.inUseBytes.Add(-size)
+		b.data = nil
+		return
+	}
+	w.freedBytes += size
+}
+
 // checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
 func (w *writer) checkSize() error {
+	if limit := freedBytesKept + freedFactorMax*w.env.opts.MaxUnflushedBytes; w.freedBytes > limit && !w.exemption.isActive {
+		return w.setErr(fault.Errorf(fault.TooLarge, "transaction overwrote more than %d MiB of its own pages, "+
+			"the limit in an encrypted database: change a document less often in one batch", limit>>20))
+	}
 	if changed := w.tableBytes - w.base.tableBytes; w.exemption.exceeds(changed, w.env.opts.MaxUnflushedBytes) {
-		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the limit", changed))
+		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the limit of %d MiB: "+
+			"write less at a time, or give the node more memory (Memory.LimitInMb)", changed, w.env.opts.MaxUnflushedBytes>>20))
 	}
 	return nil
 }

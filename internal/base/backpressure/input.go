@@ -20,6 +20,8 @@ type Input struct {
 	buffers memory.Reservation
 	item    Peak
 	file    *spill.File // the start of the current item; may be nil
+
+	transfer *memory.Account // has the buffers after DisableRefusals; otherwise nil
 }
 
 // NewInput returns an Input for the account of ctx. The caller must close it. Before the Input waits,
@@ -30,21 +32,20 @@ func NewInput(ctx context.Context, flush func() error) *Input {
 	return &Input{ctx: ctx, account: account, flush: flush, buffers: account.NewReservation(), item: NewPeak(account)}
 }
 
+// DisableRefusals makes a new Input wait in all cases, because a restore must not refuse what the
+// database once held. Its buffers then belong to the transfer pool, so that it can wait for work
+// memory without holding any.
+func (in *Input) DisableRefusals() {
+	in.transfer = in.account.OpenSibling(memory.Transfer)
+	in.buffers = in.transfer.NewReservation()
+}
+
 // Close releases everything but the batches.
 func (in *Input) Close() {
 	in.DiscardSpilled()
 	in.item.Release()
 	in.buffers.Release()
-}
-
-func (in *Input) grow(r *memory.Reservation, n int64) error {
-	if r.TryGrow(n) == nil {
-		return nil
-	}
-	if err := in.flush(); err != nil {
-		return err
-	}
-	return r.Grow(in.ctx, n)
+	in.transfer.Close()
 }
 
 // AdjustBuffers reserves n bytes that outlive the current item, or releases them if n is negative.
@@ -53,19 +54,33 @@ func (in *Input) AdjustBuffers(n int64) error {
 	if in == nil {
 		return nil
 	}
-	if n <= 0 {
+	switch {
+	case n <= 0:
 		in.buffers.Shrink(-n)
-		return nil
+	case in.buffers.TryGrow(n) == nil:
+	case in.transfer != nil && (in.buffers.Bytes() > 0 || n > in.transfer.BytesMax()):
+		in.buffers.ForceGrow(n)
+	default:
+		if err := in.flush(); err != nil {
+			return err
+		}
+		return in.buffers.Grow(in.ctx, n)
 	}
-	return in.grow(&in.buffers, n)
+	return nil
 }
 
 // ReserveItem raises the memory of the current item to at least n bytes.
 func (in *Input) ReserveItem(n int64) error {
-	if in == nil {
+	if in == nil || in.item.TryRaise(n) == nil {
 		return nil
 	}
-	return in.grow(&in.item.reservation, in.item.missingBytes(n))
+	if err := in.flush(); err != nil {
+		return err
+	}
+	if in.transfer != nil {
+		return in.item.Raise(in.ctx, n)
+	}
+	return in.item.reservation.Grow(in.ctx, in.item.missingBytes(n))
 }
 
 // ReserveJSON reserves the memory for parsing and committing text. If that can never fit, the error
@@ -79,7 +94,7 @@ func (in *Input) ReserveJSON(text []byte) error {
 	meter.Add(text)
 	// Some of the copies are compressed, so only those that are certain justify a refusal.
 	certainBytes := n + meter.ParseBytes() + meter.DocBytes()
-	if certainBytes > in.account.BytesMax() {
+	if certainBytes > in.account.BytesMax() && in.transfer == nil {
 		return in.account.Grow(in.ctx, certainBytes)
 	}
 	return in.ReserveItem(max(certainBytes, itemCopies*meter.DocBytes()))
@@ -97,8 +112,17 @@ func (in *Input) FinishItem(batch *Peak, batchBytes int64) bool {
 	return fits
 }
 
-// AwaitBatch waits until there is memory for a small batch.
-func (in *Input) AwaitBatch(batch *Peak) error { return batch.Raise(in.ctx, batchBytesMin) }
+// AwaitBatch waits until there is memory for a small batch. If the buffers of waiting streams fill the
+// pool, one of them continues without that memory, and commits its items one at a time.
+func (in *Input) AwaitBatch(batch *Peak) error {
+	if err := batch.reservation.Grow(in.ctx, batch.missingBytes(batchBytesMin)); !memory.IsBusy(err) {
+		return err
+	}
+	return nil
+}
+
+// DiscardItem ends the current item, which joins no batch.
+func (in *Input) DiscardItem() { in.item.Release() }
 
 // ShouldSpill reports whether the decoder should pass the n buffered bytes of an incomplete item to
 // Spill before it reads on. The rest may arrive slowly, or never.

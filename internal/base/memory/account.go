@@ -301,10 +301,14 @@ func (a *Account) adjustLocked(held, waiting int64) {
 		b.holders[a] = struct{}{}
 	}
 	p.chargedBytes += p.charge(a.heldBytes+held) - p.charge(a.heldBytes)
+	p.heldBytes += held
 	a.heldBytes += held
 	a.waitingBytes += waiting
 	if a.heldBytes == 0 && a.waitingBytes == 0 {
 		delete(b.holders, a)
+	}
+	if a == p.preferred && held < 0 && (a.heldBytes <= p.preferredBytes || p.chargedBytes <= p.limitBytes) {
+		p.preferred = nil
 	}
 	if o := p.overdrawn; o != nil && held < 0 && (o.heldBytes <= smallAccountBytes || p.fitsNow(o, 0)) {
 		p.overdrawn = nil

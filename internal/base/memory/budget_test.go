@@ -81,8 +81,8 @@ func TestGrow_RefusesYoungerHolderOfDeadlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget()
 		older, younger := hold(t, b, memory.Job, 15), hold(t, b, memory.Job, 15)
-		youngerResult := startGrow(t.Context(), younger, 15)
-		olderResult := startGrow(t.Context(), older, 15)
+		youngerResult := startGrow(t.Context(), younger, 25)
+		olderResult := startGrow(t.Context(), older, 25)
 		if err := <-youngerResult; !memory.IsBusy(err) {
 			t.Fatalf("the younger holder got %v, want a BusyError", err)
 		}
@@ -118,11 +118,11 @@ func TestGrow_RandomJobsCompleteWithinTheLimit(t *testing.T) {
 				r := a.NewReservation()
 				defer func() { allocated.Add(-r.Bytes()) }()
 				for range 4 {
-					n := random.Int64N(8 * oneMiB)
+					n := random.Int64N(int64(8+seed%6) * oneMiB)
 					if r.Grow(t.Context(), n) != nil {
 						return false
 					}
-					if got := allocated.Add(n); got > 45*oneMiB { // the pool, and the reserve for small accounts
+					if got := allocated.Add(n); got > 58*oneMiB { // the ceiling, and the reserve for small accounts
 						t.Errorf("seed %d: the jobs hold %d bytes", seed, got)
 					}
 					<-time.After(time.Duration(random.IntN(1000)) * time.Millisecond)
@@ -154,11 +154,32 @@ func TestGrow_BreaksDeadlockWhileAnotherHolderCanContinue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget()
 		older, younger := hold(t, b, memory.Job, 15), hold(t, b, memory.Job, 15)
-		startGrow(t.Context(), older, 15)
+		startGrow(t.Context(), older, 25)
 		startGrow(t.Context(), hold(t, b, memory.Job, 1), 2)
 		start := time.Now()
-		if err := younger.Grow(t.Context(), 15*oneMiB); !memory.IsBusy(err) || time.Since(start) > 0 {
+		if err := younger.Grow(t.Context(), 25*oneMiB); !memory.IsBusy(err) || time.Since(start) > 0 {
 			t.Errorf("got %v after %v, want a BusyError at once", err, time.Since(start))
+		}
+	})
+}
+
+func TestGrow_LetsOneHolderOfDeadlockExceedThePool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
+		accounts := []*memory.Account{hold(t, b, memory.Job, 10), hold(t, b, memory.Job, 15), hold(t, b, memory.Job, 15)}
+		var results []<-chan error
+		for _, a := range accounts {
+			results = append(results, startGrow(t.Context(), a, 7))
+		}
+		hold(t, b, memory.Request, 1).Close()
+		if got := b.Stats().Waiting; got != 2 {
+			t.Errorf("%d accounts wait, want 2", got)
+		}
+		for i, a := range accounts {
+			if err := <-results[i]; err != nil {
+				t.Errorf("account %d: %v", i, err)
+			}
+			a.Close()
 		}
 	})
 }

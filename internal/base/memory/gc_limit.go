@@ -2,10 +2,21 @@ package memory
 
 import (
 	"math"
+	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
+	"sync"
 )
 
-// SetGCLimit sets the Go runtime's soft memory limit to 85% of l, so that the garbage collector
+// gcLimit is a package variable because the runtime has one limit for the whole process.
+var gcLimit struct {
+	mu            sync.Mutex
+	bytes         int64 // from SetGCLimit; 0 if the limit belongs to the operator or an embedding program
+	offHeapBytes  int64
+	deductedBytes int64 // offHeapBytes at the last change of the runtime's limit
+}
+
+// SetGCLimit sets the Go runtime's soft memory limit to 75-85% of l, so that the garbage collector
 // works harder before the kernel kills the process. It returns the soft limit in bytes. It does
 // nothing and returns 0 if l is unknown, or if the runtime already has a soft limit, for example
 // from GOMEMLIMIT.
@@ -13,7 +24,61 @@ func SetGCLimit(l Limit) int64 {
 	if l.Bytes == 0 || debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return 0
 	}
-	bytes := l.Bytes / 100 * gcLimitPercent
-	debug.SetMemoryLimit(bytes)
-	return bytes
+	gcLimit.mu.Lock()
+	defer gcLimit.mu.Unlock()
+	gcLimit.bytes = min(l.Bytes/100*gcLimitPercent, l.Bytes-min(l.Bytes/4, overshootBytesMax))
+	debug.SetMemoryLimit(gcLimit.bytes)
+	return gcLimit.bytes
+}
+
+// AddOffHeap records that n bytes are about to be allocated outside the Go heap, or that they were
+// freed if n is negative. It lowers the limit of SetGCLimit by their total, because garbage would
+// otherwise fill the same memory.
+func AddOffHeap(n int64) {
+	if !deductOffHeap(n) || n < 0 {
+		return
+	}
+	if limitBytes, usedBytes, freeBytes := readHeap(); usedBytes+freeBytes > limitBytes+offHeapStepBytes {
+		debug.FreeOSMemory()
+	}
+}
+
+// deductOffHeap reports whether it has changed the runtime's limit.
+func deductOffHeap(n int64) bool {
+	l := &gcLimit
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.offHeapBytes += n
+	if change := l.offHeapBytes - l.deductedBytes; l.bytes == 0 || max(change, -change) < offHeapStepBytes {
+		return false
+	}
+	l.deductedBytes = l.offHeapBytes
+	debug.SetMemoryLimit(max(l.bytes-l.deductedBytes, l.bytes/4))
+	return true
+}
+
+// CollectBefore runs the garbage collector if n more bytes would take the process above its soft
+// limit. Memory that an account has released is only garbage, and the runtime collects concurrently,
+// so a few large allocations can overtake it.
+func CollectBefore(n int64) {
+	if n < collectBytesMin {
+		return
+	}
+	if limitBytes, usedBytes, _ := readHeap(); usedBytes+uint64(n) > limitBytes {
+		runtime.GC()
+	}
+}
+
+// readHeap returns the runtime's soft limit, the memory that it uses, including garbage, and the
+// free memory that it has not returned to the system.
+func readHeap() (limitBytes, usedBytes, freeBytes uint64) {
+	samples := []metrics.Sample{
+		{Name: "/gc/gomemlimit:bytes"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+	}
+	metrics.Read(samples)
+	freeBytes = samples[3].Value.Uint64()
+	return samples[0].Value.Uint64(), samples[1].Value.Uint64() - samples[2].Value.Uint64() - freeBytes, freeBytes
 }

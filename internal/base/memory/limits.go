@@ -7,6 +7,9 @@ const (
 	// rest is for memory that the runtime does not count: mapped files, the binary, and the
 	// kernel's buffers for the process.
 	gcLimitPercent = 85
+	// The heap can exceed that limit by about two of the largest documents before a collection ends.
+	// A small node therefore leaves a quarter of its memory, up to overshootBytesMax.
+	overshootBytesMax = 512 << 20
 
 	// lowBytesMax caps the low-memory threshold at 2 GiB, however large the machine is.
 	lowBytesMax = 2 << 30
@@ -48,6 +51,8 @@ const (
 	// workPercent is for all requests and jobs, and accountPercent for one that runs nearly alone.
 	workPercent    = 40
 	accountPercent = 64
+	// ceilingPercent is for all requests and jobs while they would otherwise wait for each other.
+	ceilingPercent = 54
 	// Each of these parts takes 1/share.
 	reserveShare  = 16
 	transferShare = 16
@@ -65,6 +70,8 @@ const (
 
 	// collectBytesMin is the smallest growth that can start a garbage collection; see CollectBefore.
 	collectBytesMin = 16 << 20
+	// offHeapStepBytes is the smallest change of the collector's limit, because each stops the world.
+	offHeapStepBytes = 8 << 20
 
 	// requestWaitMax limits one wait of a request.
 	requestWaitMax = 30 * time.Second

@@ -15,11 +15,18 @@ type pool struct {
 	// chargeBytesMax is the most that one account counts against the pool. An account can thus be
 	// larger than the pool, but only one at a time, and only while the others hold little.
 	chargeBytesMax int64
+	// ceilingBytes is what all accounts may hold while one of them is preferred.
+	ceilingBytes int64
 
+	heldBytes    int64
 	chargedBytes int64
 	waiters      []*waiter // replication first, then the oldest account first
 	// overdrawn is the replication account, if any, that got memory although the pool had none.
 	overdrawn *Account
+	// preferred is the account, if any, that may exceed the pool to end a deadlock. It held
+	// preferredBytes when it was chosen.
+	preferred      *Account
+	preferredBytes int64
 }
 
 // A waiter is a blocked call of Account.Grow.
@@ -44,6 +51,7 @@ func newWorkPool(nodeBytes int64) *pool {
 		reserveBytes:    nodeBytes / reserveShare,
 		accountBytesMax: nodeBytes / 100 * accountPercent,
 		chargeBytesMax:  limit - limit/8,
+		ceilingBytes:    nodeBytes / 100 * ceilingPercent,
 	}
 }
 
@@ -62,7 +70,15 @@ func (p *pool) fits(a *Account, n, otherBytes int64) bool {
 }
 
 func (p *pool) fitsNow(a *Account, n int64) bool {
-	return p.fits(a, n, p.chargedBytes-p.charge(a.heldBytes))
+	otherBytes := p.chargedBytes - p.charge(a.heldBytes)
+	switch {
+	case p.preferred == nil:
+	case p.preferred == a:
+		return p.heldBytes+n <= p.ceilingBytes || p.fits(a, n, otherBytes)
+	case a.heldBytes+n <= smallAccountBytes: // The preferred account must not use up the reserve.
+		otherBytes -= min(p.charge(p.preferred.heldBytes), max(p.ceilingBytes-p.limitBytes, 0))
+	}
+	return p.fits(a, n, otherBytes)
 }
 
 // canGrant reports whether w may have its memory now. isBehind says whether earlier waiters remain.
@@ -77,7 +93,7 @@ func (p *pool) canGrant(w *waiter, isBehind bool) bool {
 	a := w.account
 	becomesLarge := a.heldBytes <= smallAccountBytes && a.heldBytes+w.bytes > smallAccountBytes
 	isNewJob := a.holder.Kind == Job && a.heldBytes == 0
-	if isBehind && !w.isOverdue && a.holder.Kind != Replication && (becomesLarge || isNewJob && p.victims() > 0) {
+	if isBehind && !w.isOverdue && a != p.preferred && a.holder.Kind != Replication && (becomesLarge || isNewJob && p.victims() > 0) {
 		return false
 	}
 	return p.fitsNow(a, w.bytes)
@@ -156,19 +172,48 @@ func (p *pool) deadlocked() []*waiter {
 	}
 }
 
-// breakDeadlocks refuses waiters until none wait for each other. As in the wait-die scheme
-// (Rosenkrantz et al., 1978), the youngest is refused. Small accounts come last, because they free little.
+// breakDeadlocks makes sure that no waiters wait for each other. The oldest continues alone, with the
+// memory between the pool and its ceiling. If that is not enough, younger ones are refused, as in the
+// wait-die scheme (Rosenkrantz et al., 1978).
 func (p *pool) breakDeadlocks() {
 	for blocked := p.deadlocked(); len(blocked) > 0; blocked = p.deadlocked() {
-		victim := blocked[len(blocked)-1]
-		for _, w := range blocked[1:] {
-			if w.account.heldBytes > smallAccountBytes {
+		if p.preferred == nil {
+			p.preferred = blocked[0].account
+			p.preferredBytes = p.preferred.heldBytes
+		}
+		i := slices.IndexFunc(blocked, func(w *waiter) bool { return w.account == p.preferred })
+		if i < 0 {
+			return // This check is repeated when the preferred account waits or shrinks.
+		}
+		winner := blocked[i]
+		neededBytes := winner.bytes
+		for _, w := range blocked {
+			neededBytes += w.account.heldBytes
+		}
+		if neededBytes <= p.ceilingBytes {
+			return
+		}
+		victim := winner
+		for _, w := range blocked {
+			if w != winner && (victim == winner || w.account.refusalCost() <= victim.account.refusalCost()) {
 				victim = w
 			}
 		}
-		blocked[0].victims++
+		winner.victims++
 		p.finish(slices.Index(p.waiters, victim), victim.account.busyErrorLocked(victim.bytes))
 	}
+}
+
+// refusalCost ranks the candidates for a refusal. A small account frees little, and a request without a
+// timeout has begun a stream that its client cannot simply repeat.
+func (a *Account) refusalCost() int {
+	switch {
+	case a.heldBytes <= smallAccountBytes:
+		return 2
+	case a.hasNoTimeout.Load():
+		return 1
+	}
+	return 0
 }
 
 // victims returns the highest number of accounts that were refused for the sake of one waiter.

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"io"
 	"slices"
 )
@@ -17,9 +18,17 @@ type run struct {
 	offset, sizeBytes int64
 	count             int
 	recordBytesMax    int
+	checksum          uint32 // of the headers and the records
 }
 
 const headerBytes = 8
+
+// ErrDamaged reports that a temporary file has changed on the disk. Wrong records may precede it.
+var ErrDamaged = errors.New("a temporary file is damaged")
+
+func addChecksum(sum uint32, p []byte) uint32 {
+	return crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), p)
+}
 
 // writeRun moves the records in memory to a new run.
 func (s *Sorter) writeRun(ctx context.Context) error {
@@ -41,6 +50,7 @@ func (s *Sorter) writeRun(ctx context.Context) error {
 		if err := s.store.Append(ctx, s.arena[e.start:e.end]); err != nil {
 			return err
 		}
+		r.checksum = addChecksum(addChecksum(r.checksum, header[:]), s.arena[e.start:e.end])
 		r.recordBytesMax = max(r.recordBytesMax, int(e.end-e.start))
 	}
 	r.sizeBytes = s.store.Len() - r.offset
@@ -55,7 +65,7 @@ func (s *Sorter) merge(ctx context.Context, count int, yield func(Record, error)
 	for _, r := range s.runs {
 		bufferBytes += mergeBufferBytes + int64(r.recordBytesMax)
 	}
-	if err := s.memory.Grow(ctx, bufferBytes); err != nil {
+	if err := reserve(ctx, &s.memory, s.memory.Bytes()+bufferBytes); err != nil {
 		return err
 	}
 	defer s.memory.Shrink(bufferBytes)
@@ -86,10 +96,11 @@ func (s *Sorter) merge(ctx context.Context, count int, yield func(Record, error)
 }
 
 type runReader struct {
-	run     // count is the number of records after current
-	source  *bufio.Reader
-	buf     []byte
-	current Record
+	run          // count is the number of records after current
+	source       *bufio.Reader
+	buf          []byte
+	current      Record
+	readChecksum uint32
 }
 
 func (r *runReader) compare(other *runReader) int {
@@ -103,10 +114,16 @@ func (r *runReader) next() error {
 	keyEnd := int64(binary.BigEndian.Uint32(r.buf))
 	end := keyEnd + int64(binary.BigEndian.Uint32(r.buf[4:]))
 	if end > int64(len(r.buf)) {
-		return errors.New("a temporary file is damaged")
+		return ErrDamaged
 	}
 	r.count--
+	r.readChecksum = addChecksum(r.readChecksum, r.buf[:headerBytes])
 	r.current = Record{Key: r.buf[:keyEnd], Value: r.buf[keyEnd:end]}
-	_, err := io.ReadFull(r.source, r.buf[:end])
-	return err
+	if _, err := io.ReadFull(r.source, r.buf[:end]); err != nil {
+		return err
+	}
+	if r.readChecksum = addChecksum(r.readChecksum, r.buf[:end]); r.count == 0 && r.readChecksum != r.checksum {
+		return ErrDamaged
+	}
+	return nil
 }

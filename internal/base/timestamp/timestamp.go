@@ -55,6 +55,10 @@ func ParseDate(text string) (time.Time, error) {
 }
 
 func parse(text string, layouts ...string) (at time.Time, err error) {
+	const textBytesMax = 4096 // Each error of time.Parse would hold several copies of a long text.
+	if len(text) > textBytesMax {
+		return time.Time{}, fmt.Errorf("parse a date: the text has %d bytes", len(text))
+	}
 	for _, layout := range layouts {
 		if at, err = time.Parse(layout, text); err == nil {
 			return at, nil

@@ -46,7 +46,8 @@ func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 		return false
 	}
 	l.trackLeader(status)
-	if len(forwarder.unacked) >= ProposalBatchMax || len(forwarder.unacked) > 0 && forwarder.unackedBytes+len(p.Data) > forwardedBytesMax {
+	isFull := len(forwarder.unacked) > 0 && uint64(forwarder.unackedBytes+len(p.Data)) > l.inflightBytesMax
+	if isFull || len(forwarder.unacked) >= ProposalBatchMax {
 		return false
 	}
 	m := appendForwardMessage(nil, forwardMessage{

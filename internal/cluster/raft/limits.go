@@ -21,7 +21,7 @@ const (
 	// from the log.
 	messageBytesMax = 4 << 20
 	// inflightBytesDefault limits the unacknowledged entries in flight to one follower. They are
-	// held in memory for each follower.
+	// held in memory for each follower. It also limits a follower's unacknowledged proposals.
 	inflightBytesDefault = 64 << 20
 	// uncommittedBytesDefault limits the uncommitted entries that a leader accumulates while it has
 	// no majority. Further proposals wait.
@@ -40,8 +40,6 @@ const (
 	// A follower that is further behind needs a snapshot.
 	tailEntriesMax = 8192
 	tailBytesMax   = 64 << 20
-	// forwardedBytesMax limits the forwarded proposals that the leader has not acknowledged.
-	forwardedBytesMax = 64 << 20
 	// resendTicks is the number of ticks after which unacknowledged forwarded proposals are sent
 	// again.
 	resendTicks = 3

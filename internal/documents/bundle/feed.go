@@ -110,6 +110,32 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 	}
 }
 
+// ScanFeed is like Feed, but releases pages as it goes, so it can read any amount from a file that is
+// not mapped. Whatever the caller reads from tx during the scan is valid only until the next row.
+func (s *Store) ScanFeed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, error] {
+	return func(yield func(Change, error) bool) {
+		pins := storage.NewScanPins(tx)
+		defer pins.ReleaseIfFull()
+		for last, isFull := after, false; ; isFull = false {
+			hasEnded := true
+			for c, err := range s.Feed(tx, last, kinds) {
+				if err == nil && isFull && c.Etag > last {
+					hasEnded = false
+					break
+				}
+				if !yield(c, err) || err != nil {
+					return
+				}
+				last, isFull = c.Etag, pins.Full()
+			}
+			if hasEnded {
+				return
+			}
+			pins.Release()
+		}
+	}
+}
+
 // feedMerger merges the rows of several tables by etag. Only the first count elements of sources
 // are in use.
 type feedMerger struct {

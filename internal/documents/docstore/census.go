@@ -20,9 +20,13 @@ import (
 // conflict. It also reports whether more remain.
 func (s *Store) IDs(tx storage.Tx, after string, limit int) (ids []string, more bool, err error) {
 	from := append([]byte(after), 0)
+	pins := storage.NewScanPins(tx)
 	for row, err := range s.documents.Ascend(tx, "", from) {
 		if err != nil {
 			return nil, false, err
+		}
+		if len(ids) > 0 && pins.Full() {
+			limit = len(ids)
 		}
 		if ids = append(ids, string(row.Field(fieldKey))); len(ids) > limit {
 			break

@@ -7,7 +7,6 @@ import "github.com/rookerydb/rookery/internal/storage"
 const meteredBytesMin = 1 << 20
 
 // A MeteredTx is a transaction whose owner reserves memory for large documents before they are read.
-// It does not work with storage.NewScanPins.
 type MeteredTx struct {
 	storage.Tx
 	// Reserve is called with the size of a large body before that is decompressed. Its error ends the

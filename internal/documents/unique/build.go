@@ -2,8 +2,12 @@ package unique
 
 import (
 	"bytes"
+	"context"
+	"iter"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -18,7 +22,12 @@ type build struct {
 	index    *Index
 	store    *docstore.Store
 	lastEtag int64
-	sorter   *sorter
+
+	account *memory.Account
+	sorter  spool.Sorter
+	// nextSorted and stopSorted are nil until the merge begins.
+	nextSorted func() (spool.Record, error, bool)
+	stopSorted func()
 
 	scannedEtag int64
 	isScanned   bool
@@ -34,11 +43,12 @@ type build struct {
 // step does a bounded amount of work, and reports whether the build has ended. It can be repeated
 // after an error of db.Update, whether or not that transaction has committed.
 func (b *build) step(db Database) (hasEnded bool, err error) {
+	ctx := memory.NewContext(context.Background(), b.account) // The sort outlives the caller of a step.
 	if !b.isScanned {
-		if err := db.View(b.scan); err != nil || !b.isScanned {
-			return false, err
-		}
-		return false, b.sorter.finish()
+		return false, db.View(func(tx *storage.ReadTx) error { return b.scan(ctx, tx) })
+	}
+	if b.nextSorted == nil {
+		b.nextSorted, b.stopSorted = iter.Pull2(b.sorter.Sorted(ctx))
 	}
 	if err := b.merge(); err != nil {
 		return false, err
@@ -56,8 +66,16 @@ func (b *build) step(db Database) (hasEnded bool, err error) {
 	return hasEnded, nil
 }
 
+func (b *build) close() {
+	if b.stopSorted != nil {
+		b.stopSorted()
+	}
+	b.sorter.Close()
+	b.account.Close()
+}
+
 // scan adds the entries of the next documents to the sorter.
-func (b *build) scan(tx *storage.ReadTx) error {
+func (b *build) scan(ctx context.Context, tx *storage.ReadTx) error {
 	pins := storage.NewScanPins(tx)
 	entryCount, readBytes := 0, 0
 	for d, err := range b.store.InCollection(tx, b.index.Collection, b.scannedEtag) {
@@ -69,7 +87,7 @@ func (b *build) scan(tx *storage.ReadTx) error {
 		}
 		entries := b.index.entries(&d)
 		for _, e := range entries {
-			if err := b.sorter.add(e); err != nil {
+			if err := b.sorter.Add(ctx, e.treeKey, e.value); err != nil {
 				return err
 			}
 		}
@@ -90,13 +108,14 @@ func (b *build) merge() error {
 		return nil
 	}
 	for sizeBytes := 0; len(b.pending) < buildEntriesMax && sizeBytes < buildBytesMax; {
-		e, ok, err := b.sorter.next()
-		if !ok {
+		record, err, ok := b.nextSorted()
+		if !ok || err != nil {
 			b.isMerged = err == nil
 			return err
 		}
+		e := entry{treeKey: bytes.Clone(record.Key), value: bytes.Clone(record.Value)}
 		if !bytes.HasPrefix(e.treeKey, b.index.id[:]) {
-			return errDamagedRun // Deleting the index would not remove this entry.
+			return spool.ErrDamaged // Deleting the index would not remove this entry.
 		}
 		b.pending = append(b.pending, e)
 		sizeBytes += len(e.treeKey) + len(e.value)

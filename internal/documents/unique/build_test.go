@@ -28,7 +28,7 @@ func newBuildFixture(t testing.TB, documents int, idPrefix string) buildFixture 
 	t.Helper()
 	f := buildFixture{fixture: newFixture(t, unique.Definition{Fields: []string{"A"}}), spill: memfs.New()}
 	t.Cleanup(f.close)
-	f.budget = memory.NewBudget(memory.BudgetOptions{LimitBytes: 16 << 20, Spill: spill.NewDir(f.spill, "tmp")})
+	f.budget = memory.NewBudget(memory.BudgetOptions{LimitBytes: 2 << 20, Spill: spill.NewDir(f.spill, "tmp")})
 	f.updater = unique.NewUpdater(f.store, f.budget, "db")
 	for start := 0; start < documents; start += 5000 {
 		f.must(f.env.Update(func(tx *storage.WriteTx) error {

@@ -19,13 +19,6 @@ const (
 	buildEntriesMax = 8192
 	buildBytesMax   = 512 << 10
 
-	// The memory of a build. The minimum merges a gigabyte of entries, which is 8 million documents.
-	// Each further run takes runBufferBytesMin.
-	sortBytesMin      = 2 << 20
-	sortBytesMax      = 16 << 20
-	runBufferBytesMin = 2 << 10
-	runBufferBytesMax = 64 << 10
-
 	// These limits keep a Report small enough for an error response.
 	reportDuplicatesMax = 100
 	reportIDsMax        = 10

@@ -73,14 +73,14 @@ func (u *Updater) Update(ctx context.Context, db Database, x *Index) (isUpToDate
 	}
 	if b != nil {
 		holder := memory.Holder{Kind: memory.Job, Database: u.databaseName, Name: "unique index " + x.Name}
-		b.sorter = newSorter(u.budget.Open(holder))
+		b.account = u.budget.Open(holder)
 		u.builds[x.id] = b
 	}
 	return isUpToDate, nil
 }
 
 // prepareBuild deletes some entries of an index that needs a build. Once none remain, it returns that
-// build, without a sorter.
+// build, without an account.
 func (u *Updater) prepareBuild(tx *storage.WriteTx, x *Index) (b *build, err error) {
 	h, _, err := x.loadHeader(tx)
 	if err != nil || !h.needsBuild() {
@@ -108,7 +108,7 @@ func (u *Updater) Delete(ctx context.Context, db Database, x *Index) error {
 
 func (u *Updater) endBuildLocked(x *Index) {
 	if b, ok := u.builds[x.id]; ok {
-		b.sorter.close()
+		b.close()
 		delete(u.builds, x.id)
 	}
 }

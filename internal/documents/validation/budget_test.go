@@ -129,7 +129,7 @@ func TestCheckConfiguration_LimitsOnlyNewSchemas(t *testing.T) {
 	if err := validation.CheckConfiguration(memory.NewContext(t.Context(), account), text, nil); fault.Of(err) != fault.TooLarge {
 		t.Errorf("got %v, want the limit for all schemas", err)
 	}
-	if set, err := validation.ParseConfiguration(text, nil); len(set) != 10 {
+	if set, err := validation.NewCache(nil).ParseConfiguration(text, nil); len(set) != 10 {
 		t.Errorf("got %d stored schemas, %v; want 10", len(set), err)
 	}
 }

@@ -13,7 +13,7 @@ func TestWarnings_NameKeywordsWithoutEffect(t *testing.T) {
 	f := func(schema string, want ...string) {
 		t.Helper()
 		text := fmt.Appendf(nil, `{"ValidatorsPerCollection":{"Items":{"Schema":%q}}}`, schema)
-		if _, err := validation.ParseConfiguration(text, nil); err != nil {
+		if _, err := validation.NewCache(nil).ParseConfiguration(text, nil); err != nil {
 			t.Fatalf("%s: %v", schema, err)
 		}
 		got := validation.Warnings(text)

@@ -7,22 +7,27 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"weak"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/rookerydb/rookery/internal/base/ecmaregexp"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
 // A Schema is a compiled JSON Schema.
 type Schema struct {
-	text       string
-	root       *node
-	sizeBytes  int64
-	exceedsRE2 bool // it has a pattern that is invalid in RE2
-	accepted   Verdict
+	text         string
+	root         *node                              // nil if the schema does not fit into its Cache
+	weakRoot     atomic.Pointer[weak.Pointer[node]] // takes the place of a nil root
+	compileBytes int64                              // the estimated peak of compiling it
+	sizeBytes    int64
+	exceedsRE2   bool // it has a pattern that is invalid in RE2
+	accepted     Verdict
 }
 
 // SizeBytes estimates the memory of the schema.
@@ -44,11 +49,17 @@ func (s *Schema) Check(ctx context.Context, doc jsondoc.Doc) (*Verdict, error) {
 
 func (s *Schema) check(c *checker) (*Verdict, error) {
 	defer c.reservation.Release()
-	if c.accepts(s.root) && c.err == nil {
+	var rootMemory memory.Reservation
+	defer rootMemory.Release()
+	root, err := s.loadRoot(c.ctx, &rootMemory)
+	if err != nil {
+		return nil, err
+	}
+	if c.accepts(root) && c.err == nil {
 		return &s.accepted, nil
 	}
 	c.explained = map[application]bool{}
-	c.explain(s.root, c.root)
+	c.explain(root, c.root)
 	switch {
 	case len(c.violations) > 0:
 		return &Verdict{schema: s, Report: newReport(c.violations)}, nil
@@ -129,6 +140,7 @@ func (c *compiler) compile(text string) (*Schema, error) {
 	s.root, s.sizeBytes = link(compiled)
 	patternBytes := c.reservation.Bytes() - libraryBytes
 	s.sizeBytes += patternBytes + 8*int64(len(source))
+	s.compileBytes = libraryBytes + s.sizeBytes
 	return s, nil
 }
 

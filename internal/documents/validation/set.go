@@ -65,17 +65,6 @@ func MergeConfigurations(stored, imported []byte) ([]byte, error) {
 	return json.Marshal(configuration{ValidatorsPerCollection: merged})
 }
 
-// ParseConfiguration compiles a stored configuration, which may be empty. It reuses the unchanged schemas
-// of previous.
-func ParseConfiguration(text []byte, previous Set) (Set, error) {
-	return parseConfiguration(text, func(key, source string) (*Schema, error) {
-		if s := previous[key]; s != nil && s.text == source {
-			return s, nil
-		}
-		return compileStored(source)
-	})
-}
-
 // CheckConfiguration checks a configuration before it is stored, with the limits of Compile. It trusts
 // the unchanged schemas of previous. A schema must be valid even if it is disabled.
 func CheckConfiguration(ctx context.Context, text []byte, previous Set) error {
@@ -97,15 +86,21 @@ func CheckConfiguration(ctx context.Context, text []byte, previous Set) error {
 }
 
 // ExceedsRE2 reports whether a valid configuration has a pattern that is invalid in RE2.
-func ExceedsRE2(text []byte) (exceeds bool) {
+func ExceedsRE2(ctx context.Context, text []byte) (exceeds bool, failure error) {
 	_, _ = parseConfiguration(text, func(_, source string) (*Schema, error) {
-		s, err := compileStored(source)
+		if exceeds || !strings.Contains(source, "pattern") && !strings.Contains(source, `\u`) {
+			return nil, nil
+		}
+		s, err := Compile(ctx, source)
+		if memory.IsRefusal(err) || ctx.Err() != nil {
+			failure = cmp.Or(ctx.Err(), err)
+		}
 		if err == nil && s.exceedsRE2 {
 			exceeds = true
 		}
-		return nil, err
+		return nil, failure
 	})
-	return exceeds
+	return exceeds, failure
 }
 
 func parseConfiguration(text []byte, compile func(key, source string) (*Schema, error)) (Set, error) {

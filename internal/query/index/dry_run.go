@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -47,36 +48,29 @@ type Sample struct {
 //
 // d must have passed Check. The error is a *DryRunTimeoutError, or an error from ctx or fn.
 func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(*DryRun) error) error {
-	select {
-	case s.inMemorySlots <- struct{}{}:
-		defer func() { <-s.inMemorySlots }()
-	case <-ctx.Done():
-		return ctx.Err()
+	var runner *dryRunner
+	build := func(x *Index) error {
+		runner = &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
+		return runner.run(ctx, sample)
 	}
-	x, err := s.openInMemory(ctx, s.resolveSpec(d), s.opts.Documents)
-	if err != nil {
-		return err
-	}
-	defer x.close()
-	runner := &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}
-	if err := runner.run(ctx, sample); err != nil {
-		return err
-	}
-	if runner.Snapshot, err = x.openSnapshot(); err != nil {
-		return err
-	}
-	defer runner.Close()
-	if err := runner.readResults(); err != nil {
-		return err
-	}
-	return fn(&runner.DryRun)
+	return s.withIndexInMemory(ctx, s.resolveSpec(d), s.opts.Documents, build, func(x *Index) (err error) {
+		if runner.Snapshot, err = x.openSnapshot(); err != nil {
+			return err
+		}
+		defer runner.Close()
+		if err := runner.readResults(); err != nil {
+			return err
+		}
+		return fn(&runner.DryRun)
+	})
 }
 
 // dryRunner builds a DryRun.
 type dryRunner struct {
 	DryRun
-	batch *batch
-	bytes int // size of the collected entries
+	batch         *batch
+	bytes         int   // size of the collected entries
+	retainedBytes int64 // their memory
 }
 
 // run maps the sample and commits the batch, which also runs the reduce. Each of the two steps may
@@ -116,6 +110,9 @@ func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sa
 		}
 		seen[d.ID] = true
 		if err := r.batch.mapDocument(ctx, &d); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		if err := r.batch.x.meter.Err(); err != nil {
 			return err
 		}
 		if ctx.Err() != nil {
@@ -178,11 +175,16 @@ func (r *dryRunner) collect(id string, entries []entry.Entry) {
 	if n := len(r.MapResults); n == 0 || r.MapResults[n-1].ID != id {
 		r.MapResults = append(r.MapResults, MappedDocument{ID: id})
 	}
+	const sliceBytes = 24
 	mapped := &r.MapResults[len(r.MapResults)-1]
 	for i := range entries {
 		text := entry.TrimSpanMarks(appendEntryJSON(nil, &entries[i]))
 		mapped.Entries = append(mapped.Entries, text)
 		r.bytes += len(text)
+		r.retainedBytes += int64(cap(text)) + sliceBytes
+		if r.batch.x.meter.Cover(pacing.Output, r.retainedBytes) != nil {
+			return // mapSample returns the error.
+		}
 	}
 }
 

@@ -89,22 +89,41 @@ func (sn *Snapshot) sourcesChangedAfter(lastEtag int64) (changed bool, err error
 
 // buildPointInTime indexes the documents of documentsTx in memory and returns a snapshot of the
 // result. The index is freed when the snapshot is closed.
-func (s *Set) buildPointInTime(ctx context.Context, sp spec, documentsTx *storage.ReadTx) (*Snapshot, error) {
+func (s *Set) buildPointInTime(ctx context.Context, sp spec, documentsTx *storage.ReadTx) (snapshot *Snapshot, err error) {
+	build := func(x *Index) error { return x.indexAll(ctx) }
+	err = s.withIndexInMemory(ctx, sp, fixedDocuments{documentsTx, s.store}, build, func(x *Index) (err error) {
+		snapshot, err = x.OpenSnapshot() // It stays valid after the index is closed.
+		return err
+	})
+	return snapshot, err
+}
+
+// withIndexInMemory calls build and then use with an index from openInMemory. A batch cannot wait for
+// memory, so if others hold it, the build is repeated once it can run alone.
+func (s *Set) withIndexInMemory(ctx context.Context, sp spec, source DocumentSource, build, use func(*Index) error) error {
 	select {
 	case s.inMemorySlots <- struct{}{}:
 		defer func() { <-s.inMemorySlots }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
-	x, err := s.openInMemory(ctx, sp, fixedDocuments{documentsTx, s.store})
-	if err != nil {
-		return nil, err
+	attempt := func(memoryBytes int64) (isBusy bool, _ error) {
+		x, err := s.openInMemory(ctx, sp, source)
+		if err != nil {
+			return false, err
+		}
+		defer x.close()
+		x.meter.Wait(ctx, memoryBytes)
+		if err := build(x); err != nil {
+			return memory.IsBusy(err), err
+		}
+		return false, use(x)
 	}
-	defer x.close() // an open snapshot stays valid
-	if err := x.indexAll(ctx); err != nil {
-		return nil, err
+	isBusy, err := attempt(0)
+	if isBusy {
+		_, err = attempt(memory.FromContext(ctx).EstimateMax())
 	}
-	return x.OpenSnapshot()
+	return err
 }
 
 // indexAll indexes all documents, unless that exceeds the time or memory limit.
@@ -125,6 +144,9 @@ func (x *Index) indexAll(ctx context.Context) error {
 		}
 		if bytes += b.stats.Bytes; bytes > x.set.opts.PointInTimeBytesMax {
 			return &PointInTimeError{Name: x.Name()}
+		}
+		if err := x.meter.Cover(pacing.Output, bytes); err != nil {
+			return err
 		}
 	}
 }

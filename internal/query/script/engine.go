@@ -1,13 +1,13 @@
 package script
 
 import (
-	"cmp"
 	"context"
-	"math"
 	goruntime "runtime"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // Options configures an Engine. The zero value works.
@@ -16,9 +16,9 @@ type Options struct {
 	// needs a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4. Up to
 	// GOMAXPROCS runs with Input.Urgent are allowed in addition.
 	RuntimesMax int
-	// NodeBytes, if positive, is the memory of the node. It lowers the default of RuntimesMax, so that
-	// runs at their default memory limit take at most a quarter of it.
-	NodeBytes int64
+	// Memory is the budget of the node, or nil. It lowers the default of RuntimesMax, so that runs at
+	// their default memory limit take at most a quarter of it, and urgent runs an eighth.
+	Memory *memory.Budget
 	// ProgramsMax is the number of compiled programs to cache. The default is 2,048. The cache also
 	// has a fixed memory limit.
 	ProgramsMax int
@@ -29,9 +29,10 @@ type Options struct {
 // Engine compiles scripts and runs them on a pool of runtimes. It is safe for concurrent use.
 type Engine struct {
 	now         func() time.Time
-	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
-	waiting     atomic.Int32  // runs that wait for a token in slots, except background runs
-	urgentSlots chan struct{} // a separate semaphore for runs with Input.Urgent
+	account     *memory.Account // for runs without a Workspace
+	slots       chan struct{}   // semaphore with one token for each non-urgent run in progress
+	waiting     atomic.Int32    // runs that wait for a token in slots, except background runs
+	urgentSlots chan struct{}   // a separate semaphore for runs with Input.Urgent
 	// backgroundSlots holds a token for each run with Input.Background that has a token in slots or
 	// is waiting for one, which limits such runs to half of the runtimes. slotFreed wakes the
 	// background runs that are waiting in acquireLowPriority.
@@ -68,8 +69,9 @@ type Stats struct {
 // New returns an Engine. Expensive state is created on first use, so the first compilation takes
 // about 15 ms.
 func New(o Options) *Engine {
+	affordable := o.Memory.LimitBytes() / 4 / memoryBytesDefault
+	urgentMax := min(int64(goruntime.GOMAXPROCS(0)), max(2, affordable/2))
 	if o.RuntimesMax <= 0 {
-		affordable := cmp.Or(o.NodeBytes, math.MaxInt64) / 4 / memoryBytesDefault
 		o.RuntimesMax = int(max(4, min(2*int64(goruntime.GOMAXPROCS(0)), affordable)))
 	}
 	if o.ProgramsMax <= 0 {
@@ -80,9 +82,10 @@ func New(o Options) *Engine {
 	}
 	backgroundMax := max(1, o.RuntimesMax/2)
 	return &Engine{
-		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgentSlots: make(chan struct{}, goruntime.GOMAXPROCS(0)),
+		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgentSlots: make(chan struct{}, urgentMax),
 		backgroundSlots: make(chan struct{}, backgroundMax), slotFreed: make(chan struct{}, backgroundMax),
 		programs: map[programKey]*Program{}, programsMax: o.ProgramsMax,
+		account: o.Memory.Open(memory.Holder{Kind: memory.Job, Name: "scripts"}),
 	}
 }
 
@@ -173,6 +176,7 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 	}
 	p, err = e.compiler.compile(source, kind)
 	e.compiler.r.shrink()
+	e.compiler.r.reportHeap(e.compiler.r.usedBytes())
 	if e.compiler.r.usedBytes() > garbageBytesMax {
 		e.compiler.r.close()
 		e.compiler = nil
@@ -229,6 +233,7 @@ func (e *Engine) getRuntime() (*runtime, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.memory = e.account.NewReservation()
 	if err := r.prepare(e.prelude); err != nil {
 		r.close()
 		return nil, err

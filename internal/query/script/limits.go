@@ -92,6 +92,8 @@ const (
 	// garbageBytesMax is how much a runtime's memory may grow during a run before garbage is
 	// collected. If the growth still exceeds it after the collection, the runtime is discarded.
 	garbageBytesMax = 2 << 20
+	// heapStepBytes is the precision with which the allocations of a runtime are accounted for.
+	heapStepBytes = 1 << 20
 	// compileBytesMax limits the memory for compiling one script.
 	compileBytesMax = 64 << 20
 

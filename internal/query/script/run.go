@@ -112,6 +112,7 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 		return Result{}, false, err
 	}
 	bytesBefore := r.usedBytes()
+	defer r.memory.Release()
 	panicked := true
 	defer func() {
 		if !panicked {
@@ -133,6 +134,7 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 	rn.end()
 	panicked = false
 	reusable = rn.stopErr == nil && r.isReusable(bytesBefore)
+	r.reportHeap(r.usedBytes())
 	return result, reusable, err
 }
 

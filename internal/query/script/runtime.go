@@ -6,6 +6,8 @@ import (
 
 	"modernc.org/libc"
 	lib "modernc.org/libquickjs"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // errNoMemory reports that there is not enough memory to create an empty runtime.
@@ -48,6 +50,9 @@ type runtime struct {
 	// runs, so an object that a Factory function kept from an earlier run is recognized as stale:
 	// its document is gone, and it no longer serves that document's fields.
 	objectBase uintptr
+
+	reportedBytes int                // see reportHeap
+	memory        memory.Reservation // for a run without a Workspace
 }
 
 // newRuntime returns a runtime with only the core language: no eval, no Function constructor for
@@ -67,6 +72,7 @@ func newRuntime() (*runtime, error) {
 		return nil, errNoMemory
 	}
 	lib.XJS_SetMemoryLimit(r.tls, r.rt, runtimeBytesMax)
+	r.wrapAllocator()
 	lib.XJS_SetMaxStackSize(r.tls, r.rt, depthMax)
 	lib.XJS_SetCanBlock(r.tls, r.rt, 0)
 	r.ctx = lib.XJS_NewContextRaw(r.tls, r.rt)
@@ -77,6 +83,30 @@ func newRuntime() (*runtime, error) {
 	onInterrupt := func(_ *libc.TLS, _, _ uintptr) int32 { return r.interrupt() }
 	lib.XJS_SetInterruptHandler(r.tls, r.rt, r.callback(onInterrupt), 0)
 	return r, nil
+}
+
+// wrapAllocator makes the engine call beforeAllocation. It allocates small values in arenas, so
+// those calls are rare.
+func (r *runtime) wrapAllocator() {
+	functions := &engineRuntime(r.rt).Fmalloc_ctx.Fmf
+	malloc := *(*func(*libc.TLS, uintptr, lib.Tsize_t) uintptr)(unsafe.Pointer(&functions.Fjs_malloc))
+	realloc := *(*func(*libc.TLS, uintptr, uintptr, lib.Tsize_t) uintptr)(unsafe.Pointer(&functions.Fjs_realloc))
+	functions.Fjs_malloc = r.callback(func(tls *libc.TLS, state uintptr, n lib.Tsize_t) uintptr {
+		if !r.beforeAllocation(n) {
+			return 0
+		}
+		return malloc(tls, state, n)
+	})
+	functions.Fjs_realloc = r.callback(func(tls *libc.TLS, state, p uintptr, n lib.Tsize_t) uintptr {
+		if n > 0 && !r.beforeAllocation(n) { // The old block exists until it has been copied.
+			return 0
+		}
+		return realloc(tls, state, p, n)
+	})
+}
+
+func (r *runtime) limitBytes() lib.Tsize_t {
+	return engineRuntime(r.rt).Fmalloc_ctx.Fmalloc_state.Fmalloc_limit
 }
 
 func (r *runtime) addIntrinsics() bool {
@@ -122,6 +152,7 @@ func (r *runtime) close() {
 	libc.Xfree(r.tls, r.lazyClassDef)
 	r.tls.Close()
 	r.callbacks = nil
+	r.reportHeap(0)
 }
 
 func (r *runtime) unloadPrograms() {

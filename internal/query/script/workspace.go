@@ -45,6 +45,7 @@ func (w *Workspace) Use(n int64) error {
 			return err
 		}
 	}
+	memory.CollectBefore(n) // Memory that was already reserved may hold garbage.
 	w.usedBytes += n
 	return nil
 }
@@ -94,27 +95,18 @@ func (w *Workspace) Wait(ctx context.Context) error {
 	return w.reserved.Grow(ctx, max(total-w.usedBytes, 0))
 }
 
-// useMemory takes n bytes from the workspace of the run, or stops the run.
-func (rn *run) useMemory(n int) error {
-	err := rn.in.Workspace.Use(int64(n))
-	if err != nil && rn.stopErr == nil {
-		rn.stopErr = err
+// Retry calls attempt with an empty Workspace, until it no longer fails for memory that others hold.
+func (w *Workspace) Retry(ctx context.Context, attempt func() error) error {
+	for {
+		w.Rewind(0)
+		if err := attempt(); !w.IsShort() || !memory.IsBusy(err) {
+			return err
+		}
+		w.Rewind(0)
+		if err := w.Wait(ctx); err != nil {
+			return err
+		}
 	}
-	return err
-}
-
-// sampleMemory records what the engine has allocated for the run so far, and the Go values behind its
-// objects. Between two samples, only Limits.MemoryBytes bounds that memory.
-func (rn *run) sampleMemory() error {
-	const lazyObjectBytes = 128
-	used := rn.runtime.usedBytes()
-	rn.peakBytes = max(rn.peakBytes, used)
-	grown := used + len(rn.objects)*lazyObjectBytes - rn.sampledBytes
-	if grown <= 0 {
-		return nil
-	}
-	rn.sampledBytes += grown
-	return rn.useMemory(grown)
 }
 
 // reserve accounts for the output, and for n bytes that are about to be appended to it.

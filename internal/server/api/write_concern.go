@@ -16,6 +16,7 @@ func (h *Handler) handleWithWriteConcern(r *web.Request, rt *web.Route) error {
 		defer r.ReleaseReserved()
 		return rt.Handler(r)
 	}
+	r.AwaitsMajority = true
 	return r.DB.WithWriteConcern(r.HTTP.Context(), func(ctx context.Context) error {
 		r.HTTP = r.HTTP.WithContext(ctx)
 		defer r.ReleaseReserved()

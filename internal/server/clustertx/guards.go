@@ -172,7 +172,7 @@ type storedVersion struct {
 }
 
 func loadVersion(tx storage.Tx, store *docstore.Store, id string) (storedVersion, error) {
-	doc, exists, err := store.Get(tx, id)
+	doc, exists, err := store.GetWithoutBody(tx, id)
 	text := doc.ChangeVector
 	if err == nil && !exists {
 		var deleted docstore.Tombstone

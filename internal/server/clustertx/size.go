@@ -23,7 +23,7 @@ func (s *Service) checkSize(ctx context.Context, cmd *values.Transaction) error 
 	for _, write := range cmd.Documents {
 		sizeBytes += len(write.Document)
 	}
-	if isLarge, err := db.MayExceedTxLimit(documentIDs(cmd.Documents), sizeBytes); err != nil || !isLarge {
+	if isLarge, err := db.MayExceedTxLimit(ctx, documentIDs(cmd.Documents), sizeBytes); err != nil || !isLarge {
 		return err
 	}
 	if err := values.Check(*cmd); err != nil {

@@ -105,7 +105,7 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 	if id == "" {
 		return 0, nil
 	}
-	doc, ok, err := store.Get(tx, id)
+	doc, ok, err := store.GetWithoutBody(tx, id)
 	vector := doc.ChangeVector
 	if err == nil && !ok {
 		var deleted docstore.Tombstone

@@ -1,6 +1,7 @@
 package clustertx
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -162,7 +163,7 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 		}
 	}
 	isSerial := s.cluster.State().ClusterVersion() >= state.VectorVersion && (record.IsStrict() || len(record.Topology.Nodes()) == 1)
-	return db.View(func(tx *storage.ReadTx) error {
+	return db.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		if !isSerial && s.cluster.State().ClusterVersion() >= state.WritePathVersion {
 			return planVersions(ctx, tx, db.Store(), cmd.Documents)
 		}
@@ -180,7 +181,9 @@ func (s *Service) prepareDocuments(ctx context.Context, cmd *values.Transaction)
 			if err != nil {
 				return err
 			}
-			cmd.Documents[i].Document = data.Text()
+			if !bytes.Equal(write.Document, data.Text()) { // Otherwise the copy can be collected.
+				cmd.Documents[i].Document = data.Text()
+			}
 			cmd.Documents[i].Serial = isSerial
 			tx.ReleasePages()
 		}

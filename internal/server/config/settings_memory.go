@@ -17,7 +17,7 @@ func memorySettings() []Setting {
 			Key: "Memory.LimitInMb", IfMisconfigured: Local, Type: Int, Unit: Mebibytes, Min: 16, Max: 1 << 24,
 			Doc: "Memory limit of the server. Default: the cgroup limit or the physical memory. Caches scale " +
 				"with it, and the garbage collector keeps the heap " +
-				"below 85% of it, unless `GOMEMLIMIT` is set or the server is embedded.",
+				"below 75 to 85% of it, unless `GOMEMLIMIT` is set or the server is embedded.",
 			store: func(c *Config, v value) { c.Memory.LimitBytes = v.scaled },
 		},
 		{

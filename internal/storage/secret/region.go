@@ -1,6 +1,9 @@
 package secret
 
-import "github.com/rookerydb/rookery/internal/base/fault"
+import (
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
+)
 
 // region is a block of memory obtained from the system. It is initially zeroed, outside the Go
 // heap, and aligned to the system's page size.
@@ -22,6 +25,7 @@ func allocRegion(n int, o Options) (region, error) {
 	if err != nil {
 		return region{}, fault.Errorf(fault.Unavailable, "allocate %d bytes outside the heap: %w", n, err)
 	}
+	memory.AddOffHeap(int64(len(bytes)))
 	r := region{bytes: bytes}
 	if err := systemLock(bytes); err != nil {
 		r.lockErr = &LockError{Bytes: n, Err: err}
@@ -55,5 +59,6 @@ func (r *region) leaveHeadroom() {
 func (r *region) release() {
 	clear(r.bytes)
 	systemFree(r.bytes)
+	memory.AddOffHeap(-int64(len(r.bytes)))
 	r.bytes = nil
 }

@@ -145,7 +145,7 @@ func (c *checker) checkCells(d dataPage, no page.No) {
 		}
 		rows++
 		bytes += len(cell)
-		c.checkRow(d, no, cell, stub)
+		page.WithScope(c.view.reader, func() { c.checkRow(d, no, cell, stub) })
 	}
 	slices.SortFunc(cellRanges, func(a, b [2]int) int { return a[0] - b[0] })
 	for i := 1; i < len(cellRanges); i++ {

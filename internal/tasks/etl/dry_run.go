@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
@@ -46,7 +47,8 @@ type DryRunDocument struct {
 }
 
 // DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
-// fault.Invalid, fault.NotFound, and the errors of transform.Compile and of the driver.
+// fault.Invalid, fault.NotFound, and the errors of transform.Compile and of the driver. The memory
+// of the results stays reserved in the account of ctx.
 func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results []DryRunResult, err error) {
 	if n := len(request.IDs) + len(request.Documents); n > DryRunDocumentsMax {
 		return nil, fault.Errorf(fault.Invalid, "a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n)
@@ -55,14 +57,20 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 	if err != nil {
 		return nil, err
 	}
+	account := memory.FromContext(ctx)
 	for _, p := range pipelines {
+		reservedBytes := min(dryRunCopies*dryRunBytesMax, account.BytesMax()/3)
+		if err := account.Grow(ctx, reservedBytes); err != nil {
+			return nil, err
+		}
 		d := dryRunner{
 			options: &r.options, pipe: p, request: request,
 			DryRunResult: DryRunResult{Transform: p.name, Steps: []load.Step{}, Documents: []DryRunDocument{}},
 		}
-		if err := r.options.DB.View(func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
+		if err := r.options.DB.ViewContext(ctx, func(tx *storage.ReadTx) error { return d.transform(ctx, tx) }); err != nil {
 			return nil, err
 		}
+		account.Shrink(reservedBytes - dryRunCopies*int64(d.outputBytes))
 		if err := d.render(ctx); err != nil {
 			return nil, task.Connection.Redact(err)
 		}

@@ -88,4 +88,6 @@ const (
 	dryRunSampleSize   = 3
 	// dryRunBytesMax limits the script output of one transform in a dry run.
 	dryRunBytesMax = 16 << 20
+	// dryRunCopies counts that output, the buffers for rendering it, its steps, and the response.
+	dryRunCopies = 12
 )

@@ -145,6 +145,7 @@ func (c *Cursor) read(tx storage.Tx, list Shortlist, yield func(*Row, error) boo
 	var row Row
 	var previous docstore.Document
 	skipped := 0
+	pins := storage.NewScanPins(tx)
 	for step, err := range c.shortlistSteps(tx, list, from, rewinds) {
 		if err != nil {
 			return err
@@ -157,10 +158,10 @@ func (c *Cursor) read(tx storage.Tx, list Shortlist, yield func(*Row, error) boo
 			return err
 		}
 		if pending && c.openRow(step.etag, v, rewinds) {
-			if !yield(&row, nil) {
+			if !yield(&row, nil) || pins.Full() {
 				return nil
 			}
-		} else if skipped++; skipped == scanRowsMax {
+		} else if skipped++; skipped == scanRowsMax || pins.Full() {
 			c.advance(step.etag, rewinds, false)
 			return nil
 		}

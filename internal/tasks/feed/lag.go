@@ -37,6 +37,7 @@ func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error
 		}
 		var vectorParser parser
 		skipped := 0
+		pins := storage.NewScanPins(tx)
 		for step, err := range source.steps(tx, store, max(bookmark, closedEtag)) {
 			pending := false
 			if err == nil {
@@ -46,7 +47,7 @@ func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error
 				return err
 			}
 			if !pending {
-				if skipped++; skipped == 4*scanRowsMax {
+				if skipped++; skipped == 4*scanRowsMax || pins.Full() {
 					lag.AtLeast = true
 					return nil
 				}
@@ -55,7 +56,7 @@ func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error
 			if lag.Documents++; lag.Oldest.IsZero() && step.extension == nil {
 				lag.Oldest = step.doc.Time()
 			}
-			if lag.Documents == lagRowsMax {
+			if lag.Documents == lagRowsMax || pins.Full() {
 				rest, err := source.count(tx, store, step.etag)
 				lag.Documents, lag.AtLeast = lag.Documents+rest, !source.isAll() && rest >= lagDocumentsMax || source.hasExtensions()
 				return err

@@ -185,6 +185,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo
 		return true, nil
 	}
 	rows := 0
+	pins := storage.NewScanPins(tx)
 	for step, err := range c.source.steps(tx, store, unread.scannedUpTo) {
 		if err != nil {
 			return false, err
@@ -196,7 +197,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, readUpTo
 		if unread.scannedUpTo = step.etag; pending {
 			unread.add(step.etag, v)
 		}
-		if rows++; rows == scanRowsMax {
+		if rows++; rows == scanRowsMax || pins.Full() {
 			return false, nil
 		}
 	}

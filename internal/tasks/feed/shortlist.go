@@ -58,6 +58,7 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 	bodyTx := &docstore.MeteredTx{Tx: tx, Reserve: body.TryRaise}
 	var row Row
 	visited, visitedBytes := 0, 0
+	pins := storage.NewScanPins(tx)
 	for step, err := range s.source.steps(tx, store, s.upTo) {
 		if err != nil {
 			return err
@@ -74,7 +75,7 @@ func (s *Scanner) scan(tx storage.Tx, rowsMax int, visit func(*Row, bool)) error
 			visit(&row, v.local || changevector.ContainsLocalWrites(s.known, v.vector))
 		}
 		s.upTo = step.etag
-		if visited++; visited == rowsMax || visitedBytes >= scannerBytesMax {
+		if visited++; visited == rowsMax || visitedBytes >= scannerBytesMax || pins.Full() {
 			s.hasBacklog = true
 			return nil
 		}

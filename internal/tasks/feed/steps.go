@@ -148,8 +148,9 @@ func (in *mergeInput) fill() error {
 // peekRowsMax steps. For other sources, any step counts.
 func (s Source) hasRowsAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	visited := 0
+	pins := storage.NewScanPins(tx)
 	for next, err := range s.steps(tx, store, after) {
-		if visited++; err != nil || !s.needsWakeFilter() && !s.hasExtensions() || s.includes(next) || visited == peekRowsMax {
+		if visited++; err != nil || !s.needsWakeFilter() && !s.hasExtensions() || s.includes(next) || visited == peekRowsMax || pins.Full() {
 			return true, err
 		}
 	}

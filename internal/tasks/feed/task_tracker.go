@@ -99,6 +99,7 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 		t.etag, t.rowsSinceBookmark = closedEtag, t.rowsSinceBookmark+int(min(closedEtag-t.etag, bookmarkRows))
 	}
 	rows := 0
+	pins := storage.NewScanPins(tx)
 	for step, err := range source.steps(tx, store, t.etag) {
 		if err != nil {
 			return false, err
@@ -111,7 +112,7 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 		}
 		t.etag = step.etag
 		t.rowsSinceBookmark++
-		if rows++; rows == scanRowsMax {
+		if rows++; rows == scanRowsMax || pins.Full() {
 			return true, nil
 		}
 	}

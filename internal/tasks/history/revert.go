@@ -74,6 +74,7 @@ func (s *revertScan) revert(ctx context.Context, ids []string) error {
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0
+		pins := storage.NewScanPins(tx)
 		for header, err := range s.db.Store().Revisions().Headers(tx, s.nextEtag) {
 			if err != nil {
 				return err
@@ -81,7 +82,7 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 			if !header.IsLate && header.LastModified.Before(s.To.Add(-s.Window)) {
 				break
 			}
-			if scanned == scanBatchMax || len(ids) == revertBatchMax {
+			if scanned == scanBatchMax || len(ids) == revertBatchMax || scanned > 0 && pins.Full() {
 				s.nextEtag = header.Etag
 				return nil
 			}

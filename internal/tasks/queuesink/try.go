@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -39,9 +40,14 @@ type Failure struct {
 func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun, error) {
 	dryRun := DryRun{Commands: []Command{}, Output: []string{}}
 	var plan *patch.Plan
-	err := o.DB.View(func(tx *storage.ReadTx) (err error) {
-		plan, err = o.newProgram(s).plan(ctx, tx, m, &patch.PlanState{TimeLeft: scriptTimeMax})
-		return err
+	workspace := script.NewWorkspace(memory.FromContext(ctx)) // It covers the result until the request ends.
+	err := workspace.Retry(ctx, func() error {
+		state := &patch.PlanState{TimeLeft: scriptTimeMax, Memory: &workspace}
+		return o.DB.View(func(tx *storage.ReadTx) (err error) {
+			tx.SetReserver(state)
+			plan, err = o.newProgram(s).plan(ctx, tx, m, state)
+			return err
+		})
 	})
 	if err != nil {
 		if !isMessageFault(err) {

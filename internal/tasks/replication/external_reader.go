@@ -142,7 +142,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 	}
 	var boundaries boundaryDetector
 	times := writeTimes{reader: r, tx: tx, now: now}
-	ended, err = appendChanges(store.Feed(tx, r.readUpTo, bundle.ExternalKinds), b, &r.readUpTo, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	ended, err = appendChanges(store.ScanFeed(tx, r.readUpTo, bundle.ExternalKinds), b, &r.readUpTo, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		if r.delay > 0 {
 			writtenAt, err := times.estimate(c)
 			if err != nil {
@@ -281,7 +281,7 @@ func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
 	r.presentEtags, r.offeredUpTo = r.presentEtags[:0], r.backlogEnd
 	rows, bytes := 0, 0
 	err = r.set.opts.DB.View(func(tx *storage.ReadTx) error {
-		for c, err := range r.set.opts.DB.Store().Feed(tx, r.readUpTo, bundle.NewKinds(bundle.Documents)) {
+		for c, err := range r.set.opts.DB.Store().ScanFeed(tx, r.readUpTo, bundle.NewKinds(bundle.Documents)) {
 			if err != nil || c.Etag > r.backlogEnd {
 				return err
 			}
@@ -342,7 +342,7 @@ func (t *writeTimes) estimate(c *bundle.Change) (time.Time, error) {
 func (t *writeTimes) findNextLocalWrite(after int64) error {
 	t.nextEtag, t.nextTime = math.MaxInt64, t.now
 	rows := 0
-	for c, err := range t.reader.set.opts.DB.Store().Feed(t.tx, after, bundle.NewKinds(bundle.Documents, bundle.Tombstones)) {
+	for c, err := range t.reader.set.opts.DB.Store().ScanFeed(t.tx, after, bundle.NewKinds(bundle.Documents, bundle.Tombstones)) {
 		if err != nil {
 			return err
 		}

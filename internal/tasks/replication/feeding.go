@@ -117,7 +117,7 @@ func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int6
 			return err
 		}
 		rows := 0
-		for c, err := range r.db.Store().Feed(tx, r.readPos.Relayed, bundle.NewKinds(bundle.Documents)) {
+		for c, err := range r.db.Store().ScanFeed(tx, r.readPos.Relayed, bundle.NewKinds(bundle.Documents)) {
 			if err != nil {
 				return err
 			}

@@ -71,8 +71,9 @@ type group struct {
 	network           clustertest.Network
 	replicas          []*testReplica
 	heldTombstonesMax int64
-	idBase            int       // base of the replica IDs, which distinguishes groups
-	key               byte      // first byte of the encryption key of the files; 0 means unencrypted
+	idBase            int  // base of the replica IDs, which distinguishes groups
+	key               byte // first byte of the encryption key of the files; 0 means unencrypted
+	txPageBytesMax    int64
 	initialFiles      *memfs.FS // if not nil, each replica starts with a copy of these files
 	links             []replication.Link
 	// if nil, all replicas are regular members
@@ -119,7 +120,8 @@ func (g *group) start(r *testReplica) {
 		Name: "db", Dir: "db", FS: r.fs, NodeTag: r.tag, DatabaseID: replicaID(g.idBase + r.index),
 		GroupID: replicaID(g.idBase + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(r.index))),
 		Logger: slog.New(slog.DiscardHandler), Encryption: encryption,
-		Memory: memory.NewBudget(memory.BudgetOptions{LimitBytes: 32 << 20, Spill: spill.NewDir(memfs.New(), "tmp")}),
+		Storage: database.StorageOptions{TxPageBytesMax: g.txPageBytesMax},
+		Memory:  memory.NewBudget(memory.BudgetOptions{LimitBytes: 32 << 20, Spill: spill.NewDir(memfs.New(), "tmp")}),
 	})
 	if err != nil {
 		g.t.Fatal(err)

@@ -192,7 +192,7 @@ func (r *reader) receiverHasHeldBackChanges(tx *storage.ReadTx, peerKnown change
 		return false, nil
 	}
 	r.checkedAt = r.now()
-	for c, err := range r.db.Store().Feed(tx, r.readPos.Relayed, bundle.ReplicatedKinds) {
+	for c, err := range r.db.Store().ScanFeed(tx, r.readPos.Relayed, bundle.ReplicatedKinds) {
 		if err != nil {
 			return false, err
 		}
@@ -259,7 +259,7 @@ func (r *reader) collect(
 ) (ended bool, err error) {
 	store := r.db.Store()
 	r.bodyTx.Tx = tx
-	return appendChanges(store.Feed(tx, *at, bundle.ReplicatedKinds), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	return appendChanges(store.ScanFeed(tx, *at, bundle.ReplicatedKinds), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err

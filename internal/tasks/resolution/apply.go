@@ -36,6 +36,7 @@ type conflict struct {
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error
+	ViewContext(ctx context.Context, fn func(*storage.ReadTx) error) error
 	Do(ctx context.Context, cmd database.Command) error
 	Scripts() (*script.Engine, script.Limits)
 }
@@ -58,7 +59,7 @@ type Resolver struct {
 // A failing script does not end the pass; the returned error describes the first failure.
 func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 	for {
-		next, etag, err := r.nextConflict()
+		next, etag, err := r.nextConflict(ctx)
 		if err != nil || next == nil {
 			return count, errors.Join(firstErr, err)
 		}
@@ -90,8 +91,8 @@ func isRejected(err error) bool {
 
 // nextConflict finds the conflicting version with the lowest etag above r.AfterEtag, and returns
 // its conflict and that etag. It returns nil if there is no such version.
-func (r *Resolver) nextConflict() (c *conflict, etag int64, err error) {
-	err = r.DB.View(func(tx *storage.ReadTx) error {
+func (r *Resolver) nextConflict(ctx context.Context) (c *conflict, etag int64, err error) {
+	err = r.DB.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		for v, err := range r.DB.Store().VersionsSince(tx, r.AfterEtag) {
 			if err != nil {
 				return err

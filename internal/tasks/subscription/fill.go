@@ -138,6 +138,7 @@ func (b *batchBuilder) isExhausted() bool {
 // takeWaiting adds entries that are already queued to the batch, if their documents are unchanged.
 // The feed delivers changed documents again.
 func (b *batchBuilder) takeWaiting() error {
+	pins := storage.NewScanPins(b.tx)
 	for e := range b.selection.waiting() {
 		b.progressed = true
 		r, ok, err := b.loadEntryRow(b.meteredTx, e)
@@ -158,6 +159,10 @@ func (b *batchBuilder) takeWaiting() error {
 			default:
 				b.queue.complete(e)
 			}
+		}
+		if pins.Full() {
+			b.isOutOfMemory = true
+			break
 		}
 		if b.isExhausted() {
 			break

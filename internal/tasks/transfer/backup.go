@@ -107,6 +107,10 @@ func Backup(ctx context.Context, db *database.DB, cluster Cluster, o BackupOptio
 	for _, id := range o.After.Hidden {
 		backup.wasHidden[id] = true
 	}
+	defer e.memory.close()
+	if err := e.memory.open(ctx, db); err != nil {
+		return Position{}, Report{}, err
+	}
 	if e.longRead, err = db.BeginLongRead(); err != nil {
 		return Position{}, Report{}, err
 	}

@@ -30,7 +30,7 @@ func (c *committer) dryRunWrite(ctx context.Context, entries []*entry) error {
 	if db == nil {
 		return nil
 	}
-	return db.View(func(tx *storage.ReadTx) error {
+	return db.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		for _, e := range entries {
 			if cmd, ok := e.command.(*database.Restore); ok {
 				if err := cmd.DryRun(ctx, tx, db.Store()); err != nil {

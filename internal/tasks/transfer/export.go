@@ -43,6 +43,10 @@ func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o Expo
 	if e.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
 	}
+	defer e.memory.close()
+	if err := e.memory.open(ctx, db); err != nil {
+		return Report{}, err
+	}
 	if e.longRead, err = db.BeginLongRead(); err != nil {
 		return Report{}, err
 	}
@@ -68,9 +72,7 @@ func newExporter(ctx context.Context, db *database.DB, c Cluster, o ExportOption
 // run writes the file.
 func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 	ctx := e.ctx
-	w = e.memory.open(ctx, e.db, w)
-	defer e.memory.close()
-	if e.out, err = e.newOutput(w); err != nil {
+	if e.out, err = e.newOutput(e.memory.wrap(w)); err != nil {
 		return Report{}, err
 	}
 	for _, s := range sources {

@@ -17,22 +17,33 @@ import (
 // pace of the client, so they belong to the transfer pool. A large document takes work memory, and
 // its output waits in a spool until that memory has been released.
 type exportMemory struct {
-	file     io.Writer
-	transfer *memory.Account
-	spool    *backpressure.Spool
-	body     backpressure.Peak
+	file       io.Writer
+	transfer   *memory.Account
+	spool      *backpressure.Spool
+	body       backpressure.Peak
+	isParallel bool
 }
 
-// open returns the writer that takes the place of file. The caller must call close.
-func (m *exportMemory) open(ctx context.Context, db *database.DB, file io.Writer) io.Writer {
-	m.file = file
+// open waits for the memory of the buffers, so it must precede the snapshot. The caller must call
+// close, even after an error.
+func (m *exportMemory) open(ctx context.Context, db *database.DB) error {
 	m.transfer = db.Memory().Open(memory.Holder{Kind: memory.Transfer, Database: db.Name(), Name: "export"})
 	m.spool = backpressure.NewSpool(m.transfer)
 	m.body = backpressure.NewPeak(memory.FromContext(ctx))
-	if m.transfer.TryGrow(exportBufferBytes) == nil {
+	// An export compresses in parallel only if that leaves as much memory for others.
+	if m.isParallel = m.transfer.TryGrow(2*exportBufferBytes) == nil; m.isParallel {
+		m.transfer.Shrink(exportBufferBytes)
+		return nil
+	}
+	return m.transfer.Grow(ctx, min(serialExportBufferBytes, m.transfer.BytesMax()))
+}
+
+// wrap returns the writer that takes the place of file.
+func (m *exportMemory) wrap(file io.Writer) io.Writer {
+	m.file = file
+	if m.isParallel {
 		return m
 	}
-	m.transfer.ForceGrow(serialExportBufferBytes)
 	return dump.SerialOutput{Writer: m}
 }
 

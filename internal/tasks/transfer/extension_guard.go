@@ -112,7 +112,7 @@ func (g *extensionGuard) checkExtension(b *batch, e *entry) error {
 
 func (g *extensionGuard) exists(id string) (exists bool, err error) {
 	err = g.db.View(func(tx *storage.ReadTx) (err error) {
-		_, exists, err = g.db.Store().Get(tx, id)
+		_, exists, err = g.db.Store().GetWithoutBody(tx, id)
 		return err
 	})
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {

@@ -16,8 +16,10 @@ func (imp *importer) openFile(ctx context.Context, file io.Reader, o dump.ReadOp
 	flush := func() error { return imp.flush(ctx) }
 	imp.memory = backpressure.NewInput(ctx, flush)
 	imp.batch = imp.newBatch(dump.Mark{})
-	if imp.restore == nil { // A restore must not refuse what the database once held; see finishItem.
-		o.Memory = imp.memory
+	o.Memory = imp.memory
+	if imp.restore != nil {
+		imp.memory.DisableRefusals()
+	} else {
 		limit := int64(cmp.Or(o.ItemBytesMax, dump.ItemBytesMax))
 		o.ItemBytesMax = int(min(limit, imp.memory.Account().BytesMax()/itemShare))
 	}
@@ -30,8 +32,7 @@ func (imp *importer) newBatch(mark dump.Mark) *batch {
 }
 
 // finishItem moves the memory of the last item to its batch, and submits the batch if it is full. If
-// memory is short, it commits all batches and waits. That also paces a restore, whose reader reserves
-// nothing in advance.
+// memory is short, it commits all batches and waits.
 func (imp *importer) finishItem(ctx context.Context) error {
 	n := int64(imp.batch.sizeBytes + imp.contents.pendingBytes)
 	if !imp.memory.FinishItem(&imp.batch.memory, n+database.CommitBytes(n)) {
@@ -57,7 +58,7 @@ func (imp *importer) reserveState() error {
 	n += int64(imp.excluded.count+imp.guard.listed.count) * setIDBytes
 	n += int64(len(imp.contents.stored)) * contentBytes // Only this goroutine changes the map.
 	growth := n - imp.stateBytes
-	if growth == 0 || imp.restore != nil {
+	if growth == 0 {
 		return nil
 	}
 	imp.stateBytes = n

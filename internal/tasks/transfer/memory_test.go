@@ -52,6 +52,28 @@ func TestImport_LimitsItemsByMemory(t *testing.T) {
 	}
 }
 
+func TestRestore_WaitsForMemoryOfDocumentAboveTheLimit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, budget := smallNode(t)
+		other := budget.Open(memory.Holder{})
+		other.ForceGrow(2 << 20)
+		time.AfterFunc(time.Hour, other.Close)
+		db := openDB(t, memfs.New(memfs.WithoutCrashTracking()), "db", database.StorageOptions{})
+		time.AfterFunc(time.Minute, func() {
+			if got := len(documentsByID(t, db)); got > 0 {
+				t.Error("the document was stored without memory")
+			}
+		})
+		file := `{"Docs":[{"t":"` + strings.Repeat("x", 4<<20) + `","@metadata":{"@id":"a"}}]}`
+		start := time.Now()
+		_, _, err := transfer.Restore(ctx, db, strings.NewReader(file), transfer.RestoreOptions{}, ignoreReport)
+		if got := len(documentsByID(t, db)); err != nil || got != 1 || time.Since(start) < time.Hour {
+			t.Errorf("restored %d documents after %v: %v", got, time.Since(start), err)
+		}
+	})
+}
+
 func TestImport_HoldsLittleWhileIdle(t *testing.T) {
 	t.Parallel()
 	for format, start := range map[dump.Format]string{

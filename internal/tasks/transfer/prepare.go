@@ -213,7 +213,7 @@ func (imp *importer) prepareTombstone(item jsondoc.Value, e *entry) error {
 		return err
 	}
 	return imp.db.View(func(tx *storage.ReadTx) error {
-		stored, exists, err := imp.db.Store().Get(tx, e.id)
+		stored, exists, err := imp.db.Store().GetWithoutBody(tx, e.id)
 		if exists && !imp.filter.HasCollection(stored.Collection) {
 			e.command = nil
 			imp.batch.exclude(dump.Tombstones, dump.ExcludedCollection)

@@ -75,7 +75,7 @@ func (imp *importer) exclude(item *dump.Item, reason string) error {
 		return nil
 	}
 	return imp.db.View(func(tx *storage.ReadTx) error {
-		stored, _, err := imp.db.Store().Get(tx, id)
+		stored, _, err := imp.db.Store().GetWithoutBody(tx, id)
 		if stored.Flags&dependentFlags != 0 || isItemFault(err) { // A document in conflict has unknown flags.
 			imp.excluded.add(id)
 			return nil
@@ -104,7 +104,7 @@ func (imp *importer) recallDocument(ctx context.Context, item *dump.Item, e *ent
 
 // isStored reports whether the database accepts the document of cmd, and has that version of it.
 func (imp *importer) isStored(ctx context.Context, cmd *database.Restore) (isStored bool, err error) {
-	err = imp.db.View(func(tx *storage.ReadTx) error {
+	err = imp.db.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		if err := cmd.DryRun(ctx, tx, imp.db.Store()); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -66,7 +67,13 @@ func (imp *importer) transformDocument(ctx context.Context, e *entry, doc jsondo
 
 // runWithSeed is like run, with the given seed for Math.random.
 func (t *transform) runWithSeed(ctx context.Context, id string, doc jsondoc.Doc, seed uint64) (jsondoc.Doc, error) {
-	result, err := t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits, Seed: seed})
+	workspace := script.NewWorkspace(memory.FromContext(ctx))
+	defer workspace.Release()
+	var result script.Result
+	err := workspace.Retry(ctx, func() (err error) {
+		result, err = t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits, Seed: seed, Workspace: &workspace})
+		return err
+	})
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok && thrown.Name == "" && thrown.Msg == "skip" {
 		return nil, nil
 	}

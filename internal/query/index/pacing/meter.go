@@ -22,13 +22,14 @@ const (
 	Changes            // the differences between the stored rows and the buffered ones
 	Copies             // the rows of an inverted.Transition, as far as they exceed Entries
 	Pages              // the pages that the transaction changes
+	Output             // what a dry run or an index in memory retains
 	useCount
 )
 
 // copies returns the number of copies of the data that exist at the same time.
 func (u Use) copies() int64 {
 	switch u {
-	case Entries: // two more while a row is encoded or committed
+	case Entries, Output: // two more while the data is encoded, committed or sent
 		return 3
 	case Copies, Pages: // one more in the journal record
 		return 2

@@ -134,13 +134,18 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 // waits as if they had written to all collections.
 func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
 	r := b.r
-	idempotency, err := readIdempotency(r, func(stored *web.Response) { writeBatchResults(stored, commands) })
+	idempotency, err := readIdempotency(r, func(stored *web.Response) {
+		_ = writeBatchResults(stored, commands) // Only sending can fail.
+	})
 	if err != nil {
 		return err
 	}
 	batch := database.Batch{Reads: readSet, Idempotency: idempotency, Commands: make([]database.Command, len(commands))}
 	for i, c := range commands {
 		batch.Commands[i] = c.cmd
+	}
+	if err := reserveResults(r, batch.Commands); err != nil {
+		return err
 	}
 	if len(commands) > 0 || hasReadSet || idempotency != nil {
 		if err := b.h.executor.Do(r.HTTP.Context(), r.DB, &batch); err != nil {
@@ -159,19 +164,24 @@ func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasR
 	if idempotency != nil {
 		return respondWithReceipt(r, idempotency)
 	}
-	writeBatchResults(r.Response, commands)
-	return nil
+	return writeBatchResults(r.Response, commands)
 }
 
-func writeBatchResults(r *web.Response, commands []bulkCommand) {
+func writeBatchResults(r *web.Response, commands []bulkCommand) error {
 	r.Str(`{"Results":[`)
 	for i, c := range commands {
 		if i > 0 {
 			r.Str(`,`)
 		}
 		c.writeResult(r)
+		if len(commands) > keptDocumentsMax {
+			if err := r.FlushResultsIfFull(); err != nil {
+				return err
+			}
+		}
 	}
 	r.Str(`]}`)
+	return nil
 }
 
 // commandsBytes estimates the memory of a batch's commands and results, apart from its documents.

@@ -63,6 +63,10 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	if batch.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
 		return err
 	}
+	copies := clusterWideCopies + min(len(h.server.Cluster().State().Nodes), followerCopiesMax+1) - 1
+	if err := r.Reserve(int64(copies) * int64(len(body.Raw()))); err != nil {
+		return err
+	}
 	if err := batch.decode(body); err != nil {
 		return err
 	}
@@ -72,6 +76,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	}
 	r.DB, r.Status = db, http.StatusCreated
 	return r.View(func(tx *storage.ReadTx) error {
+		tx.SetReserver(nil) // The transaction is committed, so it is too late to refuse the request.
 		outcome := clusterOutcome{
 			Response: r.Response, raftIndex: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
 			now: h.now(), tx: tx, store: r.DB.Store().Documents(), written: result.Transaction.Written,
@@ -84,6 +89,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 			if err := writeResult(&outcome); err != nil {
 				return err
 			}
+			tx.ReleasePages()
 		}
 		outcome.IntField(`],"TransactionIndex":`, int64(result.Index))
 		outcome.Str(`}`)
@@ -274,7 +280,7 @@ func (b *clusterBatch) addExchange(typ string, write values.ExchangeWrite) {
 // of the stored one. The client has not seen that later write, so its next concurrency check must
 // fail.
 func (o *clusterOutcome) putResult(id string) (database.PutResult, error) {
-	doc, ok, err := o.store.Get(o.tx, id)
+	doc, ok, err := o.store.GetWithoutBody(o.tx, id)
 	result := database.PutResult{
 		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.changeVector, LastModified: o.now,
 		Flags: docstore.FromClusterTransaction,

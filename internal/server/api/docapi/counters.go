@@ -66,13 +66,18 @@ func (h *handler) postCounters(r *web.Request) error {
 	}
 	list := counterList{Response: r.Response, perReplica: perReplica}
 	if hasWrites {
+		if err := reserveResults(r, batch.Commands); err != nil {
+			return err
+		}
 		if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
 			return err
 		}
 		r.Str(`{"Counters":[`)
 		for _, cmd := range batch.Commands {
 			if c, ok := cmd.(*database.ChangeCounters); ok {
-				list.appendResults(c)
+				if err := list.appendResults(c); err != nil {
+					return err
+				}
 			}
 		}
 		r.Str(`]}`)
@@ -188,6 +193,12 @@ func (l *counterList) beginElement() {
 // is empty, it appends all counters of the document. If there turns out to be nothing to append, it
 // removes the comma that it has already written.
 func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
+	if err := l.FlushIfFull(); err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		return l.appendAll(tx, store, id)
+	}
 	lenBeforeComma, wasNonEmpty := len(l.Buf), l.nonEmpty
 	l.beginElement()
 	lenAfterComma := len(l.Buf)
@@ -197,8 +208,21 @@ func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string
 	return err
 }
 
+func (l *counterList) appendAll(tx storage.Tx, store *bundle.Store, id string) error {
+	for c, err := range store.Counters(tx, id) {
+		if err != nil {
+			return err
+		}
+		l.appendCounter(id, &c)
+		if err := l.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // appendResults appends the result of each operation of c, in order. Deletes have no result.
-func (l *counterList) appendResults(c *database.ChangeCounters) {
+func (l *counterList) appendResults(c *database.ChangeCounters) error {
 	for i, op := range c.Ops {
 		out := &c.Out.Outcomes[i]
 		switch {
@@ -213,7 +237,11 @@ func (l *counterList) appendResults(c *database.ChangeCounters) {
 		default:
 			l.appendOutcome(c, i)
 		}
+		if err := l.FlushResultsIfFull(); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // appendOutcome appends the counter that operation i of c affected, with the name spelled as in the

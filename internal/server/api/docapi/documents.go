@@ -97,8 +97,12 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		store := r.DB.Store().Documents()
 		exchangePaths := r.Params.All("cmpxchg")
 		counterNames := r.Params.All("counter")
-		if len(ids) == 1 && len(includePaths)+len(exchangePaths)+len(seriesIncludes)+len(counterNames) == 0 && guards == nil && !wantsRevisions(r.Params) {
+		isPlain := len(includePaths)+len(exchangePaths)+len(seriesIncludes)+len(counterNames) == 0 && guards == nil && !wantsRevisions(r.Params)
+		switch {
+		case isPlain && len(ids) == 1:
 			return loadOne(r, tx, store, ids[0], metadataOnly)
+		case isPlain && len(ids) > keptDocumentsMax:
+			return loadMany(r, tx, store, ids, metadataOnly)
 		}
 		loader := render.NewDocumentLoader(r, tx)
 		loaded, err := loader.LoadAll(ids)

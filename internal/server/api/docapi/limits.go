@@ -9,8 +9,20 @@ const (
 	commandBytes      = 1024
 	commandTextFactor = 3
 	// The least that a command and a delete take. Only these amounts can get a batch refused.
-	commandBytesMin = 704
-	deleteBytesMin  = 288
+	commandBytesMin = 656
+	deleteBytesMin  = 96
+	// clusterWideCopies counts the copies of a cluster-wide transaction that exist at once, apart from
+	// the parsed body: its documents, its command, and those that the log stores and decodes.
+	clusterWideCopies = 5
+	// followerCopiesMax limits the further copies in messages to followers.
+	followerCopiesMax = 3
+	// The least and the usual memory of the result of an operation on a counter.
+	counterResultBytesMin = 208
+	counterResultBytes    = 768
+	// heldResultBytes is the memory of one result in a response that cannot be sent yet.
+	heldResultBytes = 192
+	// keptDocumentsMax is the number of IDs or commands above which a load or batch streams its results.
+	keptDocumentsMax = 10_000
 	// mapEntryBytes is the memory of an entry in a set of strings, without its text.
 	mapEntryBytes = 64
 	// leaseSecondsDefault is the default lifetime of a snapshot. It is enough for a few loads and a

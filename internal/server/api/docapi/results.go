@@ -115,15 +115,21 @@ func walkPaths(loaded []render.LoadedDocument, paths []string, visit func(path i
 
 // combinedEtag returns a hash of the IDs and change vectors of all returned documents. Missing
 // documents also affect the hash.
-func combinedEtag(groups ...[]render.LoadedDocument) string {
-	h := xxh3.New()
+func combinedEtag(groups ...[]render.LoadedDocument) string { return finishEtag(xxh3.New(), groups...) }
+
+func hashVersion(h *xxh3.Hasher, d *render.LoadedDocument) {
+	if d.Found {
+		_, _ = h.WriteString(d.Doc.ID)
+		_, _ = h.WriteString(d.Doc.ChangeVector)
+	}
+	_, _ = h.WriteString("\x00")
+}
+
+// finishEtag is combinedEtag for a hash that may already have the start of the first group.
+func finishEtag(h *xxh3.Hasher, groups ...[]render.LoadedDocument) string {
 	for _, group := range groups {
 		for i := range group {
-			if group[i].Found {
-				_, _ = h.WriteString(group[i].Doc.ID)
-				_, _ = h.WriteString(group[i].Doc.ChangeVector)
-			}
-			_, _ = h.WriteString("\x00")
+			hashVersion(h, &group[i])
 		}
 		_, _ = h.WriteString("\x01")
 	}

@@ -253,6 +253,9 @@ func (h *handler) serveParts(r *web.Request, subject string, parts []diagnosis.P
 // serveArchive responds with a ZIP archive of the files that collect produces. subject becomes part
 // of the archive's file name.
 func (h *handler) serveArchive(r *web.Request, subject string, collect func(diagnosis.Sink) error) error {
+	if err := r.ReserveEstimate(0, packageBytes); err != nil {
+		return err
+	}
 	setDownloadHeaders(r.Response, "application/zip",
 		"rookery-info-"+url.PathEscape(subject)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
 	archive := zip.NewWriter(web.BodyWriter{Response: r.Response})

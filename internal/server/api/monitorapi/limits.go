@@ -27,3 +27,7 @@ const (
 
 // oidsMax limits the OIDs in one request, and so the size of its response.
 const oidsMax = 10_000
+
+// packageBytes estimates the memory for collecting and compressing the profiles and reports of a
+// debug package.
+const packageBytes = 32 << 20

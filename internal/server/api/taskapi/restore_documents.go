@@ -87,7 +87,7 @@ func previewIDs(req *backups.DocumentsRequest, backup *database.DB) (ids []strin
 	store := backup.Store()
 	for _, id := range req.IDs {
 		if err := backup.View(func(tx *storage.ReadTx) error {
-			_, found, err := store.Get(tx, id)
+			_, found, err := store.GetWithoutBody(tx, id)
 			if found {
 				total++
 			}

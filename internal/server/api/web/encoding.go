@@ -2,7 +2,6 @@ package web
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -100,30 +99,16 @@ type decompressingReader struct {
 	window memory.Reservation
 }
 
-// reserveWindow reserves the history that the first frame of a zstd stream declares. The other
-// encodings have small windows.
-func (r *decompressingReader) reserveWindow() error {
-	if r.encoding != "zstd" {
-		return nil
-	}
-	buffered := bufio.NewReaderSize(r.compressed, zstd.HeaderMaxSize)
-	r.compressed = buffered
-	const windowDescriptorEnd = 6
-	head, _ := buffered.Peek(windowDescriptorEnd) // The decoder reports errors.
-	head, _ = buffered.Peek(max(len(head), buffered.Buffered()))
-	var header zstd.Header
-	bytes := uint64(zstdWindowMax)
-	if header.Decode(head) == nil && !header.Skippable {
-		bytes = min(bytes, cmp.Or(header.WindowSize, header.FrameContentSize))
-	}
-	return r.window.Grow(r.ctx, int64(bytes+min(bytes, 1<<20)))
+// reserveWindow reserves the history of a zstd frame. The other encodings have small windows.
+func (r *decompressingReader) reserveWindow(bytes int64) error {
+	return r.window.Resize(r.ctx, max(r.window.Bytes(), bytes+min(bytes, 1<<20)))
 }
 
 func (r *decompressingReader) Read(p []byte) (n int, err error) {
 	if r.decoder == nil && r.err == nil {
-		r.err = r.reserveWindow()
-	}
-	if r.decoder == nil && r.err == nil {
+		if r.encoding == "zstd" {
+			r.compressed = &zstdFrameReader{source: bufio.NewReader(r.compressed), reserve: r.reserveWindow}
+		}
 		if r.decoder, r.err = decompressors[r.encoding](r.compressed); errors.Is(r.err, io.EOF) {
 			r.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
 		}

@@ -25,12 +25,12 @@ func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string {
 	if e.JSON != "" {
-		return fmt.Sprintf("%s is %s: expected %s", e.What, e.JSON, e.Want)
+		return fmt.Sprintf("%.4096s is %.4096s: expected %s", e.What, e.JSON, e.Want)
 	}
 	if e.Value == "" {
 		return fmt.Sprintf("%s is missing: expected %s", e.What, e.Want)
 	}
-	return fmt.Sprintf("%s is %q: expected %s", e.What, e.Value, e.Want)
+	return fmt.Sprintf("%.4096s is %.4096q: expected %s", e.What, e.Value, e.Want)
 }
 
 // UnsupportedError reports an option that clients can send and this version does not support.

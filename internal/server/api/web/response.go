@@ -32,6 +32,9 @@ const PooledBytesMax = 1 << 20
 // Response is the response to one request. A handler appends to Buf, and calls FlushIfFull between
 // the elements of a long response.
 type Response struct {
+	// AwaitsMajority is set if the writes of the handler are confirmed only after it has returned.
+	AwaitsMajority bool
+
 	Status       int    // 0 means 200
 	ETag         string // without quotes; "" sends none
 	ExtraHeaders [][2]string
@@ -122,6 +125,15 @@ func (r *Response) FlushIfFull() error {
 	}
 	r.BeginStream(-1)
 	return r.flushBuffer()
+}
+
+// FlushResultsIfFull is FlushIfFull for the results of a write. It sends nothing while the write concern
+// can still fail the request.
+func (r *Response) FlushResultsIfFull() error {
+	if r.AwaitsMajority {
+		return nil
+	}
+	return r.FlushIfFull()
 }
 
 func (r *Response) canFlush() bool { return r.Writer != nil || r.spool != nil }

@@ -2,6 +2,7 @@ package browse
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"iter"
 	"strings"
@@ -41,8 +42,8 @@ type documentReader struct {
 // nextBatch returns the next batch of documents. A batch ends after batchDocumentsMax documents, or
 // when either their bodies or the pages that the transaction holds in memory reach batchBytesMax. A
 // batch may be empty before the reader is done.
-func (r *documentReader) nextBatch() (list []*backupDocument, err error) {
-	err = r.db.View(func(tx *storage.ReadTx) error {
+func (r *documentReader) nextBatch(ctx context.Context) (list []*backupDocument, err error) {
+	err = r.db.ViewContext(ctx, func(tx *storage.ReadTx) error {
 		var size int
 		visit := func(d docstore.Document) (more bool, err error) {
 			loaded, err := r.load(tx, d)

@@ -62,7 +62,7 @@ func Recover(ctx context.Context, src, dst *database.DB, request Recovery) (Resu
 	err := r.countTotal()
 	for documents := (&documentReader{db: src, remaining: request.Selection}); err == nil && !documents.done; {
 		var list []*backupDocument
-		list, err = documents.nextBatch()
+		list, err = documents.nextBatch(ctx)
 		r.result.NotFound, r.result.Skipped, documents.conflictCount = documents.notFound, r.result.Skipped+documents.conflictCount, 0
 		for i := 0; i < len(list) && err == nil; i++ {
 			err = r.add(ctx, list[i])
@@ -141,7 +141,7 @@ func (r *recoverer) add(ctx context.Context, d *backupDocument) error {
 // attachments, so that the caller need not fetch data that is already there.
 func (r *recoverer) readLiveDocument(id string) (exists bool, attached []bundle.Attachment, err error) {
 	err = r.dst.View(func(tx *storage.ReadTx) error {
-		d, found, err := r.dst.Store().Get(tx, id)
+		d, found, err := r.dst.Store().GetWithoutBody(tx, id)
 		if exists = found || isConflict(err); err == nil {
 			attached, err = attachment.ParseList(d.Extensions.Attachments)
 		} else if exists {

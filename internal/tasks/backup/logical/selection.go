@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 
+	"github.com/rookerydb/rookery/internal/base/backpressure"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
@@ -34,7 +35,11 @@ func newSelection(ids []string, collection string) *selection {
 // documents need. When a collection is selected, scan records the attachments of all documents,
 // because a later item may yet add any of them to s.ids.
 func (s *selection) scan(ctx context.Context, r io.Reader) error {
+	input := backpressure.NewInput(ctx, func() error { return nil })
+	defer input.Close()
+	input.DisableRefusals()
 	file, err := dump.Open(r, dump.ReadOptions{
+		Memory: input,
 		Format: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones),
 	})
 	if err != nil {
@@ -45,6 +50,7 @@ func (s *selection) scan(ctx context.Context, r io.Reader) error {
 		Kinds: dump.KindsAll, Collections: []string{s.collection}, IncludeExpired: true, IncludeArtificial: true, IncludeArchived: true,
 	}
 	for ctx.Err() == nil {
+		input.DiscardItem()
 		item, err := file.Next()
 		if errors.Is(err, io.EOF) {
 			return nil

@@ -50,7 +50,7 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 			return err
 		})
 		for i := 0; err == nil && i < len(items); i++ {
-			err = d.compareItem(&items[i], backupEtag)
+			err = d.compareItem(ctx, &items[i], backupEtag)
 		}
 		if err == nil {
 			err = d.verifyAttachments(ctx, lists)
@@ -109,9 +109,9 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 }
 
 // compareItem compares an item with its counterpart in the restored copy.
-func (d *drill) compareItem(it *item, backupEtag int64) error {
+func (d *drill) compareItem(ctx context.Context, it *item, backupEtag int64) error {
 	var sum xxh3.Uint128
-	err := d.restoredDB.View(func(tx *storage.ReadTx) (err error) {
+	err := d.restoredDB.ViewContext(ctx, func(tx *storage.ReadTx) (err error) {
 		sum, err = it.computeHash(d.restoredDB.Store(), tx)
 		return err
 	})

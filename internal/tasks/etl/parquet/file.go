@@ -58,7 +58,9 @@ func (f *file) write(out io.Writer) error {
 	}
 	// Snappy, plain encoding and version 1 pages have the widest support. The library defaults to
 	// version 2 pages and a delta encoding for strings, which older versions of Spark cannot read.
-	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy), pq.DataPageVersion(1), pq.DefaultEncodingFor(pq.ByteArray, &pq.Plain))
+	// The statistics in a page's header would repeat a large value four times. Readers use the footer.
+	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy), pq.DataPageVersion(1), pq.DefaultEncodingFor(pq.ByteArray, &pq.Plain),
+		pq.DataPageStatistics(!f.hasLargeRow()))
 	values := []pq.Row{make(pq.Row, len(group))}
 	put := func(name string, v pq.Value, definitionLevel int) {
 		i := columnIndexes[name]
@@ -88,6 +90,19 @@ func (f *file) write(out io.Writer) error {
 		}
 	}
 	return w.Close()
+}
+
+func (f *file) hasLargeRow() bool {
+	for _, r := range f.rows {
+		sizeBytes := int64(len(r.Body))
+		for _, blob := range r.Blobs {
+			sizeBytes += blob.Size
+		}
+		if sizeBytes >= largeRowBytes {
+			return true
+		}
+	}
+	return false
 }
 
 func readAttachment(blob load.Attachment) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -32,6 +33,7 @@ type run struct {
 	db          *database.DB
 	tx          storage.Tx
 	feedRow     *feed.Row
+	workspace   *script.Workspace
 
 	out        Result
 	inBehavior bool // a behavior function is running
@@ -59,11 +61,29 @@ type scratch struct {
 // Apply transforms a row that was read in tx. If the document causes the failure, the error is an
 // *Error, and the Result still has Output and identifies the document.
 func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx, row *feed.Row) (Result, error) {
+	workspace := script.NewWorkspace(memory.FromContext(ctx))
+	defer workspace.Release()
+	result, err := t.apply(ctx, db, tx, row, &workspace)
+	if !workspace.IsShort() {
+		return result, err
+	}
+	// The snapshot may block the writes that have the memory, so the wait has a limit.
+	waitCtx, cancel := context.WithTimeoutCause(ctx, memoryWaitMax, err)
+	defer cancel()
+	err = workspace.Retry(waitCtx, func() (err error) {
+		result, err = t.apply(ctx, db, tx, row, &workspace)
+		return err
+	})
+	return result, err
+}
+
+func (t *Transformer) apply(ctx context.Context, db *database.DB, tx storage.Tx, row *feed.Row, w *script.Workspace) (Result, error) {
 	r, _ := t.runs.Get().(*run)
 	if r == nil {
 		r = new(run)
 	}
 	r.transformer, r.ctx, r.db, r.tx, r.feedRow = t, ctx, db, tx, row
+	r.workspace = w
 	change := load.Change{
 		ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified,
 		Deleted: row.Deleted, Revision: t.transform.Revisions,
@@ -182,6 +202,7 @@ func (r *run) buildRows() error {
 func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.feedRow.Data, r.feedRow.ID, r, scriptLimits, true
 	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.feedRow.LastModified.UnixNano())^uint64(r.feedRow.Etag)
+	in.Workspace = r.workspace
 	result, err := r.transformer.engine.Run(r.ctx, r.transformer.program, in)
 	if err != nil {
 		result.Output, err = r.transformer.convertError(err)

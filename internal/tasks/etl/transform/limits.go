@@ -21,6 +21,8 @@ const (
 	outputBytesMax = 64 << 20
 	// entriesMax limits the time series entries that are read at once, to about 60 MB.
 	entriesMax = 1 << 20
+	// memoryWaitMax limits the wait of a script for memory. The task then starts its batch again.
+	memoryWaitMax = 30 * time.Second
 	// targetBytesMax limits the name of a target, such as a table, a collection or a topic.
 	targetBytesMax = 255
 )

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
@@ -108,6 +109,9 @@ func (t *Transformer) convertError(err error) (output []string, _ error) {
 	}
 	if limit, ok := errors.AsType[*script.LimitError](err); ok {
 		return limit.Output, &Error{Message: limit.Error()}
+	}
+	if limit, ok := errors.AsType[*memory.LimitError](err); ok {
+		return nil, &Error{Message: limit.Error()}
 	}
 	if result, ok := errors.AsType[*script.ResultError](err); ok {
 		return nil, &Error{Message: result.Error()}
