@@ -121,6 +121,7 @@ func (s *Server) newServices(o Options) {
 		FS:           s.fs,
 		DatabasesDir: s.layout.databases(),
 		Keyring:      s.keys,
+		Memory:       s.memory,
 		PageMemory:   s.pageMemory,
 		Profile:      s.memoryProfile,
 		Executor:     s.executor,

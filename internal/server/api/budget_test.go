@@ -78,7 +78,7 @@ func TestMemory_LargeWorkWaitsAndSmallWorkDoesNot(t *testing.T) {
 func TestMemory_RefusesBodyThatExpandsBeyondTheLimit(t *testing.T) {
 	t.Parallel()
 	n := startSmallNode(t)
-	got := n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.DocsPath, `{"Ids":[`+strings.Repeat(`"",`, 400_000)+`""]}`)
+	got := n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.DocsPath+"?include=A", `{"Ids":[`+strings.Repeat(`"",`, 400_000)+`""]}`)
 	if !strings.Contains(got.Body, "Memory.LimitInMb") {
 		t.Errorf("the error does not name the limit: %s", got.Body)
 	}

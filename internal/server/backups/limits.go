@@ -45,3 +45,7 @@ const (
 	// watchInterval is how often the backup tasks of this node are checked for problems.
 	watchInterval = time.Second
 )
+
+// nodeBytesPerRestore limits the restores that run at once. Apart from what it reserves, each has an
+// open database, and the compare-exchange values of its backup.
+const nodeBytesPerRestore = 256 << 20

@@ -158,7 +158,7 @@ func (s *Service) openRestorePoint(
 		Name: last.Database, Dir: path.Join(
 			temp, fmt.Sprintf("browse-%016x", random.Uint64()),
 		), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
-		Now: s.now, Rand: random, Logger: s.log,
+		Now: s.now, Rand: random, Logger: s.log, Memory: s.memory,
 		Storage: database.StorageOptions{
 			FlushAboveBytes: s.profile.FlushAboveBytes, MaxUnflushedBytes: s.profile.MaxUnflushedBytes,
 			PoolBytesMax: s.profile.PoolBytesMax, TxPageBytesMax: s.profile.TxPageBytesMax,

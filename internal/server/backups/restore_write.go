@@ -36,6 +36,12 @@ func (r *restoration) writeDatabase(ctx context.Context) (err error) {
 	defer r.release()
 	defer r.enableReads(ctx)()
 	r.reportStage("Copying")
+	select {
+	case r.service.restoreSlots <- struct{}{}:
+		defer func() { <-r.service.restoreSlots }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	// Read the cluster data first: it is small, and an error in it should not surface only after
 	// hours of copying.
 	data, err := r.readClusterData(ctx)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"path"
 	"sync/atomic"
@@ -74,6 +75,7 @@ type Options struct {
 	Keyring      *keyring.Keyring
 	PageMemory   *secret.Arena  // holds decrypted pages
 	Profile      memory.Profile // sizes of caches and budgets
+	Memory       *memory.Budget
 	Executor     *executor.Executor
 	Operations   *operation.Registry
 	Events       *eventlog.Log
@@ -98,6 +100,8 @@ type Service struct {
 	keys         *keyring.Keyring
 	pageMemory   *secret.Arena
 	profile      memory.Profile
+	memory       *memory.Budget
+	restoreSlots chan struct{} // holds an element for each running restore
 	executor     *executor.Executor
 	operations   *operation.Registry
 	events       *eventlog.Log
@@ -127,6 +131,8 @@ func New(o Options) *Service {
 		databasesDir: o.DatabasesDir,
 		keys:         o.Keyring,
 		pageMemory:   o.PageMemory,
+		memory:       o.Memory,
+		restoreSlots: make(chan struct{}, min(max(o.Memory.LimitBytes()/nodeBytesPerRestore, 2), math.MaxInt32)),
 		profile:      o.Profile,
 		executor:     o.Executor,
 		operations:   o.Operations,
