@@ -42,7 +42,7 @@ func writeCases() []testCase {
 		},
 		{
 			name: "batch for the cluster", target: "POST bulk_docs?disableAtomicDocumentWrites=true", mayBeRefused: true,
-			body: list(`{"TransactionMode":"ClusterWide","Commands":[`, putCommand("d#", "Places", `"Text":"`+strings.Repeat("a", 2000)+`"`), `]}`),
+			body: list(`{"TransactionMode":"ClusterWide","Commands":[`, putCommand("d#", "Places", `"Text":"`+strings.Repeat("a", 8000)+`"`), `]}`),
 		},
 		{name: "batch of entries", database: "many", target: "POST timeseries?docId=items/2#", body: seriesBatch},
 		{

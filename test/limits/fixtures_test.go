@@ -84,7 +84,7 @@ func (n *node) prepare(t *testing.T, database string) {
 	switch database {
 	case "large":
 		must("POST admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
-		must("PUT docs?id=large&collection=Logs", list(`{"Lines":[`, `"request r# by u# for o#"`, `]}`)(n.bodyBytesMax*2/3))
+		must("PUT docs?id=large&collection=Logs", list(`{"Lines":[`, `"request r# by u# for o#"`, `]}`)(min(n.bodyBytesMax*2/3, 96<<20)))
 		must("PUT docs?id=small&collection=Links", `{"Log":"large"}`)
 		must("PUT attachments?id=large&name=a", random("", "")(size))
 		must("PUT cmpxchg?key=large&index=0", random(`{"Object":"`, `"}`)(size/8))

@@ -64,7 +64,9 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 		return err
 	}
 	copies := clusterWideCopies + min(len(h.server.Cluster().State().Nodes), followerCopiesMax+1) - 1
-	if err := r.Reserve(int64(copies) * int64(len(body.Raw()))); err != nil {
+	// The estimate covers the proposal too, whose wait for memory would count against its timeout.
+	minBytes := int64(copies) * int64(len(body.Raw()))
+	if err := r.ReserveEstimate(minBytes, 2*minBytes+minBytes/4); err != nil {
 		return err
 	}
 	if err := batch.decode(body); err != nil {
