@@ -47,6 +47,9 @@ func TestLargeValue_StaysUsableAbovePinLimit(t *testing.T) {
 
 func TestWriteTx_DoesNotRetainOverwrittenValues(t *testing.T) {
 	env := storagetest.OpenWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashTracking())))
+	if env.Identity().Encrypted {
+		t.Skip("the garbage collector cannot free decrypted pages")
+	}
 	err := env.Update(func(tx *storage.WriteTx) (err error) {
 		for i := 0; i < 40 && err == nil; i++ {
 			err = putLargeValue(tx, 1<<20+i<<13)
