@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -38,6 +39,8 @@ func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 
 // ParseAs is like Parse, but uses t and name if the JSON has no Type or Name.
 func ParseAs(text []byte, t Type, name string) (String, error) {
+	// Decoding replaces invalid UTF-8 in strings, but not in the properties that are kept as raw JSON.
+	text = []byte(string(bytes.Runes(text)))
 	c := String{Type: t, Name: name}
 	err := json.Unmarshal(text, &c)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
