@@ -28,6 +28,7 @@ type Item struct {
 // scan reads the item's JSON object from s, which is scanning line. It sets all fields of i except
 // Exception and Try, which are outside that object.
 func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
+	*i = Item{Exception: i.Exception, Try: i.Try} // The line may have had an earlier item.
 	s.Enter()
 	if s.Err() != nil {
 		return
