@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/redact"
@@ -40,7 +41,9 @@ func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 // ParseAs is like Parse, but uses t and name if the JSON has no Type or Name.
 func ParseAs(text []byte, t Type, name string) (String, error) {
 	// Decoding replaces invalid UTF-8 in strings, but not in the properties that are kept as raw JSON.
-	text = []byte(string(bytes.Runes(text)))
+	if !utf8.Valid(text) {
+		text = bytes.Map(func(r rune) rune { return r }, text)
+	}
 	c := String{Type: t, Name: name}
 	err := json.Unmarshal(text, &c)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
