@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -45,22 +46,25 @@ func TestLargeValue_StaysUsableAbovePinLimit(t *testing.T) {
 	}
 }
 
+// The garbage collector cannot free decrypted pages, so an encrypted transaction has a limit instead.
 func TestWriteTx_DoesNotRetainOverwrittenValues(t *testing.T) {
-	env := storagetest.OpenWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashTracking())))
-	if env.Identity().Encrypted {
-		t.Skip("the garbage collector cannot free decrypted pages")
-	}
+	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
+	opts.MaxUnflushedBytes = 8 << 20
+	env := storagetest.OpenWith(t, opts)
+	var heldBytes int64
 	err := env.Update(func(tx *storage.WriteTx) (err error) {
 		for i := 0; i < 40 && err == nil; i++ {
 			err = putLargeValue(tx, 1<<20+i<<13)
 		}
-		if got := env.BufferBytes(); got > 8<<20 {
-			t.Errorf("the transaction holds %d bytes", got)
-		}
+		heldBytes = env.BufferBytes()
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
+	if env.Identity().Encrypted {
+		if err == nil || fault.Of(err) != fault.TooLarge {
+			t.Errorf("got %v with %d bytes held, want a refusal", err, heldBytes)
+		}
+	} else if err != nil || heldBytes > opts.MaxUnflushedBytes {
+		t.Errorf("the transaction holds %d bytes: %v", heldBytes, err)
 	}
 	storagetest.Check(t, env)
 }
