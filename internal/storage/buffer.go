@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
 const pageBytes = page.SizeBytes
@@ -25,6 +26,7 @@ type buffer struct {
 	hash       uint64 // during recovery: the page hash from its last journal record
 	preEncoded span   // until commit: its change in changeSet.preEncoded; empty if none or outdated
 	freed      bool   // until commit: the same transaction has since freed the page
+	isOnHeap   bool   // data comes from secret.AllocOnHeap
 }
 
 func (b *buffer) pages() int { return len(b.data) / pageBytes }
@@ -66,6 +68,12 @@ func (p *bufferPool) getZeroed(no page.No, pages int) (*buffer, error) {
 		clear(b.data)
 	}
 	return b, err
+}
+
+// getOnHeap is like getZeroed, for an encrypted environment, but the memory need not be released.
+func (p *bufferPool) getOnHeap(no page.No, pages int) *buffer {
+	p.inUseBytes.Add(int64(pages) * pageBytes)
+	return &buffer{no: no, data: secret.AllocOnHeap(pages * pageBytes), isOnHeap: true}
 }
 
 // alloc is like get, and also reports whether the memory is freshly allocated and therefore zero.
@@ -114,7 +122,11 @@ func (p *bufferPool) release(buffers []*buffer) {
 	p.inUseBytes.Add(-bytes)
 	if p.secret != nil {
 		for _, b := range buffers {
-			p.secret.free(b.data)
+			if !b.isOnHeap {
+				p.secret.free(b.data)
+			} else if b.data != nil {
+				secret.FreeOnHeap(b.data)
+			}
 			b.data = nil
 		}
 		return

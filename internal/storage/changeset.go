@@ -167,7 +167,9 @@ type span struct{ offset, bytes int }
 func (c *changeSet) reservePayload() {
 	size := len(c.freed) * 2 * binary.MaxVarintLen64
 	for _, b := range c.dirty {
-		size += journal.PageChangeBytesMax(len(b.data))
+		if !b.freed {
+			size += journal.PageChangeBytesMax(len(b.data))
+		}
 	}
 	if size > cap(c.payload) {
 		clear(c.payload[:cap(c.payload)])

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/readahead"
+	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
 // A frameCache holds the pages that one transaction has read from the data file into its own
@@ -18,7 +19,7 @@ import (
 //
 // A page that has been returned to a caller is pinned, so its bytes remain valid. Pinned pages form
 // a stack, which lets a tree walk unpin everything that it visited below a node; see release.
-// Unpinned pages stay in an LRU cache.
+// Unpinned pages stay in an LRU cache. Pages that may not be pinned become weakFrames.
 type frameCache struct {
 	evictionSampler readahead.Sampler
 	reserver        Reserver // of a read transaction; may be nil
@@ -36,7 +37,8 @@ type frameCache struct {
 	// used frame, and lru.prev the least recently used.
 	lru           frame
 	unpinnedBytes int64
-	largeBytes    int64           // the part of bytes in large frames; see large_frames.go
+	largeBytes    int64 // the part of bytes in large frames; see large_frames.go
+	weak          weakFrames
 	account       *memory.Account // see reserveLarge; may be nil
 	keys          *crypt.Keys     // acquired with the first page and released by reset; nil if not encrypted
 }
@@ -46,6 +48,7 @@ type frame struct {
 	no         PageNo
 	data       []byte
 	pinned     bool
+	isWeak     bool // data comes from secret.AllocOnHeap
 	next, prev *frame
 }
 
@@ -55,13 +58,12 @@ type frameSource struct {
 	keyCache       *keyCache       // nil unless encrypted
 	pinnedBytesMax int64           // limit on pinned bytes per transaction
 	cachedBytesMax int64           // limit on unpinned, cached bytes per transaction
-	largeBytesMax  int64           // limit on the large frames of a transaction
+	extraBytesMax  int64           // limit on the large and weak frames of a transaction
 	account        *memory.Account // of the environment; may be nil
 	counts         *counters
 }
 
-// PinLimitError reports that a transaction has reached its limit of pinned pages. It can continue
-// to read after ReadTx.ReleasePages.
+// PinLimitError reports that a transaction refers to more pages than it may keep in memory.
 type PinLimitError struct{ LimitBytes int64 }
 
 func (*PinLimitError) Kind() fault.Kind { return fault.TooLarge }
@@ -75,56 +77,49 @@ func (e *PinLimitError) Error() string {
 func (f *frameCache) page(v *fileView, no PageNo, newest TxID) ([]byte, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	fr := f.byPage[no]
-	if fr == nil {
-		var err error
-		if fr, err = f.load(v, no, newest); err != nil {
-			return nil, err
-		}
+	if fr := f.byPage[no]; fr != nil {
+		f.pin(fr)
+		return fr.data, nil
 	}
-	f.pin(fr)
+	if data := f.weak.byPage[no].Bytes(); data != nil {
+		return data, nil
+	}
+	fr := &frame{no: no}
+	if err := f.read(fr, v, newest); err != nil {
+		f.free(fr)
+		return nil, err
+	}
+	f.source.counts.framesRead.Add(1)
+	f.add(fr)
 	return fr.data, nil
 }
 
-// load reads a page that is not in the cache, and adds it.
-func (f *frameCache) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
-	data, err := f.read(v, no)
-	if err != nil {
-		return nil, err
+// add adds a frame that has just been read, and pins it unless it is weak.
+func (f *frameCache) add(fr *frame) {
+	if fr.isWeak {
+		f.weak.add(fr.no, fr.data)
+		return
 	}
-	if err := checkNotNewer(data, no, newest); err != nil {
-		f.source.memory.free(data)
-		return nil, err
-	}
-	fr := &frame{no: no, data: data}
 	if f.byPage == nil {
 		f.byPage = map[PageNo]*frame{}
 	}
-	f.byPage[no] = fr
-	f.bytes += int64(len(data))
-	if len(data) >= largeFrameBytes {
-		f.largeBytes += int64(len(data))
+	f.byPage[fr.no] = fr
+	f.bytes += int64(len(fr.data))
+	if len(fr.data) >= largeFrameBytes {
+		f.largeBytes += int64(len(fr.data))
 	}
-	f.source.counts.framesRead.Add(1)
-	return fr, nil
+	f.pin(fr)
 }
 
-// read reads and verifies page no. The caller must return the memory to f.source.
-func (f *frameCache) read(v *fileView, no PageNo) ([]byte, error) {
-	data, err := f.alloc(pageBytes)
-	if err != nil {
-		return nil, err
+// read reads and verifies the page of fr. After an error, the caller must free fr.
+func (f *frameCache) read(fr *frame, v *fileView, newest TxID) error {
+	if err := f.fill(fr, v); err != nil {
+		return err
 	}
-	if data, err = f.fill(data, v, no); err == nil {
-		if err = f.verify(data, no); err != nil {
-			err = corruptPage(no, err)
-		}
+	if err := f.verify(fr.data, fr.no); err != nil {
+		return corruptPage(fr.no, err)
 	}
-	if err != nil {
-		f.source.memory.free(data)
-		return nil, err
-	}
-	return data, nil
+	return checkNotNewer(fr.data, fr.no, newest)
 }
 
 // verify checks that data is an intact copy of page no, and decrypts it in place if it is
@@ -140,46 +135,70 @@ func (f *frameCache) verify(data []byte, no PageNo) error {
 	return f.keys.OpenPage(data, data, no)
 }
 
-// fill reads page no into data. If the page starts an overflow run, fill frees data and returns a
-// larger buffer with the whole run.
-func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
-	if err := v.read(data, no); err != nil {
-		return data, err
+// fill allocates the memory of fr, and reads its page or overflow run.
+func (f *frameCache) fill(fr *frame, v *fileView) error {
+	if err := f.alloc(fr, pageBytes); err != nil {
+		return err
 	}
-	if page.OverflowBytes(data) > page.OverflowBytesMax {
-		return data, corruptPage(no, fmt.Errorf("a run of %d bytes", page.OverflowBytes(data)))
+	if err := v.read(fr.data, fr.no); err != nil {
+		return err
 	}
-	n := page.RunLen(data)
+	if size := page.OverflowBytes(fr.data); size > page.OverflowBytesMax {
+		return corruptPage(fr.no, fmt.Errorf("a run of %d bytes", size))
+	}
+	n := page.RunLen(fr.data)
 	if n == 1 {
-		return data, nil
+		return nil
 	}
-	if int64(n) > v.pages-int64(no) {
-		return data, corruptPage(no, fmt.Errorf("a run of %d pages, the file has %d", n, v.pages))
+	if int64(n) > v.pages-int64(fr.no) {
+		return corruptPage(fr.no, fmt.Errorf("a run of %d pages, the file has %d", n, v.pages))
 	}
-	run, err := f.alloc(n * pageBytes)
-	if err != nil {
-		return data, err
+	first := *fr
+	defer f.free(&first)
+	if err := f.alloc(fr, n*pageBytes); err != nil {
+		return err
 	}
-	copy(run, data)
-	f.source.memory.free(data)
-	return run, v.read(run[pageBytes:], no+1)
+	copy(fr.data, first.data)
+	return v.read(fr.data[pageBytes:], fr.no+1)
 }
 
-// alloc returns n bytes of memory, after evicting cached pages to make space for them.
-func (f *frameCache) alloc(n int) ([]byte, error) {
-	if err := f.checkPinLimit(int64(n)); err != nil {
-		return nil, err
-	}
-	if err := f.reserveLarge(int64(n)); err != nil {
-		return nil, err
-	}
-	f.evict(f.source.cachedBytesMax - int64(n))
-	if total := f.bytes + int64(n); f.reserver != nil && total/reservedBytesMin != f.bytes/reservedBytesMin {
-		if err := f.reserver.ReservePages(total); err != nil {
-			return nil, err
+// alloc sets fr.data to n bytes of memory, after evicting cached pages to make space for them. After an
+// error, fr.data is nil.
+func (f *frameCache) alloc(fr *frame, n int) (err error) {
+	fr.data = nil
+	fr.isWeak = !f.mayPin(int64(n))
+	if fr.isWeak {
+		if err := f.checkWeakLimit(int64(n)); err != nil {
+			return err
 		}
 	}
-	return f.source.memory.alloc(n)
+	if err := f.reserveLarge(int64(n)); err != nil {
+		return err
+	}
+	f.evict(f.source.cachedBytesMax - int64(n))
+	held := f.bytes + f.weak.bytes
+	if total := held + int64(n); f.reserver != nil && total/reservedBytesMin != held/reservedBytesMin {
+		if err := f.reserver.ReservePages(total); err != nil {
+			return err
+		}
+	}
+	if fr.isWeak {
+		fr.data = secret.AllocOnHeap(n)
+		return nil
+	}
+	fr.data, err = f.source.memory.alloc(n)
+	return err
+}
+
+// free undoes alloc.
+func (f *frameCache) free(fr *frame) {
+	switch {
+	case fr.data == nil:
+	case fr.isWeak:
+		secret.FreeOnHeap(fr.data)
+	default:
+		f.source.memory.free(fr.data)
+	}
 }
 
 // pin pushes fr onto the stack, unless it is already pinned.
@@ -263,6 +282,7 @@ func (f *frameCache) reset() {
 	defer f.account.Close()
 	f.account = nil
 	f.largeBytes = 0
+	f.weak.reset()
 	if f.bytes == 0 {
 		return
 	}

@@ -18,6 +18,7 @@ func newUnmappedEnv(t *testing.T, count int, pinnedMax, cachedMax int64) *storag
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.NoMmap, opts.TxPageBytesMax, opts.TxCacheBytes = true, pinnedMax, cachedMax
+	opts.MaxUnflushedBytes = 2 << 20
 	env := storagetest.OpenWith(t, opts)
 	for from := 0; from < count; from += 1000 {
 		err := env.Update(func(tx *storage.WriteTx) error {
@@ -71,10 +72,9 @@ func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 	}
 }
 
-// Without ReleasePages, a long scan ends with an error, and the bytes returned earlier remain
-// valid.
+// A scan that keeps all values ends with an error, and the bytes returned earlier remain valid.
 func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
-	env := newUnmappedEnv(t, 3000, 256<<10, 0)
+	env := newUnmappedEnv(t, 6000, 256<<10, 0)
 	err := env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("t")
 		var values [][]byte
@@ -96,6 +96,26 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestTx_VisitsMorePagesThanItMayHold(t *testing.T) {
+	const count = 12_000
+	env := newUnmappedEnv(t, count, 1<<20, 0)
+	err := env.Update(func(tx *storage.WriteTx) error {
+		tree, err := tx.WriteTree("t")
+		for i := 0; i < count && err == nil; i++ {
+			key := fmt.Appendf(nil, "%08d", i)
+			if got, _, err := tree.Get(key); err != nil || !bytes.Equal(got, testValue(i)) {
+				return fmt.Errorf("value %d is wrong: %w", i, err)
+			}
+			_, err = tree.Delete(key)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	storagetest.Check(t, env)
 }
 
 // However large the file is, Check stays within the memory limit of one transaction.

@@ -9,16 +9,13 @@ import (
 // A transaction can write a row that is larger than Options.TxPageBytesMax, and that row must stay
 // readable. Frames of at least largeFrameBytes therefore have a limit of their own, and are not cached.
 
-// checkPinLimit returns a *PinLimitError unless n more bytes may be pinned.
-func (f *frameCache) checkPinLimit(n int64) error {
-	pinned, limit := f.bytes-f.unpinnedBytes-f.largeBytes, f.source.pinnedBytesMax
-	if n >= largeFrameBytes {
-		pinned, limit = f.largeBytes, f.source.largeBytesMax
+// mayPin reports whether a frame of n bytes may be pinned.
+func (f *frameCache) mayPin(n int64) bool {
+	if n < largeFrameBytes {
+		return f.bytes-f.unpinnedBytes-f.largeBytes+n <= f.source.pinnedBytesMax
 	}
-	if f.exemption.exceeds(pinned+n, limit) {
-		return &PinLimitError{LimitBytes: limit}
-	}
-	return nil
+	isFirst := f.largeBytes == 0 && f.weak.bytes+n <= f.source.extraBytesMax
+	return isFirst || f.largeBytes+n <= f.source.pinnedBytesMax
 }
 
 // reserveLarge waits for the memory of a large frame in a read transaction without a Reserver. The
@@ -32,8 +29,9 @@ func (f *frameCache) reserveLarge(n int64) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), largeFrameWaitMax)
 	defer cancel()
-	if f.account.Grow(ctx, n) != nil {
-		return f.account.TryGrow(n)
+	missing := max(f.extraBytes()+n-f.account.HeldBytes(), 0)
+	if f.account.Grow(ctx, missing) != nil {
+		return f.account.TryGrow(missing)
 	}
 	return nil
 }
@@ -44,5 +42,5 @@ func (f *frameCache) freeLarge(fr *frame) {
 	f.bytes -= int64(len(fr.data))
 	f.largeBytes -= int64(len(fr.data))
 	f.source.memory.free(fr.data)
-	f.account.Shrink(f.account.HeldBytes() - f.largeBytes)
+	f.account.Shrink(f.account.HeldBytes() - f.extraBytes())
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -46,7 +45,6 @@ func TestLargeValue_StaysUsableAbovePinLimit(t *testing.T) {
 	}
 }
 
-// The garbage collector cannot free decrypted pages, so an encrypted transaction has a limit instead.
 func TestWriteTx_DoesNotRetainOverwrittenValues(t *testing.T) {
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashTracking()))
 	opts.MaxUnflushedBytes = 8 << 20
@@ -59,11 +57,7 @@ func TestWriteTx_DoesNotRetainOverwrittenValues(t *testing.T) {
 		heldBytes = env.BufferBytes()
 		return err
 	})
-	if env.Identity().Encrypted {
-		if err == nil || fault.Of(err) != fault.TooLarge {
-			t.Errorf("got %v with %d bytes held, want a refusal", err, heldBytes)
-		}
-	} else if err != nil || heldBytes > opts.MaxUnflushedBytes {
+	if err != nil || heldBytes > opts.MaxUnflushedBytes {
 		t.Errorf("the transaction holds %d bytes: %v", heldBytes, err)
 	}
 	storagetest.Check(t, env)

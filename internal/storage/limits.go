@@ -56,11 +56,10 @@ const (
 	// fit into an image file's preallocated space.
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
 	// A transaction keeps freedBytesKept of the pages that it has written and freed again, for the pool.
-	// An encrypted one must keep all, up to freedFactorMax times Options.MaxUnflushedBytes.
 	freedBytesKept = 4 << 20
-	freedFactorMax = 3
 	// largeFrameBytes is the size from which an overflow run does not count against TxPageBytesMax. A
-	// transaction may pin such runs for largeRowsMax of the largest rows: a document and a revision.
+	// transaction may hold such runs, and weak frames, for largeRowsMax of the largest rows: a document
+	// and a revision.
 	largeFrameBytes = 1 << 20
 	largeRowsMax    = 2
 	// largeFrameWaitMax limits a reader's wait for the memory of such a run.

@@ -56,7 +56,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource, mayWait: true}} }
 	e.frameSource = frameSource{
 		memory: &heapMemory{}, pinnedBytesMax: opts.TxPageBytesMax, cachedBytesMax: opts.TxCacheBytes, counts: &e.counts,
-		largeBytesMax: max(opts.TxPageBytesMax, largeRowsMax*opts.MaxUnflushedBytes), account: e.bufferAccount.account,
+		extraBytesMax: max(opts.TxPageBytesMax, largeRowsMax*opts.MaxUnflushedBytes), account: e.bufferAccount.account,
 	}
 	if opts.Encryption != nil {
 		e.memory = secretMemory{opts.Encryption.Memory}

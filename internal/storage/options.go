@@ -86,7 +86,7 @@ type Options struct {
 	// small for a mapping. It is always set on 32-bit platforms, and with Encryption.
 	NoMmap bool
 	// TxPageBytesMax limits the pages that one transaction may pin if the file is not mapped. Reads
-	// beyond the limit fail with *PinLimitError. The default is 256 MiB, or 64 MiB on 32-bit
+	// beyond the limit use slower weak frames. The default is 256 MiB, or 64 MiB on 32-bit
 	// platforms.
 	TxPageBytesMax int64
 	// TxCacheBytes limits the unpinned pages that one transaction caches; see ReadTx.ReleasePages.

@@ -1,19 +1,24 @@
 package storage
 
-// LiftLimits exempts the pages that the transaction changes or pins from now on from
-// Options.MaxUnflushedBytes and Options.TxPageBytesMax. It is for changes that can be neither refused
+// LiftLimits exempts the pages that the transaction changes or reads from now on from the limits
+// on its memory. It is for changes that can be neither refused
 // nor split. It lasts until RestoreLimits, or until the transaction ends.
 func (tx *WriteTx) LiftLimits() {
 	w := tx.w
 	w.exemption.begin(w.tableBytes)
-	w.frames.exemption.begin(w.frames.pinnedBytes())
+	w.frames.exemption.begin(w.frames.extraBytes())
 }
 
 // RestoreLimits ends the effect of LiftLimits. The exempt pages do not count against later changes.
 func (tx *WriteTx) RestoreLimits() {
 	w := tx.w
 	w.exemption.end(w.tableBytes)
-	w.frames.exemption.end(w.frames.pinnedBytes())
+	w.frames.exemption.end(w.frames.extraBytes())
+}
+
+// PageBytes returns the size of the pages that the transaction has changed or has read into memory.
+func (tx *WriteTx) PageBytes() int64 {
+	return tx.ChangedBytes() + tx.w.frames.bytes + tx.w.frames.weak.bytes
 }
 
 // TxBytesMax returns the size of the pages that one write transaction can both read and change.

@@ -162,7 +162,7 @@ func (w *writer) Create(no PageNo) ([]byte, error) {
 // create creates the first, zeroed version of a page or overflow run.
 func (w *writer) create(no PageNo, pages int) (*buffer, error) {
 	w.changeCount++
-	b, err := w.env.pool.getZeroed(no, pages)
+	b, err := w.newBuffer(no, pages, w.env.pool.getZeroed)
 	if err != nil {
 		return nil, w.setErr(err)
 	}
@@ -187,7 +187,7 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b, err := w.env.pool.get(no, len(prevData)/pageBytes)
+	b, err := w.newBuffer(no, len(prevData)/pageBytes, w.env.pool.get)
 	if err != nil {
 		return nil, w.setErr(err)
 	}
@@ -200,6 +200,15 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	b.prevData = prevData
 	w.put(b)
 	return b.data, w.checkSize()
+}
+
+// newBuffer returns a buffer from get. An encrypted transaction that keeps freeing its own pages gets a
+// zeroed one that the garbage collector can free; see freeOwnVersion.
+func (w *writer) newBuffer(no PageNo, pages int, get func(PageNo, int) (*buffer, error)) (*buffer, error) {
+	if w.freedBytes > freedBytesKept {
+		return w.env.pool.getOnHeap(no, pages), nil
+	}
+	return get(no, pages)
 }
 
 // put makes b this transaction's version of its page.
@@ -233,8 +242,10 @@ func (w *writer) supersede(old *buffer) {
 // collector, unless they are outside the Go heap.
 func (w *writer) freeOwnVersion(b *buffer) {
 	b.freed = true
+	b.prevData = nil
 	size := int64(len(b.data))
-	if w.freedBytes+size > freedBytesKept && w.env.pool.secret == nil {
+	isCollectable := w.env.pool.secret == nil || b.isOnHeap
+	if w.freedBytes+size > freedBytesKept && isCollectable {
 		w.env.pool.inUseBytes.Add(-size)
 		b.data = nil
 		return
@@ -244,10 +255,6 @@ func (w *writer) freeOwnVersion(b *buffer) {
 
 // checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
 func (w *writer) checkSize() error {
-	if limit := freedBytesKept + freedFactorMax*w.env.opts.MaxUnflushedBytes; w.freedBytes > limit && !w.exemption.isActive {
-		return w.setErr(fault.Errorf(fault.TooLarge, "transaction overwrote more than %d MiB of its own pages, "+
-			"the limit in an encrypted database: change a document less often in one batch", limit>>20))
-	}
 	if changed := w.tableBytes - w.base.tableBytes; w.exemption.exceeds(changed, w.env.opts.MaxUnflushedBytes) {
 		return w.setErr(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the limit of %d MiB: "+
 			"write less at a time, or give the node more memory (Memory.LimitInMb)", changed, w.env.opts.MaxUnflushedBytes>>20))

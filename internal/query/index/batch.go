@@ -489,7 +489,7 @@ func (b *batch) commit(ctx context.Context) error {
 		markCompoundsCurrent(tx, &b.nextProgress)); err != nil {
 		return err
 	}
-	if err := x.meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
+	if err := x.meter.Cover(pacing.Pages, tx.PageBytes()); err != nil {
 		return err
 	}
 	b.timer.lap(StepWrite)

@@ -29,7 +29,7 @@ func (x *Index) tuneCompounds() error {
 		if err := x.env.View(step); err != nil {
 			return err
 		}
-		if err := x.meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
+		if err := x.meter.Cover(pacing.Pages, tx.PageBytes()); err != nil {
 			return err
 		}
 		x.tuningLimit.RecordCommit(rows, tx.MemoryShare())

@@ -86,7 +86,7 @@ func putLinks(tx *storage.WriteTx, links []itemReferences, meter *pacing.Meter) 
 			if _, err := referrers.Delete(referrerKey(r.text(), refs.id)); err != nil {
 				return err
 			}
-			if err := meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
+			if err := meter.Cover(pacing.Pages, tx.PageBytes()); err != nil {
 				return err
 			}
 		}
@@ -99,7 +99,7 @@ func putLinks(tx *storage.WriteTx, links []itemReferences, meter *pacing.Meter) 
 			if err := referrers.Put(referrerKey(to.id, refs.id), to.referrerValue()); err != nil {
 				return err
 			}
-			if err := meter.Cover(pacing.Pages, tx.ChangedBytes()); err != nil {
+			if err := meter.Cover(pacing.Pages, tx.PageBytes()); err != nil {
 				return err
 			}
 		}
@@ -159,7 +159,7 @@ func (t *linkTransition) writeItem(tx *storage.WriteTx, meter *pacing.Meter, siz
 	for ; size > 0 && t.next.written < len(refs.loaded) && err == nil; size-- {
 		to := &refs.loaded[t.next.written]
 		t.next.written++
-		err = cmp.Or(referrers.Put(referrerKey(to.id, refs.id), to.referrerValue()), meter.Cover(pacing.Pages, tx.ChangedBytes()))
+		err = cmp.Or(referrers.Put(referrerKey(to.id, refs.id), to.referrerValue()), meter.Cover(pacing.Pages, tx.PageBytes()))
 	}
 	isListed := map[string]bool{}
 	for _, to := range refs.loaded[:t.next.written] {
@@ -174,7 +174,7 @@ func (t *linkTransition) writeItem(tx *storage.WriteTx, meter *pacing.Meter, siz
 		default:
 			size--
 			_, err = referrers.Delete(referrerKey(id, refs.id))
-			err = cmp.Or(err, meter.Cover(pacing.Pages, tx.ChangedBytes()))
+			err = cmp.Or(err, meter.Cover(pacing.Pages, tx.PageBytes()))
 		}
 		isListed[id] = true
 	}

@@ -11,6 +11,8 @@
 // Options.MustLock is not set, the memory is used anyway, and Stats.LockFailures or Sealed.Locked
 // shows the failure.
 //
+// AllocOnHeap is the fallback for pages that only the garbage collector can free.
+//
 // On systems other than Linux, macOS and Windows, the package uses ordinary heap memory, which
 // counts as not locked.
 //

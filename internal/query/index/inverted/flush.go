@@ -121,7 +121,7 @@ func (f *flushState) reserveChanges(n int) bool {
 
 // reservePages reserves the memory for the changed pages and n more bytes, with the result of check.
 func (f *flushState) reservePages(n int) bool {
-	return f.check(f.w.meter.Cover(pacing.Pages, f.tx.ChangedBytes()+int64(n)))
+	return f.check(f.w.meter.Cover(pacing.Pages, f.tx.PageBytes()+int64(n)))
 }
 
 // saveFields writes the new fields and the changed ones.

@@ -177,7 +177,7 @@ func (f *flushState) writeFieldVectors(tx *storage.WriteTx, field uint16, byRow 
 	if err != nil {
 		return err
 	}
-	w.AfterWrite = func() error { return f.w.meter.Cover(pacing.Pages, tx.ChangedBytes()) }
+	w.AfterWrite = func() error { return f.w.meter.Cover(pacing.Pages, tx.PageBytes()) }
 	for _, row := range slices.Sorted(maps.Keys(byRow)) {
 		if err := w.Set(row, byRow[row]); err != nil {
 			return err

@@ -90,7 +90,7 @@ func (w *Writer) reserveChanges() error {
 	if err := w.meter.Cover(pacing.Changes, int64(len(w.groups.entries))*changedGroupBytes); err != nil {
 		return err
 	}
-	return w.meter.Cover(pacing.Pages, w.store.tx.ChangedBytes())
+	return w.meter.Cover(pacing.Pages, w.store.tx.PageBytes())
 }
 
 // Flush writes the batch to tx, and calls onChange for each group whose result has changed, in
