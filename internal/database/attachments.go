@@ -1,8 +1,6 @@
 package database
 
 import (
-	"cmp"
-
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -19,42 +17,12 @@ type PutAttachment struct {
 }
 
 // Run implements Command.
-func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	return c.run(tx, store, false)
-}
-
-func (c *PutAttachment) run(tx *storage.WriteTx, store *bundle.Store, hasSuccessor bool) (err error) {
-	c.In.HasSuccessor = hasSuccessor
+func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if c.DocumentPut != nil {
 		c.In.DocumentID = c.DocumentPut.Out.ID
 	}
 	c.Out, err = store.PutAttachment(tx, c.In)
 	return err
-}
-
-// countAttachmentPuts returns how many commands at the start of a list put attachments on one document,
-// or 0 if they are fewer than attachmentPutsMin.
-func countAttachmentPuts(commands []Command) (n int) {
-	var previous *PutAttachment
-	for _, cmd := range commands {
-		c, ok := cmd.(*PutAttachment)
-		if !ok || !c.hasDocumentOf(cmp.Or(previous, c)) {
-			break
-		}
-		previous = c
-		n++
-	}
-	if n < attachmentPutsMin {
-		return 0
-	}
-	return n
-}
-
-func (c *PutAttachment) hasDocumentOf(other *PutAttachment) bool {
-	if c.DocumentPut != nil || other.DocumentPut != nil {
-		return c.DocumentPut == other.DocumentPut
-	}
-	return c.In.DocumentID == other.In.DocumentID
 }
 
 // SizeBytes implements Command. It counts only the part of the content that was not written in

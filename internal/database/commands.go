@@ -201,23 +201,30 @@ func (b *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error
 	if err := b.Reads.check(tx, store.Documents()); err != nil {
 		return err
 	}
-	putsEnd := 0 // where the current sequence of attachments for one document ends
-	for i, cmd := range b.Commands {
-		if put, ok := cmd.(*PutAttachment); ok {
-			if i >= putsEnd {
-				putsEnd = i + countAttachmentPuts(b.Commands[i:])
-			}
-			err = put.run(tx, store, i+1 < putsEnd)
+	for start, end := 0, 0; start < len(b.Commands); start = end {
+		end = start + max(countExtensionCommands(b.Commands[start:]), 1)
+		if end-start > bundle.ListUpdatesMax {
+			err = b.runExtensionCommands(tx, store, start, end)
 		} else {
-			err = cmd.Run(tx, store)
+			err = b.runRange(tx, store, start, end)
 		}
 		if err != nil {
-			b.Failed = i
 			return err
 		}
 	}
 	b.Etag, err = store.LastEtag(tx)
 	return err
+}
+
+// runRange runs b.Commands[start:end], up to the first error.
+func (b *Batch) runRange(tx *storage.WriteTx, store *bundle.Store, start, end int) error {
+	for i := start; i < end; i++ {
+		if err := b.Commands[i].Run(tx, store); err != nil {
+			b.Failed = i
+			return err
+		}
+	}
+	return nil
 }
 
 // SizeBytes implements Command.

@@ -3,6 +3,7 @@ package database_test
 import (
 	"crypto/sha256"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -44,7 +46,7 @@ func TestBatch_StoresAttachmentsAsSingleCommandsDo(t *testing.T) {
 		}
 		err := db.View(func(tx *storage.ReadTx) error {
 			for d := range db.Store().Since(tx, 0, 0) {
-				versions = append(versions, fmt.Sprintf("%d %v %s", d.Etag, d.Flags, d.Extensions))
+				versions = append(versions, fmt.Sprintf("%s %v %s", d.ID, d.Flags, d.Extensions))
 			}
 			for d := range db.Store().Revisions().Since(tx, 0) {
 				versions = append(versions, fmt.Sprintf("%d %v %s", d.Etag, d.Flags, d.Extensions))
@@ -63,5 +65,33 @@ func TestBatch_StoresAttachmentsAsSingleCommandsDo(t *testing.T) {
 		if diff := cmp.Diff(run(revisions, true), run(revisions, false)); diff != "" {
 			t.Errorf("the versions differ (-batch +single):\n%s", diff)
 		}
+	}
+}
+
+func TestBatch_DoesNotWriteDocumentForEachCounter(t *testing.T) {
+	t.Parallel()
+	const count = 100
+	db := openDB(t, memfs.New())
+	batch := database.Batch{Commands: []database.Command{newPut("d", `{}`)}}
+	var last *database.ChangeCounters
+	for i := range count {
+		last = &database.ChangeCounters{ID: "D", Ops: []counter.Op{{Kind: counter.Increment, Name: fmt.Sprint(i)}}}
+		batch.Commands = append(batch.Commands, last)
+	}
+	if err := db.Do(t.Context(), &batch); err != nil {
+		t.Fatal(err)
+	}
+	err := db.View(func(tx *storage.ReadTx) error {
+		d, _, err := db.Store().Get(tx, "d")
+		if d.ChangeVector != last.Out.ChangeVector || d.Etag > count+2*bundle.ListUpdatesMax {
+			t.Errorf("the document has the change vector %s, and the result %s", d.ChangeVector, last.Out.ChangeVector)
+		}
+		if got := strings.Count(string(d.Extensions.Counters), ",") + 1; got != count {
+			t.Errorf("the document lists %d counters, want %d", got, count)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }

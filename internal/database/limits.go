@@ -110,10 +110,6 @@ const (
 	cleanChunksMax = 64
 )
 
-// attachmentPutsMin is the number of consecutive attachments for one document from which a Batch
-// derives the document's list once. That costs about as much as editing the list so many times.
-const attachmentPutsMin = 8
-
 // uniqueWaitMax is how long a write waits for a stale unique index, before its client should try
 // another node.
 const uniqueWaitMax = 5 * time.Second

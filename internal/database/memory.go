@@ -119,8 +119,9 @@ func (m *writeMemory) ReserveValue(bytes int64) error {
 	account := memory.FromContext(m.ctx)
 	// What the account already holds counts, because a caller that knows the document has reserved for it.
 	missing := min(2*bytes+CommitBytes(bytes), account.EstimateMax()) - account.HeldBytes()
-	if account.TryGrow(missing) != nil {
-		m.missingBytes = missing
+	// A batch that keeps rewriting large documents must not occupy the writer after its client has left.
+	if m.ctx.Err() != nil || account.TryGrow(missing) != nil {
+		m.missingBytes = max(missing, 1)
 		return &missingMemoryError{bytes: missing}
 	}
 	m.heldBytes += max(missing, 0)

@@ -18,10 +18,6 @@ type PutAttachment struct {
 	ContentType string
 	Expected    docstore.Expected // applies to the attachment, not the document
 	Content     Content
-	// HasSuccessor is the caller's promise that its next use of the transaction is another PutAttachment
-	// for this document, and that it rolls back if that fails. The document's attachment list is then left
-	// to the last of these calls. The results and the final state are the same.
-	HasSuccessor bool
 }
 
 // AttachResult is the result of a write that stored an attachment.
@@ -52,15 +48,7 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 		return AttachResult{}, err
 	}
 	a := Attachment{Name: in.Name, ContentType: in.ContentType, Hash: in.Content.Hash, Length: in.Content.Length}
-	if !in.HasSuccessor || s.HasRevisionPolicy(doc.Collection) {
-		return s.attach(tx, doc.ID, a)
-	}
-	if err := s.putAttachmentRow(tx, doc.ID, &a); err != nil {
-		return AttachResult{}, err
-	}
-	// The placeholder is shorter than editedListBytesMin, so the last call derives the list.
-	vector, err := s.putList(tx, doc.ID, docstore.ExtensionUpdate{Source: version.Extension}, attachmentList, []byte("[]"))
-	return AttachResult{DocumentID: doc.ID, Attachment: a, DocumentVector: vector}, err
+	return s.attach(tx, doc.ID, a)
 }
 
 // DeleteAttachment removes an attachment and returns the document's new change vector. If the

@@ -7,6 +7,10 @@ const (
 	// editedListBytesMin is the size from which an extension list is edited, and not derived from its rows.
 	editedListBytesMin = 512
 
+	// ListUpdatesMax is how often WithDeferredLists writes a document before it defers its lists. Deriving
+	// a list costs about as much as editing it so many times.
+	ListUpdatesMax = 8
+
 	// copyEntriesMax limits the time series entries that CopySeries holds in memory to a few
 	// megabytes.
 	copyEntriesMax = 1 << 16

@@ -69,6 +69,9 @@ func (s *Store) updateList(
 	if err != nil {
 		return "", err
 	}
+	if s.deferListUpdate(&doc) {
+		return doc.ChangeVector, nil
+	}
 	old := *kind.in(&doc.Extensions)
 	list, ok := kind.edit(old, edits)
 	if !ok {

@@ -20,20 +20,20 @@ import (
 // An extensionKind adds named extensions to the document "d". An attachment contains its name.
 type extensionKind struct {
 	name string
-	add  func(s *bundle.Store, tx *storage.WriteTx, name string, isLast bool) error
+	add  func(s *bundle.Store, tx *storage.WriteTx, name string) error
 }
 
 func extensionKinds() []extensionKind {
 	return []extensionKind{
-		{"attachments", func(s *bundle.Store, tx *storage.WriteTx, name string, isLast bool) error {
-			_, err := s.PutAttachment(tx, bundle.PutAttachment{DocumentID: "d", Name: name, Content: newContent(name), HasSuccessor: !isLast})
+		{"attachments", func(s *bundle.Store, tx *storage.WriteTx, name string) error {
+			_, err := s.PutAttachment(tx, bundle.PutAttachment{DocumentID: "d", Name: name, Content: newContent(name)})
 			return err
 		}},
-		{"counters", func(s *bundle.Store, tx *storage.WriteTx, name string, _ bool) error {
+		{"counters", func(s *bundle.Store, tx *storage.WriteTx, name string) error {
 			_, err := s.ChangeCounters(tx, "d", []counter.Op{{Kind: counter.Increment, Name: name, Value: 1}})
 			return err
 		}},
-		{"series", func(s *bundle.Store, tx *storage.WriteTx, name string, _ bool) error {
+		{"series", func(s *bundle.Store, tx *storage.WriteTx, name string) error {
 			entries := []timeseries.Entry{{At: 1000, Values: []float64{1}}}
 			_, err := s.ChangeSeries(tx, bundle.SeriesChange{ID: "d", Name: name, Appends: entries})
 			return err
@@ -44,10 +44,13 @@ func extensionKinds() []extensionKind {
 // addAll adds the named extensions in one transaction.
 func (k extensionKind) addAll(t testing.TB, r *replica, names ...string) {
 	t.Helper()
-	r.update(t, func(tx *storage.WriteTx) (err error) {
-		for i := 0; i < len(names) && err == nil; i++ {
-			err = k.add(r.store, tx, names[i], i == len(names)-1)
-		}
+	r.update(t, func(tx *storage.WriteTx) error {
+		_, err := r.store.WithDeferredLists(tx, func() (err error) {
+			for i := 0; i < len(names) && err == nil; i++ {
+				err = k.add(r.store, tx, names[i])
+			}
+			return err
+		})
 		return err
 	})
 }

@@ -40,8 +40,18 @@ func changeExtension(random *rand.Rand, s *bundle.Store, tx *storage.WriteTx) (e
 		all := []bundle.SeriesRange{{From: timeseries.InstantMin, To: timeseries.InstantMax}}
 		_, err = s.ChangeSeries(tx, bundle.SeriesChange{ID: "d", Name: name(), Deletes: all})
 	default:
-		err = extensionKinds()[n].add(s, tx, name(), true)
+		err = extensionKinds()[n].add(s, tx, name())
 	}
+	return err
+}
+
+func changeExtensions(random *rand.Rand, s *bundle.Store, tx *storage.WriteTx, count int) error {
+	_, err := s.WithDeferredLists(tx, func() (err error) {
+		for i := 0; i < count && err == nil; i++ {
+			err = changeExtension(random, s, tx)
+		}
+		return err
+	})
 	return err
 }
 
@@ -71,7 +81,11 @@ func TestLists_MatchRowsAfterEdits(t *testing.T) {
 		l := link{from: newReplica(t, "A", databaseID), to: newReplica(t, "B", databaseID)}
 		l.from.put(t, "d")
 		for step := range 400 {
-			l.from.update(t, func(tx *storage.WriteTx) error { return changeExtension(random, l.from.store, tx) })
+			count := 1
+			if step%50 == 0 {
+				count = 3 * bundle.ListUpdatesMax
+			}
+			l.from.update(t, func(tx *storage.WriteTx) error { return changeExtensions(random, l.from.store, tx, count) })
 			if want := l.from.checkLists(t); step%5 == 0 {
 				l.send(t)
 				if got := l.to.checkLists(t); got != want {

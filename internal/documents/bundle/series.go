@@ -156,7 +156,7 @@ func (s *Store) newSeriesWrite(tx *storage.WriteTx, source version.Source, doc d
 }
 
 func (s *Store) requireSeriesDocument(tx storage.Tx, id string) (docstore.Document, error) {
-	doc, ok, err := s.Get(tx, id)
+	doc, ok, err := s.GetWithoutBody(tx, id)
 	if err == nil && !ok {
 		err = &docstore.MissingDocumentError{ID: id, Reason: "Cannot operate on time series of a missing document"}
 	}

@@ -29,7 +29,8 @@ type Store struct {
 	largeDocuments   LargeDocumentHook
 	now              func() time.Time
 
-	removedAttachments *[]Attachment // see RecordRemovedAttachmentsTo
+	removedAttachments *[]Attachment  // see RecordRemovedAttachmentsTo
+	deferred           *deferredLists // nil outside of WithDeferredLists
 }
 
 // Documents returns the underlying document store.
