@@ -64,6 +64,8 @@ type Set struct {
 	closeCtx context.Context //nolint:containedctx // ends one-time backups and sweeps, which no caller waits for
 	cancel   context.CancelFunc
 	running  sync.WaitGroup // one-time backups and sweeps
+	// oneTimeSlot lets one-time backups take turns, because their drills share a directory.
+	oneTimeSlot chan struct{}
 
 	mu sync.Mutex // guards the fields below
 	// ownedTasks holds the tasks that this node is running, by ID.
@@ -76,6 +78,7 @@ type Set struct {
 // New returns a Set with no running tasks.
 func New(o Options) *Set {
 	s := &Set{options: o, ownedTasks: map[uint64]*task{}, changed: make(chan struct{})}
+	s.oneTimeSlot = make(chan struct{}, 1)
 	s.closeCtx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
@@ -240,6 +243,12 @@ func (s *Set) RunOnce(operation int64, r Runner) {
 		defer r.Close()
 		err := s.options.Operations.Run(s.closeCtx, operation, Full, "one-time backup", func(ctx context.Context, report func(any)) (any, error) {
 			report(Progress{Phase: phaseWaiting})
+			select {
+			case s.oneTimeSlot <- struct{}{}:
+				defer func() { <-s.oneTimeSlot }()
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
 			result, err := r.Backup(ctx, true, func(p backup.Progress) { report(convertProgress(p)) })
 			var status Status
 			status.mergeRunnerStatus(r.Status(), s.options.Now())
