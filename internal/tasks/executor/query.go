@@ -149,10 +149,10 @@ func (q *Query) parseWithMemory(ctx context.Context) (err error) {
 }
 
 // reservePlan reserves an estimate for the plan. Estimates suit the most expensive kind of query, and
-// most need 40% of it. A plan that would leave no room for the run therefore reserves only enough to
-// run nearly alone, or those 40%.
+// most need under 30% of it. A plan that would leave no room for the run therefore reserves only enough to
+// run nearly alone, or that share.
 func (q *Query) reservePlan(ctx context.Context, estimate int64) error {
-	q.planBytes = max(min(estimate, memory.FromContext(ctx).EstimateMax()), estimate*2/5)
+	q.planBytes = max(min(estimate, memory.FromContext(ctx).EstimateMax()), estimate*2/7)
 	return q.planMemory.Resize(ctx, q.planBytes)
 }
 
