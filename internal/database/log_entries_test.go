@@ -18,13 +18,13 @@ import (
 // limitedDocuments is a number of documents of 2 KB that is well above the limits of withTxLimits.
 const limitedDocuments = 800
 
-// withTxLimits runs test on a database with a low limit on changed pages, and on one with a low limit
-// on pinned pages. Both hold the flushed documents "0" to "799".
+// withTxLimits runs test on a database with a low limit on changed pages, and on one that also has a
+// low limit on pinned pages. Both hold the flushed documents "0" to "799".
 func withTxLimits(t *testing.T, test func(t *testing.T, db *database.DB)) {
 	t.Helper()
 	for name, limits := range map[string]database.StorageOptions{
 		"changed": {ManualFlush: true, MaxUnflushedBytes: 512 << 10},
-		"pinned":  {ManualFlush: true, NoMmap: true, TxPageBytesMax: 512 << 10},
+		"pinned":  {ManualFlush: true, NoMmap: true, TxPageBytesMax: 128 << 10, MaxUnflushedBytes: 512 << 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := openWithClock(t, new(time.Unix(1_700_000_000, 0)), func(o *database.Options) { o.Storage = limits })

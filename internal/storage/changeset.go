@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/zeebo/xxh3"
@@ -173,6 +174,7 @@ func (c *changeSet) reservePayload() {
 	}
 	if size > cap(c.payload) {
 		clear(c.payload[:cap(c.payload)])
+		memory.CollectBefore(int64(size))
 		c.payload = make([]byte, 0, size)
 	}
 }

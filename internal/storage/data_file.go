@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/doublewrite"
@@ -122,6 +123,7 @@ func (d *dataFile) put(b *buffer) error {
 	}
 	d.view.clearVerified(b.no, b.pages())
 	offset := len(d.sealed)
+	memory.CollectBefore(int64(len(b.data)))
 	d.sealed = append(d.sealed, b.data...)
 	if d.crypto != nil {
 		d.crypto.seal(d.sealed, offset, b)

@@ -43,6 +43,14 @@ func AddOffHeap(n int64) {
 	}
 }
 
+// IsOffHeapLarge reports whether the memory outside the heap exceeds 1/16 of the soft limit.
+func IsOffHeapLarge() bool {
+	l := &gcLimit
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.bytes > 0 && l.offHeapBytes > l.bytes/16
+}
+
 // deductOffHeap reports whether it has changed the runtime's limit.
 func deductOffHeap(n int64) bool {
 	l := &gcLimit

@@ -3,9 +3,7 @@ package docstore
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 
-	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -81,17 +79,8 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 	if err != nil || n.documents == 0 {
 		return 0, 0, err
 	}
-	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	for row, err := range takeWhileInCollection(s.documents.Descend(tx, collectionIndex, last), key) {
-		if err == nil {
-			err = docrow.CheckLengths(documentsTable, &row)
-		}
-		if err != nil {
-			return 0, 0, err
-		}
-		return n.documents, docrow.Etag(&row), nil
-	}
-	return n.documents, 0, nil
+	last, err := s.documents.LastNumber(tx, collectionIndex, key)
+	return n.documents, int64(last), err
 }
 
 // appendCollectionName appends the stored name of a collection to dst, or defaultName if the

@@ -149,16 +149,9 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	if tree, ok := tx.Tree(conflictCountsTree); ok {
 		stats.Conflicts = int64(tree.Entries())
 	}
-	for row, err := range s.documents.Descend(tx, etagIndex, nil) {
-		if err == nil {
-			err = docrow.CheckLengths(documentsTable, &row)
-		}
-		if err == nil {
-			stats.LastDocumentEtag = docrow.Etag(&row)
-		}
-		return stats, err
-	}
-	return stats, nil
+	last, err := s.documents.LastNumber(tx, etagIndex, nil)
+	stats.LastDocumentEtag = int64(last)
+	return stats, err
 }
 
 func (s *Store) decodeDocuments(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Document, error] {

@@ -4,7 +4,7 @@ import "time"
 
 // BatchTotals sums the batches of an index since it was opened.
 type BatchTotals struct {
-	Committed int64 // batches that ended without an error
+	Committed int64 // batches that ended without an error, and the steps of large items
 	Failures  int64 // items and groups that failed in those batches
 	Busy      time.Duration
 	// CaughtUpAt is the start of the last batch that indexed all changes, or zero. Every change
@@ -40,4 +40,11 @@ func (x *Index) Activity() Activity {
 	defer x.history.mu.Unlock()
 	a.BatchTotals = x.history.totals
 	return a
+}
+
+// countStep shows that an index is making progress with a large item.
+func (x *Index) countStep() {
+	x.history.mu.Lock()
+	defer x.history.mu.Unlock()
+	x.history.totals.Committed++
 }

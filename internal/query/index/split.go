@@ -114,6 +114,7 @@ func (b *batch) commitStep(ctx context.Context, t transition, size int) error {
 	}
 	x.tuner.PublishColumns()
 	t.Advance()
+	x.countStep()
 	return nil
 }
 

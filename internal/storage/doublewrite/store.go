@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/zeebo/xxh3"
@@ -162,6 +163,7 @@ func (s *Store) Write(entries []Image, sealedPages []byte) error {
 	if err := s.create(f); err != nil {
 		return err
 	}
+	memory.CollectBefore(int64(len(sealedPages) - cap(s.batch)))
 	s.batch = s.appendBatch(s.batch[:0], f.prevHash, entries, sealedPages)
 	if err := f.file.Allocate(f.off, int64(len(s.batch))); err != nil {
 		return fmt.Errorf("extend %s: %w", FileNames[s.current], err)

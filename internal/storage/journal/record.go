@@ -6,6 +6,7 @@ import (
 
 	"github.com/klauspost/compress/s2"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/zeebo/xxh3"
@@ -287,6 +288,7 @@ func growAligned(dst []byte, n int) []byte {
 	if cap(dst)-len(dst) >= n {
 		return dst
 	}
+	memory.CollectBefore(int64(len(dst) + n))
 	grown := vfs.AlignedBytes(paddedBytes(len(dst) + n))
 	return grown[:copy(grown, dst)]
 }

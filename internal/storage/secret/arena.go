@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // Arena allocates memory for decrypted pages, in frames of FrameBytes. It obtains that memory from
@@ -57,17 +58,17 @@ func (a *Arena) Alloc(n int) ([]byte, error) {
 
 // grow adds a chunk that is large enough for the given number of consecutive frames.
 func (a *Arena) grow(frames int) (*chunk, error) {
-	memory, err := allocRegion(max(frames, chunkFrames)*FrameBytes, a.options)
+	block, err := allocRegion(max(frames, chunkFrames)*FrameBytes, a.options)
 	if !a.options.MustLock {
-		memory.leaveHeadroom()
+		block.leaveHeadroom()
 	}
-	if memory.lockErr != nil {
+	if block.lockErr != nil {
 		a.lockFailures++
 	}
 	if err != nil {
 		return nil, err
 	}
-	c := newChunk(memory)
+	c := newChunk(block)
 	i, _ := a.findChunk(c.address)
 	a.chunks = slices.Insert(a.chunks, i, c)
 	return c, nil
@@ -87,8 +88,8 @@ func (a *Arena) Free(b []byte) {
 	c := a.chunks[i]
 	a.usedFrames -= int64(c.freeRun(b))
 	// Release an oversized chunk at once: it was sized for one large allocation, and the next one
-	// is unlikely to have the same size.
-	if c.isEmpty() && c.frames() > chunkFrames {
+	// is unlikely to have the same size. No account covers empty chunks, so they must not add up either.
+	if c.isEmpty() && (c.frames() > chunkFrames || memory.IsOffHeapLarge()) {
 		a.releaseChunk(i)
 	}
 }

@@ -4,12 +4,15 @@ import (
 	"runtime"
 	"unsafe"
 	"weak"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // AllocOnHeap allocates n zeroed bytes that stay valid for as long as any slice of them is reachable,
 // and are wiped afterwards. It is for data whose last use the caller cannot know. Unlike the memory of
 // an Arena, it is neither locked nor excluded from core dumps.
 func AllocOnHeap(n int) []byte {
+	memory.CollectBefore(int64(n))
 	b := make([]byte, n)
 	// A cleanup function would have no access to the bytes.
 	runtime.SetFinalizer(&b[0], func(first *byte) { wipe(unsafe.Slice(first, n)) })

@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -24,6 +25,30 @@ func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error
 	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.allowsDuplicates(), "table %q: GetBy with the non-unique index %q", t.schema.Name, index)
 	return t.get(tx, ix, key)
+}
+
+// LastNumber returns the number in the last eight bytes of the highest key that starts with prefix in a
+// unique index, or 0 if there is no such key. prefix must be the rest of the key. It reads no row.
+func (t *Table) LastNumber(tx storage.Tx, index string, prefix []byte) (uint64, error) {
+	ix := t.mustFindIndex(index)
+	if ix.Uint64 {
+		tree, ok := tx.FixedTree(ix.tree)
+		c := tree.Cursor()
+		if !ok || !c.Last() {
+			return 0, c.Err()
+		}
+		return c.Key(), nil
+	}
+	tree, ok := tx.Tree(ix.tree)
+	if !ok {
+		return 0, nil
+	}
+	c := tree.Cursor()
+	last := scanSpec{startKey: binary.BigEndian.AppendUint64(bytes.Clone(prefix), math.MaxUint64)}
+	if !last.seekDescending(ix, &c) || len(c.Key()) != len(last.startKey) || !bytes.HasPrefix(c.Key(), prefix) {
+		return 0, c.Err()
+	}
+	return binary.BigEndian.Uint64(c.Key()[len(prefix):]), nil
 }
 
 // Count returns the number of rows, in constant time.

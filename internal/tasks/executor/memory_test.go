@@ -74,7 +74,7 @@ func TestQuery_StaysWithinAccount(t *testing.T) {
 		n.put(fmt.Sprint("posts/", i), fmt.Sprintf(`{"N":%d,"Title":"a word","Text":"%d%s","@metadata":{"@collection":"Posts"}}`, i, i, strings.Repeat("x", 30_000)))
 	}
 	var ids strings.Builder
-	for i := range 20_000 {
+	for i := range 30_000 {
 		fmt.Fprintf(&ids, `"posts/%d",`, i)
 	}
 	list := ids.String() + `""`
