@@ -61,8 +61,8 @@ func TestRun_ReportsCorruption(t *testing.T) {
 	}
 	wantCorrupt("collections", "from Users", "Run")
 	wantCorrupt("docstore", "from @all_docs", "Run")
-	wantCorrupt("documents.collection", "from Users", "Run")
-	wantCorrupt("documents.collection", "from Users include one", "Run")
+	wantCorrupt("documents.collection", "from Users", "Rows")
+	wantCorrupt("documents.collection", "from Users include one", "Rows")
 	wantCorrupt("documents.id", "from Users where id() = 'users/1-A'", "Run")
 	wantCorrupt("documents.id", "from Users where startsWith(id(), 'users/')", "Run")
 	wantCorrupt("documents.id", "from Users order by id()", "Rows")

@@ -121,7 +121,7 @@ func (d *dataFile) put(b *buffer) error {
 			return err
 		}
 	}
-	d.view.clearVerified(b.no, b.pages())
+	d.view.states.recordWrite(b.data, b.no)
 	offset := len(d.sealed)
 	memory.CollectBefore(int64(len(b.data)))
 	d.sealed = append(d.sealed, b.data...)

@@ -81,6 +81,15 @@ func (e *Env) Failed() error {
 // Close.
 func (e *Env) IO() *iometrics.Recorder { return e.io }
 
+// Fail makes the environment refuse all further writes because of err. It returns when the last commit has
+// ended.
+func (e *Env) Fail(err error) {
+	_ = e.fail(err)
+	e.writerMu.Lock()
+	defer e.writerMu.Unlock()
+	e.writer.waitPending()
+}
+
 // fail puts the environment into the failed state, in which it permanently refuses writes. It
 // returns the *FailedError of the first failure.
 func (e *Env) fail(err error) error {
@@ -88,7 +97,7 @@ func (e *Env) fail(err error) error {
 	if e.failure.CompareAndSwap(nil, f) {
 		e.opts.Logger.Error("storage environment failed", "dir", e.opts.Dir, "err", err)
 		if tx, err := e.Read(); err == nil {
-			tx.snap.file.clearAllVerified() // distrust the disk; older mappings share these bits
+			tx.snap.file.states.forgetVerified() // distrust the disk; older mappings share these bits
 			tx.Close()
 		}
 	}

@@ -36,6 +36,7 @@ type Export struct {
 	bitmap      bitmapPage // the bitmap page that covers next, as read at some time after the start
 	section     extent     // the section (see package section) whose header the scan has passed last
 	readBytes   int64
+	states      pageStates // as of the last pause of the flushes
 }
 
 // Export starts a copy, and retains the log from the copy's start until Export.Close. It flushes
@@ -217,7 +218,7 @@ func (x *Export) fill(no PageNo, pages int) error {
 	size := pages * pageBytes
 	// do not retain a large buffer because of one large value
 	if cap(x.window) < size || cap(x.window) > max(size, 4*exportWindowBytes) {
-		x.window = make([]byte, size)
+		x.window = vfs.AlignedBytes(size)
 	}
 	x.window, x.windowStart = x.window[:size], no
 	n, err := x.file.ReadAt(x.window, int64(no)*pageBytes)
@@ -255,6 +256,9 @@ func (x *Export) withPlaintext(p []byte, no PageNo, use func(plain []byte)) (err
 	}
 	if err != nil {
 		return corruptPage(no, err)
+	}
+	if err := x.states.checkVersion(plain, no); err != nil {
+		return err
 	}
 	use(plain)
 	return nil

@@ -35,6 +35,7 @@ func (x *Export) withFlushPaused(fn func() error) error {
 		return &DiskFullError{Err: fmt.Errorf("the data file is waiting for disk space: %w", vfs.ErrNoSpace)}
 	}
 	x.window = x.window[:0] // the window may predate the last flush
+	x.states = e.data.view.states
 	return fn()
 }
 

@@ -6,7 +6,6 @@ import (
 	"io"
 	"sync/atomic"
 
-	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/readahead"
@@ -17,38 +16,27 @@ import (
 //
 // A view is normally a memory mapping. If pages cannot be used in place, the view only records the
 // file's length, and pages are read into the frameCache of the calling transaction.
-//
-// A mapped view keeps one bit per page, which records that the checksum was verified since the page
-// was last written. The checksum is thus computed once rather than on every access. Readers set the
-// bit, and the flusher clears it before it writes the page. No reader can set it during that write,
-// because readers take the flushed pages from memory; see Env.flush. When the environment fails,
-// all bits are cleared, because the disk can no longer be trusted.
-//
-// The bit also serves as a hint that the page is in memory. A page without it is announced to the
-// read-ahead policy first. All bits are cleared when a sample shows that the hints are outdated.
 type fileView struct {
 	file      *sharedFile
 	pages     int64
 	region    vfs.Mapping // nil if pages are read into frames
 	bytes     []byte
 	readAhead *readahead.Policy // nil if the operating system decides
-	verified  []*verifiedBits
+	states    pageStates
 	refs      atomic.Int64 // references from the dataFile and from snapshots
 }
-
-// verifiedBlockPages is the number of pages that one block of verified bits covers: 64 MiB of the
-// file. The views of a growing file share their blocks.
-const verifiedBlockPages = 1 << 13
-
-type verifiedBits [verifiedBlockPages / 64]atomic.Uint64
 
 // newFileView returns a view of the first pageCount pages of file, with one reference. prev is the
 // view that it replaces, or nil.
 func newFileView(file *sharedFile, pageCount int64, prev *fileView, mapped bool) (*fileView, error) {
 	v := &fileView{file: file, pages: pageCount}
 	v.refs.Store(1)
+	if prev != nil {
+		v.states = prev.states
+	}
+	v.states = v.states.grow(pageCount)
 	if mapped {
-		if err := v.mapFile(prev); err != nil {
+		if err := v.mapFile(); err != nil {
 			return nil, err
 		}
 	}
@@ -56,18 +44,12 @@ func newFileView(file *sharedFile, pageCount int64, prev *fileView, mapped bool)
 	return v, nil
 }
 
-func (v *fileView) mapFile(prev *fileView) (err error) {
+func (v *fileView) mapFile() (err error) {
 	if v.region, err = v.file.Map(v.pages * pageBytes); err != nil {
 		return err
 	}
 	v.bytes = v.region.Bytes()
 	v.readAhead = readahead.New(v.region, &v.file.warmUpBytes)
-	if prev != nil {
-		v.verified = append(v.verified, prev.verified...)
-	}
-	for int64(len(v.verified))*verifiedBlockPages < v.pages {
-		v.verified = append(v.verified, new(verifiedBits))
-	}
 	return nil
 }
 
@@ -85,14 +67,15 @@ func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) 
 	if f.evictionSampler.Selects(no) {
 		v.checkEviction(no)
 	}
-	if !v.isVerified(no) {
-		if err := v.reverify(no); err != nil {
+	if !v.isTrusted(data, no) {
+		err := v.verify(data, no, newest)
+		isSalvageable := f.salvagesRows && hasPlausibleHeader(data, no) && holdsRows(data)
+		if err != nil && !isSalvageable {
 			return nil, err
 		}
-		if err := checkNotNewer(data, no, newest); err != nil {
-			return nil, err
-		}
-		v.setVerified(no)
+	}
+	if err := v.states.checkVersion(data, no); err != nil {
+		return nil, err
 	}
 	pages := page.RunLen(data)
 	if pages >= readahead.LongRunPages && v.readAhead.DetectEviction(no+page.No(pages/2)) {
@@ -101,10 +84,38 @@ func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) 
 	return data[: pages*pageBytes : pages*pageBytes], nil
 }
 
+// isTrusted reports whether page no, which starts data, may be used without verifying its checksum.
+func (v *fileView) isTrusted(data []byte, no page.No) bool {
+	block := v.states.block(no)
+	return block.verified.has(no) && hasPlausibleHeader(data, no) && (holdsRows(data) || block.trusted.has(no))
+}
+
+// hasPlausibleHeader reports whether data starts with page no, and is long enough for its run.
+func hasPlausibleHeader(data []byte, no page.No) bool {
+	return page.Number(data) == no && uint(page.OverflowBytes(data)) <= uint(len(data)-page.HeaderBytes)
+}
+
+// verify verifies page no, which starts data, and records that.
+func (v *fileView) verify(data []byte, no page.No, newest TxID) error {
+	if err := v.reverify(no); err != nil {
+		return err
+	}
+	if err := checkNotNewer(data, no, newest); err != nil {
+		return err
+	}
+	block := v.states.block(no)
+	block.verified.add(no)
+	if !holdsRows(data) {
+		block.trusted.add(no)
+		v.file.trust.pages.Add(int64(page.RunLen(data)))
+	}
+	return nil
+}
+
 // checkEviction clears all verified bits if page no has its bit, but has left memory.
 func (v *fileView) checkEviction(no page.No) {
 	if v.isVerified(no) && v.readAhead.DetectEviction(no) {
-		v.clearAllVerified()
+		v.states.forgetVerified()
 	}
 }
 
@@ -114,8 +125,10 @@ func (v *fileView) reverify(no page.No) error {
 		return nil // frames are verified whenever they are loaded
 	}
 	data := v.bytes[no*pageBytes:]
-	v.readAhead.Access(no)
-	v.readAhead.AccessRun(no+1, plausibleRunLen(data, no)-1)
+	if !v.isVerified(no) {
+		v.readAhead.Access(no)
+		v.readAhead.AccessRun(no+1, plausibleRunLen(data, no)-1)
+	}
 	if err := page.Verify(data, no); err != nil {
 		return corruptPage(no, err)
 	}
@@ -150,32 +163,7 @@ func corruptPage(no page.No, err error) *CorruptError {
 	return &CorruptError{File: dataName, Page: no, Err: err}
 }
 
-func (v *fileView) isVerified(no page.No) bool {
-	return v.verified[no/verifiedBlockPages][no%verifiedBlockPages/64].Load()&(1<<(no%64)) != 0
-}
-
-func (v *fileView) setVerified(no page.No) {
-	v.verified[no/verifiedBlockPages][no%verifiedBlockPages/64].Or(1 << (no % 64))
-}
-
-// clearVerified forces the next reader of the given pages to verify them.
-func (v *fileView) clearVerified(no page.No, pages int) {
-	if v.region == nil || mutation.Is(mutation.KeepVerifiedMark) {
-		return
-	}
-	for i := no; i < no+page.No(pages); i++ {
-		v.verified[i/verifiedBlockPages][i%verifiedBlockPages/64].And(^(uint64(1) << (i % 64)))
-	}
-}
-
-// clearAllVerified forces the next reader of every page to verify it.
-func (v *fileView) clearAllVerified() {
-	for _, block := range v.verified {
-		for i := range block {
-			block[i].Store(0)
-		}
-	}
-}
+func (v *fileView) isVerified(no page.No) bool { return v.states.block(no).verified.has(no) }
 
 // release drops one reference, and closes the view with the last one. Errors are ignored, because
 // the view was only read and callers could not act on them.
@@ -195,6 +183,7 @@ type sharedFile struct {
 	vfs.File
 	refs        atomic.Int64 // references from views and from the dataFile
 	warmUpBytes atomic.Int64 // see readahead.New
+	trust       trustPeriod
 }
 
 // release drops one reference, and closes the file with the last one.

@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -22,7 +24,9 @@ import (
 // Unpinned pages stay in an LRU cache. Pages that may not be pinned become weakFrames.
 type frameCache struct {
 	evictionSampler readahead.Sampler
-	reserver        Reserver // of a read transaction; may be nil
+	reserver        Reserver      // of a read transaction; may be nil
+	lastVerified    atomic.Uint64 // see VerifyOnce
+	salvagesRows    bool          // see ReadTx.SalvageRows
 
 	// The other fields are unused if the file is mapped.
 	source    *frameSource
@@ -119,7 +123,7 @@ func (f *frameCache) read(fr *frame, v *fileView, newest TxID) error {
 	if err := f.verify(fr.data, fr.no); err != nil {
 		return corruptPage(fr.no, err)
 	}
-	return checkNotNewer(fr.data, fr.no, newest)
+	return cmp.Or(checkNotNewer(fr.data, fr.no, newest), v.states.checkVersion(fr.data, fr.no))
 }
 
 // verify checks that data is an intact copy of page no, and decrypts it in place if it is

@@ -57,6 +57,8 @@ const (
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
 	// A transaction keeps freedBytesKept of the pages that it has written and freed again, for the pool.
 	freedBytesKept = 4 << 20
+	// trustPerPage is over a hundred times what verifying a page takes; see page_states.go.
+	trustPerPage = 100 * time.Microsecond
 	// largeFrameBytes is the size from which an overflow run does not count against TxPageBytesMax. A
 	// transaction may hold such runs, and weak frames, for largeRowsMax of the largest rows: a document
 	// and a revision.

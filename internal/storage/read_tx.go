@@ -37,7 +37,7 @@ func (e *Env) Read() (*ReadTx, error) {
 	}
 	tx := e.readTxPool.Get().(*ReadTx)
 	tx.snap = snap
-	tx.frames.evictionSampler.Advance()
+	tx.frames.begin(e, snap.file)
 	return tx, nil
 }
 
@@ -62,6 +62,7 @@ func (tx *ReadTx) Clone() *ReadTx {
 	clone.snap = tx.snap
 	clone.frames.reserver = tx.frames.reserver
 	clone.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
+	clone.frames.begin(tx.env, tx.snap.file)
 	return clone
 }
 

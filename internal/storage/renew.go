@@ -18,6 +18,7 @@ func (tx *ReadTx) Renew() error {
 	if e.opts.NoMmap {
 		tx.frames.reset()
 	}
+	tx.frames.begin(e, next.file)
 	e.releaseSnapshot(old)
 	return nil
 }

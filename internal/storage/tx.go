@@ -37,5 +37,7 @@ type Tx interface {
 	verifyingPages() btree.Reader // in a ReadTx, verifies each page of the file on every access
 	nextPage() PageNo
 	reserver() Reserver
+	environment() *Env
+	pageFrames() *frameCache
 	asReadTx() *ReadTx // nil in a WriteTx
 }

@@ -58,7 +58,7 @@ func (w *writer) begin(e *Env) {
 	}
 	e.lastOwnerID++
 	w.frames.source = &e.frameSource
-	w.frames.evictionSampler.Advance()
+	w.frames.begin(e, base.file)
 	w.base, w.id, w.owner = base, base.tx+1, e.lastOwnerID
 	if base.deferred != nil {
 		w.id = base.tx
@@ -124,6 +124,14 @@ func (w *writer) Page(no PageNo) ([]byte, error) {
 	return p, nil
 }
 
+// reverify verifies a page of the data file whose bytes are about to get a new checksum.
+func (w *writer) reverify(no PageNo) error {
+	if err := w.base.file.reverify(no); err != nil {
+		return w.setErr(w.env.failIfCorrupt(err))
+	}
+	return nil
+}
+
 // Alloc allocates a new page, or an overflow run for one large value; see btree.Pages.
 func (w *writer) Alloc(pages int) (PageNo, []byte, error) {
 	no, err := w.AllocRun(pages)
@@ -184,6 +192,9 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 		return old.data, nil
 	}
 	prevData, err := w.Page(no)
+	if err == nil && old == nil {
+		err = w.reverify(no)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -289,6 +300,9 @@ func (w *writer) reserveDiskSpace() error {
 func (w *writer) Free(no PageNo) error {
 	w.changeCount++
 	p, err := w.Page(no)
+	if err == nil && !holdsRows(p) && w.table.get(no) == nil {
+		err = w.reverify(no) // A tree may have moved the entries to another page.
+	}
 	if err != nil {
 		return err
 	}

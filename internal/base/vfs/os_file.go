@@ -28,7 +28,8 @@ func openOSFile(name string, mode Mode) (*osFile, error) {
 	if err := f.rejectDirectory(); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	if f.readOnce = mode&ReadOnce != 0; f.readOnce {
+	isDirect := mode&Uncached != 0 && bypassCache(file)
+	if f.readOnce = mode&ReadOnce != 0 && !isDirect; f.readOnce {
 		stopReadAhead(file)
 	}
 	if mode&WriteThrough != 0 {

@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"errors"
 	"os"
 	"unsafe"
 
@@ -50,4 +51,22 @@ func mincore(fd int, from int64, pageBytes int, cached []byte) error {
 		return err
 	}
 	return errno
+}
+
+// bypassCache turns direct I/O on for f, and reports whether the file system supports it.
+func bypassCache(f *os.File) bool {
+	setFlags := func(flags int) error {
+		return control(f, func(fd uintptr) error {
+			_, err := unix.FcntlInt(fd, unix.F_SETFL, flags)
+			return err
+		})
+	}
+	if setFlags(unix.O_DIRECT) != nil {
+		return false
+	}
+	if _, err := f.ReadAt(AlignedBytes(AlignBytes), AlignBytes); errors.Is(err, unix.EINVAL) {
+		_ = setFlags(0) // The device needs a larger alignment.
+		return false
+	}
+	return true
 }

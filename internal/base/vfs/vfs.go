@@ -58,6 +58,9 @@ const (
 	// ReadOnce indicates that the data will not be read again. On Linux, it disables read-ahead and
 	// leaves the page cache unchanged.
 	ReadOnce
+	// Uncached reads from the disk even what the page cache holds, if the system can. Reads must be
+	// aligned like the writes of WriteThrough.
+	Uncached
 )
 
 // Info is the result of Stat.

@@ -177,11 +177,12 @@ func treePut(name, key, value string) func(tx *storage.WriteTx) error {
 // time field. "Without rows" means that the table's rows are dropped, while its indexes still refer
 // to them.
 func TestStore_ReportsCorruption(t *testing.T) {
-	f := newFixture(t)
-	defer f.checkAndClose()
-	f.mustPut("Users/1", userJSON)
+	var f *fixture
 	wantCorrupt := func(name string, corrupt func(tx *storage.WriteTx) error, operation func(tx *storage.WriteTx) error) {
 		t.Helper()
+		f = newFixture(t) // An environment takes no writes after it has found corruption.
+		defer f.checkAndClose()
+		f.mustPut("Users/1", userJSON)
 		f.MustRollBack(t, func(tx *storage.WriteTx) {
 			if err := corrupt(tx); err != nil {
 				t.Fatalf("%s: %v", name, err)

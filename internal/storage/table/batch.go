@@ -1,6 +1,9 @@
 package table
 
-import "github.com/rookerydb/rookery/internal/storage/section"
+import (
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/section"
+)
 
 // batchMin is the size of the first batch of a scan. Each further batch is twice as large, up to
 // section.View.BatchSize. Scans start small because many of them end after a few rows.
@@ -9,7 +12,7 @@ const batchMin = 4
 // yieldRows yields the rows whose IDs come from the fill callback, in order, and stops at the first
 // error. fill stores the next row IDs in ids and returns their count, which is less than len(ids)
 // only at the end or on an error. Rows are fetched in batches; see section.View.GetBatch.
-func (t *Table) yieldRows(rows section.View, yield func(Row, error) bool, fill func(ids []section.RowID) (n int, err error)) {
+func (t *Table) yieldRows(rows rowReader, yield func(Row, error) bool, fill func(ids []section.RowID) (n int, err error)) {
 	batch := t.batchPool.Get().(*section.Batch)
 	defer t.batchPool.Put(batch)
 	sizeMax := rows.BatchSize()
@@ -17,11 +20,12 @@ func (t *Table) yieldRows(rows section.View, yield func(Row, error) bool, fill f
 		n, stopErr := fill(batch.IDs[:size])
 		fetched, err := rows.GetBatch(batch, n)
 		if err != nil {
-			stopErr = err // this error concerns an earlier entry than any error from fill
+			// This error concerns an earlier entry than any error from fill.
+			stopErr = storage.ReportCorruption(rows.tx, err)
 		}
 		for i, data := range batch.Rows[:fetched] {
 			var row Row
-			err := t.parseRow(batch.IDs[i], data, &row)
+			err := t.decodeRow(rows.tx, batch.IDs[i], data, &row)
 			if !yield(row, err) || err != nil {
 				return
 			}

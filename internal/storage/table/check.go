@@ -95,9 +95,6 @@ func (c *checker) checkEntries(ix *index) {
 // entry's key.
 func (c *checker) loadVerifiedRow(ix *index, e entry) (row Row, ok bool) {
 	row, err := c.table.loadEntryRow(c.table.sections(c.tx), ix, e.key, e.id)
-	if err == nil {
-		err = row.Verify()
-	}
 	if err != nil {
 		c.report(fmt.Errorf("index %q, key %q: %w", ix.Name, e.key, err))
 		return row, false
@@ -178,7 +175,7 @@ func (c *checker) isOneToOne(ix *index, rowCount int) bool {
 type batchVerifier struct {
 	checker *checker
 	index   *index
-	rows    section.View
+	rows    rowReader
 	batch   *section.Batch
 
 	last []byte // key of the previous entry, including the row ID in a non-unique index

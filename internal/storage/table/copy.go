@@ -125,7 +125,7 @@ type indexCopier struct {
 	*tableCopier
 	batch *storage.Batch
 	ix    *index
-	from  section.View
+	from  rowReader
 	to    *section.Sections
 	tree  indexTree // the tree of ix in the destination
 }

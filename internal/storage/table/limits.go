@@ -19,3 +19,6 @@ const (
 	// released after use.
 	scratchBytesMax = 1 << 20
 )
+
+// largeRowBytes is the size from which a row that a transaction reads repeatedly is verified only once.
+const largeRowBytes = 4 << 10

@@ -52,5 +52,8 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 // returns false, the caller must fall back to Get: the row may be missing, reading it may have
 // failed, or GetMany may have skipped the lookup, as it does when the pages are not in memory.
 func (t *Table) LookupResult(l *Lookups, i int, row *Row) bool {
-	return l.found[i] != nil && t.parseRow(0, l.found[i], row) == nil
+	if l.found[i] == nil || t.parseRow(0, l.found[i], row) != nil {
+		return false
+	}
+	return row.Verify() == nil && t.primary.matches(row, l.tree.Keys[i])
 }

@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 	"math"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -13,8 +14,8 @@ import (
 // Get returns the row with the given primary key, or false if there is none. It does not allocate;
 // the row points into a page.
 //
-// Any error is of kind fault.Corrupt, such as a *CorruptIndexError, or comes from storage. Get does
-// not verify the row's own checksum, because the checksum of its page has been verified.
+// Any error is of kind fault.Corrupt, such as a *CorruptIndexError, or comes from storage. Like every
+// read, Get verifies the row's checksum.
 func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 	return t.get(tx, &t.primary, key)
 }
@@ -72,6 +73,9 @@ func (t *Table) get(tx storage.Tx, ix *index, key []byte) (row Row, ok bool, err
 	if err := t.loadRow(t.sections(tx), id, &row); err != nil {
 		return Row{}, false, err
 	}
+	if !ix.matches(&row, key) {
+		return Row{}, false, storage.ReportCorruption(tx, corruptRow(t.schema.Name, uint64(id), "it has another key"))
+	}
 	return row, true, nil
 }
 
@@ -104,13 +108,19 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 	return tree.Get(key)
 }
 
+// A rowReader reads the rows of a table in one transaction.
+type rowReader struct {
+	section.View
+	tx storage.Tx
+}
+
 // sections returns a read-only view of the table's rows.
-func (t *Table) sections(tx storage.Tx) section.View {
+func (t *Table) sections(tx storage.Tx) rowReader {
 	rows, ok := tx.Sections(t.sectionsName)
 	if !ok {
-		return section.NewView(missingSections{table: t.schema.Name}, section.State{})
+		rows = section.NewView(missingSections{table: t.schema.Name}, section.State{})
 	}
-	return rows
+	return rowReader{View: rows, tx: tx}
 }
 
 // missingSections is the page reader of a table whose sections do not exist. Any attempt to read a
@@ -123,12 +133,28 @@ func (s missingSections) Page(storage.PageNo) ([]byte, error) {
 }
 
 // loadRow sets row to the row with the given ID.
-func (t *Table) loadRow(rows section.View, id section.RowID, row *Row) error {
+func (t *Table) loadRow(rows rowReader, id section.RowID, row *Row) error {
 	b, err := rows.Get(id)
 	if err != nil {
-		return err
+		return storage.ReportCorruption(rows.tx, err)
 	}
-	return t.parseRow(id, b, row)
+	return t.decodeRow(rows.tx, id, b, row)
+}
+
+// decodeRow is like parseRow, but also verifies the checksum, and fails the environment after an error.
+func (t *Table) decodeRow(tx storage.Tx, id section.RowID, b []byte, row *Row) (err error) {
+	if err := t.parseRow(id, b, row); err != nil {
+		return storage.ReportCorruption(tx, err)
+	}
+	if len(b) < largeRowBytes {
+		err = row.Verify()
+	} else {
+		err = storage.VerifyOnce(tx, row.Checksum(), row.Verify)
+	}
+	if err != nil {
+		return storage.ReportCorruption(tx, fmt.Errorf("table %q, page %d: %w", t.schema.Name, id.Page(), err))
+	}
+	return nil
 }
 
 // parseRow parses b into row, and checks that it belongs to this table.
@@ -156,6 +182,16 @@ func (t *Table) decodeRowID(ix *index, key, value []byte) (section.RowID, error)
 
 func (t *Table) badRowIDError(ix *index, key []byte) error {
 	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Reason: "the entry has no row ID"}
+}
+
+// matches reports whether row has the given key in ix. It accepts any row if the key may be hashed.
+func (ix *index) matches(row *Row, key []byte) (ok bool) {
+	for _, f := range ix.Fields {
+		if key, ok = bytes.CutPrefix(key, row.Field(f)); !ok {
+			break
+		}
+	}
+	return ok && len(key) == 0 || ix.HashLongKeys
 }
 
 // appendKey appends row's key in ix to dst, without the row ID that follows it in a non-unique

@@ -183,7 +183,7 @@ func (s *scanSpec) stepFixed(c *btree.FixedCursor) bool {
 }
 
 // loadEntryRow returns the row that an entry of ix points to.
-func (t *Table) loadEntryRow(rows section.View, ix *index, key, value []byte) (row Row, err error) {
+func (t *Table) loadEntryRow(rows rowReader, ix *index, key, value []byte) (row Row, err error) {
 	id, err := t.decodeRowID(ix, key, value)
 	if err == nil {
 		err = t.loadRow(rows, id, &row)

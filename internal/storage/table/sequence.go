@@ -16,7 +16,7 @@ import (
 type Sequence struct {
 	table  *Table
 	index  *index
-	rows   section.View
+	rows   rowReader
 	cursor btree.FixedCursor
 }
 

@@ -101,6 +101,7 @@ func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 // slices are reused between operations, so that a write does not allocate in the steady state.
 type writeOp struct {
 	table   *Table
+	tx      *storage.WriteTx
 	rows    *section.Sections
 	primary *btree.Tree
 	trees   []indexTree // one per secondary index
@@ -126,6 +127,7 @@ type indexTree struct {
 // startWrite opens the table's sections and trees in tx, which creates them on the first write.
 func (t *Table) startWrite(tx *storage.WriteTx) *writeOp {
 	w := &t.writeState
+	w.tx = tx
 	w.row, w.keyBuf, w.rowExists, w.err = w.row[:0], w.keyBuf[:0], false, nil
 	w.rows, w.err = tx.WriteSections(t.sectionsName)
 	if w.err == nil {
@@ -222,7 +224,7 @@ func (w *writeOp) findOld() {
 		return
 	}
 	var old Row
-	if w.err = w.table.loadRow(w.rows.View, w.oldID, &old); w.err != nil {
+	if w.err = w.table.loadRow(rowReader{View: w.rows.View, tx: w.tx}, w.oldID, &old); w.err != nil {
 		return
 	}
 	w.rowExists = true
@@ -335,9 +337,9 @@ func (w *writeOp) removeEntry(ix *index, tree *indexTree) {
 		found, w.err = tree.tree.Delete(w.keyWithRowID(tree.oldKey, w.oldID))
 	}
 	if w.err == nil && !found {
-		w.err = &CorruptIndexError{
+		w.err = storage.ReportCorruption(w.tx, &CorruptIndexError{
 			Table: w.table.schema.Name, Index: ix.Name, Key: bytes.Clone(tree.oldKey), Reason: "the row's entry is missing",
-		}
+		})
 	}
 }
 
@@ -374,6 +376,7 @@ func (w *writeOp) deleteRow() {
 // error.
 func (w *writeOp) finish() error {
 	w.rows, w.primary, w.key = nil, nil, nil
+	w.tx = nil
 	clear(w.trees)
 	if cap(w.row) > scratchBytesMax {
 		w.row = nil

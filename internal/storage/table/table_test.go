@@ -353,10 +353,11 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 // The local function tree replaces the first entry of the named tree with the result of change, or
 // deletes that entry if the new key is nil.
 func TestCheck_DetectsInjectedCorruption(t *testing.T) {
-	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
-	defer fixture.MustClose(t)
+	fixture := &peopleFixture{table: newPeople(), model: map[string]person{}}
 	wantDetected := func(name string, corrupt func(tx *storage.WriteTx) error) {
 		t.Helper()
+		fixture.Env = storagetest.NewEnv(t) // An environment takes no writes after it has found corruption.
+		defer fixture.MustClose(t)
 		fixture.MustRollBack(t, func(tx *storage.WriteTx) {
 			for i := range 3 {
 				p := person{key: fmt.Sprint("k", i), number: uint64(i), town: "aa", name: fmt.Sprint("n", i), body: "b"}
