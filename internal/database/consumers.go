@@ -47,7 +47,14 @@ func (db *DB) OpenConsumer(ctx context.Context, name string) (*Consumer, error) 
 		return nil, fault.Errorf(fault.Conflict, "consumer %q of the change feed is already running", name)
 	}
 	cmd := registerConsumer{name: name}
-	if err := db.Do(ctx, &cmd); err != nil {
+	err := db.Do(ctx, &cmd)
+	if fault.Of(err) == fault.Corrupt { // A damaged replica takes no writes, but must hand over its changes.
+		err = db.View(func(tx *storage.ReadTx) (err error) {
+			cmd.position, err = bundle.ConsumerPosition(tx, name)
+			return err
+		})
+	}
+	if err != nil {
 		c.Close()
 		return nil, err
 	}

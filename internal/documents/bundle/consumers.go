@@ -47,6 +47,12 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	}
 }
 
+// ConsumerPosition returns the position of a consumer, or 0 if it is not registered.
+func ConsumerPosition(tx storage.Tx, name string) (int64, error) {
+	position, _, err := loadConsumer(tx, name)
+	return position, err
+}
+
 // RegisterConsumer registers a consumer if it is not registered yet, and returns its position. A
 // new consumer has position 0, so it must read the entire feed. An empty or overlong name is an
 // error of kind fault.Invalid.

@@ -107,11 +107,11 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 }
 
 // Documents yields the lower-case IDs of the documents that have counter groups, in ascending
-// order. The sequence ends at the first error.
-func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
+// order after the given ID. The sequence ends at the first error.
+func (s *Store) Documents(tx storage.Tx, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		var last []byte
-		for row, err := range s.groups.Ascend(tx, "", nil) {
+		for row, err := range s.groups.Ascend(tx, "", append([]byte(after), 1)) {
 			if err != nil {
 				yield("", err)
 				return

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
@@ -75,6 +76,12 @@ func (h *History) insertInCausalOrder(r *Revision) error {
 		}
 	}
 	return nil
+}
+
+// Resend stores the revision with an etag and a key again, so that it is sent even to the replicas that
+// know its writes.
+func (s *Store) Resend(tx *storage.WriteTx, id string, etag int64, key Key) error {
+	return s.documents.UpdateHistory(tx, id, func(h *History) error { return h.changeKey(etag, key) })
 }
 
 // changeKey stores a revision again under another key.

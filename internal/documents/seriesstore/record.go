@@ -109,6 +109,20 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 	return s.scanRecords(tx, from, true, func(*Record) bool { return true })
 }
 
+// Documents yields the lowercase IDs of the documents that have series, in ascending order after the given
+// ID. The sequence stops at the first error.
+func (s *Store) Documents(tx storage.Tx, after string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		last := after
+		for r, err := range s.scanRecords(tx, append([]byte(after), 1), false, func(*Record) bool { return true }) {
+			if (err != nil || r.Document != last) && !yield(r.Document, err) {
+				return
+			}
+			last = r.Document
+		}
+	}
+}
+
 // scanRecords yields the records whose series keys are at least startKey, as long as inRange
 // accepts them. It skips series without entries unless includeEmpty is set.
 func (s *Store) scanRecords(tx storage.Tx, startKey []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {

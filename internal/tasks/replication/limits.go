@@ -176,3 +176,6 @@ const (
 	// series.
 	lookAheadRows = 1024
 )
+
+// deliveryPollInterval is how often AwaitDelivery examines a link.
+const deliveryPollInterval = 20 * time.Millisecond

@@ -242,6 +242,9 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	defer s.memory.close()
 	s.reader.bodyTx.Reserve = s.memory.reserveBody
 	s.reader.refillState = l.set.opts.RefillState
+	if s.reader.skipsDamage = l.set.skipsDamage.Load(); s.reader.skipsDamage {
+		l.set.hasSkipped.Store(true)
+	}
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
 	if missedDeletes {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -60,7 +61,8 @@ type reader struct {
 
 	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
 	// revisions, and would disconnect if it got them.
-	isOldBuild bool
+	isOldBuild  bool
+	skipsDamage bool // see Set.SkipDamage
 
 	external    *externalState
 	sentRecords int64 // sequence number of the last destination record sent
@@ -171,6 +173,7 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		return r.addVectors(tx, &b, directDone, allDone)
 	})
 	b.To = r.readPos
+	b.Complete = b.Complete && !r.skipsDamage
 	b.Destinations, r.sentRecords = r.external.recordsSince(r.sentRecords)
 	// Send even a batch without changes if it has destination records, or if it advances the
 	// position while external replication is active: the receiver may be the replica that sends to
@@ -192,7 +195,7 @@ func (r *reader) receiverHasHeldBackChanges(tx *storage.ReadTx, peerKnown change
 		return false, nil
 	}
 	r.checkedAt = r.now()
-	for c, err := range r.db.Store().ScanFeed(tx, r.readPos.Relayed, bundle.ReplicatedKinds) {
+	for c, err := range r.feed(tx, r.readPos.Relayed) {
 		if err != nil {
 			return false, err
 		}
@@ -259,7 +262,7 @@ func (r *reader) collect(
 ) (ended bool, err error) {
 	store := r.db.Store()
 	r.bodyTx.Tx = tx
-	return appendChanges(store.ScanFeed(tx, *at, bundle.ReplicatedKinds), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+	return appendChanges(r.feed(tx, *at), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
@@ -271,7 +274,11 @@ func (r *reader) collect(
 		if r.isOldBuild && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
 			return item, false, nil
 		}
-		return store.MakeItem(&r.bodyTx, *c)
+		item, ok, err = store.MakeItem(&r.bodyTx, *c)
+		if r.skipsDamage && fault.Of(err) == fault.Corrupt {
+			return item, false, nil
+		}
+		return item, ok, err
 	})
 }
 
@@ -386,7 +393,7 @@ func (r *reader) addVectors(tx *storage.ReadTx, b *batch, directDone, allDone bo
 	if text := settled.String(); text != r.sentSettled {
 		r.sentSettled, b.Settled = text, text
 	}
-	if !directDone {
+	if !directDone || r.skipsDamage {
 		return nil
 	}
 	// A replica that has lost the results of transactions must not report them as sent. They would

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
@@ -46,6 +47,8 @@ func Refuse(conn *transport.Conn, reason error) {
 func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, req OpenRequest) error {
 	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()
+	// An idle source would not notice that this replica was closed, and never connect to its successor.
+	defer context.AfterFunc(s.ctx, func() { _ = rawConn.Close() })()
 	err := s.receive(ctx, conn, req)
 	if err != nil && s.opts.Keys != nil && !errors.Is(err, errKeyMismatch) && !errors.Is(err, errCensusRan) &&
 		!errors.Is(err, errNeedsCensus) && !errors.Is(err, io.EOF) && ctx.Err() == nil {
@@ -345,13 +348,19 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 // longer exists, because the receiver treats that as final. After any other error, the caller must
 // close the connection without sending a refusal, so that the receiver retries. While this node is
 // the receiver's mentor, each full chunk is a step of the Pacer.
-func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) error {
+func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) (err error) {
 	h, ok := s.decodeHash(req.Hash)
 	if !ok {
 		return bundle.InvalidItem("the hash is invalid, or was encrypted with another key")
 	}
 	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()
+	defer func() {
+		if s.skipsDamage.Load() && fault.Of(err) == fault.Corrupt {
+			s.hasSkipped.Store(true)
+			err = conn.Send(contentMissingKind, nil)
+		}
+	}()
 	content, err := db.OpenContent(h)
 	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
 		if conn.sendKeys != nil { // a refusal is not authenticated, so it could be forged

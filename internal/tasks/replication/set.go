@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/cpulabel"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
@@ -80,6 +81,8 @@ type Set struct {
 	external        externalState
 	epochs          *epochGuard
 	staging         staging
+	skipsDamage     atomic.Bool            // see SkipDamage
+	hasSkipped      atomic.Bool            // see HasSkipped
 	quorum          atomic.Pointer[Quorum] // never nil
 	opts            Options
 	ctx             context.Context //nolint:containedctx // Close cancels it to stop the links
@@ -145,7 +148,8 @@ func New(opts Options) *Set {
 
 // handsOver reports whether this replica only sends what the others lack, and receives nothing.
 func (s *Set) handsOver() bool {
-	return s.opts.HandsOver || s.opts.IsExcluded != nil && s.opts.IsExcluded()
+	isDamaged := fault.Of(s.opts.DB.Failed()) == fault.Corrupt
+	return s.opts.HandsOver || isDamaged || s.opts.IsExcluded != nil && s.opts.IsExcluded()
 }
 
 // replicaIDs returns the IDs of all current replicas of the group, starting with this one.
