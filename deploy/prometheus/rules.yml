@@ -22,8 +22,8 @@ groups:
       - alert: RookeryDataDamaged
         expr: rookery_alert_active{alert="DataDamaged",severity!="hint"}
         annotations:
-          summary: "A read found data with a wrong checksum."
-          description: "The disk, the memory or another program has changed a database file. Stop the node and run `rookery check DIR`. Rebuild the replica with `rookery database replica remove URL/DATABASE TAG` and `rookery database replica add URL/DATABASE TAG`, or use `rookery restore` if it is the only one."
+          summary: "A read or a scrub has found damaged data."
+          description: "The disk, the memory or another program has changed a database file. Check the disk. Indexes, and replicas with an intact peer, heal by themselves. For the only replica, use `rookery restore`, or `rookery check DIR` and `rookery salvage`. For the directory System, use `rookery node replace`."
       - alert: RookeryDiskFull
         expr: rookery_alert_active{alert="DiskFull",severity!="hint"}
         annotations:
@@ -89,6 +89,16 @@ groups:
         annotations:
           summary: "A node knows no leader."
           description: "Half of the voters or more are down or unreachable. Changes to the cluster fail. Start the missing nodes, or repair the network. If they are lost for good, run `rookery cluster recover DIR`."
+      - alert: RookeryDatabaseUnavailable
+        expr: rookery_alert_active{alert="DatabaseUnavailable",severity!="hint"}
+        annotations:
+          summary: "A database cannot serve reads or writes, because too many nodes are down."
+          description: "All its replicas are down, or it needs a majority that is missing. Start the missing nodes. If the only replica is lost, use `rookery restore`."
+      - alert: RookeryLogStuck
+        expr: rookery_alert_active{alert="LogStuck",severity!="hint"}
+        annotations:
+          summary: "A node cannot store the cluster's log, or a replica cannot apply it."
+          description: "The disk is full or has failed, or a committed transaction fails on this node. Correct what the error names. Restart the node if its log has failed."
       - alert: RookeryLeaderUnstable
         expr: rookery_alert_active{alert="LeaderUnstable",severity!="hint"}
         annotations:
@@ -129,6 +139,21 @@ groups:
         annotations:
           summary: "A replica on a running node lacks changes, and acknowledges none."
           description: "The connection stalls, or the receiver cannot write. Check the link between the nodes, and the receiver's log. `rookery cluster status URL` shows the lag."
+      - alert: RookeryReplicaBehind
+        expr: rookery_alert_active{alert="ReplicaBehind",severity!="hint"}
+        annotations:
+          summary: "A replica lacks acknowledged writes, and sends its clients elsewhere."
+          description: "It is being filled after damage or a loss of files, or belongs to a strict database and was away. Wait, and make sure that a complete replica is running. `rookery cluster status URL` shows the lag."
+      - alert: RookeryRequestsFailing
+        expr: rookery_alert_active{alert="RequestsFailing",severity!="hint"}
+        annotations:
+          summary: "At least 2% of the requests for data, and three in 20 s, get a status of 500 or more, or are refused as overload."
+          description: "Scripts fail, queries time out, clients ask for a missing database, or the node is overloaded. Find the requests in the Studio's traffic view, and their errors in the logs of the clients and the node."
+      - alert: RookeryReplicasDiffer
+        expr: rookery_alert_active{alert="ReplicasDiffer",severity!="hint"}
+        annotations:
+          summary: "The last comparison of a database's replicas has found differences that are not lag."
+          description: "Files were damaged or rolled back, or an earlier release has let the replicas diverge. List them with `rookery database verify URL/DATABASE`, and add `--repair` to remove them."
       - alert: RookeryReplicaMissing
         expr: rookery_alert_active{alert="ReplicaMissing",severity!="hint"}
         annotations:
@@ -174,6 +199,16 @@ groups:
         annotations:
           summary: "A database has unresolved conflicts."
           description: "Replicas changed a document concurrently, and automatic resolution is off or fails. Use `rookery document conflict list URL/DATABASE` and `rookery document conflict resolve`, or set a policy with `rookery database conflict-resolution`."
+      - alert: RookeryTelemetryFailing
+        expr: rookery_alert_active{alert="TelemetryFailing",severity!="hint"}
+        annotations:
+          summary: "The export of traces or metrics by OTLP keeps failing."
+          description: "The collector is down, or refuses the credentials. Check the collector, and the address and headers in the settings for OpenTelemetry."
+      - alert: RookeryCredentialExpiring
+        expr: rookery_alert_active{alert="CredentialExpiring",severity!="hint"}
+        annotations:
+          summary: "A client certificate or API key that was used in the last 15 min has less than a third of its life left, and at most 14 days."
+          description: "An application has not been given new credentials. Create a new certificate or key, and give it to the application."
       - alert: RookeryAccessRefused
         expr: rookery_alert_active{alert="AccessRefused",severity!="hint"}
         annotations:

@@ -332,6 +332,18 @@ zabbix_export:
             - type: PROMETHEUS_PATTERN
               parameters: [rookery_memory_refusals_total, value, '']
               error_handler: DISCARD_VALUE
+        - uuid: 6e765bf7d3cd429d8b3256f83a1a0655
+          name: scrub_completed_timestamp_seconds
+          description: "When the node last finished reading all its pages."
+          type: DEPENDENT
+          key: rookery.scrub_completed_timestamp_seconds
+          delay: '0'
+          value_type: FLOAT
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: [rookery_scrub_completed_timestamp_seconds, value, '']
+              error_handler: DISCARD_VALUE
         - uuid: c9b8ddc49ec04919bac897b394aa1d4f
           name: spans_dropped_total
           description: "Spans lost because the queue was full or the collector did not accept them."
@@ -358,7 +370,7 @@ zabbix_export:
               name: RookeryDataDamaged
               expression: 'last(/Rookery/rookery.alerts[DataDamaged])>0'
               priority: HIGH
-              description: "A read found data with a wrong checksum. The disk, the memory or another program has changed a database file. Stop the node and run `rookery check DIR`. Rebuild the replica with `rookery database replica remove URL/DATABASE TAG` and `rookery database replica add URL/DATABASE TAG`, or use `rookery restore` if it is the only one."
+              description: "A read or a scrub has found damaged data. The disk, the memory or another program has changed a database file. Check the disk. Indexes, and replicas with an intact peer, heal by themselves. For the only replica, use `rookery restore`, or `rookery check DIR` and `rookery salvage`. For the directory System, use `rookery node replace`."
         - uuid: f960c4b8935b425dab513aed36b05758
           name: Alerts DiskFull
           type: DEPENDENT
@@ -554,6 +566,36 @@ zabbix_export:
               expression: 'last(/Rookery/rookery.alerts[NoMajority])>0'
               priority: HIGH
               description: "A node knows no leader. Half of the voters or more are down or unreachable. Changes to the cluster fail. Start the missing nodes, or repair the network. If they are lost for good, run `rookery cluster recover DIR`."
+        - uuid: 91f0453138b34a7f89429bfea44c95c0
+          name: Alerts DatabaseUnavailable
+          type: DEPENDENT
+          key: 'rookery.alerts[DatabaseUnavailable]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="DatabaseUnavailable",severity!="hint"}', function, count]
+          triggers:
+            - uuid: ca654ec5402c48b3bf7aa1666e2b2499
+              name: RookeryDatabaseUnavailable
+              expression: 'last(/Rookery/rookery.alerts[DatabaseUnavailable])>0'
+              priority: HIGH
+              description: "A database cannot serve reads or writes, because too many nodes are down. All its replicas are down, or it needs a majority that is missing. Start the missing nodes. If the only replica is lost, use `rookery restore`."
+        - uuid: 3e1d164fa6e943eb881351026807acce
+          name: Alerts LogStuck
+          type: DEPENDENT
+          key: 'rookery.alerts[LogStuck]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="LogStuck",severity!="hint"}', function, count]
+          triggers:
+            - uuid: e357da339da1408e8ba55762fd166010
+              name: RookeryLogStuck
+              expression: 'last(/Rookery/rookery.alerts[LogStuck])>0'
+              priority: HIGH
+              description: "A node cannot store the cluster's log, or a replica cannot apply it. The disk is full or has failed, or a committed transaction fails on this node. Correct what the error names. Restart the node if its log has failed."
         - uuid: e8ee7b17789a4b5c8d8ec9a9b2c2c893
           name: Alerts LeaderUnstable
           type: DEPENDENT
@@ -674,6 +716,51 @@ zabbix_export:
               expression: 'last(/Rookery/rookery.alerts[ReplicationStuck])>0'
               priority: WARNING
               description: "A replica on a running node lacks changes, and acknowledges none. The connection stalls, or the receiver cannot write. Check the link between the nodes, and the receiver's log. `rookery cluster status URL` shows the lag."
+        - uuid: 13b9a875a14f4b5392f5d54cf717da51
+          name: Alerts ReplicaBehind
+          type: DEPENDENT
+          key: 'rookery.alerts[ReplicaBehind]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="ReplicaBehind",severity!="hint"}', function, count]
+          triggers:
+            - uuid: 3e9a9795cc674122a5cb07864e899e60
+              name: RookeryReplicaBehind
+              expression: 'last(/Rookery/rookery.alerts[ReplicaBehind])>0'
+              priority: WARNING
+              description: "A replica lacks acknowledged writes, and sends its clients elsewhere. It is being filled after damage or a loss of files, or belongs to a strict database and was away. Wait, and make sure that a complete replica is running. `rookery cluster status URL` shows the lag."
+        - uuid: d3d6c72267644b1aaa1bbd82fe4db2bf
+          name: Alerts RequestsFailing
+          type: DEPENDENT
+          key: 'rookery.alerts[RequestsFailing]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="RequestsFailing",severity!="hint"}', function, count]
+          triggers:
+            - uuid: 573883d7fd464d8ca6003891f40a321f
+              name: RookeryRequestsFailing
+              expression: 'last(/Rookery/rookery.alerts[RequestsFailing])>0'
+              priority: HIGH
+              description: "At least 2% of the requests for data, and three in 20 s, get a status of 500 or more, or are refused as overload. Scripts fail, queries time out, clients ask for a missing database, or the node is overloaded. Find the requests in the Studio's traffic view, and their errors in the logs of the clients and the node."
+        - uuid: 5af0c3f10b154fa8b6096e444175631e
+          name: Alerts ReplicasDiffer
+          type: DEPENDENT
+          key: 'rookery.alerts[ReplicasDiffer]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="ReplicasDiffer",severity!="hint"}', function, count]
+          triggers:
+            - uuid: 7a1e400ab38441f88f3306a5644ab3d3
+              name: RookeryReplicasDiffer
+              expression: 'last(/Rookery/rookery.alerts[ReplicasDiffer])>0'
+              priority: WARNING
+              description: "The last comparison of a database's replicas has found differences that are not lag. Files were damaged or rolled back, or an earlier release has let the replicas diverge. List them with `rookery database verify URL/DATABASE`, and add `--repair` to remove them."
         - uuid: 9086a91c975d4122ad6e0d9377d0964b
           name: Alerts ReplicaMissing
           type: DEPENDENT
@@ -809,6 +896,36 @@ zabbix_export:
               expression: 'last(/Rookery/rookery.alerts[Conflicts])>0'
               priority: WARNING
               description: "A database has unresolved conflicts. Replicas changed a document concurrently, and automatic resolution is off or fails. Use `rookery document conflict list URL/DATABASE` and `rookery document conflict resolve`, or set a policy with `rookery database conflict-resolution`."
+        - uuid: 01b71af369c0458a91ef2d512fa1b584
+          name: Alerts TelemetryFailing
+          type: DEPENDENT
+          key: 'rookery.alerts[TelemetryFailing]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="TelemetryFailing",severity!="hint"}', function, count]
+          triggers:
+            - uuid: dce5b280be6f4e638fd9b4d6d5e7c7a8
+              name: RookeryTelemetryFailing
+              expression: 'last(/Rookery/rookery.alerts[TelemetryFailing])>0'
+              priority: WARNING
+              description: "The export of traces or metrics by OTLP keeps failing. The collector is down, or refuses the credentials. Check the collector, and the address and headers in the settings for OpenTelemetry."
+        - uuid: 9876a99de2284378a10b59e5c8fdb708
+          name: Alerts CredentialExpiring
+          type: DEPENDENT
+          key: 'rookery.alerts[CredentialExpiring]'
+          delay: '0'
+          master_item: {key: rookery.metrics}
+          preprocessing:
+            - type: PROMETHEUS_PATTERN
+              parameters: ['rookery_alert_active{alert="CredentialExpiring",severity!="hint"}', function, count]
+          triggers:
+            - uuid: ff818ee214ae47bc9f4865503cefcbe0
+              name: RookeryCredentialExpiring
+              expression: 'last(/Rookery/rookery.alerts[CredentialExpiring])>0'
+              priority: WARNING
+              description: "A client certificate or API key that was used in the last 15 min has less than a third of its life left, and at most 14 days. An application has not been given new credentials. Create a new certificate or key, and give it to the application."
         - uuid: a7d602e91fd34af4aee91aef80ddb76a
           name: Alerts AccessRefused
           type: DEPENDENT
@@ -1076,4 +1193,16 @@ zabbix_export:
               preprocessing:
                 - type: PROMETHEUS_PATTERN
                   parameters: ['rookery_memory_database_held_bytes{database="{#DATABASE}"}', value, '']
+                  error_handler: DISCARD_VALUE
+            - uuid: b228389ad6874bd2a7d377ab1b0752b5
+              name: '{#DATABASE}: replica_differences'
+              description: "Differences that the last comparison of the replicas has left. Absent if there are none."
+              type: DEPENDENT
+              key: 'rookery.replica_differences["{#DATABASE}"]'
+              delay: '0'
+              value_type: FLOAT
+              master_item: {key: rookery.metrics}
+              preprocessing:
+                - type: PROMETHEUS_PATTERN
+                  parameters: ['rookery_replica_differences{database="{#DATABASE}"}', value, '']
                   error_handler: DISCARD_VALUE

@@ -91,6 +91,9 @@ func (o *Options) setDefaults() {
 // Cluster is this node's part of the cluster: its Raft log, and the State that results from
 // applying the log. Its methods are safe for concurrent use.
 type Cluster struct {
+	logStuck       atomic.Pointer[LogStuckError] // the last failure on a full disk; see LogError
+	diskFullSignal atomic.Pointer[chan struct{}]
+
 	// transactionHolds records the databases whose cluster-wide transactions must stay in the value
 	// store; see HoldTransactions.
 	transactionHolds transactionHolds
@@ -318,12 +321,12 @@ func (c *Cluster) AppliedIndex(ctx context.Context) (uint64, error) {
 // WaitIndex blocks until this node has applied the log up to index. Errors: the error of ctx,
 // *ClosedError, *FailedError, *LogReplacedError.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
-	return c.waitIndexInEpoch(ctx, c.published.Load().epoch, index)
+	return c.waitIndexInEpoch(ctx, c.published.Load().epoch, index, nil)
 }
 
 // waitIndexInEpoch is WaitIndex for an index of the given log epoch. It returns a *LogReplacedError
-// once that epoch has ended.
-func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64) error {
+// once that epoch has ended, and a *LogStuckError once diskFull, which may be nil, is closed.
+func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64, diskFull <-chan struct{}) error {
 	for {
 		current := c.published.Load()
 		if current.epoch != epoch {
@@ -336,6 +339,8 @@ func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64)
 		case <-current.changed:
 		case <-c.done:
 			return c.stoppedError()
+		case <-diskFull:
+			return c.logStuck.Load()
 		case <-ctx.Done():
 			return fmt.Errorf("wait for cluster index %d: %w", index, ctx.Err())
 		}

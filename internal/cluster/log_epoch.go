@@ -76,7 +76,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.AppliedIndex(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
-		OnStatusChange: c.onLeadershipChange, OnVote: c.onVote, DiskStalled: c.tickAndCheckDisk,
+		OnStatusChange: c.onLeadershipChange, OnVote: c.onVote, DiskStalled: c.tickAndCheckDisk, OnDiskFull: c.recordDiskFull,
 		Memory: c.options.Memory.Open(memory.Holder{Kind: memory.Replication, Name: "Raft log"}),
 	})
 	return err
@@ -180,7 +180,7 @@ func (c *Cluster) IsSingleNode() bool {
 // Barrier blocks until this node has applied every entry that was committed anywhere before the
 // call, which makes a following read linearizable. Errors: the error of ctx, joined with a
 // *raft.NoLeaderError if no majority responded before the deadline; *ClosedError, *FailedError,
-// *LogReplacedError, *NoMajorityError.
+// *LogReplacedError, *LogStuckError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.IsSingleNode() {
 		return nil // a single node publishes each command before it acknowledges it
@@ -202,6 +202,7 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 // this node has applied it.
 func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 	start := c.published.Load()
+	diskFull := c.nextDiskFull()
 	var read *raft.PendingRead
 	if err := c.runOnLoop(ctx, func() { read = c.log.ReadIndex() }); err != nil {
 		return err
@@ -212,7 +213,9 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 			if mutation.Is(mutation.ReadUnapplied) {
 				return nil
 			}
-			return c.waitIndexInEpoch(ctx, start.epoch, read.Index)
+			return c.waitIndexInEpoch(ctx, start.epoch, read.Index, diskFull)
+		case <-diskFull:
+			return c.logStuck.Load()
 		case <-current.changed:
 		case <-c.done:
 			return c.stoppedError()

@@ -157,12 +157,12 @@ func (s *Server) peerReplicas(record *state.Database, tags []string) (members []
 // moveReplicaAside moves the files of a deleted replica into a new subdirectory of DataDir/Former.
 // If the node gets a replica of the database again, that replica must start empty: the old files
 // would resurrect documents that were deleted in the meantime.
-func (s *Server) moveReplicaAside(name string) error {
+func (s *Server) moveReplicaAside(name string) (dir string, err error) {
 	from, to := s.layout.database(name), path.Join(s.layout.former(), s.now().UTC().Format(formerDirTimeLayout))
 	if _, err := s.fs.Stat(from); errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return "", nil
 	}
-	err := s.fs.MkdirAll(to)
+	err = s.fs.MkdirAll(to)
 	if err == nil {
 		err = s.fs.Rename(from, path.Join(to, path.Base(from)))
 	}
@@ -172,8 +172,8 @@ func (s *Server) moveReplicaAside(name string) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("move database %s aside: %w", name, err)
+		return "", fmt.Errorf("move database %s aside: %w", name, err)
 	}
 	s.log.Info("moved files of deleted replica aside", "db", name, "dir", to)
-	return nil
+	return path.Join(to, path.Base(from)), nil
 }

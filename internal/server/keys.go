@@ -181,8 +181,8 @@ func (s *Server) databaseKey(d *state.Database) (*secret.Sealed, error) {
 }
 
 // StoreKey stores a key for the named database. Either the database is about to be created with
-// encryption, or it has replicas on other nodes and its replica on this node is waiting for the
-// key.
+// encryption, or it has replicas on other nodes and this node needs the key for a present or
+// future replica.
 //
 // StoreKey returns an *EncryptionRefusedError, a *state.InvalidNameError, a
 // *state.DatabaseExistsError, a *keyring.KeyExistsError or a disk error.
@@ -203,11 +203,12 @@ func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyByte
 	return err
 }
 
-// lacksKey reports whether d is an encrypted database with several replicas, and the replica on
-// this node is still waiting for its key.
+// lacksKey reports whether d is an encrypted database with replicas on other nodes, and this
+// node does not have its key yet.
 func (s *Server) lacksKey(d *state.Database) bool {
 	hasKey, err := s.keys.Has(KeyringDatabase(s.config, d.Name))
-	return err == nil && !hasKey && d.Encrypted && d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) > 1
+	isOnlyReplica := d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) == 1
+	return err == nil && !hasKey && d.Encrypted && !isOnlyReplica
 }
 
 // NewKey fills key with a new database key from the server's cryptographic random source.

@@ -20,6 +20,7 @@ const (
 	operationsName = "operation-ids" // upper bound of the issued operation IDs
 	spaceCheckName = "room.new"      // temporary file that checks whether a database fits
 	quarantineName = "quarantine"    // items on which background work has crashed
+	scrubName      = "scrub"         // position of the scheduled scrub
 	spillName      = "spill.tmp"     // directory for data that does not fit in memory
 )
 
@@ -36,6 +37,7 @@ func (l layout) events() string     { return path.Join(l.root, eventlog.FileName
 func (l layout) metrics() string    { return path.Join(l.root, diagnosis.RingFileName) }
 func (l layout) operations() string { return path.Join(l.root, operationsName) }
 func (l layout) quarantine() string { return path.Join(l.root, quarantineName) }
+func (l layout) scrub() string      { return path.Join(l.root, scrubName) }
 func (l layout) spill() string      { return path.Join(l.root, spillName) }
 func (l layout) spaceCheck() string { return path.Join(l.root, spaceCheckName) }
 

@@ -35,6 +35,9 @@ const (
 	// reachable.
 	peerPollInterval = 200 * time.Millisecond
 
+	// peerReportAgeMax is the age up to which a node's health report shows that it can take over clients.
+	peerReportAgeMax = 5 * time.Second
+
 	// keyWaitMax is how long a new replica of an encrypted database waits for its key. After that,
 	// it reports that the key is missing and retries later.
 	keyWaitMax = 5 * time.Second

@@ -103,6 +103,9 @@ func (r *localReplica) isPromotable(s *Server) bool {
 
 // reportRefill warns that the replica was created again because its files were missing.
 func (r *localReplica) reportRefill(s *Server) {
+	if r.Refill.IsAfterDamage() {
+		return // Package integrity reports that.
+	}
 	name, tag := r.Record.Name, s.NodeTag()
 	s.log.Warn("database files are missing, refilling from other replicas", "db", name, "dir", s.layout.database(name))
 	s.events.Add(eventlog.Event{

@@ -46,6 +46,19 @@ func (n readinessNode) IsOpeningDatabases() bool {
 	return false
 }
 
+func (n readinessNode) RefusesAllDatabases() (refuses bool) {
+	for r := range n.replicas.Load().settledReplicas() {
+		if !r.shouldBeOpen() {
+			continue
+		}
+		if n.CheckServing(r.Record.Name) == nil {
+			return false
+		}
+		refuses = true
+	}
+	return refuses
+}
+
 func (r *localReplica) shouldBeOpen() bool {
 	return r.Record.Deletion == state.NotDeleting && !r.Record.Disabled && !r.Record.IsRestoring()
 }

@@ -270,6 +270,7 @@ func (r *localReplica) open(ctx context.Context, s *Server) {
 	}
 	defer func() { <-s.loadSlots }()
 	r.marker = readShutdownMarker(s.fs, s.layout.database(r.Record.Name))
+	r.Damage.Load(s.fs, s.layout.database(r.Record.Name))
 	var db *database.DB
 	missing, err := r.checkFiles(ctx, s)
 	if err == nil {
@@ -407,14 +408,14 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	var err error
 	switch leaving, _ := r.Record.Topology.LeavingReplica(s.NodeTag()); {
 	case r.damaged && r.isLeaving(s):
-		err = s.moveReplicaAside(r.Record.Name)
+		_, err = s.moveReplicaAside(r.Record.Name)
 	case r.Record.Deletion == state.HardDelete && !(r.unreadable && leaving.Replaced):
 		// The condition excludes one kind of hard delete: the observer has removed the replica
 		// (leaving.Replaced), and its files could not be read for the handover. Only an operator
 		// may discard writes that were not handed over, so such files are moved aside instead.
 		err = s.removeDatabaseDir(r.Record.Name)
 	case r.isLeaving(s):
-		err = s.moveReplicaAside(r.Record.Name)
+		_, err = s.moveReplicaAside(r.Record.Name)
 	}
 	if err != nil {
 		return err

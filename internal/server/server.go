@@ -29,6 +29,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/dbsettings"
+	"github.com/rookerydb/rookery/internal/server/integrity"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
@@ -157,6 +158,7 @@ type Server struct {
 	membership    *membership.Service
 	dbSettings    *dbsettings.Service
 	advisor       *advisor.Service
+	integrity     *integrity.Service
 	readiness     *readiness.Checker
 	backups       *backups.Service
 	ongoing       *ongoing.Service
@@ -311,6 +313,8 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.membership.RunObserver,
 		s.membership.RunNodeComparison,
 		s.advisor.Run,
+		s.integrity.RunHealer,
+		s.integrity.RunSchedule,
 		s.backups.RunWatcher,
 		s.alerts.RunLogger,
 		s.diagnosis.RunRecorder,

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"iter"
 	"math/rand/v2"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/constraint"
 	"github.com/rookerydb/rookery/internal/server/dbsettings"
+	"github.com/rookerydb/rookery/internal/server/integrity"
 	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/monitor/advisor"
@@ -130,6 +130,8 @@ func (s *Server) newServices(o Options) {
 		Random:       s.cryptoRand,
 	})
 	s.advisor = newAdvisor(s)
+	s.integrity = newIntegrity(s)
+	s.sampler.AddSource(sampler.Source{Name: "cluster-wide transactions", Read: s.clusterTx.ReadMetrics})
 	s.sampler.AddDatabaseSource(s.backups.MetricsSource())
 	if s.security != nil {
 		s.sampler.AddSource(sampler.Source{Name: "certificates", Read: s.security.ReadMetrics})
@@ -207,6 +209,12 @@ func (s *Server) peerServices() map[string]transport.Service {
 		backups.PeerService: whenReady(func(ctx context.Context, conn *transport.Conn) {
 			s.backups.ServePeer(ctx, conn)
 		}),
+		integrity.IntactService: whenReady(func(ctx context.Context, conn *transport.Conn) {
+			s.integrity.ServeIntact(ctx, conn)
+		}),
+		integrity.VerifyService: whenReady(func(ctx context.Context, conn *transport.Conn) {
+			s.integrity.ServeVerify(ctx, conn)
+		}),
 		advisor.UsageService: whenReady(func(_ context.Context, conn *transport.Conn) {
 			s.advisor.ServeUsage(conn)
 		}),
@@ -268,19 +276,6 @@ func (n serviceNode) DeadLetters(d *state.Database, task job.TaskStatus) *int64 
 		return nil
 	}
 	return n.ongoing.Describe(d, def, task).Details.DeadLetters
-}
-
-func (n serviceNode) ReplicaProblems() []gossip.Problem {
-	var list []gossip.Problem
-	for r := range n.replicas.Load().settledReplicas() {
-		if _, failed := errors.AsType[*replica.LoadError](r.err); failed {
-			list = append(list, gossip.Problem{Kind: gossip.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
-		} else if r.err == nil && r.strict != nil && r.strict.IsIncomplete() {
-			const text = "The replica lacks acknowledged writes, and refuses requests until another replica has sent them."
-			list = append(list, gossip.Problem{Kind: gossip.Incomplete, Database: r.Record.Name, Text: text})
-		}
-	}
-	return list
 }
 
 // replicaSource is a replica.Source that returns one service's part of each local replica.

@@ -29,5 +29,8 @@ func (s *Server) startTelemetry(url string) (err error) {
 		SeriesMax: s.config.Export.SeriesMax,
 		Snapshot:  func() *metrics.Snapshot { return s.sampler.History().Latest() },
 	})
+	if err == nil {
+		s.sampler.AddSource(sampler.Source{Name: "telemetry", Read: s.otlp.ReadMetrics})
+	}
 	return err
 }

@@ -195,6 +195,7 @@ func (c *testCluster) wantEverywhere(path, want string) {
 			c.t.Errorf("node %s has %s, want %s", host, got, want)
 		}
 	}
+	c.wantEqualReplicas("shop")
 }
 
 type account struct{ Balance int }

@@ -263,7 +263,7 @@ func TestObserver_DropsReturningNodeIfReplacementCatchesUpFirst(t *testing.T) {
 
 // The observer never deletes files that could not be read.
 func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
-	runObserverTest(t, shortTimeouts, func(c *testCluster) {
+	runObserverTest(t, append(slices.Clip(shortTimeouts), "--Integrity.Heal=false"), func(c *testCluster) {
 		c.stopWithUnreplicatedWrite("b")
 		for _, name := range []string{"header.one", "header.two"} {
 			must(c.t, c.nodes["b"].disk.Remove("data/Databases/shop/"+name))

@@ -195,8 +195,8 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 		// So let replication settle, and then make a write that does not fit.
 		synctest.Wait()
 		body := fmt.Sprintf(`{"Text":"%x"}`, large.Text)
-		c.wantResponse("a", "PUT /databases/shop/docs?id=notes/0", body, http.StatusInternalServerError, "DiskFullException")
-		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusInternalServerError, "DiskFullException")
+		c.wantResponse("a", "PUT /databases/shop/docs?id=notes/0", body, http.StatusServiceUnavailable, "DiskFullException")
+		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusServiceUnavailable, "disk full")
 		c.wantResponse("a", "GET /databases/shop"+firstAccountPath, "", http.StatusOK, "Balance")
 		<-time.After(time.Second)
 		fillDisk("b")

@@ -140,6 +140,7 @@ func routesWithoutSample() map[string]string {
 			POST /subscriptions/extend, POST /admin/etl/test, POST /admin/etl/check, POST /admin/queue-sink/test,
 			RESET /indexes, POST /admin/indexes/stop, POST /admin/indexes/start, DELETE /indexes/errors,
 			POST /admin/transactions/start-recording, POST /admin/transactions/stop-recording`,
+		"waits until all members have its writes": `POST /admin/verify`,
 	}
 }
 
@@ -147,7 +148,7 @@ func routesWithoutSample() map[string]string {
 // no documents, and therefore need no writeSample.
 const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
-	/admin/alerts/ /admin/quarantine
+	/admin/alerts/ /admin/quarantine /admin/scrub
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
 	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session
 	/monitoring/snmp/bulk`

@@ -188,6 +188,7 @@ func backgroundCases() []testCase {
 			text: `{"BackupLocation":"$dir/backups","DatabaseName":"restored$client","DisableOngoingTasks":true}`,
 		},
 		{name: "background snapshot", database: "large", target: "POST admin/backup", text: `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"$dir/snapshots"}}`},
+		{name: "background comparison", database: "large", target: "POST admin/verify"},
 		{name: "background compaction", database: "large", target: "POST /admin/compact", text: `{"DatabaseName":"large","Documents":true}`},
 	}
 }

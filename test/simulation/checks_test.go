@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/integrity"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -24,6 +25,7 @@ const convergeTimeout = 10 * time.Second
 func (sim *simulation) checkCluster(size int) {
 	sim.checkTasks(size)
 	proc := sim.checkData(size)
+	sim.checkVerification(proc)
 	ctx, cancel := context.WithTimeout(sim.t.Context(), 10*time.Second)
 	defer cancel()
 	sameSettings := state.PutSettings{Name: dbName, Settings: modeSettings(sim.strictPeriod() != nil)}
@@ -335,4 +337,18 @@ func (sim *simulation) checkIdentities() {
 			}
 		}
 	}
+}
+
+// checkVerification checks that the server's own comparison agrees with checkData.
+func (sim *simulation) checkVerification(proc *process) {
+	sim.waitUntil("the replicas can be compared", time.Minute, func() string {
+		report, err := proc.Integrity().Verify(sim.t.Context(), integrity.VerifyRequest{Database: dbName})
+		if err != nil {
+			return err.Error()
+		}
+		if report.Different > 0 {
+			sim.t.Errorf("%sthe comparison of the replicas has found %+v", sim.stagePrefix(), report.Differences)
+		}
+		return ""
+	})
 }

@@ -54,8 +54,20 @@ const (
 	LogFailed      ProblemKind = "LogFailed"      // the node's Raft loop has failed
 	Excluded       ProblemKind = "Excluded"       // the cluster refuses the node, which accepts no writes
 	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
-	Incomplete     ProblemKind = "Incomplete"     // a replica of a strict database lacks acknowledged writes
+	Incomplete     ProblemKind = "Incomplete"     // a replica lacks acknowledged writes
+	Damaged        ProblemKind = "Damaged"        // a replica that still works has corrupt files
+	LogStuck       ProblemKind = "LogStuck"       // a strict database waits, because the node cannot store the log
 )
+
+// StopsReplica reports whether p keeps its database, or all databases of the node, from serving clients.
+func (p Problem) StopsReplica() bool {
+	return p.Hangs || slices.Contains([]ProblemKind{DatabaseFailed, DiskFull, Incomplete, Damaged, LogStuck}, p.Kind)
+}
+
+// Stops reports whether p keeps the node's replica of the named database from serving clients.
+func (p Problem) Stops(database string) bool {
+	return (p.Database == database || p.Database == "") && p.StopsReplica()
+}
 
 // BackupKindPrefix starts every ProblemKind that concerns a backup task.
 const BackupKindPrefix ProblemKind = "Backup"

@@ -139,7 +139,7 @@ func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record
 func updateFailedSince(report *gossip.Record, previous map[string]time.Time, now time.Time) map[string]time.Time {
 	failed := map[string]time.Time{}
 	for _, p := range report.Problems {
-		if !stopsWrites(p) {
+		if !p.StopsReplica() {
 			continue
 		}
 		failed[p.Database] = now

@@ -55,7 +55,7 @@ type View struct {
 // the replica has failed, it also returns the problem. A replica that is not a member has
 // state.StatusUnknown until the node has reported its progress for the current topology.
 func ReplicaStatus(d *state.Database, tag string, report *gossip.Record) (status state.ReplicaStatus, problem string) {
-	if i := slices.IndexFunc(report.Problems, func(p gossip.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
+	if i := slices.IndexFunc(report.Problems, func(p gossip.Problem) bool { return p.Stops(d.Name) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
 	}
 	if slices.Contains(d.Topology.Members, tag) {
@@ -71,12 +71,6 @@ func ReplicaStatus(d *state.Database, tag string, report *gossip.Record) (status
 		return state.StatusIndexesBehind, ""
 	}
 	return state.StatusOK, ""
-}
-
-// stopsWrites reports whether p keeps its database, or all databases of the node, from accepting
-// writes.
-func stopsWrites(p gossip.Problem) bool {
-	return p.Kind == gossip.DatabaseFailed || p.Kind == gossip.DiskFull || p.Hangs
 }
 
 // failedSince returns when the named database began to reject writes on the node. failed is false

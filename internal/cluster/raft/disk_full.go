@@ -33,6 +33,9 @@ func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	}
 	repeated := l.diskFull.err != nil
 	l.diskFull.err = fullErr
+	if l.onDiskFull != nil {
+		l.onDiskFull(fullErr)
+	}
 	soleVoter := l.isSoleVoter()
 	if !soleVoter && l.IsLeader() {
 		l.announceStepDown(DiskFull)

@@ -2,6 +2,7 @@ package raft
 
 import (
 	"errors"
+	"math"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -23,7 +24,8 @@ type proposalForwarder struct {
 	firstSeq     uint64   // sequence number of unacked[0]
 	unacked      [][]byte // encoded messages that the leader has not acknowledged
 	unackedBytes int
-	idleTicks    int // ticks since the last send or acknowledgment
+	idleTicks    int  // ticks since the last send or acknowledgment
+	isProbing    bool // a probe was sent after all of unacked, and no acknowledgment has arrived since
 }
 
 // forwardReceiver is the leader's side of forwarding: its record of the proposals that followers
@@ -59,6 +61,7 @@ func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 		data:    p.Data,
 	})
 	forwarder.unacked, forwarder.unackedBytes, forwarder.idleTicks = append(forwarder.unacked, m), forwarder.unackedBytes+len(m), 0
+	forwarder.isProbing = false
 	l.transport.Send(forwarder.leader, m, false) // resent until it is acknowledged
 	p.OnAccepted(forwarder.term, nil)
 	return true
@@ -77,7 +80,9 @@ func (l *Log) trackLeader(status raft.BasicStatus) {
 	}
 }
 
-// resendForwarded resends the unacknowledged proposals every resendTicks.
+// resendForwarded resends the unacknowledged proposals every resendTicks. Large ones may still be on their
+// way, so it sends a probe after them instead: an empty proposal that the leader acknowledges, but never
+// accepts. If that acknowledgment lacks them, they were lost with a connection, or dropped by the leader.
 func (l *Log) resendForwarded() {
 	forwarder := &l.forwarder
 	if len(forwarder.unacked) == 0 {
@@ -88,6 +93,17 @@ func (l *Log) resendForwarded() {
 		return
 	}
 	forwarder.idleTicks = 0
+	if forwarder.unackedBytes <= resendBytesMax {
+		l.sendUnacked()
+		return
+	}
+	forwarder.isProbing = true
+	probe := forwardMessage{kind: forwardedProposal, from: l.id, session: forwarder.session, term: forwarder.term, seq: math.MaxUint64}
+	l.transport.Send(forwarder.leader, appendForwardMessage(nil, probe), false)
+}
+
+func (l *Log) sendUnacked() {
+	forwarder := &l.forwarder
 	for _, m := range forwarder.unacked {
 		if !l.transport.Send(forwarder.leader, m, false) {
 			return
@@ -114,6 +130,10 @@ func (l *Log) receiveForwarded(message []byte) error {
 			msg.seq > forwarder.firstSeq+uint64(len(forwarder.unacked)) {
 			return nil
 		}
+		if forwarder.isProbing && msg.seq == forwarder.firstSeq {
+			l.sendUnacked()
+		}
+		forwarder.isProbing = false
 		for ; forwarder.firstSeq < msg.seq; forwarder.firstSeq++ {
 			forwarder.unackedBytes -= len(forwarder.unacked[0])
 			forwarder.unacked = forwarder.unacked[1:]

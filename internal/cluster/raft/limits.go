@@ -43,4 +43,6 @@ const (
 	// resendTicks is the number of ticks after which unacknowledged forwarded proposals are sent
 	// again.
 	resendTicks = 3
+	// resendBytesMax limits the proposals that are sent again without a sign that they were lost.
+	resendBytesMax = 64 << 10
 )

@@ -34,6 +34,9 @@ type Options struct {
 	OnStatusChange func(Status)
 	// OnVote, if not nil, is called on the same goroutine with each candidacy and vote of this node.
 	OnVote func(Vote)
+	// OnDiskFull, if not nil, is called on the same goroutine when a full disk fails an attempt to
+	// store the log.
+	OnDiskFull func(error)
 	// DiskStalled, if not nil, is called on each tick and reports whether this node's disk is
 	// stalled. It must not block. A node with a stalled disk avoids being the leader
 	// (disk_stall.go).
@@ -93,6 +96,7 @@ type Log struct {
 	expectedReason    expectedReason
 	diskStall         diskStallState
 	diskFull          diskFullState
+	onDiskFull        func(error)
 	err               error // a fatal error that could not be returned; the next ProcessReady returns it
 
 	inflightBytesMax    uint64
@@ -135,7 +139,7 @@ func Open(o Options) (l *Log, err error) {
 	l = &Log{
 		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport,
 		snapshotSender: o.SnapshotSender, onStatusChange: o.OnStatusChange, diskStalled: o.DiskStalled,
-		onVote: o.OnVote, ticks: o.Ticks, logger: o.Logger,
+		onVote: o.OnVote, onDiskFull: o.OnDiskFull, ticks: o.Ticks, logger: o.Logger,
 		confState: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(),
 		checkpointIndex: index, checkpointEvery: uint64(o.CheckpointEvery),
 		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
@@ -293,4 +294,12 @@ func (x *Index) Status() string {
 		return "Pending"
 	}
 	return "Running"
+}
+
+// IsDamaged reports whether the files of the index are corrupt. Set.Reset replaces them.
+func (x *Index) IsDamaged() bool {
+	if x.env != nil {
+		return fault.Of(x.env.Failed()) == fault.Corrupt
+	}
+	return fault.Of(x.openError) == fault.Corrupt
 }

@@ -231,6 +231,7 @@ func isScriptError(err error) bool {
 // errors and corruption, with the stack trace if err came from a panic.
 func (h *Handler) writeError(r *web.Request, err error) {
 	status := statusFor(err)
+	status.Code = h.failoverStatus(r, status.Code, err)
 	if r.Route != nil && r.FromOfficialClient() {
 		status.Code = officialClientStatus(r.Route, status.Code, err)
 	}

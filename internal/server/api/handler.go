@@ -244,6 +244,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 		}
 		r.DB, r.Source = db, db
 		h.addRefreshHeaders(r)
+		if err := h.checkServing(r, rt); err != nil {
+			return err
+		}
 		if err := h.syncStrictRead(r, rt); err != nil {
 			return err
 		}

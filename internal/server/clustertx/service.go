@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
@@ -41,6 +42,8 @@ type Options struct {
 
 // Service runs the cluster-wide transactions of one node. Its methods are safe for concurrent use.
 type Service struct {
+	failures atomic.Pointer[[]metrics.Series] // see ReadMetrics
+
 	node     Node
 	replicas replica.Source[*Replica]
 	config   config.Config

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/monitor/metrics"
 	"github.com/rookerydb/rookery/internal/server/monitor/withhold"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -423,6 +424,8 @@ func (s *Service) RunApplier(ctx context.Context) {
 // node's progress to the cluster, so that their rows can be deleted.
 func (s *Service) ApplyPending(ctx context.Context) {
 	defer s.announceAppliedTransactions()
+	var failures []metrics.Series
+	defer s.failures.Store(&failures)
 	oldestByDatabase, err := s.cluster.DatabasesWithTransactions()
 	if err != nil {
 		s.log.Error("failed to read cluster-wide transactions", "err", err)
@@ -431,6 +434,7 @@ func (s *Service) ApplyPending(ctx context.Context) {
 	if len(oldestByDatabase) == 0 {
 		return
 	}
+	startIndex := s.cluster.State().Index
 	for d := range s.cluster.State().Databases() {
 		index, ok := oldestByDatabase[d.ID]
 		if !ok || !d.Topology.Has(s.cluster.Tag()) || d.IsRestoring() {
@@ -438,6 +442,18 @@ func (s *Service) ApplyPending(ctx context.Context) {
 		}
 		if err := s.applyAndConfirm(ctx, d, index); err != nil && ctx.Err() == nil {
 			s.log.Warn("cluster-wide transactions are pending", "db", d.Name, "err", withhold.For(d).ErrorText(err))
+			if rep := s.replicas.Find(d.Name, d.ID); rep != nil && rep.appliedIndex.Load() < startIndex {
+				failures = append(failures, metrics.Series{Labels: metrics.Labels{d.Name}, Value: 1, Note: withhold.For(d).ErrorText(err)})
+			}
+		}
+	}
+}
+
+// ReadMetrics adds the databases for which the last ApplyPending could not apply the log.
+func (s *Service) ReadMetrics(out *metrics.Snapshot) {
+	if failures := s.failures.Load(); failures != nil {
+		for _, series := range *failures {
+			out.Add(metrics.DatabaseLogStuck, series)
 		}
 	}
 }

@@ -41,6 +41,7 @@ type Config struct {
 	Playground               Playground
 	Alerts                   Alerts
 	Audit                    Audit
+	Integrity                Integrity
 	Export                   Export
 	SNMP                     SNMP
 	Backup                   Backup

@@ -17,7 +17,7 @@ func settings() []Setting {
 		archivedBehaviorSettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		openTelemetrySettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
-		auditSettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
+		auditSettings(), integritySettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
 }
 
 func serverSettings() []Setting {

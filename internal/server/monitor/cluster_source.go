@@ -48,6 +48,10 @@ func (c *clusterSource) read(out *metrics.Snapshot) {
 		Value: float64(len(slices.Compact(keys))), Note: strings.Join(texts, "; "),
 	})
 	c.readPeers(out, &overview, statuses)
+	s.readAvailability(out, &overview)
+	if err := s.cluster.LogError(); err != nil {
+		out.Add(metrics.ClusterLogStuck, metrics.Series{Value: 1, Note: err.Error()})
+	}
 }
 
 // isUnplanned reports whether change is an election that a failure has caused.

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 // Node is the part of the server that the service depends on.
@@ -26,8 +27,10 @@ type Node interface {
 	// DeadLetters returns the number of dead letters of an ongoing task, or nil if it is unknown.
 	DeadLetters(d *state.Database, task job.TaskStatus) *int64
 	// ReplicaProblems returns a problem for each database that should be open on this node and is
-	// not, and for each replica of a strict database that lacks writes.
+	// not, and for each other replica that is not serving, unless its metrics show that.
 	ReplicaProblems() []gossip.Problem
+	// GroupQuorum returns the replicas that can confirm a write to a database.
+	GroupQuorum(*state.Database) replication.Quorum
 	// Requests returns the number of requests that the node has completed.
 	Requests() uint64
 }

@@ -177,6 +177,10 @@ func (w *watcher) problemName(p gossip.Problem) string {
 		name = "its exclusion from the cluster"
 	case gossip.LogFailed:
 		name = "a failed Raft log"
+	case gossip.Damaged:
+		name = "damaged files"
+	case gossip.LogStuck:
+		name = "a log that it cannot store"
 	case gossip.Incomplete:
 		name = "missing writes"
 	default:

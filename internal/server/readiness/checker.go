@@ -28,6 +28,8 @@ type Node interface {
 	HasJoined() bool
 	// IsOpeningDatabases reports whether a database is still being opened.
 	IsOpeningDatabases() bool
+	// RefusesAllDatabases reports whether the node has replicas, and sends the clients of each one elsewhere.
+	RefusesAllDatabases() bool
 	// IsDiskStalled reports whether writes to the data directory hang.
 	IsDiskStalled() bool
 	// IsDraining reports whether the node is being drained or stopped.
@@ -75,7 +77,7 @@ func (c *Checker) Check(ctx context.Context, exclude []string) ([]Result, error)
 		fails func() bool
 	}{
 		{"joined", func() bool { return !c.node.HasJoined() }},
-		{"databases", c.node.IsOpeningDatabases},
+		{"databases", func() bool { return c.node.IsOpeningDatabases() || c.node.RefusesAllDatabases() }},
 		{"disk", c.node.IsDiskStalled},
 		{"draining", c.node.IsDraining},
 		{"caught-up", func() bool { return !c.hasCaughtUp(ctx) }},

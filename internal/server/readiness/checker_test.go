@@ -72,3 +72,5 @@ func TestCheck_LaggingNodeIsReadyAMinuteAfterJoining(t *testing.T) {
 		wantFailed("")
 	})
 }
+
+func (*fakeNode) RefusesAllDatabases() bool { return false }

@@ -26,7 +26,18 @@ type Refill struct {
 	// mu serializes Update, including its I/O: no session may continue until the marker is durable.
 	mu      sync.Mutex
 	pending atomic.Bool
+
+	isAfterDamage bool
 }
+
+// BeginRefillAfterDamage prepares the directory for the successor of a damaged replica.
+func BeginRefillAfterDamage(fsys vfs.FS, dir string) error {
+	r := Refill{fs: fsys, marker: path.Join(dir, RefillMarkerName), isAfterDamage: true}
+	return r.Begin()
+}
+
+// IsAfterDamage reports whether a refill is pending because the node has discarded damaged files.
+func (r *Refill) IsAfterDamage() bool { return r.pending.Load() && r.isAfterDamage }
 
 // Load reads the state from the database's directory. It must return before other calls begin.
 func (r *Refill) Load(fsys vfs.FS, dir string) error {
@@ -35,8 +46,13 @@ func (r *Refill) Load(fsys vfs.FS, dir string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list the database's files: %w", err)
 	}
-	r.pending.Store(slices.Contains(names, RefillMarkerName))
-	return nil
+	if !slices.Contains(names, RefillMarkerName) {
+		return nil
+	}
+	r.pending.Store(true)
+	text, err := vfs.ReadFile(fsys, r.marker)
+	r.isAfterDamage = string(text) == damageMarkerName
+	return err
 }
 
 // Begin records that a refill is pending. It must run before lost files are created again.
@@ -44,7 +60,11 @@ func (r *Refill) Begin() error {
 	if err := r.fs.MkdirAll(path.Dir(r.marker)); err != nil {
 		return fmt.Errorf("create the database's directory: %w", err)
 	}
-	if err := vfs.WriteFileDurable(r.fs, r.marker, nil); err != nil {
+	var reason []byte
+	if r.isAfterDamage {
+		reason = []byte(damageMarkerName)
+	}
+	if err := vfs.WriteFileDurable(r.fs, r.marker, reason); err != nil {
 		return fmt.Errorf("write the refill marker: %w", err)
 	}
 	r.pending.Store(true)
@@ -87,6 +107,9 @@ func (r *Refill) IsPending() bool { return r.pending.Load() }
 func (r *Refill) Err() error {
 	if !r.pending.Load() {
 		return nil
+	}
+	if r.isAfterDamage {
+		return fault.Errorf(fault.Unavailable, "the replica was damaged, and the other replicas are filling it again")
 	}
 	return fault.Errorf(fault.Unavailable, "files of this database were lost, and this replica has not been refilled yet: "+
 		"start an intact replica, or, if none is left, delete %s and reload the database, "+

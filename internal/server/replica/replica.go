@@ -31,12 +31,15 @@ type Replica struct {
 	Failures FailureCounters
 	Readers  Readers
 	Refill   Refill
+	Damage   Damage
 	OpenedAt time.Time
 	Queries  *shape.Table // statistics of the queries since the database was opened
 
 	// Idle is set while the database is healthy and has no work; see package sampler, which updates
 	// it each second.
 	Idle atomic.Bool
+	// IsVerifying is set while this node compares the replicas.
+	IsVerifying atomic.Bool
 
 	latestRecord atomic.Pointer[state.Database]
 }

@@ -43,9 +43,12 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	}
 	leaf := chain[0]
 	c, err := s.findClient(chain)
-	switch now := s.opts.Now(); {
-	case err != nil:
+	if err != nil {
 		return access.Caller{}, err
+	}
+	now := s.opts.Now()
+	s.expiring.recordUse("certificate", c.Name, credentialUse{at: now, notBefore: leaf.NotBefore, notAfter: leaf.NotAfter})
+	switch {
 	case now.After(leaf.NotAfter):
 		return access.Caller{}, errcode.ClientCertificateExpired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint,
 			leaf.NotAfter.Format(time.RFC3339))

@@ -147,6 +147,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 // key's secrets and the caller.
 func (s *Service) acceptKey(r *keyRecord, via access.AuthMethod) (*unsealedKey, access.Caller, error) {
 	now := s.opts.Now()
+	s.expiring.recordUse("API key", r.fullName(), credentialUse{at: now, notBefore: r.CreatedAt, notAfter: r.NotAfter})
 	if r.isExpired(now) {
 		return nil, access.Caller{}, errcode.KeyExpired.Errorf("API key %q (%s) expired at %s", r.fullName(), r.ID,
 			r.NotAfter.Format(time.RFC3339))

@@ -24,6 +24,7 @@ func (s *Service) ReadMetrics(out *metrics.Snapshot) {
 		out.AddValue(metrics.CertificateRenews, labels, metrics.Bool(renews))
 	}
 
+	s.expiring.readMetrics(out)
 	served := s.ServedCertificates()
 	slices.SortFunc(served, func(a, b ServedCertificate) int { return a.Leaf.NotAfter.Compare(b.Leaf.NotAfter) })
 	for _, c := range served {

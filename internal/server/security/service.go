@@ -51,7 +51,8 @@ type Options struct {
 // Service manages the credentials of one node, and authenticates its callers. It is safe for
 // concurrent use.
 type Service struct {
-	opts Options
+	opts     Options
+	expiring expiringCredentials
 
 	authorities      table[authority] // by key hash
 	admissions       table[admission] // by admissionName

@@ -339,7 +339,7 @@ export const views: View[] = [
     title: "Replicas",
     of: "database",
     needs: "operator",
-    keywords: "group topology members promotable rehab mentor replication factor lag dynamic distribution",
+    keywords: "group topology members promotable rehab mentor replication factor lag dynamic distribution verify compare repair",
     help: "reference/studio.md#replicas",
     load: () => import("./views/cluster/Replicas.svelte"),
   },

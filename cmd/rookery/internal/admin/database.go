@@ -31,6 +31,7 @@ func newDatabaseCommand() *cobra.Command {
   rookery database compact http://127.0.0.1:8080/Shop --indexes
   rookery database disable http://127.0.0.1:8080/Shop
   rookery database enable http://127.0.0.1:8080/Shop
+  rookery database verify http://127.0.0.1:8080/Shop
   rookery database reload http://127.0.0.1:8080/Shop
   rookery database lock http://127.0.0.1:8080/Shop
   rookery database unlock http://127.0.0.1:8080/Shop
@@ -41,6 +42,7 @@ func newDatabaseCommand() *cobra.Command {
 		newDatabaseCreateCommand(),
 		newDatabaseDeleteCommand(),
 		newDatabaseCompactCommand(),
+		newVerifyCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/enable",
 			newDatabaseActionCommand("enable", "Load a disabled database", "enabled",
 				func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),

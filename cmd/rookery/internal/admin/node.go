@@ -28,6 +28,7 @@ func newNodeCommand() *cobra.Command {
 		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL can be the URL of any running node of the cluster.",
 		Example: `  rookery node stats http://127.0.0.1:8080
   rookery node memory http://127.0.0.1:8080
+  rookery node scrub http://127.0.0.1:8080
   rookery node console http://127.0.0.1:8080 'return server.databases()'
   rookery node drain http://127.0.0.1:8080 B
   rookery node resume http://127.0.0.1:8080 B
@@ -58,6 +59,7 @@ func newNodeCommand() *cobra.Command {
 	}
 	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from the old node's")
 	cmd.AddCommand(
+		newScrubCommand(),
 		cli.Requires(access.Operate, "GET /admin/stats",
 			newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats")),
 		cli.Requires(access.Operate, "GET /admin/debug/memory/stats",

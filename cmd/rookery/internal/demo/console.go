@@ -39,6 +39,7 @@ const consoleHelp = `Commands:
   cut A > B     lose what A sends to B; "cut A >" what it sends to any node, "cut > A" what it is sent
   slow-disk B   let all writes to the disk of node B hang
   full-disk B   fill the disk of node B
+  damage B      flip a bit on the disk of node B, whose replica then heals by itself
   heal          end all of that, and start the nodes that were killed
   status        show who leads, and what each node has
   quit          stop all nodes and delete their data
@@ -93,7 +94,7 @@ func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 					continue
 				}
 				reportTimer.Reset(reportDelay)
-				awaitingRecovery = words[0] == "heal"
+				awaitingRecovery = words[0] == "heal" || words[0] == "damage"
 			}
 		case <-ctx.Done():
 			return nil
@@ -129,7 +130,7 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 		return d.healLocked(ctx)
 	case command == "resume" && len(names) == 0:
 		return d.resume(d.nodes...)
-	case !slices.Contains([]string{"kill", "pause", "resume", "slow-disk", "full-disk"}, command):
+	case !slices.Contains([]string{"kill", "pause", "resume", "slow-disk", "full-disk", "damage"}, command):
 		return fmt.Errorf("unknown command: %s\n%s", strings.Join(append([]string{command}, names...), " "), consoleHelp)
 	case len(names) != 1:
 		return fmt.Errorf("%s needs one node, such as: %[1]s B", command)
@@ -144,6 +145,8 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 		return d.killLocked(node)
 	case command == "resume":
 		return d.resume(node)
+	case command == "damage":
+		return d.damage(ctx, node)
 	case command == "full-disk":
 		return d.fillDisk(ctx, node)
 	case command == "pause":

@@ -185,6 +185,9 @@ func (n *demoNode) status(ctx context.Context) (text string, count int) {
 	case paused:
 		return "is paused", -1
 	}
+	if refusal := n.running.Server.CheckServing(demoDatabase); refusal != nil && !diskFull {
+		return "is " + strings.ToLower(string(refusal.Condition)), -1
+	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	body, err := cli.Call(ctx, http.MethodGet, n.url+"/databases/"+demoDatabase+"/collections/stats", "")

@@ -51,6 +51,7 @@ func Routes(env *web.Env, stop func()) []web.Route {
 	return slices.Concat(
 		h.nodeRoutes(),
 		h.serverWideDatabaseRoutes(),
+		h.integrityRoutes(),
 		h.operationRoutes(),
 		h.perDatabaseRoutes(),
 	)

@@ -69,29 +69,6 @@ var databaseDebugFiles = []debugFile{
 	{"backups.json", "state of backup tasks, without definitions", "/admin/backups"},
 }
 
-// omittedProperties lists, by file, the JSON properties that may hold credentials or values from
-// documents. The description of a patch by query is its text.
-var omittedProperties = map[string][]string{
-	"operations.json":    {"Description"},
-	"subscriptions.json": {"Query", "Webhook"},
-	"backups.json":       {"Definition"},
-}
-
-// withheldProperties lists, by file, the JSON properties whose strings may quote documents or
-// scripts. They are withheld for an encrypted database. The position of a task can include its
-// last error.
-var withheldProperties = map[string][]string{
-	"index-stats.json":   {"Error"},
-	"index-errors.json":  {"Document", "Error"},
-	"operations.json":    {"Result", "Progress"},
-	"transactions.json":  {"Request"},
-	"jobs.json":          {"Error"},
-	"replication.json":   {"Error"},
-	"tasks.json":         {"Message", "Reason", "Note", "Position"},
-	"subscriptions.json": {"Message", "Reason", "Id"},
-	"etl.json":           {"Message", "Reason", "Note"},
-}
-
 // getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting, which the
 // route calls "info package". It covers the node and all open databases, or the node and the
 // databases named in the request.
@@ -165,61 +142,12 @@ func (h *handler) databaseParts(caller access.Caller, database, dir string) (par
 func (h *handler) routePart(dir string, file debugFile, request web.ReportRequest) diagnosis.Part {
 	read := func(ctx context.Context) ([]byte, error) {
 		body, err := h.env.Dispatcher.Report(ctx, request)
-		if err != nil || omittedProperties[file.name] == nil && withheldProperties[file.name] == nil {
-			return body, err
-		}
-		var value any
-		decoder := json.NewDecoder(bytes.NewReader(body))
-		decoder.UseNumber()
-		if err := decoder.Decode(&value); err != nil {
+		if err != nil {
 			return nil, err
 		}
-		visitProperties(value, omittedProperties[file.name], func(object map[string]any, name string) {
-			delete(object, name)
-		})
-		policy := withhold.ForName(h.server.Cluster().State(), request.Database)
-		visitProperties(value, withheldProperties[file.name], func(object map[string]any, name string) {
-			object[name] = filterStrings(object[name], policy)
-		})
-		return json.Marshal(value)
+		return filterPackageFile(file.name, body, withhold.ForName(h.server.Cluster().State(), request.Database))
 	}
 	return diagnosis.Part{Name: dir + file.name, Description: file.description, Read: read}
-}
-
-// filterStrings applies policy to all strings in decoded JSON, in place, and returns the result.
-func filterStrings(value any, policy withhold.Policy) any {
-	switch value := value.(type) {
-	case string:
-		return policy.Text(value)
-	case map[string]any:
-		for name, child := range value {
-			value[name] = filterStrings(child, policy)
-		}
-	case []any:
-		for i, child := range value {
-			value[i] = filterStrings(child, policy)
-		}
-	}
-	return value
-}
-
-// visitProperties calls visit for the named properties of decoded JSON, at every depth.
-func visitProperties(value any, names []string, visit func(object map[string]any, name string)) {
-	switch value := value.(type) {
-	case map[string]any:
-		for _, name := range names {
-			if _, ok := value[name]; ok {
-				visit(value, name)
-			}
-		}
-		for _, child := range value {
-			visitProperties(child, names, visit)
-		}
-	case []any:
-		for _, child := range value {
-			visitProperties(child, names, visit)
-		}
-	}
 }
 
 func (h *handler) readLog(context.Context) ([]byte, error) {

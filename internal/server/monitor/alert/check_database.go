@@ -22,8 +22,19 @@ func checkDatabaseFailed(e *evaluation) {
 }
 
 func checkDataDamaged(e *evaluation) {
+	for _, s := range e.all(metrics.SystemDamaged) {
+		e.report("", "", "The directory System of node %s is damaged%s", e.node, detail(s.Note))
+	}
+	for _, s := range e.all(metrics.ReplicaState) {
+		if db := s.Labels[0]; s.Labels[1] == "Damaged" {
+			e.report(db, "", "The replica of %s on node %s is damaged; %s.", db, e.node, s.Note)
+		}
+	}
 	for _, s := range e.above(metrics.DatabaseChecksumFailuresTotal, 0) {
 		db := s.Labels[0]
+		if e.isSet(metrics.ReplicaState, db, "Damaged") {
+			continue
+		}
 		e.report(db, "", "%s of database %s on node %s found damaged data%s", count(s.Value, "read"), db, e.node, detail(s.Note))
 	}
 }

@@ -18,10 +18,11 @@ const (
 	ClockSkew           Name = "ClockSkew"
 	Conflicts           Name = "Conflicts"
 	CPUSaturated        Name = "CpuSaturated"
-	ItemQuarantined     Name = "ItemQuarantined"
 	CrashLoop           Name = "CrashLoop"
-	DataDamaged         Name = "DataDamaged"
+	CredentialExpiring  Name = "CredentialExpiring"
 	DatabaseFailed      Name = "DatabaseFailed"
+	DatabaseUnavailable Name = "DatabaseUnavailable"
+	DataDamaged         Name = "DataDamaged"
 	DeadLetters         Name = "DeadLetters"
 	DiskFull            Name = "DiskFull"
 	DiskHangs           Name = "DiskHangs"
@@ -31,24 +32,30 @@ const (
 	IndexErrors         Name = "IndexErrors"
 	IndexFanout         Name = "IndexFanout"
 	IndexStale          Name = "IndexStale"
+	ItemQuarantined     Name = "ItemQuarantined"
 	LargeDocument       Name = "LargeDocument"
 	LargeResult         Name = "LargeResult"
 	LeaderUnstable      Name = "LeaderUnstable"
 	LinkDown            Name = "LinkDown"
+	LogStuck            Name = "LogStuck"
 	LowMemory           Name = "LowMemory"
 	MemoryGrowing       Name = "MemoryGrowing"
 	MemoryLockFailed    Name = "MemoryLockFailed"
 	NoBackup            Name = "NoBackup"
-	NoMajority          Name = "NoMajority"
 	NodeDown            Name = "NodeDown"
 	NodeRefused         Name = "NodeRefused"
+	NoMajority          Name = "NoMajority"
+	ReplicaBehind       Name = "ReplicaBehind"
 	ReplicaMissing      Name = "ReplicaMissing"
+	ReplicasDiffer      Name = "ReplicasDiffer"
 	ReplicationStuck    Name = "ReplicationStuck"
+	RequestsFailing     Name = "RequestsFailing"
 	SettingsDiffer      Name = "SettingsDiffer"
 	SlowQuery           Name = "SlowQuery"
 	SpaceHeldBack       Name = "SpaceHeldBack"
 	TaskBehind          Name = "TaskBehind"
 	TaskFailing         Name = "TaskFailing"
+	TelemetryFailing    Name = "TelemetryFailing"
 	UniqueDuplicates    Name = "UniqueDuplicates"
 	UnsafeSetting       Name = "UnsafeSetting"
 	UnusedIndex         Name = "UnusedIndex"
@@ -59,12 +66,13 @@ const (
 var rules = []Rule{
 	{
 		Name: DataDamaged, Severity: Critical, scope: nodeScope, check: checkDataDamaged,
-		Condition: "A read found data with a wrong checksum.",
+		Condition: "A read or a scrub has found damaged data.",
 		Cause:     "The disk, the memory or another program has changed a database file.",
-		Cure: "Stop the node and run `rookery check DIR`. Rebuild the replica with `rookery database replica " +
-			"remove URL/DATABASE TAG` and `rookery database replica add URL/DATABASE TAG`, or use `rookery " +
-			"restore` if it is the only one.",
+		Cure: "Check the disk. Indexes, and replicas with an intact peer, heal by themselves. For the only replica, " +
+			"use `rookery restore`, or `rookery check DIR` and `rookery salvage`. For the directory System, use " +
+			"`rookery node replace`.",
 		Explains: []Name{
+			LogStuck, RequestsFailing,
 			DatabaseFailed, BackupFailed, IndexErrors, ReplicaMissing, ReplicationStuck, IndexStale,
 			TaskFailing, TaskBehind,
 		},
@@ -75,6 +83,7 @@ var rules = []Rule{
 		Cause:     "The file system is full, or a quota is used up.",
 		Cure:      "Free or add disk space. Writes resume without a restart.",
 		Explains: []Name{
+			LogStuck, RequestsFailing,
 			DiskLow, DatabaseFailed, NoMajority, BackupFailed, IndexErrors, WriteStall, ReplicaMissing,
 			ReplicationStuck, IndexStale, TaskFailing, TaskBehind,
 		},
@@ -86,6 +95,7 @@ var rules = []Rule{
 		Cure: "Check the device and the system's log. Move the work to other nodes with `rookery node drain URL " +
 			"TAG`.",
 		Explains: []Name{
+			LogStuck, RequestsFailing,
 			DiskSlow, NoMajority, LeaderUnstable, NodeDown, LinkDown, BackupFailed, WriteStall,
 			ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing, TaskBehind,
 		},
@@ -97,6 +107,7 @@ var rules = []Rule{
 		Cure: "Stop a copy, correct the token or secret, or rebuild a node without files with " +
 			"`rookery node replace`.",
 		Explains: []Name{
+			LogStuck, RequestsFailing,
 			NoMajority, NodeDown, LinkDown, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing,
 			TaskBehind,
 		},
@@ -121,7 +132,7 @@ var rules = []Rule{
 		Cause:     "Its key is wrong, its files are missing or damaged, or a write to the disk failed.",
 		Cure: "Correct what the error names, then run `rookery database reload URL/DATABASE`. After " +
 			"correcting the master key, restart the node instead.",
-		Explains: []Name{BackupFailed, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing, TaskBehind},
+		Explains: []Name{LogStuck, RequestsFailing, BackupFailed, ReplicaMissing, ReplicationStuck, IndexStale, TaskFailing, TaskBehind},
 	},
 	{
 		Name: MemoryGrowing, Severity: Warning, scope: nodeScope, check: checkMemoryGrowing,
@@ -169,7 +180,7 @@ var rules = []Rule{
 		Cause:     "An index, task or query is expensive, or the node is too small for the load.",
 		Cure: "Find the work with `rookery node top URL`. Stop an index with `rookery index disable URL/DATABASE " +
 			"INDEX`, or add processors.",
-		Explains: []Name{LeaderUnstable, IndexStale, TaskBehind, WriteStall, SlowQuery},
+		Explains: []Name{RequestsFailing, LeaderUnstable, IndexStale, TaskBehind, WriteStall, SlowQuery},
 	},
 	{
 		Name: NoMajority, Severity: Critical, Hold: 5 * time.Second, scope: clusterScope, check: checkNoMajority,
@@ -177,7 +188,21 @@ var rules = []Rule{
 		Cause:     "Half of the voters or more are down or unreachable. Changes to the cluster fail.",
 		Cure: "Start the missing nodes, or repair the network. If they are lost for good, run `rookery cluster " +
 			"recover DIR`.",
-		Explains: []Name{NodeDown, BackupFailed, ReplicaMissing, TaskFailing, TaskBehind},
+		Explains: []Name{DatabaseUnavailable, RequestsFailing, NodeDown, BackupFailed, ReplicaMissing, TaskFailing, TaskBehind},
+	},
+	{
+		Name: DatabaseUnavailable, Severity: Critical, Hold: 5 * time.Second, scope: clusterScope, check: checkDatabaseUnavailable,
+		Condition: "A database cannot serve reads or writes, because too many nodes are down.",
+		Cause:     "All its replicas are down, or it needs a majority that is missing.",
+		Cure:      "Start the missing nodes. If the only replica is lost, use `rookery restore`.",
+		Explains:  []Name{RequestsFailing},
+	},
+	{
+		Name: LogStuck, Severity: Critical, Hold: 10 * time.Second, scope: nodeScope, check: checkLogStuck,
+		Condition: "A node cannot store the cluster's log, or a replica cannot apply it.",
+		Cause:     "The disk is full or has failed, or a committed transaction fails on this node.",
+		Cure:      "Correct what the error names. Restart the node if its log has failed.",
+		Explains:  []Name{RequestsFailing, ReplicaMissing, ReplicationStuck},
 	},
 	{
 		Name: LeaderUnstable, Severity: Warning, scope: clusterScope, check: checkLeaderUnstable,
@@ -236,6 +261,25 @@ var rules = []Rule{
 		Cure: "Check the link between the nodes, and the receiver's log. `rookery cluster status URL` shows the " +
 			"lag.",
 		Explains: []Name{ReplicaMissing},
+	},
+	{
+		Name: ReplicaBehind, Severity: Warning, Hold: 60 * time.Second, scope: nodeScope, check: checkReplicaBehind,
+		Condition: "A replica lacks acknowledged writes, and sends its clients elsewhere.",
+		Cause:     "It is being filled after damage or a loss of files, or belongs to a strict database and was away.",
+		Cure:      "Wait, and make sure that a complete replica is running. `rookery cluster status URL` shows the lag.",
+		Explains:  []Name{RequestsFailing, ReplicaMissing},
+	},
+	{
+		Name: RequestsFailing, Severity: Critical, Hold: 30 * time.Second, scope: nodeScope, check: checkRequestsFailing,
+		Condition: "At least 2% of the requests for data, and three in 20 s, get a status of 500 or more, or are refused as overload.",
+		Cause:     "Scripts fail, queries time out, clients ask for a missing database, or the node is overloaded.",
+		Cure:      "Find the requests in the Studio's traffic view, and their errors in the logs of the clients and the node.",
+	},
+	{
+		Name: ReplicasDiffer, Severity: Warning, scope: clusterScope, check: checkReplicasDiffer,
+		Condition: "The last comparison of a database's replicas has found differences that are not lag.",
+		Cause:     "Files were damaged or rolled back, or an earlier release has let the replicas diverge.",
+		Cure:      "List them with `rookery database verify URL/DATABASE`, and add `--repair` to remove them.",
 	},
 	{
 		Name: ReplicaMissing, Severity: Warning, Hold: 5 * time.Second, scope: clusterScope, check: checkReplicaMissing,
@@ -303,6 +347,20 @@ var rules = []Rule{
 		Cause:     "Replicas changed a document concurrently, and automatic resolution is off or fails.",
 		Cure: "Use `rookery document conflict list URL/DATABASE` and `rookery document conflict resolve`, or set " +
 			"a policy with `rookery database conflict-resolution`.",
+	},
+	{
+		Name: TelemetryFailing, Severity: Warning, Hold: 60 * time.Second, scope: nodeScope, check: checkTelemetryFailing,
+		Condition: "The export of traces or metrics by OTLP keeps failing.",
+		Cause:     "The collector is down, or refuses the credentials.",
+		Cure:      "Check the collector, and the address and headers in the settings for OpenTelemetry.",
+	},
+	{
+		Name: CredentialExpiring, Severity: Warning, scope: nodeScope, check: checkCredentialExpiring,
+		Condition: "A client certificate or API key that was used in the last 15 min has less than a third of its life " +
+			"left, and at most 14 days.",
+		Cause:    "An application has not been given new credentials.",
+		Cure:     "Create a new certificate or key, and give it to the application.",
+		Explains: []Name{AccessRefused},
 	},
 	{
 		Name: AccessRefused, Severity: Warning, scope: nodeScope, check: checkAccessRefused,

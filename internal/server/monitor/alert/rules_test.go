@@ -97,7 +97,7 @@ func all(faults ...func(*sample)) func(*sample) {
 func unix(secondsAfterEpoch float64) float64 { return float64(epoch.Unix()) + secondsAfterEpoch }
 
 func TestRules_RaiseOnceAfterTheHoldAndClear(t *testing.T) {
-	tested := map[alert.Name]bool{alert.MemoryGrowing: true} // it has its own test
+	tested := map[alert.Name]bool{alert.MemoryGrowing: true, alert.RequestsFailing: true} // they have their own tests
 	f := func(name alert.Name, holdSeconds int, text string, faults ...func(*sample)) {
 		tested[name] = true
 		t.Run(string(name), func(t *testing.T) {
@@ -132,6 +132,14 @@ func TestRules_RaiseOnceAfterTheHoldAndClear(t *testing.T) {
 		series(metrics.PeerLinkUp, 0, "b:38888", "B"))
 	f(alert.LeaderUnstable, 0, "The leader changed 3 times in 5 minutes without a handover: B was silent.",
 		series(metrics.ClusterLeaderChangesTotal, 3, "B was silent"))
+	f(alert.DatabaseUnavailable, 5, "Database Shop is down.", series(metrics.DatabaseUnavailable, 1, "is down", "Shop"))
+	f(alert.LogStuck, 10, "Node A does not follow the cluster's log: disk full.", series(metrics.ClusterLogStuck, 1, "disk full"))
+	f(alert.ReplicaBehind, 60, "The replica of Shop on node A is behind: it is empty.",
+		series(metrics.ReplicaState, 1, "it is empty", "Shop", "Behind"))
+	f(alert.ReplicasDiffer, 0, "The replicas of Shop have 2 differences.", series(metrics.ReplicaDifferences, 2, "", "Shop"))
+	f(alert.TelemetryFailing, 60, "Node A fails to export telemetry: 401.", series(metrics.TelemetryFailing, 1, "401"))
+	f(alert.CredentialExpiring, 0, "Clients of node A use credentials that expire from 1970-01-01T00:00:01Z on: certificate app.",
+		series(metrics.CredentialExpiry, 1, "certificate app"))
 	f(alert.ItemQuarantined, 0, "Node A crashed repeatedly in index Logs of database Shop, and has set aside 1 item: logs/1.",
 		series(metrics.QuarantinedItems, 1, "logs/1", "Shop", "index Logs"))
 	f(alert.CrashLoop, 0, "Node A started 3 times in 15 minutes after a crash or a kill: it used 2 GiB.",
@@ -329,4 +337,22 @@ func BenchmarkStep(b *testing.B) {
 	for b.Loop() {
 		n.Step(n.history)
 	}
+}
+
+func TestRequestsFailing_NeedsLastingShare(t *testing.T) {
+	f := func(servedPerSecond float64, failed func(second float64) float64, want int) {
+		t.Helper()
+		n := newNode()
+		n.run(90, func(s *sample) {
+			s.set(metrics.RequestsTotal, servedPerSecond*s.second, "read", "2xx")
+			s.set(metrics.RequestsTotal, failed(s.second), "write", "5xx")
+		})
+		if len(n.raised) != want {
+			t.Errorf("got the alerts %v, want %d", n.raised, want)
+		}
+	}
+	steady := func(second float64) float64 { return second }
+	f(3, steady, 1)
+	f(100, steady, 0)
+	f(3, func(second float64) float64 { return 100 * min(second, 5) }, 0)
 }

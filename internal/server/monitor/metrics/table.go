@@ -42,6 +42,7 @@ var definitions = slices.Concat(
 	mainDefinitions,
 	memoryDefinitions,
 	ravenDefinitions,
+	symptomDefinitions,
 	traceDefinitions,
 	viewDefinitions,
 )

@@ -34,6 +34,14 @@ func (p Policy) Text(text string) string {
 	return text
 }
 
+// Value filters decoded JSON as a whole, because the names of its properties may be IDs too.
+func (p Policy) Value(value any) any {
+	if p.encrypted && value != nil && value != "" {
+		return Placeholder
+	}
+	return value
+}
+
 // ErrorText filters the message of err, which may be nil. It keeps a cause from the file system or
 // the network, which names only paths and addresses.
 func (p Policy) ErrorText(err error) string {

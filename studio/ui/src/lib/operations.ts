@@ -12,6 +12,7 @@ const TITLES: Record<string, string> = {
   DatabaseExport: "Export",
   DatabaseImport: "Import",
   DatabaseCompact: "Compaction",
+  VerifyReplicas: "Comparison of replicas",
   DocumentsRestore: "Restore of documents",
   DatabaseRestore: "Restore",
   DatabaseBackup: "Backup",

@@ -47,6 +47,7 @@ type Exporter struct {
 	loops     sync.WaitGroup
 	closing   chan struct{}
 	closeOnce sync.Once
+	outcomes  sync.Map           // the error or nil from the last export, by URL
 	cancel    context.CancelFunc // aborts the requests
 }
 
@@ -111,3 +112,13 @@ func stringAttribute(key, text string) *commonpb.KeyValue {
 }
 
 func unixNano(t time.Time) uint64 { return uint64(t.UnixNano()) }
+
+// ReadMetrics reports whether the last export of a signal has failed.
+func (e *Exporter) ReadMetrics(out *metrics.Snapshot) {
+	for _, outcome := range e.outcomes.Range {
+		if err, failed := outcome.(error); failed {
+			out.Add(metrics.TelemetryFailing, metrics.Series{Value: 1, Note: err.Error()})
+			return
+		}
+	}
+}

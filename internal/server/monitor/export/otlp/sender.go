@@ -99,4 +99,5 @@ func (s *sender) logOutcome(err error) {
 		s.opts.Logger.Info("export of telemetry resumed", "url", s.signal.URL)
 	}
 	s.failing = err != nil
+	s.outcomes.Store(s.signal.URL, err)
 }

@@ -14,12 +14,14 @@
   import { formatCount, pluralize } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { currentRoute } from "../../lib/router.svelte";
+  import { server } from "../../lib/state.svelte";
   import RemainingReplicas from "../databases/RemainingReplicas.svelte";
   import { replicaNodes, getNodeState, watchCluster } from "./cluster";
   import LagMatrix from "./LagMatrix.svelte";
   import NodeBadge from "./NodeBadge.svelte";
   import LiveIndicator from "./LiveIndicator.svelte";
   import { summarizeReplicas, catchUpReason } from "./replicas";
+  import Verification from "./Verification.svelte";
 
   const name = currentRoute.database;
   const cluster = watchCluster();
@@ -156,6 +158,7 @@
           <h2>Replication lag</h2>
           <LagMatrix {database} {nodes} />
         </section>
+        {#if replicaNodes(database).includes(server.node)}<Verification database={database.Name} />{/if}
       {/if}
     </div>
   </div>

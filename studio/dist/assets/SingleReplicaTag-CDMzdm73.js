@@ -1,1 +1,0 @@
-import{An as e,Un as t,Wn as n,Zt as r,_n as i,yn as a}from"./index-DinmBNFP.js";var o=a(`<span class="tag warning">One replica</span>`);function s(a,s){n(s,!0);var c=o();e(e=>r(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),i(a,c),t()}export{s as t};
