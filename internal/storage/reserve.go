@@ -72,6 +72,7 @@ func (e *Env) ReleaseBuffersIfScarce() {
 	isScarce := e.countBuffers() > 0 && e.bufferAccount.account.IsContended()
 	if isScarce && e.Failed() == nil && e.writable.Load() {
 		e.chain.reap()
+		e.releaseBuffers() // The flush makes copies of its own.
 		_ = e.Flush()
 		e.releaseBuffers()
 	}

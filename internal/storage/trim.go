@@ -19,6 +19,9 @@ func (e *Env) releaseBuffers() {
 	}
 	if e.flushMu.TryLock() {
 		e.data.sealed = nil
+		if e.data.crypto != nil {
+			e.data.crypto.images.Trim()
+		}
 		e.flushMu.Unlock()
 	}
 	e.countBuffers()

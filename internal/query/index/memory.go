@@ -70,6 +70,7 @@ func (x *Index) releaseBuffers() error {
 	if err := x.resetSink(); err != nil {
 		return err
 	}
+	x.env.Trim() // The flush makes copies of its own.
 	defer x.env.Trim()
 	return x.env.Flush()
 }

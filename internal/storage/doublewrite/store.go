@@ -212,6 +212,9 @@ func (s *Store) create(f *imageFile) error {
 	return nil
 }
 
+// Trim releases the buffer in which batches are encoded.
+func (s *Store) Trim() { s.batch = nil }
+
 // appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
 func (s *Store) appendBatch(dst []byte, prev uint64, entries []Image, sealedPages []byte) []byte {
 	dataOffset := dataOff(len(entries))

@@ -248,6 +248,9 @@ func (f *flushState) addTermChanges(change postingChange, data *fieldData, off u
 		}
 		if isLongTerm(term) || !change.isAdd() {
 			start := len(f.w.arena)
+			if start+len(term) > cap(f.w.arena) && !f.reserveArenaGrowth() {
+				return
+			}
 			f.w.arena = appendKeyTerm(f.w.arena, term)
 			termSpan = f.w.spanFrom(start)
 		}

@@ -119,6 +119,11 @@ func (f *flushState) reserveChanges(n int) bool {
 	return f.check(f.w.meter.Cover(pacing.Changes, f.changeBytes))
 }
 
+// reserveArenaGrowth reserves the memory for a larger copy of the arena, with the result of check.
+func (f *flushState) reserveArenaGrowth() bool {
+	return f.check(f.w.meter.Cover(pacing.Changes, f.changeBytes+int64(cap(f.w.arena))*5/4))
+}
+
 // reservePages reserves the memory for the changed pages and n more bytes, with the result of check.
 func (f *flushState) reservePages(n int) bool {
 	return f.check(f.w.meter.Cover(pacing.Pages, f.tx.PageBytes()+int64(n)))
