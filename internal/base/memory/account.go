@@ -240,7 +240,7 @@ func (a *Account) EstimateMax() int64 {
 	if a == nil {
 		return math.MaxInt64
 	}
-	return a.pool.chargeBytesMax
+	return min(a.pool.chargeBytesMax, a.pool.accountBytesMax)
 }
 
 // DisableTimeout makes a request wait for memory until its context ends, as a job does.

@@ -183,3 +183,14 @@ func TestGrow_LetsOneHolderOfDeadlockExceedThePool(t *testing.T) {
 		}
 	})
 }
+
+func TestIsContended_ReportsSingleAccountAboveItsPool(t *testing.T) {
+	a := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20}).Open(memory.Holder{Kind: memory.Storage})
+	defer a.Close()
+	if a.ForceGrow(a.BytesMax()); a.IsContended() {
+		t.Error("a full pool is contended")
+	}
+	if a.ForceGrow(1); !a.IsContended() {
+		t.Error("an overdrawn pool is not contended")
+	}
+}

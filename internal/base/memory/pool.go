@@ -2,6 +2,7 @@ package memory
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
@@ -41,7 +42,7 @@ type waiter struct {
 }
 
 func newPool(bytes int64) *pool {
-	return &pool{limitBytes: bytes, accountBytesMax: bytes, chargeBytesMax: bytes}
+	return &pool{limitBytes: bytes, accountBytesMax: bytes, chargeBytesMax: math.MaxInt64}
 }
 
 func newWorkPool(nodeBytes int64) *pool {
