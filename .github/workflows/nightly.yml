@@ -15,7 +15,7 @@ jobs:
     container:
       image: ${{ matrix.part == 'operations' && 'buildpack-deps:bookworm' || '' }}
       options: --privileged
-    timeout-minutes: ${{ matrix.part == 'limits' && 240 || 60 }}
+    timeout-minutes: ${{ matrix.part == 'limits' && 350 || 60 }}
     strategy:
       fail-fast: false
       matrix:

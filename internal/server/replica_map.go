@@ -170,3 +170,12 @@ func (s *Server) OpenDatabases() []*database.DB {
 	}
 	return open
 }
+
+// trim makes the open databases release the buffers that they keep for reuse.
+func (m *replicaMap) trim() {
+	for r := range m.settledReplicas() {
+		if r.DB != nil {
+			r.DB.Trim()
+		}
+	}
+}

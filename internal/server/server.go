@@ -215,6 +215,7 @@ func Open(o Options) (*Server, error) {
 	if !o.Config.RunInMemory { // Its files would take memory that no account holds.
 		budget.Spill = s.spill
 	}
+	budget.Reclaim = func() { s.replicas.Load().trim() }
 	s.memory = memory.NewBudget(budget)
 	s.schemas = validation.NewCache(s.memory)
 	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
@@ -89,6 +90,7 @@ func (p *bufferPool) alloc(no page.No, pages int) (b *buffer, fresh bool, err er
 		b = p.popFree()
 	}
 	if b == nil {
+		memory.CollectBefore(int64(pages) * pageBytes)
 		b, fresh = &buffer{data: make([]byte, pages*pageBytes)}, true
 	}
 	b.no = no

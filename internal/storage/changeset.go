@@ -39,7 +39,10 @@ func (c *changeSet) encode() {
 	if c.isEncrypted() {
 		c.reservePayload()
 	} else {
-		c.payload = slices.Grow(c.payload, newPageBytes(c.dirty))
+		size := newPageBytes(c.dirty)
+		size += size / pageBytes * changeOverheadBytes
+		memory.CollectBefore(int64(size - cap(c.payload)))
+		c.payload = slices.Grow(c.payload, size)
 	}
 	for _, f := range c.freed {
 		c.payload = journal.AppendFree(c.payload, uint64(f.no), f.pages)
@@ -82,6 +85,9 @@ func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
 	}
 	from = c.preEncodeNext + (len(c.dirty)-c.preEncodeNext)/2
 	half := c.dirty[from:]
+	if newPageBytes(half) > asyncEncodeBytesMax {
+		return len(c.dirty), nil
+	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		c.preEncoded = slices.Grow(c.preEncoded, newPageBytes(half))
@@ -159,6 +165,12 @@ func (c *changeSet) preEncode(b *buffer) {
 
 // preEncodeBytesMax limits what preEncodeRecent encodes, to the changes of a few hundred pages.
 const preEncodeBytesMax = 256 << 10
+
+// changeOverheadBytes estimates what encoding adds to a new page. A payload that outgrows its estimate is copied.
+const changeOverheadBytes = 32
+
+// asyncEncodeBytesMax limits what encodeHalfAsync encodes, because its result is one more copy.
+const asyncEncodeBytesMax = 16 << 20
 
 // A span is a range of changeSet.preEncoded.
 type span struct{ offset, bytes int }

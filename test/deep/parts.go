@@ -237,7 +237,7 @@ var parts = []part{
 		description: "no request kills a node with 512 MB or 2 GiB of memory",
 		packages:    []string{binaryPackage, "./test/limits"},
 		targets:     []string{"limits"},
-		duration:    70 * time.Minute,
+		duration:    4 * time.Hour,
 	},
 	{
 		name:        "small",

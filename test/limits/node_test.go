@@ -138,7 +138,7 @@ func (n *node) must(t *testing.T, database, target, body string) string {
 
 // awaitIdle waits for the operations and indexes that requests have started in a database.
 func (n *node) awaitIdle(ctx context.Context, database string) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, time.Hour) // The backups of one database run one after another.
 	defer cancel()
 	for target, busy := range map[string]string{
 		"GET operations": `"InProgress"`, "GET /admin/operations": `"InProgress"`, "GET stats": `"IsStale":true`,

@@ -54,10 +54,7 @@ func (a *Account) Grow(ctx context.Context, n int64) error {
 	if a == nil || n <= 0 {
 		return nil
 	}
-	w, err := a.growOrEnqueue(n)
-	if w != nil {
-		err = a.wait(ctx, w)
-	}
+	err := a.growWithHeadroom(ctx, n)
 	if err == nil {
 		CollectBefore(n)
 	} else if IsRefusal(err) {
@@ -134,11 +131,14 @@ func (a *Account) TryGrow(n int64) error {
 	if a == nil || n <= 0 {
 		return nil
 	}
-	err := a.tryGrow(n)
-	if err == nil {
-		CollectBefore(n)
+	if err := a.tryGrow(n); err != nil {
+		return err
 	}
-	return err
+	if !a.hasHeadroom(n) {
+		return a.undoGrowth(n)
+	}
+	CollectBefore(n)
+	return nil
 }
 
 func (a *Account) tryGrow(n int64) error {

@@ -44,6 +44,8 @@ type BudgetOptions struct {
 	LimitBytes int64
 	// Spill takes the data that does not fit. If nil, Account.CreateSpillFile fails.
 	Spill *spill.Dir
+	// Reclaim, if not nil, starts to release the buffers that the node keeps for reuse. It must not block.
+	Reclaim func()
 }
 
 // A Budget divides the memory of a node among accounts; see ADR 0168. It is safe for concurrent use.
@@ -51,6 +53,8 @@ type BudgetOptions struct {
 type Budget struct {
 	limitBytes int64
 	spill      *spill.Dir
+	reclaim    func()
+	headroom   func(wantBytes int64) int64 // measureHeadroom, except in tests
 	pools      [KindCount]*pool
 
 	// mu also guards the pools, and the sizes of the accounts.
@@ -68,6 +72,8 @@ func NewBudget(o BudgetOptions) *Budget {
 		limit = min(limit, limitBytesMax32)
 	}
 	b := &Budget{limitBytes: limit, spill: o.Spill, holders: map[*Account]struct{}{}}
+	b.reclaim = o.Reclaim
+	b.headroom = measureHeadroom
 	work := newWorkPool(limit)
 	b.pools = [KindCount]*pool{
 		Request:     work,

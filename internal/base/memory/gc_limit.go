@@ -12,6 +12,7 @@ import (
 var gcLimit struct {
 	mu            sync.Mutex
 	bytes         int64 // from SetGCLimit; 0 if the limit belongs to the operator or an embedding program
+	marginBytes   int64 // how far reservations may take the process above bytes
 	offHeapBytes  int64
 	deductedBytes int64 // offHeapBytes at the last change of the runtime's limit
 }
@@ -27,6 +28,7 @@ func SetGCLimit(l Limit) int64 {
 	gcLimit.mu.Lock()
 	defer gcLimit.mu.Unlock()
 	gcLimit.bytes = min(l.Bytes/100*gcLimitPercent, l.Bytes-min(l.Bytes/4, overshootBytesMax))
+	gcLimit.marginBytes = (l.Bytes - gcLimit.bytes) / marginShare
 	debug.SetMemoryLimit(gcLimit.bytes)
 	return gcLimit.bytes
 }

@@ -73,6 +73,14 @@ const (
 	// offHeapStepBytes is the smallest change of the collector's limit, because each stops the world.
 	offHeapStepBytes = 8 << 20
 
+	// Reservations may use 1/marginShare of the memory between the collector's limit and the node's.
+	marginShare = 4
+	// retrySlackShare is the part of the largest reservations of jobs that needs no headroom.
+	retrySlackShare = 6
+	// reclaimPauseMin and reclaimPauseMax bound the pauses in which the node flushes and releases its buffers.
+	reclaimPauseMin = 125 * time.Millisecond
+	reclaimPauseMax = time.Second
+
 	// requestWaitMax limits one wait of a request.
 	requestWaitMax = 30 * time.Second
 	// overtakeAfter is how long an account leaves free memory to a larger one that came first.

@@ -19,7 +19,7 @@ func EncodeFast(dst, value []byte) []byte {
 	}
 	if len(value) >= SegmentedBytesMin {
 		// Most values shrink to less than half, so the buffer rarely has to grow again.
-		return ReencodeFast(slices.Grow(dst, len(value)/2), value, Previous{})
+		return ReencodeFast(slices.Grow(dst, min(len(value), presizedBytesMin)/2), value, Previous{})
 	}
 	start := len(dst)
 	dst = append(slices.Grow(dst, 1+s2.MaxEncodedLen(len(value))), kindFast)

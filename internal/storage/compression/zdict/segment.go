@@ -25,6 +25,9 @@ type Previous struct {
 // instead of compressing them. It keeps them at their offsets in the stored form if it can, so that
 // the journal records only the changed segments.
 func ReencodeFast(dst, value []byte, previous Previous) []byte {
+	if len(value) >= presizedBytesMin {
+		dst = slices.Grow(dst, len(value)+len(value)/16)
+	}
 	if len(value) < SegmentedBytesMin || len(value) > RawBytesMax {
 		return EncodeFast(dst, value)
 	}
@@ -160,3 +163,7 @@ func decodeSegmentHeader(src []byte) (rawBytes, storedBytes int, ok bool) {
 	storedBytes = int(lengths >> segmentLengthBits)
 	return rawBytes, storedBytes, storedBytes >= segmentHeaderBytes && storedBytes <= len(src)
 }
+
+// presizedBytesMin is the size from which a value gets a buffer for the worst case at once. Growing it in steps
+// would leave four times the size of an incompressible value as garbage.
+const presizedBytesMin = 8 << 20

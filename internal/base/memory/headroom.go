@@ -1,0 +1,100 @@
+package memory
+
+import (
+	"context"
+	"runtime"
+	"time"
+)
+
+// The pools together are larger than the node, because they are rarely full at once. They also know
+// nothing of what open databases and their definitions take. A large growth that the work pool has granted
+// is therefore checked against the memory that the process really uses.
+
+// measureHeadroom returns how much the process can allocate before it comes close to its limit. If that
+// is less than wantBytes, it first collects garbage.
+func measureHeadroom(wantBytes int64) int64 {
+	gcLimit.mu.Lock()
+	marginBytes := gcLimit.marginBytes
+	gcLimit.mu.Unlock()
+	if marginBytes == 0 {
+		return wantBytes
+	}
+	read := func() int64 {
+		limitBytes, usedBytes, _ := readHeap()
+		return int64(limitBytes) + marginBytes - int64(usedBytes)
+	}
+	if read() < wantBytes {
+		runtime.GC()
+	}
+	return read()
+}
+
+// hasHeadroom reports whether the process can allocate the n bytes by which a has just grown. It measures
+// that only if a has passed a multiple of collectBytesMin.
+func (a *Account) hasHeadroom(n int64) bool {
+	if a.holder.Kind != Request && a.holder.Kind != Job {
+		return true
+	}
+	if held := a.HeldBytes(); held == 0 || held/collectBytesMin == (held-n)/collectBytesMin {
+		return true
+	}
+	wantBytes := max(n, collectBytesMin)
+	if a.holder.Kind == Job && a.HeldBytes() == n && n > a.pool.chargeBytesMax {
+		// Such a job runs alone, cannot be refused, and has rounded its need up for another attempt.
+		wantBytes -= wantBytes / retrySlackShare
+	}
+	return a.budget.headroom(wantBytes) >= wantBytes
+}
+
+// awaitHeadroom is like hasHeadroom, but gives the node a short time to release its buffers.
+func (a *Account) awaitHeadroom(ctx context.Context, n int64) bool {
+	for pause := reclaimPauseMin; !a.hasHeadroom(n); pause *= 2 {
+		if a.budget.reclaim != nil {
+			a.budget.reclaim()
+		}
+		if pause > reclaimPauseMax || !sleep(ctx, pause) {
+			return false
+		}
+	}
+	return true
+}
+
+// growWithHeadroom waits until both the pool and the process have n bytes. Only an empty account keeps
+// trying for the latter, because what a holder has allocated may be the very memory that is missing.
+func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
+	for pause := reclaimPauseMax; ; pause = min(2*pause, requestWaitMax) {
+		w, err := a.growOrEnqueue(n)
+		if w != nil {
+			err = a.wait(ctx, w)
+		}
+		if err != nil || a.awaitHeadroom(ctx, n) {
+			return err
+		}
+		err = a.undoGrowth(n)
+		isOverdue := a.holder.Kind == Request && !a.hasNoTimeout.Load() && pause > requestWaitMax/2
+		if isOverdue || a.HeldBytes() > 0 {
+			return err
+		}
+		if !sleep(ctx, pause) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// undoGrowth releases n bytes that the process does not have, and returns a *BusyError for them.
+func (a *Account) undoGrowth(n int64) error {
+	a.Shrink(n)
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return a.busyErrorLocked(n)
+}
+
+// sleep waits for d, and reports false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

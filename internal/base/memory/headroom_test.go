@@ -1,0 +1,39 @@
+package memory_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+)
+
+func TestGrow_RespectsMemoryThatNoAccountHolds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		headroom := int64(10 << 20)
+		b := memory.NewBudget(memory.BudgetOptions{LimitBytes: 512 << 20, Reclaim: func() {
+			if headroom = 50 << 20; time.Since(start) > time.Hour {
+				headroom = 200 << 20
+			}
+		}})
+		b.SetHeadroom(func(int64) int64 { return headroom })
+		request := b.Open(memory.Holder{Kind: memory.Request})
+		if err := request.TryGrow(40 << 20); !memory.IsBusy(err) {
+			t.Errorf("TryGrow beyond the headroom: got %v, want a BusyError", err)
+		}
+		if err := request.Grow(t.Context(), 100<<20); !memory.IsBusy(err) || request.HeldBytes() != 0 {
+			t.Errorf("Grow beyond the headroom: got %v and %d bytes, want a BusyError and none", err, request.HeldBytes())
+		}
+		if err := request.Grow(t.Context(), 40<<20); err != nil {
+			t.Errorf("Grow within the reclaimed memory: %v", err)
+		}
+		if err := b.Open(memory.Holder{Kind: memory.Replication}).Grow(t.Context(), 60<<20); err != nil {
+			t.Errorf("replication was refused: %v", err)
+		}
+		err := b.Open(memory.Holder{Kind: memory.Job}).Grow(t.Context(), 100<<20)
+		if waited := time.Since(start); err != nil || waited < time.Hour {
+			t.Errorf("a job got %v after %v, want it to wait for an hour", err, waited)
+		}
+	})
+}
