@@ -25,6 +25,7 @@ type dataFile struct {
 	sealed        []byte // the current batch: sealed pages that are not yet written
 	runs          []sealedRun
 	written       int64 // total bytes written since Open
+	writtenAtSave int64 // the value of written at the last Env.saveVersions
 	imageSpaceLow bool  // the disk was too full to extend an image file
 	partialFlush  bool  // the last flush failed, so the file may hold only some of its pages
 

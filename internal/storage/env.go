@@ -160,6 +160,7 @@ func (e *Env) Close() error {
 	defer e.flushMu.Unlock()
 	e.syncMu.Lock()
 	defer e.syncMu.Unlock()
+	e.saveVersions()
 	e.holds.close()
 	e.chain.close()
 	if e.log != nil {

@@ -186,6 +186,7 @@ func (e *Env) sync() error {
 	// Store this only after retiring. Once synced advances, flushAndSyncIfBehind no longer makes
 	// writers wait for this sync, and they need the retired journals for reuse.
 	e.synced.Store(upTo)
+	e.saveVersionsIfCheap()
 	e.counts.recordSync(e.opts.Now().Sub(started))
 	if err != nil {
 		return e.failUnlessTransient(err) // after a transient error, the next sync tries again

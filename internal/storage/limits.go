@@ -108,3 +108,17 @@ const (
 
 // journalBytesUnit is the granularity of journal file sizes.
 const journalBytesUnit = journal.BlockBytes
+
+const (
+	// A sync saves the versions of pages if they take at most versionsFreeBytes, plus 1/versionsShare of what
+	// was flushed since they were last saved.
+	versionsFreeBytes = 1 << 20
+	versionsShare     = 16
+
+	// A sparse data file is allocated and discarded in extents. It keeps space for keptExtents free ones.
+	extentBytes = 1 << 20
+	extentPages = extentBytes / pageBytes
+	keptExtents = 16
+	// discardedExtentsMax bounds how long Env.ReleaseFreeSpace delays commits.
+	discardedExtentsMax = 128
+)

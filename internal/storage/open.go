@@ -87,6 +87,7 @@ func (e *Env) open() error {
 	if err := e.openFiles(); err != nil {
 		return err
 	}
+	e.loadVersions()
 	return e.recover()
 }
 

@@ -14,6 +14,11 @@ import (
 // Options configures an environment. FS, Dir and Now are required, and so is Rand if the
 // environment may have to be created. In all other fields, zero selects the default.
 type Options struct {
+	// SavesVersions keeps lost writes detectable after a restart, with a file of two bytes for each page.
+	SavesVersions bool
+	// Sparse enables Env.ReleaseFreeSpace. Once that has run, it must be set at every Open.
+	Sparse bool
+
 	// Memory, which may be nil, counts the buffers of the environment under the name Database.
 	Memory   *memory.Budget
 	Database string

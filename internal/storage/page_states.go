@@ -51,8 +51,8 @@ func (b *pageBits) clear() {
 	}
 }
 
-// A versionBlock holds 16 bits for each page: the pageVersion that was last written, or 0 if the page
-// has not been written since Open. They reveal a write that the disk has acknowledged and lost, which
+// A versionBlock holds 16 bits for each page: the pageVersion that was last written, or 0 if that
+// is unknown. They reveal a write that the disk has acknowledged and lost, which
 // leaves an older version with a valid checksum.
 type versionBlock [versionBlockPages / 2]atomic.Uint32
 
@@ -69,14 +69,29 @@ func (s pageStates) grow(pages int64) pageStates {
 
 func (s pageStates) block(no PageNo) *stateBlock { return s[no/stateBlockPages] }
 
-// recordWrite must be called before the page or overflow run p is written. Only the flusher may call it.
-func (s pageStates) recordWrite(p []byte, no PageNo) {
-	slot := &s.block(no).versions[no%stateBlockPages/versionBlockPages]
+func (s pageStates) versionSlot(no PageNo) *atomic.Pointer[versionBlock] {
+	return &s.block(no).versions[no%stateBlockPages/versionBlockPages]
+}
+
+func (s pageStates) setVersion(no PageNo, version uint32) {
+	slot := s.versionSlot(no)
 	if slot.Load() == nil {
 		slot.Store(new(versionBlock))
 	}
 	pair, shift := &slot.Load()[no%versionBlockPages/2], no%2*16
-	pair.Store(pair.Load()&^(0xffff<<shift) | pageVersion(p)<<shift)
+	pair.Store(pair.Load()&^(0xffff<<shift) | version<<shift)
+}
+
+// forgetVersion is for a page in the journal, of which the data file may have any version after a crash.
+func (s pageStates) forgetVersion(no PageNo) {
+	if no/stateBlockPages < PageNo(len(s)) && s.versionSlot(no).Load() != nil {
+		s.setVersion(no, 0)
+	}
+}
+
+// recordWrite must be called before the page or overflow run p is written. Only the flusher may call it.
+func (s pageStates) recordWrite(p []byte, no PageNo) {
+	s.setVersion(no, pageVersion(p))
 	if mutation.Is(mutation.KeepVerifiedMark) {
 		return
 	}
@@ -87,7 +102,7 @@ func (s pageStates) recordWrite(p []byte, no PageNo) {
 
 // checkVersion returns a *CorruptError if p is not what was last written to page no.
 func (s pageStates) checkVersion(p []byte, no PageNo) error {
-	versions := s.block(no).versions[no%stateBlockPages/versionBlockPages].Load()
+	versions := s.versionSlot(no).Load()
 	if versions == nil {
 		return nil
 	}

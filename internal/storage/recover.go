@@ -162,6 +162,7 @@ func (r *recovery) applyChange(c journal.Change) (err error) {
 		return &journal.DecodeError{Reason: fmt.Sprintf("page %d is outside the file", c.Page)}
 	}
 	no := PageNo(c.Page)
+	r.env.data.view.states.forgetVersion(no)
 	if c.Kind == journal.Free {
 		for i := range PageNo(c.Pages) {
 			delete(r.spilled, no+i)

@@ -40,6 +40,8 @@ type writer struct {
 	err              error        // the first error of a page operation
 	useDeleteReserve bool         // see WriteTx.UseDeleteReserve
 
+	extents map[PageNo]extentState // of a sparse file, by the number of the extent
+
 	exemption  limitExemption // see WriteTx.LiftLimits
 	freedBytes int64          // of the retained versions that the transaction has both written and freed
 }
@@ -277,6 +279,9 @@ func (w *writer) checkSize() error {
 // added. Committed pages must always be flushable, or journals could never be recycled on a full
 // disk. It also maintains the delete reserve; see WriteTx.UseDeleteReserve.
 func (w *writer) reserveDiskSpace() error {
+	if err := w.allocateExtents(); err != nil {
+		return err
+	}
 	next, data := w.space.NextPage(), w.env.data
 	if next == w.base.nextPage {
 		return nil

@@ -77,7 +77,12 @@ func (osFS) Stat(name string) (Info, error) {
 	if info.IsDir() {
 		return Info{IsDir: true}, nil
 	}
-	return Info{SizeBytes: info.Size(), Shared: isShared(info.Mode()), Identity: fileIdentity(info)}, nil
+	return Info{
+		SizeBytes: info.Size(),
+		Shared:    isShared(info.Mode()),
+		Identity:  fileIdentity(info),
+		Origin:    fileOrigin(name, info),
+	}, nil
 }
 
 func (osFS) SyncDir(dir string) error {

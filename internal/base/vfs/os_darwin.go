@@ -74,3 +74,9 @@ func fileIdentity(info os.FileInfo) string {
 	bootID, _ := unix.Sysctl("kern.bootsessionuuid") // empty if it is unavailable
 	return fmt.Sprintf("%s %d %d %d", bootID, st.Dev, st.Ino, st.Ctimespec.Nano())
 }
+
+// fileOrigin includes the inode, because a copy can keep the creation time.
+func fileOrigin(_ string, info os.FileInfo) string {
+	st, _ := info.Sys().(*syscall.Stat_t)
+	return fmt.Sprintf("%d %d", st.Ino, st.Birthtimespec.Nano())
+}

@@ -139,3 +139,13 @@ var bootID = sync.OnceValue(func() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(id))
 })
+
+// fileOrigin returns the creation time of a file, or its inode if the file system does not record that.
+func fileOrigin(name string, info os.FileInfo) string {
+	var x unix.Statx_t
+	if unix.Statx(unix.AT_FDCWD, name, 0, unix.STATX_BTIME, &x) == nil && x.Mask&unix.STATX_BTIME != 0 {
+		return fmt.Sprintf("%d.%09d", x.Btime.Sec, x.Btime.Nsec)
+	}
+	st, _ := info.Sys().(*syscall.Stat_t)
+	return fmt.Sprintf("inode %d", st.Ino)
+}

@@ -183,3 +183,5 @@ func fileIdentity(info os.FileInfo) string {
 	attributes, _ := info.Sys().(*syscall.Win32FileAttributeData)
 	return strconv.FormatInt(attributes.CreationTime.Nanoseconds(), 10)
 }
+
+func fileOrigin(_ string, info os.FileInfo) string { return fileIdentity(info) }

@@ -74,6 +74,8 @@ type Info struct {
 	// Identity distinguishes a file from its copies. On Linux and macOS, it also changes when the
 	// file is overwritten or the machine is restarted. It is empty for a directory, and in memfs.
 	Identity string
+	// Origin is like Identity, but stays the same for as long as the file exists.
+	Origin string
 }
 
 // File is an open file.

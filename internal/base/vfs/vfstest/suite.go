@@ -179,7 +179,7 @@ func testReadBack(d *disk) {
 	d.wantAnyError(err)
 	info, err := d.Stat(d.path("file"))
 	d.must(err)
-	d.wantEqual(info, vfs.Info{SizeBytes: 12, Identity: info.Identity})
+	d.wantEqual(info, vfs.Info{SizeBytes: 12, Identity: info.Identity, Origin: info.Origin})
 }
 
 func testReadOnly(d *disk) {
