@@ -92,6 +92,7 @@ func (o *Options) setDefaults() {
 // applying the log. Its methods are safe for concurrent use.
 type Cluster struct {
 	logStuck       atomic.Pointer[LogStuckError] // the last failure on a full disk; see LogError
+	hasCopiedFiles atomic.Bool                   // see copied_files.go
 	diskFullSignal atomic.Pointer[chan struct{}]
 
 	// transactionHolds records the databases whose cluster-wide transactions must stay in the value
@@ -198,6 +199,7 @@ func Open(o Options) (*Cluster, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	c.stop = stop
 	c.close = sync.OnceValue(c.shutDown)
+	origin := c.detectCopiedFiles()
 	if err := c.openLog(ctx, truncated); err != nil {
 		stop()
 		c.closeEndpoint()
@@ -215,6 +217,10 @@ func Open(o Options) (*Cluster, error) {
 		c.wg.Go(func() { c.reconcileMembers(ctx) })
 		c.wg.Go(func() { c.saveRefusals(ctx, storedRefusals) })
 	}
+	if origin != "" {
+		c.wg.Go(func() { c.adoptFiles(ctx, origin) })
+	}
+	c.wg.Go(func() { c.releaseFreeSpace(ctx) })
 	return c, nil
 }
 
@@ -224,7 +230,7 @@ func openEnv(o Options) (env *storage.Env, truncated bool, err error) {
 	envOptions := storage.Options{
 		KeepFilesOpen: true, // the node must be able to vote while descriptors are short
 		FS:            o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter,
-		DeleteReserveBytesMax: reservedBytesMax,
+		DeleteReserveBytesMax: reservedBytesMax, Sparse: true, SavesVersions: true,
 	}
 	env, err = storage.Open(envOptions)
 	if o.IgnoreInvalidJournal && storage.IsInvalidJournal(err) {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"sync"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
@@ -97,4 +98,17 @@ func (c *Cluster) PeerStatuses() (list []PeerStatus) {
 		}
 	}
 	return list
+}
+
+// ClockOffset returns roughly how far the clock of a node is ahead of this node's, or 0 if that is unknown.
+func (c *Cluster) ClockOffset(tag string) time.Duration {
+	for _, status := range c.PeerStatuses() {
+		if status.Tag != tag {
+			continue
+		}
+		if r, err := gossip.DecodeRecord(status.Payload); err == nil && !r.PublishedAt.IsZero() {
+			return r.PublishedAt.Sub(status.At)
+		}
+	}
+	return 0
 }

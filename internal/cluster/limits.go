@@ -75,3 +75,12 @@ const (
 	// Further nodes stay learners, with the role state.Promotable, until a voter leaves.
 	votersMax = 7
 )
+
+const (
+	// releaseInterval is how often the free space of the log's file is returned to the disk, which takes a
+	// sync. releaseRetryInterval applies while more is left.
+	releaseInterval      = 30 * time.Second
+	releaseRetryInterval = 2 * time.Second
+	// diskReportAgeMax is how long a node's report of its free disk space counts.
+	diskReportAgeMax = 30 * time.Second
+)

@@ -77,7 +77,8 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: peerTransport, SnapshotSender: sender, Ticks: c.options.Ticks,
 		DurableIndex: c.valueStore.AppliedIndex(), CheckpointEvery: c.options.SnapshotEvery, SessionID: c.randomNonzero(),
 		OnStatusChange: c.onLeadershipChange, OnVote: c.onVote, DiskStalled: c.tickAndCheckDisk, OnDiskFull: c.recordDiskFull,
-		Memory: c.options.Memory.Open(memory.Holder{Kind: memory.Replication, Name: "Raft log"}),
+		Memory:   c.options.Memory.Open(memory.Holder{Kind: memory.Replication, Name: "Raft log"}),
+		Abstains: c.hasCopiedFiles.Load(),
 	})
 	return err
 }

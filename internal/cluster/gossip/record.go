@@ -89,6 +89,7 @@ type Load struct {
 	RequestsPerSecond float64
 	// PendingWrites is the number of writes in the queues of all databases.
 	PendingWrites int
+	DiskFreeBytes *int64 `json:",omitempty"` // nil if it is unknown
 }
 
 // Database describes a replica on the node.

@@ -11,6 +11,8 @@ const (
 	// diskStallTicks is how long a node with a stalled disk leaves an election to the other nodes.
 	// It is also how long such a node keeps leading after a failed round of leadership transfers.
 	diskStallTicks = 10 * electionTicks
+	// abstainTicks is how long a node that abstains leaves an election to the others while all are running.
+	abstainTicks = 8 * electionTicks
 	// reasonTicks is how long an event, such as a transfer, counts as the reason for the next
 	// leader change (see expectedReason). It covers an election that starts as late as possible,
 	// after two election timeouts, and one more election.

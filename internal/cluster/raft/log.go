@@ -41,6 +41,9 @@ type Options struct {
 	// stalled. It must not block. A node with a stalled disk avoids being the leader
 	// (disk_stall.go).
 	DiskStalled func() bool
+	// Abstains keeps the node out of elections until Log.EndAbstention (abstain.go).
+	Abstains bool
+
 	// Ticks drives the logical clock in Run. A follower starts an election after between one and
 	// two times electionTicks ticks without a message from the leader. A single-node cluster may
 	// use a channel that never ticks.
@@ -96,6 +99,7 @@ type Log struct {
 	expectedReason    expectedReason
 	diskStall         diskStallState
 	diskFull          diskFullState
+	abstention        abstention
 	onDiskFull        func(error)
 	err               error // a fatal error that could not be returned; the next ProcessReady returns it
 
@@ -144,7 +148,7 @@ func Open(o Options) (l *Log, err error) {
 		checkpointIndex: index, checkpointEvery: uint64(o.CheckpointEvery),
 		snapshotsInFlight: map[uint64]uint64{}, forwarder: proposalForwarder{session: o.SessionID},
 		inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
-		memory: o.Memory.NewReservation(),
+		memory: o.Memory.NewReservation(), abstention: abstention{isActive: o.Abstains},
 	}
 	if err := l.startNode(max(index, o.DurableIndex)); err != nil {
 		return nil, err
@@ -204,6 +208,7 @@ func (l *Log) Tick() {
 	l.node.Tick()
 	l.expireReason()
 	l.tickDiskStall()
+	l.abstention.tick(l.node.BasicStatus().Lead != raft.None)
 	l.resendForwarded()
 	l.retryRead()
 }
@@ -244,6 +249,9 @@ func (l *Log) receive(message []byte) error {
 	}
 	if l.declinesLeadership(m) {
 		return errors.New("it transfers leadership to this node, whose disk is stalled")
+	}
+	if l.abstention.ignores(m) {
+		return errors.New("it requests the vote of this node, which abstains")
 	}
 	l.detectTransfer(m)
 	return l.node.Step(m)

@@ -59,6 +59,9 @@ func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != beforeSave || kind == raftpb.MsgPreVote && l.declinesLeadership(m) {
 			continue
 		}
+		if kind == raftpb.MsgPreVote && !l.abstention.mayCampaign() {
+			continue
+		}
 		if kind == raftpb.MsgSnap {
 			l.sendSnapshot(m)
 			continue

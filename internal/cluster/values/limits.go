@@ -37,6 +37,8 @@ const (
 	// writeSetRetention is how long a write set waits for the replicas beyond a majority. It covers a
 	// restart, and exceeds the time in which replication brings a filled replica up to date.
 	writeSetRetention = 30 * time.Second
+	// backlogPartBytes is the precision of a Backlog.
+	backlogPartBytes = 1 << 20
 	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands
 	// queue behind.
 	guardProposalsMax = 128

@@ -77,6 +77,8 @@ type DocumentWrite struct {
 type ConfirmTransactions struct {
 	Name, DatabaseID, Tag string
 	Index                 uint64
+	// SkipsRetention deletes write sets as soon as a majority has them. It needs state.WritePathVersion.
+	SkipsRetention bool `json:",omitempty"`
 }
 
 // Type returns the command's name in the log.

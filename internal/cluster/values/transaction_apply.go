@@ -149,7 +149,11 @@ func (c ConfirmTransactions) apply(w *Writer, e state.Entry) (Outcome, error, er
 	}
 	budget, err := w.purgeTransactions(limit, confirmed[0])
 	if err == nil && w.record.IsStrict() {
-		err = w.purgeWriteSets(budget, confirmed[(len(confirmed)-1)/2], e.At.Add(-writeSetRetention))
+		before := e.At.Add(-writeSetRetention)
+		if c.SkipsRetention {
+			before = e.At.Add(writeSetRetention) // The clocks of their proposers may be ahead.
+		}
+		err = w.purgeWriteSets(budget, confirmed[(len(confirmed)-1)/2], before)
 	}
 	return Outcome{}, nil, err
 }

@@ -131,7 +131,12 @@ func reportedLoad(snapshot *metrics.Snapshot) gossip.Load {
 		}
 		return nil
 	}
+	var diskFreeBytes *int64
+	if series, ok := snapshot.Find(metrics.DiskFreeBytes, metrics.Labels{}); ok {
+		diskFreeBytes = new(int64(series.Value))
+	}
 	return gossip.Load{
+		DiskFreeBytes:     diskFreeBytes,
 		CPU:               cpu("process"),
 		MachineCPU:        cpu("machine"),
 		MemoryBytes:       int64(snapshot.Sum(metrics.ProcessResidentBytes)),

@@ -1,0 +1,34 @@
+package raft
+
+import "go.etcd.io/raft/v3/raftpb"
+
+// abstention keeps a node out of elections while its log may lack entries that it has acknowledged. Its
+// vote could otherwise elect a leader that lacks them too.
+//
+// If all voters are running and still elect nobody, the others are not a majority. The node then votes, so
+// that one with its original files wins if there is any, and later also campaigns.
+type abstention struct {
+	isActive     bool
+	reachesAll   bool
+	stalledTicks int // consecutive ticks with reachesAll
+}
+
+// SetReachesAll tells a node that abstains (see Options.Abstains) whether it reaches all other voters.
+func (l *Log) SetReachesAll(reachesAll bool) { l.abstention.reachesAll = reachesAll }
+
+// EndAbstention lets the node take part in elections, because it has caught up with a leader.
+func (l *Log) EndAbstention() { l.abstention = abstention{} }
+
+func (a *abstention) tick(hasLeader bool) {
+	if a.stalledTicks++; !a.reachesAll || hasLeader {
+		a.stalledTicks = 0
+	}
+}
+
+func (a *abstention) mayCampaign() bool { return !a.isActive || a.stalledTicks > 2*abstainTicks }
+
+// ignores reports whether the incoming message m must be dropped.
+func (a *abstention) ignores(m *raftpb.Message) bool {
+	isRequest := m.GetType() == raftpb.MsgPreVote || m.GetType() == raftpb.MsgVote
+	return isRequest && a.isActive && a.stalledTicks <= abstainTicks
+}
