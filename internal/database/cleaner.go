@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -35,6 +36,10 @@ type cleaner struct {
 	// staged holds the complete uploads that other replicas may read before a command attaches them
 	// (see Uploads.Stage). It is guarded by mu.
 	staged map[*Uploads][]blob.Blob
+
+	// The goroutine owns these fields; see expireHolds.
+	heldSince map[string]time.Time
+	holdTimer *time.Timer
 }
 
 func (c *cleaner) init(db *DB) {
@@ -49,6 +54,9 @@ func (c *cleaner) close() {
 	c.closed = true
 	for c.running {
 		c.idle.Wait()
+	}
+	if c.holdTimer != nil {
+		c.holdTimer.Stop()
 	}
 }
 
@@ -101,12 +109,17 @@ func (c *cleaner) shouldRun() bool {
 // clean removes all unreferenced streams that are not being uploaded or read.
 func (c *cleaner) clean() error {
 	var garbage []blob.Number
+	var holdKeys []string
 	err := c.db.View(func(tx *storage.ReadTx) error {
 		for stream, err := range c.db.store.Blobs().UnreferencedStreams(tx) {
 			if err != nil {
 				return err
 			}
-			garbage = append(garbage, stream.Number)
+			if stream.HoldKey == "" {
+				garbage = append(garbage, stream.Number)
+			} else if len(c.filterUnused([]blob.Number{stream.Number})) > 0 {
+				holdKeys = append(holdKeys, stream.HoldKey)
+			}
 		}
 		return nil
 	})
@@ -123,7 +136,7 @@ func (c *cleaner) clean() error {
 			}
 		}
 	}
-	return nil
+	return c.expireHolds(holdKeys)
 }
 
 // filterUnused returns the stream numbers that have neither an active upload nor a reader. If it

@@ -117,6 +117,7 @@ func (o *Options) storageOptions() storage.Options {
 		Memory:                o.Memory,
 		Database:              o.Name,
 		DeleteReserveBytesMax: reservedBytesMax,
+		SavesVersions:         true,
 	}
 }
 
@@ -181,6 +182,7 @@ type DB struct {
 	batchPool     sync.Pool // holds *batch values
 	pendingPool   sync.Pool // holds *pendingCommand values
 	cleaner       cleaner
+	held          heldUploads
 	tracedCommits *trace.Commits // nil if tracing is off
 	indexes       *index.Set
 }

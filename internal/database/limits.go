@@ -3,6 +3,7 @@ package database
 import (
 	"time"
 
+	"github.com/rookerydb/rookery/internal/database/writeset"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
@@ -104,7 +105,13 @@ const (
 	uploadBufferBytesMax = 8 << 20
 	// stagedBytesMin is the size from which an upload is staged (see Uploads.Stage). A smaller one
 	// delays later writes no longer than a full replication batch does.
-	stagedBytesMin = 2 << 20
+	stagedBytesMin = writeset.ReferencedBytesMin
+	// holdLifetime is how long a replica holds an upload that no write set has claimed. Write sets refer to it
+	// only in the first half of that time.
+	holdLifetime      = time.Hour
+	holdCheckInterval = 5 * time.Minute
+	// releaseUploadsTimeout limits how long a failed write waits until other replicas have dropped its uploads.
+	releaseUploadsTimeout = 2 * time.Second
 	// cleanChunksMax limits the chunks that one transaction removes, because other commands wait
 	// for it.
 	cleanChunksMax = 64

@@ -22,7 +22,12 @@ func (c *ApplyEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.Applied = 0
 	for _, entry := range c.Entries {
 		store.BeginCommand()
-		if err := entry.Run(tx, store); err != nil {
+		err := entry.Run(tx, store)
+		// Such an entry has changed nothing. Another replica may need the earlier ones from this one.
+		if _, isIncomplete := errors.AsType[*IncompleteError](err); isIncomplete && c.Applied > 0 {
+			break
+		}
+		if err != nil {
 			return err
 		}
 		c.Applied++
@@ -30,7 +35,7 @@ func (c *ApplyEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			break
 		}
 	}
-	return nil
+	return closeLogGap(tx, store)
 }
 
 // hasUsedMemoryShare reports whether a command that can continue in a later transaction should do so.

@@ -19,8 +19,10 @@ type Replicas interface {
 	// fails only if ctx ends.
 	Throttle(ctx context.Context) error
 	// Stage copies an upload to the other replicas before a command attaches it. It is best effort,
-	// and fails only if ctx ends.
-	Stage(ctx context.Context, h blob.Hash) error
+	// and fails only if ctx ends. If holdKey is not empty, the replicas call Uploads.Hold with it.
+	Stage(ctx context.Context, h blob.Hash, holdKey string) (hasMajority bool, err error)
+	// ReleaseUpload asks the other replicas to call DB.ReleaseUpload. It is best effort.
+	ReleaseUpload(ctx context.Context, holdKey string)
 }
 
 // SetReplicas connects the database to its group. Until then it behaves as a single replica.

@@ -151,6 +151,7 @@ type ApplyWriteSet struct {
 	AllowGap bool
 	Written  changevector.Vector
 	Changes  []byte
+	IsLate   bool // see LogGap.LateTx
 }
 
 // Run implements Command.
@@ -172,7 +173,17 @@ func (c *ApplyWriteSet) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		if !hasBase {
 			apply = writeset.ApplyAfterGap
 		}
-		if err := apply(tx, store, c.Changes); err != nil {
+		switch err := apply(tx, store, c.Changes); {
+		case errors.Is(err, writeset.ErrMissingContent) && c.AllowGap:
+			hasBase = false // Replication delivers the write set.
+		case errors.Is(err, writeset.ErrMissingContent):
+			return &IncompleteError{Required: changevector.Merge(c.Base, c.Written), Known: known}
+		case err != nil:
+			return err
+		}
+	}
+	if c.IsLate {
+		if err := markLate(tx); err != nil {
 			return err
 		}
 	}

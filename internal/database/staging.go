@@ -15,14 +15,18 @@ import (
 // The errors are the same as for DB.Do.
 func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	replicas := u.db.replicas.Load()
-	if replicas == nil || c.Length < stagedBytesMin || u.db.IsStrict() {
+	if replicas == nil || c.Length < stagedBytesMin {
 		return nil
 	}
 	if err := u.Flush(ctx, []*bundle.Content{c}); err != nil {
 		return err
 	}
 	u.db.cleaner.addStaged(u, blob.Blob{Hash: c.Hash, Length: c.Length, Number: c.Number})
-	return (*replicas).Stage(ctx, c.Hash)
+	if u.db.IsStrict() {
+		return u.holdOnMajority(ctx, *replicas, c)
+	}
+	_, err := (*replicas).Stage(ctx, c.Hash, "")
+	return err
 }
 
 // Adopt takes ownership of the data that other has written. other must not be in use, and need not
@@ -38,6 +42,8 @@ func (u *Uploads) Adopt(other *Uploads) {
 		}
 	}
 	other.numbers = nil
+	u.held = append(u.held, other.held...)
+	other.held = nil
 }
 
 // addStaged makes the complete upload b readable by its hash, for Uploads.Stage, until endUploads.

@@ -180,6 +180,11 @@ func (a *strictAttempt) runOrdered(tx *storage.WriteTx) (_ *WriteSet, err error)
 	changes.Grow(min(a.sizeBytes+len(a.commands)*commandOverheadBytes, mergeBytesMax))
 	store.RecordRemovedAttachmentsTo(&changes.Removed)
 	defer store.RecordRemovedAttachmentsTo(nil)
+	store.RecordCreatedBlobsTo(&changes.Created)
+	defer store.RecordCreatedBlobsTo(nil)
+	if s, ok := a.sequencer.(ReferencingSequencer); ok && s.AllowsReferences() {
+		changes.HoldKey = a.db.held.use
+	}
 	for i, p := range a.commands {
 		if p.err != nil || !isOrdered(p) {
 			continue

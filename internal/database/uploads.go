@@ -26,6 +26,7 @@ type Uploads struct {
 	db            *DB
 	bufferedBytes int           // the size of the content tails that are buffered until their command runs
 	numbers       []blob.Number // the streams of chunks (see package blob) that were written in advance
+	held          []blob.Number // those that are in db.held
 }
 
 // NewUploads returns an empty Uploads. The caller must close it after the command that attaches the
@@ -34,6 +35,7 @@ func (db *DB) NewUploads() *Uploads { return &Uploads{db: db} }
 
 // Close releases the data written in advance, unless a command has attached it.
 func (u *Uploads) Close() {
+	u.releaseUnused()
 	if len(u.numbers) > 0 {
 		u.db.cleaner.endUploads(u)
 		u.numbers = nil

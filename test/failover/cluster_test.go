@@ -63,6 +63,7 @@ type testNode struct {
 	disk *memfs.FS
 	// faultyFS wraps disk. The server uses it, so that a test can inject errors and stalls.
 	faultyFS *errorfs.FS
+	traits   diskTraits
 	// starts counts the starts of the node, so that each gets a different random seed.
 	starts uint64
 	stop   func()
@@ -105,7 +106,7 @@ func (c *testCluster) start(host string) *server.Server {
 	}
 	n.starts++
 	started := virtual.Start(c.t, &c.network, host, server.Options{
-		Config: cfg, FS: n.faultyFS, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))),
+		Config: cfg, FS: diskWithTraits{n.faultyFS, &n.traits}, Rand: rand.New(rand.NewPCG(n.starts, uint64(host[0]))),
 		Drivers: load.Drivers{load.Rookery: c.etlDestination.Driver},
 	})
 	n.Server, n.stop = started.Server, started.Stop

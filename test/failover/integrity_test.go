@@ -33,7 +33,6 @@ var damageSeedsFlag = flag.Uint64("damage-seeds", 6, "the number of seeds of Tes
 const (
 	depot     = "/databases/depot"
 	depotFile = "data/Databases/depot/data"
-	pageBytes = 8192
 
 	strictMode = `"Settings":{"Consistency.Mode":"Strict"},`
 	encrypted  = `"Encrypted":true,`
@@ -137,29 +136,6 @@ func (c *testCluster) flip(host, dir, text string) {
 	}
 }
 
-// damage flips bits, or simulates misdirected or lost writes. older is an earlier content of the file.
-func damage(random *rand.Rand, kind int, file, older []byte) []byte {
-	page := func(b []byte, i int) []byte { return b[i*pageBytes:][:pageBytes] }
-	older = append(older, make([]byte, len(file)-len(older))...)
-	var written []int
-	for i := range len(file) / pageBytes {
-		if !bytes.Equal(page(file, i), page(older, i)) {
-			written = append(written, i)
-		}
-	}
-	for range 1 + random.IntN(3) {
-		switch i := written[random.IntN(len(written))]; kind {
-		case 0:
-			page(file, i)[random.IntN(pageBytes)] ^= 1 << random.IntN(8)
-		case 1:
-			copy(page(file, i), page(file, written[random.IntN(len(written))]))
-		default:
-			copy(page(file, i), page(older, i))
-		}
-	}
-	return file
-}
-
 func TestDamage_IsNeverServedAndHeals(t *testing.T) {
 	for seed := range *damageSeedsFlag {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -197,10 +173,10 @@ func runDamageSeed(t *testing.T, seed uint64) {
 	must(t, c.depotOn("a").Env().Flush())
 	readAll("a", 2, false)
 	synctest.Wait()
-	kind := int(seed % 3)
-	c.nodes["a"].disk.Corrupt(depotFile, func(file []byte) []byte { return damage(random, kind, file, older) })
+	kind := virtual.Damage(seed % 3)
+	c.nodes["a"].disk.Corrupt(depotFile, func(file []byte) []byte { return kind.Apply(random, file, older) })
 	<-time.After(50 * time.Millisecond)
-	if kind != 2 && random.IntN(2) == 0 { // A restart forgets which versions were written.
+	if seed/3%2 == 1 {
 		c.nodes["a"].stop()
 		c.start("a")
 		<-time.After(2 * time.Second)

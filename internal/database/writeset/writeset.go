@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -18,6 +19,8 @@ const (
 	itemRecord    = 1 // an item, as bundle.AppendItem encodes it
 	contentRecord = 2 // a hash, a length as a uvarint, and an attachment's content
 	settledRecord = 3 // a length as a uvarint, and the text of the writer's settled vector
+	// a hash, and a length as a uvarint, which covers the content's length (8 bytes) and its hold key
+	referenceRecord = 5
 )
 
 // TooLargeError reports that a write set would exceed its limit.
@@ -26,7 +29,7 @@ type TooLargeError struct{ LimitBytes int }
 func (e *TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooLargeError) Error() string {
-	return fmt.Sprintf("a transaction in a strict database can write at most %d MiB, including attachments and revisions",
+	return fmt.Sprintf("a transaction in a strict database can write at most %d MiB, including revisions and small attachments",
 		e.LimitBytes>>20)
 }
 
@@ -37,6 +40,11 @@ type Builder struct {
 	// Removed lists the attachments that were deleted since the last Add. A new revision may refer to
 	// their contents, which other replicas still have.
 	Removed []bundle.Attachment
+	// Created lists the blobs that the changes have created from uploads.
+	Created []blob.Blob
+	// HoldKey returns the key under which a majority of the replicas holds an upload, or "". If it is nil,
+	// the write set has no references.
+	HoldKey func(blob.Number) string
 
 	data     []byte
 	contents map[blob.Hash]bool // the contents that are in data, or that other replicas have
@@ -91,6 +99,9 @@ func (b *Builder) addContents(tx *storage.WriteTx, item *bundle.Item, after int6
 			}
 			continue
 		}
+		if b.tryReference(a) {
+			continue
+		}
 		if int64(len(b.data))+a.Length > int64(b.BytesMax) {
 			return &TooLargeError{LimitBytes: b.BytesMax}
 		}
@@ -134,9 +145,10 @@ func (b *Builder) Finish(tx *storage.WriteTx) ([]byte, error) {
 
 // decoded is a write set. It points into its encoding.
 type decoded struct {
-	items    []bundle.Item
-	contents []content
-	settled  changevector.Vector
+	items      []bundle.Item
+	contents   []content
+	references []reference
+	settled    changevector.Vector
 }
 
 type content struct {
@@ -155,6 +167,10 @@ func decode(src []byte) (set decoded, err error) {
 			var c content
 			c.data, src, err = decodeBytes(record[copy(c.hash[:], record):])
 			set.contents = append(set.contents, c)
+		case referenceRecord:
+			var r reference
+			r, src, err = decodeReference(record)
+			set.references = append(set.references, r)
 		case settledRecord:
 			var text []byte
 			if text, src, err = decodeBytes(record); err == nil {
@@ -205,10 +221,15 @@ func apply(tx *storage.WriteTx, store *bundle.Store, data []byte, policy missing
 	if err != nil {
 		return err
 	}
+	held, err := findReferenced(tx, store, set.references)
+	if err != nil {
+		return err
+	}
 	uploads, err := upload(tx, store, set.contents)
 	if err != nil {
 		return err
 	}
+	maps.Copy(uploads, held)
 	retained, missing, err := store.RetainContents(tx, set.items, func(h blob.Hash) (bundle.Content, bool) {
 		c, ok := uploads[h]
 		return c, ok

@@ -80,7 +80,8 @@ func (s *Store) checkUnreferenced(tx storage.Tx, streams map[Number]bool, yield 
 	}
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
-		if len(c.Key()) != 8 || len(c.Value()) != 1 || c.Value()[0] > streamGarbage {
+		isValid := isHeld(c.Value()) || len(c.Value()) == 1 && c.Value()[0] <= streamGarbage
+		if len(c.Key()) != 8 || !isValid {
 			if !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("invalid entry %x with value %x", c.Key(), c.Value())}) {
 				return false
 			}

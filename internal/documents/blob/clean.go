@@ -16,6 +16,8 @@ type UnreferencedStream struct {
 	// which includes an upload that a crash has interrupted. Otherwise the stream is marked as
 	// garbage.
 	Upload bool
+	// HoldKey is set for an upload that Store.Hold protects.
+	HoldKey string
 }
 
 // UnreferencedStreams yields the streams that are not blobs, in ascending order of their numbers.
@@ -28,11 +30,12 @@ func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream,
 		}
 		c := tree.Cursor()
 		for ok := c.First(); ok; ok = c.Next() {
-			if len(c.Key()) != 8 || len(c.Value()) != 1 {
+			if len(c.Key()) != 8 || (len(c.Value()) != 1 && !isHeld(c.Value())) {
 				yield(UnreferencedStream{}, &CorruptError{Where: unreferencedTree, Reason: "invalid entry length"})
 				return
 			}
-			if !yield(UnreferencedStream{Number: Number(binary.BigEndian.Uint64(c.Key())), Upload: c.Value()[0] == streamUpload}, nil) {
+			n := Number(binary.BigEndian.Uint64(c.Key()))
+			if !yield(UnreferencedStream{Number: n, Upload: isUpload(c.Value()), HoldKey: string(c.Value()[1:])}, nil) {
 				return
 			}
 		}
@@ -44,12 +47,12 @@ func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream,
 
 // Clean removes the chunks of an unreferenced stream, and then the stream itself. It removes at
 // most chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
-// whether the stream is completely removed. If n is a blob or does not exist, Clean does nothing
+// whether the stream is completely removed. If n is a blob, is held or does not exist, Clean does nothing
 // and reports done.
 func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, done bool, err error) {
 	if tree, ok := tx.Tree(unreferencedTree); !ok {
 		return 0, true, nil
-	} else if _, ok, err := tree.Get(n.key()); err != nil || !ok {
+	} else if state, ok, err := tree.Get(n.key()); err != nil || !ok || isHeld(state) {
 		return 0, true, err
 	}
 	for ; ; removed++ {

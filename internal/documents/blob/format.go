@@ -43,6 +43,7 @@ const (
 const (
 	streamUpload  = 0
 	streamGarbage = 1
+	streamHeld    = 2 // an upload; the key of Store.Hold follows
 )
 
 // ChunkBytes is the number of content bytes in one chunk row.

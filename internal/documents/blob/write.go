@@ -134,7 +134,7 @@ func (s *Store) checkUpload(tx storage.Tx, n Number) error {
 		if err != nil {
 			return err
 		}
-		if ok && len(state) == 1 && state[0] == streamUpload {
+		if ok && isUpload(state) {
 			return nil
 		}
 	}

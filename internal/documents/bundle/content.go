@@ -57,9 +57,21 @@ func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 		return err
 	}
 	s.mayHaveGarbage = true // the upload becomes garbage if the blob already exists
-	_, err = s.blobs.Finish(tx, c.Number, c.Hash, c.Length)
+	_, err = s.finishUpload(tx, c.Number, c.Hash, c.Length)
 	return err
 }
+
+func (s *Store) finishUpload(tx *storage.WriteTx, n blob.Number, h blob.Hash, length int64) (blob.Blob, error) {
+	b, err := s.blobs.Finish(tx, n, h, length)
+	if err == nil && b.Number == n && s.createdBlobs != nil {
+		*s.createdBlobs = append(*s.createdBlobs, b)
+	}
+	return b, err
+}
+
+// RecordCreatedBlobsTo makes writes append the blobs that they create to list. A nil list ends that. Only
+// the writer may call it.
+func (s *Store) RecordCreatedBlobsTo(list *[]blob.Blob) { s.createdBlobs = list }
 
 // Blobs returns the blob store, for reading contents and cleaning up garbage.
 func (s *Store) Blobs() *blob.Store { return s.blobs }

@@ -146,7 +146,7 @@ func (s *Store) addContentRef(tx *storage.WriteTx, h blob.Hash, contents Content
 			return blob.Blob{}, false, err
 		}
 	}
-	b, err := s.blobs.Finish(tx, c.Number, h, c.Length)
+	b, err := s.finishUpload(tx, c.Number, h, c.Length)
 	// The upload has already been finished, but its blob is gone: it was attached earlier, and its
 	// last reference has been released since.
 	if _, ended := errors.AsType[*blob.UploadError](err); ended {

@@ -29,6 +29,7 @@ type Store struct {
 	largeDocuments   LargeDocumentHook
 	now              func() time.Time
 
+	createdBlobs       *[]blob.Blob   // see RecordCreatedBlobsTo
 	removedAttachments *[]Attachment  // see RecordRemovedAttachmentsTo
 	deferred           *deferredLists // nil outside of WithDeferredLists
 }

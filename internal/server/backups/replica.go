@@ -98,6 +98,7 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def backupdef.Definiti
 		}
 		return s.acquireBackupSlot(ctx)
 	}
+	opts.SyncStrict = func(ctx context.Context) error { return s.node.SyncStrict(ctx, rep.Record.Name) }
 	opts.PinnedBackups = s.pinnedBackups
 	opts.DatabaseKey, opts.Keys = rep.Key, rep.ExternalKeys()
 	opts.TempFS, opts.TempDir = s.backupTemp()

@@ -40,6 +40,8 @@ type Node interface {
 	// DatabaseAt is like Database, but also waits for the cluster-wide transactions up to the given
 	// index of the Raft log.
 	DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error)
+	// SyncStrict waits until the replica of a strict database has all acknowledged writes.
+	SyncStrict(ctx context.Context, name string) error
 	// DatabaseKey returns the key of an encrypted database. The caller may Open and Close the key,
 	// but must not Destroy it.
 	DatabaseKey(d *state.Database) (*secret.Sealed, error)

@@ -22,3 +22,16 @@ const (
 	// guardWriteBytes is the approximate size of the write of an atomic guard in the log.
 	guardWriteBytes = 256
 )
+
+const (
+	// A backlog may take 1/backlogShare of the free space of the fullest disk, and at least backlogQuotaMin.
+	backlogShare    = 4
+	backlogQuotaMin = 8 << 20
+	// backlogInterval is how long a measurement of a backlog is used.
+	backlogInterval = 100 * time.Millisecond
+	// backlogWaitMax is how long writes wait for a full backlog. Running replicas confirm twice in that time.
+	backlogWaitMax = 2 * applyInterval
+
+	// lateAfter is the age from which a write set is too old for the commit that applies it to be a restore point.
+	lateAfter = 10 * time.Second
+)

@@ -74,6 +74,7 @@ type Replica struct {
 	applyLock    chan struct{} // holds an element while transactions are being applied
 	appliedIndex atomic.Uint64 // the database has at least all transactions up to this Raft index
 	isFilled     atomic.Bool   // see MarkFilled
+	backlog      backlogMeter
 }
 
 // NewReplica returns the service's state for a replica that was just opened.

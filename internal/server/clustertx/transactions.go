@@ -75,7 +75,10 @@ const impossibleGuardIndex = math.MaxInt64
 // first decides the result of all attempts.
 func (s *Service) propose(ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string) (cluster.Result, error) {
 	cmd.Documents = slices.Clone(cmd.Documents)
-	err := s.checkLogIsCurrent(ctx, &cmd)
+	err := s.awaitBacklog(ctx, &cmd)
+	if err == nil {
+		err = s.checkLogIsCurrent(ctx, &cmd)
+	}
 	if err == nil {
 		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
 	}
@@ -323,7 +326,11 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 			if err != nil {
 				return err
 			}
-			if set, ok := cmd.(*database.ApplyWriteSet); ok && isFilling {
+			set, isWriteSet := cmd.(*database.ApplyWriteSet)
+			if isWriteSet && len(commands) == 0 && len(record.Topology.Nodes()) > 1 {
+				set.IsLate = rep.service.isLate(set, t.At)
+			}
+			if isWriteSet && isFilling {
 				set.Base = changevector.Merge(set.Base, set.Written)
 				set.AllowGap = false
 			}
@@ -347,6 +354,12 @@ func (rep *Replica) Commands(after uint64) (commands []database.Command, more bo
 		return err
 	})
 	return commands, more, err
+}
+
+// isLate reports whether set was proposed more than lateAfter ago. at is the time by its proposer's clock.
+func (s *Service) isLate(set *database.ApplyWriteSet, at time.Time) bool {
+	age := s.now().Sub(at)
+	return age > lateAfter && len(set.Written) > 0 && age+s.cluster.ClockOffset(set.Written[0].Tag) > lateAfter
 }
 
 // MarkFilled records that replication has delivered all changes of another replica. Until then, a
@@ -482,9 +495,11 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 	if err != nil || uint64(last) < oldestIndex || db.GroupID() != record.ID || s.cluster.HasTransactionHold(record.ID) {
 		return err
 	}
-	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{
-		Name: record.Name, DatabaseID: record.ID, Tag: s.cluster.Tag(), Index: uint64(last),
-	})
+	cmd := values.ConfirmTransactions{Name: record.Name, DatabaseID: record.ID, Tag: s.cluster.Tag(), Index: uint64(last)}
+	if rep := s.replicas.Find(record.Name, record.ID); rep != nil && values.UsesWriteSets(s.cluster.State(), record) {
+		cmd.SkipsRetention = rep.measureBacklog().isHalfFull
+	}
+	_, err = s.node.ProposeValues(ctx, "", cmd)
 	return err
 }
 

@@ -104,7 +104,7 @@ func (s *Service) heal(ctx context.Context, r *replica.Replica, damage error) er
 	}
 	intact := s.findIntactPeers(ctx, r.LatestRecord())
 	if len(intact) == 0 {
-		return errors.New("no other member has confirmed that it is intact")
+		return errors.New("no other member has confirmed that it is intact; members of earlier releases cannot")
 	}
 	isComplete, err := handOver(ctx, r, intact, damage)
 	if err != nil {

@@ -60,6 +60,13 @@ type ScrubProblem struct {
 // damage that is gone.
 func (s *Service) Scrub(ctx context.Context, report func(doneBytes, totalBytes int64)) (ScrubResult, error) {
 	result := ScrubResult{Problems: []ScrubProblem{}}
+	for r, state := range s.opts.Node.States() {
+		if r.DB == nil && state.Cause != nil {
+			result.Problems = append(result.Problems, ScrubProblem{
+				Database: r.Record.Name, Damaged: state.Condition == replica.Damaged, Error: state.Cause.Error(),
+			})
+		}
+	}
 	targets := s.targets()
 	var totalBytes, doneBytes int64
 	for _, t := range targets {

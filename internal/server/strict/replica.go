@@ -125,8 +125,11 @@ func (r *Replica) Sync(ctx context.Context) error {
 	return r.awaitCatchUp(ctx)
 }
 
-// AwaitReady waits up to readyWaitMax until the replica can write.
+// AwaitReady waits a short time until the replica can write, and the log has room.
 func (r *Replica) AwaitReady(ctx context.Context) error {
+	if err := r.replica.AwaitBacklog(ctx); err != nil {
+		return err
+	}
 	if r.readyGeneration.Load() == r.record().StrictSince {
 		return nil
 	}
@@ -232,7 +235,7 @@ func (r *Replica) markIfIncomplete(err error) {
 
 // BeforeReplication must be called before the replica stores changes from another one. It applies
 // the log first, because replication could otherwise deliver a part of a write set ahead of the rest.
-// That does no harm on a replica that lacks earlier writes, because it serves no requests.
+// A replica that lacks earlier writes serves no requests, and only records the gap for its backups.
 func (r *Replica) BeforeReplication(ctx context.Context) error {
 	if !r.IsStrict() {
 		return nil
@@ -243,10 +246,14 @@ func (r *Replica) BeforeReplication(ctx context.Context) error {
 		return err
 	}
 	err := r.replica.ApplyUpTo(ctx, r.cluster.State().Index)
-	if r.markIfIncomplete(err); isNotReady(err) {
-		return nil
+	if r.markIfIncomplete(err); !isNotReady(err) {
+		return err
 	}
-	return err
+	log, err := r.readLog(r.record())
+	if err != nil {
+		return err
+	}
+	return r.replica.DB.Do(ctx, &database.OpenLogGap{LogID: r.LogID(), Position: int64(log.LastIndex)})
 }
 
 // SwitchingError reports that a database has been made strict, but is waiting for some of its nodes.

@@ -14,7 +14,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/clustertx"
 )
 
-var _ database.Sequencer = (*Replica)(nil)
+var _ database.ReferencingSequencer = (*Replica)(nil)
+
+// EnableReferences raises the version of a cluster with one node.
+func (r *Replica) EnableReferences(ctx context.Context) error {
+	return r.cluster.PreferVersion(ctx, state.WritePathVersion)
+}
+
+// AllowsReferences reports whether the cluster has state.WritePathVersion.
+func (r *Replica) AllowsReferences() bool {
+	return r.cluster.State().ClusterVersion() >= state.WritePathVersion
+}
 
 // LogID returns the ID of cluster-wide transactions, whose position the write sets share.
 func (r *Replica) LogID() string { return r.replica.Record.Topology.ClusterTransactionID }

@@ -50,6 +50,7 @@ type backupRun struct {
 	started            time.Time
 	// etag is the database's last etag when the current pass began.
 	etag      int64
+	firstTx   storage.TxID // the last commit at that time
 	progress  Progress
 	sentBytes atomic.Int64
 }
@@ -91,6 +92,11 @@ func (r *backupRun) backUp(ctx context.Context, destinations []*destination) (Re
 func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 	r.beginStage(StagePreparing, 0, 0)
 	timeline := r.listTargets(ctx, uploads)
+	_ = r.syncStrict(ctx) // Without a majority, the backup has an earlier prefix of the log.
+	r.firstTx = r.env.LastCommit().Tx
+	if err := r.checkPrefixSince(r.firstTx); err != nil {
+		failUploads(uploads, err)
+	}
 	r.readEtag(uploads)
 	for _, up := range activeUploads(uploads) {
 		r.chooseMethod(ctx, up)

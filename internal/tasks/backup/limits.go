@@ -32,6 +32,9 @@ const (
 	// barrierTimeout bounds how long a backup waits for this node to catch up with the Raft log
 	// (see Runner.awaitRaftLog), because a backup must also work without a quorum.
 	barrierTimeout = 2 * time.Second
+	// unsyncedShippingMax is how long the commits of a strict replica are shipped after it was last known to be
+	// current. It covers the last writes before the loss of the majority.
+	unsyncedShippingMax = 10 * time.Second
 	// shipInterval is the interval at which a shipper uploads new commits. A commit must reach the
 	// target within 10 seconds, and this leaves more than half of that time for the upload.
 	shipInterval     = 4 * time.Second

@@ -48,6 +48,9 @@ func (r *Runner) holdsTombstones() bool {
 
 func (l *logicalBackup) write(ctx context.Context) error {
 	result, err := l.export(ctx)
+	if err == nil {
+		err = l.checkPrefixSince(l.firstTx)
+	}
 	if err != nil {
 		return err
 	}

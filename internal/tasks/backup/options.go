@@ -41,6 +41,8 @@ type Options struct {
 	Random io.Reader        // for keys and IDs; default crypto/rand
 	Logger *slog.Logger
 
+	// SyncStrict, if not nil, waits until the replica of a strict database has all acknowledged writes.
+	SyncStrict func(ctx context.Context) error
 	// ConfirmOwnership returns nil only if this node still owns the task. Retention calls it before
 	// it deletes anything. If it is nil, the node is assumed to own the task.
 	ConfirmOwnership func(ctx context.Context) error

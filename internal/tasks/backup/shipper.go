@@ -48,8 +48,10 @@ type shipper struct {
 	cluster clusterLog
 	// records changes of compare-exchange values and identities; nil if the runner has no cluster
 	changes    *values.Recorder
-	clusterErr error // the error that kept the current step from storing cluster data
-	afterGap   bool  // the next log file follows a gap: no log file in the target ends at s.position
+	clusterErr error        // the error that kept the current step from storing cluster data
+	afterGap   bool         // the next log file follows a gap: no log file in the target ends at s.position
+	admittedTx storage.TxID // see admitCommits
+	syncedAt   time.Time    // when the replica of a strict database was last known to be current
 	lastStep   time.Time
 	lastAudit  time.Time // the next audit is due auditInterval after this time
 	// auditedTx is s.position.Tx at the last audit. A listing may omit files that were only just
@@ -204,7 +206,11 @@ func (s *shipper) ship(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.send(ctx, hold); err != nil {
+	hold, refusal := s.admitCommits(ctx, hold)
+	if refusal != nil && s.position.Tx >= s.admittedTx {
+		return refusal
+	}
+	if err := cmp.Or(s.send(ctx, hold), refusal); err != nil {
 		return err
 	}
 	s.runner.mu.Lock()
@@ -412,7 +418,7 @@ func (s *shipper) sendRecords(ctx context.Context, hold *storage.LogHold) error 
 	if err := s.sendPendingLogFile(ctx, hold); err != nil {
 		return err
 	}
-	now := s.runner.opts.Now()
+	now, started := s.runner.opts.Now(), time.Now()
 	if s.runner.env.LastCommit().Tx == s.position.Tx {
 		s.writer = nil // release the buffer while the database is idle
 	} else if err := s.packAndSendRecords(ctx, hold); err != nil {
@@ -423,6 +429,9 @@ func (s *shipper) sendRecords(ctx context.Context, hold *storage.LogHold) error 
 	}
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
+	if s.runner.opts.DB.IsStrict() {
+		now = now.Add(-max(started.Sub(s.syncedAt), 0))
+	}
 	s.shippedUntil = now
 	s.updateSafePoint()
 	return nil
@@ -442,6 +451,9 @@ func (s *shipper) packAndSendRecords(ctx context.Context, hold *storage.LogHold)
 		return s.sendPendingLogFile(ctx, hold)
 	}
 	for record, err := range hold.Records() {
+		if err == nil && record.Tx > s.admittedTx {
+			break
+		}
 		if err == nil {
 			err = s.writer.Add(record)
 		}

@@ -113,6 +113,9 @@ func (s *snapshot) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkPrefixSince(documents.End.Tx); err != nil {
+		return err
+	}
 	m := s.draft.Manifest
 	m.Documents, m.Time = &documents, endTime
 	s.beginStage(StageUploading, 0, 0)

@@ -168,6 +168,11 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 		if err := json.Unmarshal(text, &part); err != nil {
 			return fmt.Errorf("decode the list of documents: %w", err)
 		}
+		if r.set.opts.BeforeChanges != nil {
+			if err := r.set.opts.BeforeChanges(ctx); err != nil {
+				return err
+			}
+		}
 		// Probe the counters and time series (see probe.go) before applying the last part. That
 		// part completes the census, so if the probes are interrupted, the next session repeats
 		// them.

@@ -112,6 +112,9 @@ const (
 	// stagingStallTimeout is how long Set.Stage keeps an upload waiting while this node sends no
 	// chunk of any blob.
 	stagingStallTimeout = 15 * time.Second
+	// holdGraceMin and holdGraceMax bound how long Set.Stage waits for the replicas beyond a majority.
+	holdGraceMin = time.Second
+	holdGraceMax = time.Minute
 	// stagedLifetime is how long a staged blob waits for its document, and stagedMax is how many
 	// may wait in one database. Each takes a goroutine and its size on the disk.
 	stagedLifetime = 10 * time.Minute

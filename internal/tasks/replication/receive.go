@@ -302,6 +302,8 @@ type ContentRequest struct {
 	Database, GroupID string
 	Hash              string // encrypted if the database is
 	Nonce             string `json:",omitempty"`
+	// HoldKey makes StagingService hold the content durably. Without a Hash, it ends that hold.
+	HoldKey string `json:",omitempty"`
 }
 
 // fetchOne fetches a blob from the source, on a connection of its own. ok is false if the source no

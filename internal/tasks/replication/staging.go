@@ -53,55 +53,103 @@ type stagedContent struct {
 // has the blob, when all requests have ended, or when no transfer has made progress for
 // stagingStallTimeout. Replicas that have not finished by then continue to fetch. The only error is
 // ctx.Err().
-func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
+//
+// With a holdKey, it gives the other replicas as much time again as the majority took. A replica of a
+// strict database serves no requests while it lacks a blob that is attached.
+func (s *Set) Stage(ctx context.Context, hash blob.Hash, holdKey string) (hasMajority bool, _ error) {
+	request := ContentRequest{Hash: s.encodeHash(hash), HoldKey: holdKey}
 	quorum := s.quorum.Load()
 	s.mu.Lock()
-	links := s.upToDateLinksLocked(quorum)
+	var tags []string
+	for _, l := range s.upToDateLinksLocked(quorum) {
+		tags = append(tags, l.member.Tag)
+	}
 	s.mu.Unlock()
+	if holdKey != "" { // The log keeps a replica current even while its link is reconnecting.
+		tags = quorum.Tags
+	}
 
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	requestCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results := make(chan error, len(links))
-	for _, l := range links {
-		requests.Go(func() { results <- s.requestStaging(requestCtx, l.member.Tag, hash) })
+	results := make(chan error, len(tags))
+	for _, tag := range tags {
+		requests.Go(func() { results <- s.requestStaging(requestCtx, tag, request) })
 	}
+	start := time.Now()
+	hasMajority, pending := s.awaitStaging(ctx, results, len(tags), quorum.AcksNeeded)
+	if hasMajority && holdKey != "" {
+		graceCtx, cancel := context.WithTimeout(ctx, min(max(time.Since(start), holdGraceMin), holdGraceMax))
+		defer cancel()
+		s.awaitStaging(graceCtx, results, pending, pending)
+	}
+	return hasMajority, ctx.Err()
+}
 
+// awaitStaging waits for the given number of successes among the pending results, and returns how many
+// results are still pending.
+func (s *Set) awaitStaging(ctx context.Context, results <-chan error, pending, needed int) (ok bool, _ int) {
 	stall := time.NewTicker(stagingStallTimeout)
 	defer stall.Stop()
-	sent := s.staging.chunksSent.Load()
-	for stillNeeded, pending := quorum.AcksNeeded, len(links); stillNeeded > 0 && pending > 0; {
+	for sent := s.staging.chunksSent.Load(); needed > 0 && pending > 0; {
 		select {
 		case err := <-results:
 			pending--
 			if err == nil {
-				stillNeeded--
+				needed--
 			}
 		case <-stall.C:
 			before := sent
 			if sent = s.staging.chunksSent.Load(); sent == before {
-				return nil
+				return false, pending
 			}
 		case <-s.ctx.Done():
-			return nil
+			return false, pending
 		case <-ctx.Done():
-			return ctx.Err()
+			return false, pending
 		}
 	}
-	return nil
+	return needed <= 0, pending
+}
+
+// ReleaseUpload asks the other replicas to drop the blob that Stage has made them hold.
+func (s *Set) ReleaseUpload(ctx context.Context, holdKey string) {
+	var requests sync.WaitGroup
+	for _, tag := range s.quorum.Load().Tags {
+		requests.Go(func() { _ = s.requestStaging(ctx, tag, ContentRequest{HoldKey: holdKey}) })
+	}
+	requests.Wait()
+}
+
+// changeHold serves a request of StagingService that has a HoldKey.
+func (s *Set) changeHold(ctx context.Context, source string, req ContentRequest) error {
+	if req.Hash == "" {
+		return s.opts.DB.ReleaseUpload(ctx, req.HoldKey)
+	}
+	hash, ok := s.decodeHash(req.Hash)
+	if !ok {
+		return errNotStaged
+	}
+	staged := &stagedContent{source: source, uploads: s.opts.DB.NewUploads()}
+	defer staged.uploads.Close()
+	if err := s.fetchStaged(ctx, req, hash, staged); err != nil {
+		return err
+	}
+	return staged.uploads.Hold(ctx, &staged.content, req.HoldKey)
 }
 
 // requestStaging asks the replica on the node with the given tag to fetch a blob, and returns nil
 // once the replica has stored it. A node that runs an older build refuses the service.
-func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error {
+func (s *Set) requestStaging(ctx context.Context, tag string, req ContentRequest) error {
 	conn, err := s.opts.Dial(ctx, tag, StagingService)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	body, err := json.Marshal(ContentRequest{Database: s.opts.DB.Name(), GroupID: s.opts.DB.GroupID(), Hash: s.encodeHash(h)})
+	req.Database, req.GroupID = s.opts.DB.Name(), s.opts.DB.GroupID()
+	body, err := json.Marshal(req)
 	if err != nil {
 		return err
 	}
@@ -118,6 +166,12 @@ func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error
 // ReceiveStaging serves a request of StagingService. It fetches the content, acknowledges the
 // request, and keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
 func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, req ContentRequest) error {
+	if req.HoldKey != "" {
+		if err := s.changeHold(ctx, conn.Peer.Tag, req); err != nil {
+			return err
+		}
+		return conn.Send(ackKind, nil)
+	}
 	hash, ok := s.decodeHash(req.Hash)
 	if !ok {
 		return bundle.InvalidItem("the hash is invalid, or was encrypted with another key")
