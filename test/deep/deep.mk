@@ -304,6 +304,10 @@ bin/simulation.test:
 simulation: bin/simulation.test ## simulate whole clusters with faults in virtual time: SEEDS seeds from FIRST; PLANTED names a bug to find; STRICT=yes uses strict databases in all seeds
 	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST) $(if $(STRICT),-strict)
 
+.PHONY: damage
+damage: bin/simulation.test ## simulate clusters in which one replica is damaged: SEEDS seeds from FIRST
+	$< -test.v -test.timeout 1h -test.run 'TestDamage$$' -damage-seeds $(SEEDS) -first $(FIRST)
+
 .PHONY: metamorphic
 metamorphic: ## compare the data that one history gives in each configuration: SEEDS seeds from FIRST; PLANTED names a bug to find
 	GOGC=off GOMEMLIMIT=768MiB go test -count=1 -vet=off $(PLANTED_FLAGS) -timeout 2h ./test/metamorphic -seeds $(SEEDS) -first $(FIRST)

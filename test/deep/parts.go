@@ -66,8 +66,8 @@ var parts = []part{
 		name:        "simulation",
 		description: "2,000 simulated clusters lose no acknowledged write, whatever happens to their nodes",
 		packages:    []string{"./test/simulation/..."},
-		targets:     []string{"simulation", "etl-failovers"},
-		duration:    15 * time.Minute,
+		targets:     []string{"simulation", "damage", "etl-failovers"},
+		duration:    40 * time.Minute,
 	},
 	{
 		name:        "metamorphic",

@@ -56,6 +56,7 @@ type simulation struct {
 	defaultObserver bool // keep the observer's default timeouts, so that it demotes and replaces nothing
 	orderWrites     int  // the number of writes that writeOrders has made
 
+	settings      []string // of all nodes, in addition to the usual ones
 	consistency   consistency
 	skews         []time.Duration // the initial clock skew of each node; nil means none
 	stage         string          // the running stage; empty during the random faults
@@ -179,7 +180,7 @@ func (n *node) current() *process {
 // scheduled crash may kill the process while it starts.
 func (n *node) start() {
 	sim := n.sim
-	cfg, _, err := config.Parse(append(sim.observerSettings(), "--DataDir="+dataDir,
+	cfg, _, err := config.Parse(append(slices.Concat(sim.observerSettings(), sim.settings), "--DataDir="+dataDir,
 		"--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300",
 		"--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5",
 		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"),

@@ -51,7 +51,9 @@
 //
 // Throughout, the workers of a subscription reconnect to whichever node owns it (workers_test.go),
 // and must miss nothing. failovers_test.go has a separate scenario in which the subscription's
-// owner is lost repeatedly, and etl_test.go has one for the owner of an ETL task.
+// owner is lost repeatedly, and etl_test.go has one for the owner of an ETL task. damage_test.go
+// has one in which a replica gets flipped bits, or lost or misdirected writes, while disks fill up,
+// memory runs out and links are slow.
 //
 // Virtual time does not advance while a goroutine waits for a mutex. A lock that is held while
 // waiting for a timer or for another node must therefore be a channel.
