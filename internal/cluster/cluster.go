@@ -124,6 +124,7 @@ type Cluster struct {
 	endpoint         *transport.Endpoint // nil for a node without a network
 	gossip           gossipState
 	contacts         contactTracker
+	stateSize        stateSize
 	incarnations     incarnationTracker
 	waitingReads     atomic.Int32 // calls of Barrier in progress
 	refusals         refusalTracker

@@ -43,6 +43,7 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	c.identity.Store(&identity)
 	c.machine = &stateMachine{
 		valueStore: c.valueStore, state: st, publish: c.publish, onApplied: c.options.OnApplied, guarantees: &c.guarantees,
+		size: &c.stateSize,
 	}
 	current := &publishedState{state: st, term: term, changed: make(chan struct{})}
 	if previous := c.published.Load(); previous != nil {

@@ -22,6 +22,9 @@ type stateMachine struct {
 	publishErr error              // an error in Publish, which the next Apply returns
 	onApplied  func(AppliedCommand)
 	guarantees *guaranteeHistory
+
+	size       *stateSize
+	addedBytes int // of the last Apply or Install, if that has changed the State
 }
 
 // AppliedCommand is a command from the log, with the result of applying it.
@@ -50,6 +53,9 @@ func (m *stateMachine) Apply(entries []raft.Entry) (logOnly bool, err error) {
 		return false, err
 	}
 	m.applied = batch
+	for i := 0; batch.logOnly && i < len(entries); i++ {
+		m.addedBytes += len(entries[i].Data)
+	}
 	return batch.logOnly, nil
 }
 
@@ -63,7 +69,7 @@ func (m *stateMachine) Publish() {
 	batch := m.applied
 	m.state, m.applied = batch.state, nil
 	m.guarantees.add(batch.guaranteeStates)
-	m.publish(batch.state, batch.term)
+	m.publishState(batch.term)
 	for _, result := range batch.results {
 		m.deliver(result)
 	}
@@ -71,6 +77,12 @@ func (m *stateMachine) Publish() {
 	for _, command := range batch.commands {
 		m.onApplied(command)
 	}
+}
+
+func (m *stateMachine) publishState(term uint64) {
+	m.publish(m.state, term)
+	m.size.addedBytes.Add(int64(m.addedBytes))
+	m.addedBytes = 0
 }
 
 // installedSnapshot is the State from another node's snapshot.
@@ -87,6 +99,7 @@ func (m *stateMachine) Install(tx *storage.WriteTx, snapshot []byte, index, term
 	if err != nil {
 		return err
 	}
+	m.addedBytes += len(snapshot)
 	m.installed = &installedSnapshot{state: st.WithIndex(index), term: term}
 	return m.valueStore.Install(tx)
 }
@@ -99,7 +112,7 @@ func (m *stateMachine) publishInstalled() {
 	if err := m.valueStore.Reload(snap.state.Index); err != nil {
 		m.publishErr = err
 	}
-	m.publish(snap.state, snap.term)
+	m.publishState(snap.term)
 	m.failAll(&UncertainError{Cause: errLostContact})
 }
 

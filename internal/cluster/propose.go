@@ -155,20 +155,6 @@ func reserveProposal(ctx context.Context, cmd state.Command, dataBytes int) (mem
 	return reservation, err
 }
 
-// checkStateSize refuses a large command that could make the state too large, which every node keeps
-// in memory. Small commands, such as those that delete something, always pass.
-func (c *Cluster) checkStateSize(cmd state.Command, dataBytes int) error {
-	if _, isOnDisk := cmd.(values.Command); isOnDisk || dataBytes < reservedProposalBytesMin {
-		return nil
-	}
-	limitBytes := max(c.options.Memory.LimitBytes()/stateShare, stateLimitBytesMin)
-	if int64(dataBytes+len(state.AppendState(nil, c.State()))) <= limitBytes {
-		return nil
-	}
-	return fault.Errorf(fault.TooLarge, "the settings and definitions of all databases would exceed %d MiB, "+
-		"the limit on this node: make them smaller, or give the nodes more memory (Memory.LimitInMb)", limitBytes>>20)
-}
-
 // submit sends pp to the Raft loop and waits for its result. An error means that there is no
 // result; a rejection is in Result.Err.
 func (c *Cluster) submit(ctx context.Context, p Proposal, pp *pendingProposal) (Result, error) {

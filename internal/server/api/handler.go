@@ -236,6 +236,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := checkWriteID(r, rt); err != nil {
 		return err
 	}
+	if err := h.reserveDefinitions(r, rt); err != nil {
+		return err
+	}
 	if dbName != "" {
 		r.DBName = dbName
 		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), dbName, raftIndex)

@@ -49,6 +49,7 @@ type Executor struct {
 	failOnHints func(settings map[string]string) []string
 	queries     running.Registry
 	parsed      parseCache
+	separators  separatorCache
 	shapes      sync.Map // *shape.Table by *database.DB; see Track
 }
 

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync"
+	"weak"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -36,7 +39,45 @@ func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command
 func (e *Executor) Separator(db *database.DB) byte {
 	clusterState := e.node.Cluster().State()
 	d, _ := clusterState.Database(db.Name())
-	return clusterState.ClientConfiguration(d).Separator()
+	if d == nil || (d.Client == nil && clusterState.Client == nil) {
+		return clusterState.Client.Separator()
+	}
+	return e.separators.get(clusterState, d)
+}
+
+// A separatorCache spares each write the parsing of the client configurations, which can be large.
+type separatorCache struct {
+	mu      sync.Mutex // lets one goroutine parse at a time
+	entries sync.Map   // a cachedSeparator for each database with its own configuration, and one under ""
+}
+
+type cachedSeparator struct {
+	server, database weak.Pointer[state.ClientConfiguration]
+	separator        byte
+}
+
+func (c *separatorCache) get(s *state.State, d *state.Database) byte {
+	key := ""
+	if d.Client != nil {
+		key = d.Name
+	}
+	if separator, ok := c.find(key, s, d); ok {
+		return separator
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	separator, ok := c.find(key, s, d)
+	if !ok {
+		separator = s.ClientConfiguration(d).Separator()
+		c.entries.Store(key, cachedSeparator{server: weak.Make(s.Client), database: weak.Make(d.Client), separator: separator})
+	}
+	return separator
+}
+
+func (c *separatorCache) find(key string, s *state.State, d *state.Database) (byte, bool) {
+	stored, _ := c.entries.Load(key)
+	entry, ok := stored.(cachedSeparator)
+	return entry.separator, ok && entry.server == weak.Make(s.Client) && entry.database == weak.Make(d.Client)
 }
 
 // identityPut is a put whose ID comes from an identity.
