@@ -71,10 +71,14 @@ func deductOffHeap(n int64) bool {
 // limit. Memory that an account has released is only garbage, and the runtime collects concurrently,
 // so a few large allocations can overtake it.
 func CollectBefore(n int64) {
-	if n < collectBytesMin {
+	if n < overshootCheckBytesMin {
 		return
 	}
-	if limitBytes, usedBytes, _ := readHeap(); usedBytes+uint64(n) > limitBytes {
+	limitBytes, usedBytes, _ := readHeap()
+	if n < collectBytesMin { // Many of these overtake it only if the node is short of CPU time.
+		limitBytes += limitBytes / overshootShare
+	}
+	if usedBytes+uint64(n) > limitBytes {
 		runtime.GC()
 	}
 }

@@ -68,8 +68,11 @@ const (
 	// freeBytes is the part of a Reservation that is not counted, and the smallest step in which it grows.
 	freeBytes = 64 << 10
 
-	// collectBytesMin is the smallest growth that can start a garbage collection; see CollectBefore.
+	// collectBytesMin is the smallest growth that starts a garbage collection at the limit; see CollectBefore.
 	collectBytesMin = 16 << 20
+	// One of overshootCheckBytesMin does so once the process exceeds that limit by 1/overshootShare.
+	overshootCheckBytesMin = 1 << 20
+	overshootShare         = 16
 	// offHeapStepBytes is the smallest change of the collector's limit, because each stops the world.
 	offHeapStepBytes = 8 << 20
 
