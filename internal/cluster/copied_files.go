@@ -4,6 +4,7 @@ import (
 	"context"
 	"path"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -32,11 +33,19 @@ func (c *Cluster) detectCopiedFiles() (origin string) {
 	return info.Origin
 }
 
+// AbstentionError returns an error while this node does not vote, because its files are a copy.
+func (c *Cluster) AbstentionError() error {
+	if !c.hasCopiedFiles.Load() || c.IsSingleNode() {
+		return nil
+	}
+	return fault.Errorf(fault.Unavailable, "its files are a copy, so it does not vote until it has caught up: "+
+		"start all other nodes, or, if the copy is current, delete System/origin and restart it")
+}
+
 // adoptFiles saves the origin of the files, once they are known to be current.
 func (c *Cluster) adoptFiles(ctx context.Context, origin string) {
-	if c.hasCopiedFiles.Load() && !c.IsSingleNode() {
-		c.options.Logger.Warn("the files of this node are a copy, so it does not vote until it has caught up",
-			"remedy", "start the other nodes; if the copy is known to be current, delete "+c.originPath()+" and restart")
+	if err := c.AbstentionError(); err != nil {
+		c.options.Logger.Warn("this node abstains from elections", "err", err)
 	}
 	for c.hasCopiedFiles.Load() {
 		c.checkCaughtUp(ctx)

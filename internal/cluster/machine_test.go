@@ -30,6 +30,7 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := &stateMachine{valueStore: valueStore, state: initial, publish: func(*state.State, uint64) {}, guarantees: &guaranteeHistory{}}
+	m.size = new(stateSize)
 	const proposals = 50
 	results := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)

@@ -101,7 +101,7 @@ func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
 		wantProgress(t, reports)
 		names, err := disk.List("db1")
 		must(t, err)
-		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock"}); diff != "" {
+		if diff := cmp.Diff(names, []string{"data", "header.one", "header.two", "journals", "lock", "versions"}); diff != "" {
 			t.Errorf("seed %d: files left (-got +want):\n%s", seed, diff)
 		}
 		wantIntact(t, fmt.Sprint("seed ", seed), disk, want)

@@ -63,6 +63,9 @@ func (s *Server) CheckServing(name string) *replica.NotServingError {
 	if state.Condition == replica.Serving || !r.Refill.IsAfterDamage() && !r.hasServingPeer(s) {
 		return nil
 	}
+	if err := r.Refill.Err(); err != nil && state.Condition == replica.Stuck { // A stuck replica may serve reads.
+		state = replica.State{Condition: replica.Behind, Cause: err}
+	}
 	return &replica.NotServingError{Name: r.Record.Name, State: state}
 }
 

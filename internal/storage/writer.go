@@ -305,7 +305,7 @@ func (w *writer) reserveDiskSpace() error {
 func (w *writer) Free(no PageNo) error {
 	w.changeCount++
 	p, err := w.Page(no)
-	if err == nil && !holdsRows(p) && w.table.get(no) == nil {
+	if err == nil && !holdsRows(p) && page.KindOf(p) != page.Overflow && w.table.get(no) == nil {
 		err = w.reverify(no) // A tree may have moved the entries to another page.
 	}
 	if err != nil {

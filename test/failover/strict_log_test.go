@@ -236,6 +236,8 @@ func TestCopiedFiles_DoNotVoteBeforeCatchingUp(t *testing.T) {
 		if c.propose("c", 30*time.Second) == nil {
 			t.Error("a node with copied files has helped to elect a leader")
 		}
+		<-time.After(30 * time.Second)
+		c.wantText("c", "/admin/cluster/status", "delete System/origin")
 		c.healAndSettle()
 		c.isolate("a")
 		must(t, c.propose("c", 5*time.Second))

@@ -56,6 +56,7 @@ const (
 	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
 	Incomplete     ProblemKind = "Incomplete"     // a replica lacks acknowledged writes
 	Damaged        ProblemKind = "Damaged"        // a replica that still works has corrupt files
+	Abstaining     ProblemKind = "Abstaining"     // the node does not vote, because its files are a copy
 	LogStuck       ProblemKind = "LogStuck"       // a strict database waits, because the node cannot store the log
 )
 

@@ -29,7 +29,8 @@ type TooLargeError struct{ LimitBytes int }
 func (e *TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooLargeError) Error() string {
-	return fmt.Sprintf("a transaction in a strict database can write at most %d MiB, including revisions and small attachments",
+	return fmt.Sprintf("a transaction in a strict database can write at most %d MiB, including attachments and revisions; "+
+		"from cluster version 10 on, attachments of 2 MiB or more do not count while a majority of the replicas is running",
 		e.LimitBytes>>20)
 }
 

@@ -103,6 +103,9 @@ func (s *Service) ServeVerify(ctx context.Context, rawConn *transport.Conn) {
 		return
 	}
 	conn, err := r.Links.AcceptCalls(rawConn, open)
+	if err != nil {
+		return
+	}
 	defer conn.Close()
 	for err == nil {
 		var request antientropy.Request

@@ -24,7 +24,15 @@ func (c *clusterSource) read(out *metrics.Snapshot) {
 	s := c.service
 	overview, statuses := s.overviewWithoutRecords()
 	out.AddValue(metrics.BuildInfo, metrics.Labels{s.version, s.cluster.Tag(), overview.State.ClusterID}, 1)
-	out.AddValue(metrics.ClusterHasLeader, metrics.Labels{}, metrics.Bool(overview.Leader != ""))
+	hasLeader := metrics.Series{Value: metrics.Bool(overview.Leader != "")}
+	for _, n := range overview.Nodes {
+		for _, p := range n.Record.Problems {
+			if p.Kind == gossip.Abstaining {
+				hasLeader.Note += " Node " + n.Tag + " abstains: " + p.Text + "."
+			}
+		}
+	}
+	out.Add(metrics.ClusterHasLeader, hasLeader)
 	out.AddValue(metrics.ClusterIsLeader, metrics.Labels{}, metrics.Bool(overview.Role == raft.Leader))
 	out.AddValue(metrics.ClusterTerm, metrics.Labels{}, float64(overview.Term))
 	out.AddValue(metrics.ClusterAppliedIndex, metrics.Labels{}, float64(overview.State.Index))

@@ -84,6 +84,9 @@ func (s *Service) currentProblems(snapshot *metrics.Snapshot) (list []gossip.Pro
 	if err := s.cluster.LoopError(); err != nil {
 		list = append(list, gossip.Problem{Kind: gossip.LogFailed, Text: err.Error()})
 	}
+	if err := s.cluster.AbstentionError(); err != nil {
+		list = append(list, gossip.Problem{Kind: gossip.Abstaining, Text: err.Error()})
+	}
 	if err := s.cluster.ExclusionError(); err != nil {
 		list = append(list, gossip.Problem{Kind: gossip.Excluded, Text: err.Error()})
 	}

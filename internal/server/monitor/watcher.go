@@ -177,6 +177,8 @@ func (w *watcher) problemName(p gossip.Problem) string {
 		name = "its exclusion from the cluster"
 	case gossip.LogFailed:
 		name = "a failed Raft log"
+	case gossip.Abstaining:
+		name = "copied files"
 	case gossip.Damaged:
 		name = "damaged files"
 	case gossip.LogStuck:

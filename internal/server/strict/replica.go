@@ -169,6 +169,9 @@ func (r *Replica) catchUp(ctx context.Context) error {
 		return err
 	}
 	r.readyGeneration.Store(d.StrictSince)
+	if r.isIncomplete.Load() {
+		r.wake()
+	}
 	r.syncedIndex.Store(index) // A concurrent call may lower it, which only costs another check.
 	return nil
 }

@@ -36,13 +36,16 @@ func (s *Set) DialCalls(ctx context.Context, tag, service string) (*CallConn, er
 	return c, nil
 }
 
-// AcceptCalls responds to DialCalls. The caller must close the result, even after an error.
+// AcceptCalls responds to DialCalls. The caller must close the result.
 func (s *Set) AcceptCalls(conn *transport.Conn, request OpenRequest) (*CallConn, error) {
 	c := &CallConn{conn: s.newSealedConn(conn, serverSide, clientSide, request.Nonce)}
 	nonce := s.newNonce()
-	err := c.Send(nonce)
+	if err := c.Send(nonce); err != nil {
+		c.Close()
+		return nil, err
+	}
 	c.conn.sessionNonces += nonce
-	return c, err
+	return c, nil
 }
 
 // Call sends a request and receives its response. If ctx ends first, it closes the connection.

@@ -245,6 +245,7 @@ func (l *link) runSession(ctx context.Context, consumer *database.Consumer) erro
 	if s.reader.skipsDamage = l.set.skipsDamage.Load(); s.reader.skipsDamage {
 		l.set.hasSkipped.Store(true)
 	}
+	s.reader.refillsReceiver = response.AwaitsRefill
 	s.reader.isOldBuild = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.sendsOffers = response.Feed, response.Partial
 	if missedDeletes {

@@ -62,6 +62,8 @@ type openResponse struct {
 	// an earlier session of the source is still open and may store a batch, so Position may not be
 	// final
 	Busy bool `json:",omitempty"`
+	// AwaitsRefill means that the receiver has lost its files, and serves clients after a complete batch.
+	AwaitsRefill bool `json:",omitempty"`
 	// Traces means that the receiver records traces, and wants batchHeader.Traces.
 	Traces bool `json:",omitempty"`
 

@@ -58,6 +58,9 @@ type reader struct {
 
 	refillState func() RefillState // Options.RefillState; may be nil
 	sentRefill  RefillState        // the last batchHeader.Refill
+	// refillsReceiver makes the initial changes extend to the end of the feed. The receiver would otherwise
+	// lack every version of the rows that were written again during the session.
+	refillsReceiver bool
 
 	// isOldBuild is true if the receiver is an old build that has no use for receipts and removed
 	// revisions, and would disconnect if it got them.
@@ -120,10 +123,11 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		if err := r.detectStalledReceiver(tx, peerKnown); err != nil {
 			return err
 		}
-		if r.isReceiverStalled {
+		r.initialEtag = cmp.Or(r.initialEtag, last)
+		isEndOfRefill := r.refillsReceiver && !r.sentInitialChanges && r.relayUpTo >= r.initialEtag
+		if r.isReceiverStalled || isEndOfRefill {
 			r.relayUpTo, r.nextRelayUpTo = last, last
 		}
-		r.initialEtag = cmp.Or(r.initialEtag, last)
 		if r.feeding {
 			r.previousLastEtag = cmp.Or(r.previousLastEtag, last)
 			allDone, err := r.collectAll(tx, &b, last, peerKnown)
@@ -169,7 +173,8 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 		if r.sentRefill != Intact && b.Refill != AwaitsRefill && !allDone {
 			b.Refill = r.sentRefill
 		}
-		b.Complete = r.sentInitialChanges || allDone || relayDone && r.readPos.Relayed >= r.initialEtag
+		hasInitialChanges := relayDone && r.readPos.Relayed >= r.initialEtag && !r.refillsReceiver
+		b.Complete = r.sentInitialChanges || allDone || hasInitialChanges
 		return r.addVectors(tx, &b, directDone, allDone)
 	})
 	b.To = r.readPos

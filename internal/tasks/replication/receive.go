@@ -134,6 +134,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	}
 	db := r.set.opts.DB
 	response := openResponse{Replica: db.ID(), Nonce: r.set.newNonce(), Feed: r.isMentor, Busy: busy}
+	response.AwaitsRefill = r.set.opts.RefillState != nil && r.set.opts.RefillState() == AwaitsRefill
 	response.Traces = db.TracedCommits() != nil
 	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().ReplicaPosition(tx, r.source.Replica)

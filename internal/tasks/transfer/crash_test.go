@@ -25,7 +25,8 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 		powerCuts = 20
 	}
 	emptyCluster := newEmptyCluster(t)
-	file := sampleDump(t, emptyCluster)
+	// The source needs its own ID, or the etags of the target would be compared with those in the dump.
+	file := bytes.ReplaceAll(sampleDump(t, emptyCluster), []byte("-0123456789012345678901"), []byte("-9876543210987654321098"))
 	o := transfer.ImportOptions{}
 	o.SetBatchSize(4)
 	disk := memfs.New(memfs.Record())

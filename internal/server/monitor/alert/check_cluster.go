@@ -36,11 +36,11 @@ func checkNoMajority(e *evaluation) {
 		}
 	}
 	if len(unreachable) == 0 {
-		e.report("", "", "Node %s knows no leader.", e.node)
+		e.report("", "", "Node %s knows no leader.%s", e.node, s.Note)
 		return
 	}
 	slices.Sort(unreachable)
-	e.report("", "", "Node %s knows no leader, and cannot reach %s.", e.node, strings.Join(unreachable, " and "))
+	e.report("", "", "Node %s knows no leader, and cannot reach %s.%s", e.node, strings.Join(unreachable, " and "), s.Note)
 }
 
 func checkLinkDown(e *evaluation) {
