@@ -146,7 +146,8 @@ func (t *Table) decodeRow(tx storage.Tx, id section.RowID, b []byte, row *Row) (
 	if err := t.parseRow(id, b, row); err != nil {
 		return storage.ReportCorruption(tx, err)
 	}
-	if len(b) < largeRowBytes {
+	// A writer reads a row several times before it replaces it.
+	if _, isWriter := tx.(*storage.WriteTx); !isWriter && len(b) < largeRowBytes {
 		err = row.Verify()
 	} else {
 		err = storage.VerifyOnce(tx, row.Checksum(), row.Verify)
