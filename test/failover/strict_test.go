@@ -152,7 +152,7 @@ func TestStrict_RefusesOnlyTheTransactionThatIsTooLarge(t *testing.T) {
 		c := newCluster(t)
 		c.mustDo("a", "PUT", shopSettings, strictSettings)
 		c.mustDo("a", "PUT", "/databases/shop/docs?id=items/1", itemDoc)
-		c.wantError("a", "PUT /databases/shop/docs?id=items/1", `{"Text":"`+strings.Repeat("x", 32<<20)+`"}`,
+		c.wantError("a", "PUT /databases/shop/docs?id=large", `{"Text":"`+strings.Repeat("x", 32<<20)+`"}`,
 			http.StatusRequestEntityTooLarge, "at most 32 MiB")
 		c.wantAcknowledged("a", "PUT /databases/shop/attachments?id=items/1&name=small", "text")
 		var stats struct{ CountOfAttachments int }
