@@ -71,7 +71,7 @@ func deductOffHeap(n int64) bool {
 // limit. Memory that an account has released is only garbage, and the runtime collects concurrently,
 // so a few large allocations can overtake it.
 func CollectBefore(n int64) {
-	if n < overshootCheckBytesMin {
+	if n < overshootCheckBytesMin || (n < collectBytesMin && gcMarginBytes() == 0) {
 		return
 	}
 	limitBytes, usedBytes, _ := readHeap()
@@ -81,6 +81,13 @@ func CollectBefore(n int64) {
 	if usedBytes+uint64(n) > limitBytes {
 		runtime.GC()
 	}
+}
+
+// gcMarginBytes returns 0 unless SetGCLimit has set the runtime's limit.
+func gcMarginBytes() int64 {
+	gcLimit.mu.Lock()
+	defer gcLimit.mu.Unlock()
+	return gcLimit.marginBytes
 }
 
 // readHeap returns the runtime's soft limit, the memory that it uses, including garbage, and the

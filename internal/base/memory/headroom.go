@@ -13,9 +13,7 @@ import (
 // measureHeadroom returns how much the process can allocate before it comes close to its limit. If that
 // is less than wantBytes, it first collects garbage.
 func measureHeadroom(wantBytes int64) int64 {
-	gcLimit.mu.Lock()
-	marginBytes := gcLimit.marginBytes
-	gcLimit.mu.Unlock()
+	marginBytes := gcMarginBytes()
 	if marginBytes == 0 {
 		return wantBytes
 	}
