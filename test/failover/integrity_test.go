@@ -206,7 +206,8 @@ func TestDamage_ReplicaHandsOverReadableWrites(t *testing.T) {
 			c.mustDo("a", "PUT", depot+"/docs?id="+id, `{"Text":"text of `+id+`"}`)
 		}
 		c.flip("a", depotFile, "text of victim")
-		c.wantText("a", depot+"/docs?id=victim", "damaged")
+		// Either the checksum of the page or that of the row fails first, each with its own message.
+		c.wantText("a", depot+"/docs?id=victim", "VoronUnrecoverableErrorException")
 		c.network.HealAll()
 		<-time.After(90 * time.Second)
 		for _, host := range hosts {
