@@ -33,24 +33,65 @@ func (e *entryEdit) tryApply(d Doc, path []string) (Doc, bool) {
 	if minOffsetWidth(textBytes) != width || textBytes > TextBytesMax || len(path)+e.value.Root().depth() > DepthMax {
 		return nil, false
 	}
+	if e.resizesLargeObject(d, path) {
+		return nil, false
+	}
 	p := parsers.Get().(*Parser)
 	defer parsers.Put(p)
 	defer p.release()
 	p.reset(nil, nil, width)
 	e.parser = p
 	e.copied = int(d.Root().end)
-	if _, ok := e.rebuild(d.Root(), path, 0); !ok || len(p.index) > IndexBytesMax || uint32(len(p.index)) >= slotFlag(width) {
+	base := d.textOff()
+	var out []byte
+	if len(d)+len(e.value) > scratchBytesMax { // A large index is built in its final place.
+		indexStart := base + textBytes
+		out = bufpool.Get(indexStart + e.indexBytes(d))
+		scratch := p.index
+		defer func() { p.index = scratch }()
+		p.index = out[indexStart:indexStart]
+	}
+	e.rebuild(d.Root(), path, 0)
+	if len(p.index) > IndexBytesMax || uint32(len(p.index)) >= slotFlag(width) {
 		return nil, false
 	}
-	base := d.textOff()
-	out := bufpool.Concat(d[:base+e.start], e.text, text[e.end:], p.index)
+	if size := base + textBytes + len(p.index); size > cap(out) {
+		out = bufpool.Get(size)
+	}
+	for _, part := range [...][]byte{d[:base+e.start], e.text, text[e.end:], p.index} {
+		out = append(out, part...)
+	}
 	putUint(out[headerFixedBytes:], uint32(textBytes), width)
 	return out, true
 }
 
+// resizesLargeObject reports whether the edit adds or removes a field of an object with sorted names.
+func (e *entryEdit) resizesLargeObject(d Doc, path []string) bool {
+	parent, last := d.Root(), len(path)-1
+	for i := range last {
+		entry, _ := entryIndex(parent, path, i)
+		parent = parent.At(entry)
+	}
+	if parent.Kind() != Object || parent.Len() < linearFieldsMax {
+		return false
+	}
+	entry, _ := entryIndex(parent, path, last)
+	return entry == parent.Len() || (e.value == nil && parent.Len() > linearFieldsMax)
+}
+
+// indexBytes returns an upper bound of the size of the new index.
+func (e *entryEdit) indexBytes(d Doc) int {
+	const newEntryBytes = 32
+	n := len(d) - d.textOff() - len(d.Text()) + newEntryBytes
+	if v := e.value; v != nil {
+		n += (len(v) - len(v.Text())) / v.width() * max(d.width(), v.width())
+	}
+	return n
+}
+
 // rebuild appends the new tables of v, an array or object that contains the edited entry at path.
 // start is the text offset of v's own entry. It returns the element of Parser.slots for that entry.
-func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32, ok bool) {
+func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32) {
 	p, d := e.parser, v.doc
 	var t tableLayout
 	if v.table != 0 {
@@ -61,6 +102,7 @@ func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32, 
 	object := v.Kind() == Object
 	large := object && count > linearFieldsMax
 	base := p.top
+	p.reserveSlots(count)
 	for i := range count {
 		switch {
 		case i < edited:
@@ -69,9 +111,7 @@ func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32, 
 			slot = e.copyEntry(v, t, i, e.delta())
 		case len(path) > 1:
 			childStart, _ := v.readSlot(t.slots, i)
-			if slot, ok = e.rebuild(v.At(i), path[1:], uint32(childStart-d.textOff())); !ok {
-				return 0, false
-			}
+			slot = e.rebuild(v.At(i), path[1:], uint32(childStart-d.textOff()))
 		default:
 			slot = e.appendValue()
 		}
@@ -89,17 +129,14 @@ func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32, 
 	}
 	n := p.top - base
 	if n == 0 {
-		return start, true
+		return start
 	}
 	if large {
-		if n != t.n {
-			return 0, false
-		}
 		p.copyNameOrder(d, t)
 	}
 	p.appendTable(base, n, object, large, start)
 	p.top = base
-	return tableMark | uint32(len(p.index)), true
+	return tableMark | uint32(len(p.index))
 }
 
 // appendValue appends the tables of the new value, and returns its element of Parser.slots.

@@ -54,10 +54,8 @@ func (p *Parser) buildIndex(v Value, width int) bool {
 func (p *Parser) copyTable(v Value, origin, start uint32) {
 	t, d, w := v.layout(), v.doc, v.doc.width()
 	base := p.top
+	p.reserveSlots(t.n)
 	p.top += t.n
-	for len(p.slots) < p.top {
-		p.growSlots()
-	}
 	for i := range t.n {
 		slot := d.loadUint(t.slots+i*w, w)
 		if slot&slotFlag(w) == 0 {
@@ -86,7 +84,7 @@ func (p *Parser) copyTable(v Value, origin, start uint32) {
 // copyNameOrder sets p.names to the sorted order of the fields in t, the table of a large object.
 func (p *Parser) copyNameOrder(d Doc, t tableLayout) {
 	w := d.width()
-	p.names = p.names[:0]
+	p.names = slices.Grow(p.names[:0], t.n)
 	for i := range t.n {
 		p.names = append(p.names, nameRef{field: int32(d.loadUint(t.names+i*w, w))})
 	}

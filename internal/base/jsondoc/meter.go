@@ -114,10 +114,36 @@ func (m *Meter) DocBytes() int64 {
 
 // ParseBytes returns the memory that Parse allocates, including the document.
 func (m *Meter) ParseBytes() int64 {
-	const slotBytes, nameRefBytes = 5, 12
 	n := m.DocBytes() + m.openEntriesMax*slotBytes + m.fieldsMax*nameRefBytes
 	if m.textBytes < measuredBytesMin {
 		return 3 * n // The buffers grow in steps, and the result is copied.
+	}
+	return n
+}
+
+// The sizes of a slot with its fingerprint, and of a nameRef.
+const slotBytes, nameRefBytes = 5, 12
+
+// EditBytes returns the approximate temporary memory for setting or removing the entry of d at path. It
+// includes neither the result nor the new value.
+func EditBytes(d Doc, path []string) (n int64) {
+	v := d.Root()
+	for i := range path {
+		if v.Kind() != Array && v.Kind() != Object {
+			break
+		}
+		n += int64(v.Len()) * slotBytes
+		if v.Kind() == Object && v.Len() >= linearFieldsMax {
+			n += int64(v.Len()) * nameRefBytes
+			if i == len(path)-1 { // The document may be parsed again, from a copy of its text.
+				return int64(len(d.Text())) + n
+			}
+		}
+		entry, err := entryIndex(v, path, i)
+		if err != nil || entry >= v.Len() {
+			break
+		}
+		v = v.At(entry)
 	}
 	return n
 }

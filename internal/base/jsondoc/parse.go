@@ -204,8 +204,16 @@ func (p *Parser) reset(text, buf []byte, width int) {
 
 // growSlots enlarges the slot stack. p.fingerprints is eight bytes longer than p.slots, so that
 // eight fingerprints can be loaded at the position of any slot.
-func (p *Parser) growSlots() {
-	n := max(64, 2*len(p.slots))
+func (p *Parser) growSlots() { p.resizeSlots(max(64, 2*len(p.slots))) }
+
+// reserveSlots makes room for n more slots in one allocation.
+func (p *Parser) reserveSlots(n int) {
+	if p.top+n > len(p.slots) {
+		p.resizeSlots(max(p.top+n+n/64, 2*len(p.slots)))
+	}
+}
+
+func (p *Parser) resizeSlots(n int) {
 	slots := make([]uint32, n)
 	copy(slots, p.slots)
 	fingerprints := make([]byte, n+8)

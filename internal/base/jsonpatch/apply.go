@@ -34,7 +34,7 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 
 // ApplyBytes returns the approximate memory that Apply allocates for d, including the result.
 func (o *Operation) ApplyBytes(d jsondoc.Doc) int64 {
-	value, total := o.value, int64(len(d))
+	value, total := o.value, int64(len(d))+jsondoc.EditBytes(d, o.path)
 	switch o.op {
 	case "test":
 		return 0
@@ -46,6 +46,7 @@ func (o *Operation) ApplyBytes(d jsondoc.Doc) int64 {
 	total += setBytes(value)
 	if o.op == "move" {
 		total += int64(len(d) - 2*len(value.Raw())) // a copy without the value, which is in the result only once
+		total += jsondoc.EditBytes(d, o.from)
 	}
 	if last := len(o.path) - 1; o.op != "replace" && last >= 0 && o.path[last] != "-" {
 		if parent, err := o.find(d, o.path[:last]); err == nil && parent.Kind() == jsondoc.Array {

@@ -1,6 +1,8 @@
 package jsonpatch_test
 
 import (
+	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -99,4 +101,41 @@ func TestApply_ReportsFailedTestsAndInvalidPatches(t *testing.T) {
 	wantError(fault.Invalid, "must be add", `[{"op":"spam","path":"/foo"}]`)
 	wantError(fault.Invalid, `"op" is missing`, `[5]`)
 	wantError(fault.Invalid, "an array", `{}`)
+}
+
+func TestApplyBytes_CoversAllocations(t *testing.T) {
+	if testing.Short() {
+		t.Skip("edits documents of 10 MB")
+	}
+	var fields strings.Builder
+	for i := range 1_000_000 {
+		fmt.Fprintf(&fields, `"%d":0,`, i+1)
+	}
+	parse := func(text string) jsondoc.Doc {
+		d, err := jsondoc.Parse([]byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	operations, err := jsonpatch.Parse(parse(`[{"op":"copy","from":"/a","path":"/b"}, {"op":"move","from":"/a","path":"/b"},
+		{"op":"add","path":"/a/-","value":1}, {"op":"add","path":"/a/1","value":[1]}, {"op":"remove","path":"/a/1"}]`).Root())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, value := range []string{
+		"[" + strings.Repeat("0,", 4_500_000) + "0]", "[" + strings.Repeat(`{"":[0]},`, 1_000_000) + "0]", "{" + fields.String() + `"0":0}`,
+	} {
+		d := parse(`{"a":` + value + `}`)
+		for i, o := range operations {
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			_, err := o.Apply(d)
+			runtime.ReadMemStats(&after)
+			got, estimate := int64(after.TotalAlloc-before.TotalAlloc), o.ApplyBytes(d)
+			if err != nil || got > estimate+estimate/8 { // Pooled buffers are rounded up by as much.
+				t.Errorf("operation %d on %.10s allocates %d bytes, estimate %d, error %v", i, value, got, estimate, err)
+			}
+		}
+	}
 }
