@@ -6,15 +6,35 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
 )
 
 // gcLimit is a package variable because the runtime has one limit for the whole process.
 var gcLimit struct {
+	smallBytes atomic.Int64 // the sum of the announcements that are too small for a check of their own
+
 	mu            sync.Mutex
 	bytes         int64 // from SetGCLimit; 0 if the limit belongs to the operator or an embedding program
 	marginBytes   int64 // how far reservations may take the process above bytes
 	offHeapBytes  int64
 	deductedBytes int64 // offHeapBytes at the last change of the runtime's limit
+	forecast      heapForecast
+}
+
+// A heapForecast adds up the allocations that were announced since the last collection. Without it, all
+// goroutines that are about to allocate would count on the same free memory.
+type heapForecast struct {
+	cycle uint64 // the number of completed collections
+	bytes uint64
+}
+
+// add returns the expected size of the process once n more bytes are allocated.
+func (f *heapForecast) add(cycle, usedBytes, n uint64) uint64 {
+	if cycle > f.cycle {
+		*f = heapForecast{cycle: cycle}
+	}
+	f.bytes = max(f.bytes, usedBytes) + n
+	return f.bytes
 }
 
 // SetGCLimit sets the Go runtime's soft memory limit to 75-85% of l, so that the garbage collector
@@ -70,7 +90,12 @@ func deductOffHeap(n int64) bool {
 // CollectBefore runs the garbage collector if n more bytes would take the process above its soft
 // limit. Memory that an account has released is only garbage, and the runtime collects concurrently,
 // so a few large allocations can overtake it.
+//
+// Smaller allocations are added up. A runtime that is short of CPU time stops slowing them down.
 func CollectBefore(n int64) {
+	if freeBytes <= n && n < overshootCheckBytesMin && gcLimit.smallBytes.Add(n)%overshootCheckBytesMin < n {
+		n = overshootCheckBytesMin
+	}
 	if n < overshootCheckBytesMin || (n < collectBytesMin && gcMarginBytes() == 0) {
 		return
 	}
@@ -78,9 +103,20 @@ func CollectBefore(n int64) {
 	if n < collectBytesMin { // Many of these overtake it only if the node is short of CPU time.
 		limitBytes += limitBytes / overshootShare
 	}
-	if usedBytes+uint64(n) > limitBytes {
+	if announce(usedBytes, uint64(n)) > limitBytes {
 		runtime.GC()
+		_, usedBytes, _ = readHeap()
+		announce(usedBytes, uint64(n))
 	}
+}
+
+// announce adds n bytes to the forecast of the process, and returns it.
+func announce(usedBytes, n uint64) uint64 {
+	cycles := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}}
+	metrics.Read(cycles)
+	gcLimit.mu.Lock()
+	defer gcLimit.mu.Unlock()
+	return gcLimit.forecast.add(cycles[0].Value.Uint64(), usedBytes, n)
 }
 
 // gcMarginBytes returns 0 unless SetGCLimit has set the runtime's limit.

@@ -57,7 +57,9 @@ func (f *heapFloor) adjust() {
 	metrics.Read(sample)
 	stackBytes := sample[1].Value.Uint64()
 	floorBytes := max(f.bytes, min(stackFactor*stackBytes, f.raisedBytesMax))
-	if percent := gcPercent(floorBytes, sample[0].Value.Uint64()+stackBytes+sample[2].Value.Uint64()); percent != f.percent {
+	liveBytes := sample[0].Value.Uint64() + stackBytes + sample[2].Value.Uint64()
+	limitBytes, _, _ := readHeap()
+	if percent := capGCPercent(gcPercent(floorBytes, liveBytes), liveBytes, limitBytes); percent != f.percent {
 		f.percent = percent
 		debug.SetGCPercent(percent)
 	}
@@ -73,4 +75,15 @@ func (f *heapFloor) adjust() {
 // a multiple of 100, which rarely changes.
 func gcPercent(floorBytes, liveBytes uint64) int {
 	return 100 * int(max(1, min(floorBytes/goFloorBytes, floorBytes/max(liveBytes, 1)-min(1, floorBytes/max(liveBytes, 1)))))
+}
+
+// capGCPercent lowers percent so that garbage takes at most half of the room below the collector's limit. The
+// other half absorbs the large allocations that requests make while a collection runs.
+func capGCPercent(percent int, liveBytes, limitBytes uint64) int {
+	if liveBytes <= limitBytes/3 {
+		return percent
+	}
+	const step = 20
+	roomBytes := limitBytes - min(liveBytes, limitBytes)
+	return max(step, int(50*roomBytes/liveBytes)/step*step)
 }
