@@ -31,7 +31,7 @@ func writeCases() []testCase {
 		{name: "put gzip", target: "PUT docs?id=d#", header: http.Header{"Content-Encoding": {"gzip"}}, body: gzipped(list(`{"List":[`, `"text"`, `]}`))},
 		{name: "put with collection", target: "PUT docs?id=d#&collection=Texts", body: random(`{"Text":"`, `"}`), creates: 1},
 		{name: "put in many databases", database: "each#", target: "PUT docs?id=d", body: random(`{"Text":"`, `"}`)},
-		{name: "put attachment", database: "large", target: "PUT attachments?id=small&name=#", body: tripled(random("", ""))},
+		{name: "put attachment", database: "attached", target: "PUT attachments?id=small&name=#", body: tripled(random("", ""))},
 		{name: "put compare-exchange", target: "PUT cmpxchg?index=0&key=k#", body: random(`{"Object":"`, `"}`), mayBeRefused: true},
 		batch("puts", putCommand("d#", "Places", `"Place":`+feature)),
 		batch("deletes", `{"Type":"DELETE","Id":"d/#"}`),
@@ -76,6 +76,7 @@ func importCases() []testCase {
 		},
 		{name: "import columns", target: target + "&format=csv", body: list("", "c#", "\n1\n"), mayBeRefused: true},
 		{name: "export large", database: "large", target: "GET smuggler/export"},
+		{name: "export attachments", database: "attached", target: "GET smuggler/export"},
 		{name: "export wide", database: "wide", target: "POST smuggler/export", text: "{}"},
 	}
 }

@@ -61,6 +61,7 @@ func tripled(body func(int) string) func(int) string {
 //   - large: a document of 42 MiB, with revisions, an attachment and a compare-exchange value
 //   - wide: 15,000 documents of 20 KB
 //   - many: 500,000 small documents with an index, and a document with many counters and entries
+//   - attached: a document with revisions, which gets attachments
 //   - vectors: 20,000 vectors
 //   - each#: an empty database for each client
 func (n *node) prepare(t *testing.T, database string) {
@@ -91,6 +92,9 @@ func (n *node) prepare(t *testing.T, database string) {
 		if !n.isPlayground {
 			must("PUT admin/connection-strings", fmt.Sprintf(`{"Name":"lake","Type":"Olap","LocalSettings":{"FolderPath":%q}}`, n.dir+"/lake"))
 		}
+	case "attached":
+		must("POST admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
+		must("PUT docs?id=small&collection=Links", "{}")
 	case "vectors":
 		must("POST bulk_insert", list("[", putCommand("points/#", "Points", `"V":[1,#,3,0.#]`), "]")(size/32))
 	case "wide":

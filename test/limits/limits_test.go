@@ -261,7 +261,7 @@ func (n *node) runRequests(t *testing.T, c *testCase, requests []request) map[in
 		t.Fatalf("a small request failed: %v", o.probeErr)
 	}
 	if o.slowestProbe > probeTimeMax {
-		t.Errorf("a small request took %v", o.slowestProbe)
+		t.Errorf("a small request took %v: %s", o.slowestProbe, o.slowestTarget)
 	}
 	if served == 0 && !c.mayBeRefused {
 		t.Errorf("no request was served: %s", responses[0])

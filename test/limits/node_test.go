@@ -152,9 +152,10 @@ func (n *node) awaitIdle(ctx context.Context, database string) error {
 
 // An observation is what observe has seen.
 type observation struct {
-	peakBytes    int64
-	slowestProbe time.Duration
-	probeErr     error
+	peakBytes     int64
+	slowestProbe  time.Duration
+	slowestTarget string // of the slowest probe, with its time
+	probeErr      error
 }
 
 // observe measures memory and sends small requests while work runs.
@@ -187,7 +188,10 @@ func (n *node) probe(o *observation) {
 		r.database = probeDatabase
 		start := time.Now()
 		got := n.send(n.t.Context(), r)
-		o.slowestProbe = max(o.slowestProbe, time.Since(start))
+		if took := time.Since(start); took > o.slowestProbe {
+			o.slowestProbe = took
+			o.slowestTarget = r.target + start.Format(" at 15:04:05.000")
+		}
 		if got.status/100 != 2 {
 			o.probeErr = fmt.Errorf("%s: %d %.300s", r.target, got.status, got.start)
 			return
