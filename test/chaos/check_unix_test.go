@@ -35,6 +35,7 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 		members, contents, err = compareReplicas(t.Context(), c, db, writers)
 		return err
 	})
+	c.VerifyReplicas(int(members[0][0]-'A'), db)
 	counts := map[outcome]int{}
 	for _, w := range writers {
 		for _, o := range w.documents {

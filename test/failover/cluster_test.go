@@ -51,6 +51,8 @@ type testCluster struct {
 	settings []string // in addition to the settings of all tests
 	// etlDestination receives the output of all ETL tasks.
 	etlDestination loadtest.Store
+	// skipsVerify is set by a test that leaves replicas different, and once verifyAtEnd has run.
+	skipsVerify bool
 
 	mu       sync.Mutex // guards the fields below
 	handlers map[string]http.Handler
@@ -110,6 +112,7 @@ func (c *testCluster) start(host string) *server.Server {
 		Drivers: load.Drivers{load.Rookery: c.etlDestination.Driver},
 	})
 	n.Server, n.stop = started.Server, started.Stop
+	c.t.Cleanup(c.verifyAtEnd)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.handlers[host] = started.Handler

@@ -2,6 +2,7 @@ package failover_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"flag"
@@ -23,6 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/server/integrity"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/antientropy"
 	"github.com/rookerydb/rookery/test/virtual"
@@ -81,6 +83,37 @@ func (c *testCluster) wantEqualReplicas(database string) {
 	c.t.Helper()
 	if got := c.verify("/databases/" + database + "/admin/verify"); got != nil {
 		c.t.Errorf("the replicas differ: %q", got)
+	}
+}
+
+// verifyAtEnd compares the replicas of every database, before the first node is stopped by a cleanup.
+func (c *testCluster) verifyAtEnd() {
+	if c.skipsVerify || c.t.Failed() {
+		return
+	}
+	c.skipsVerify = true
+	c.network.HealAll()
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	compared := map[string]bool{}
+	for _, n := range c.nodes {
+		select {
+		case <-n.Closing():
+			continue
+		default:
+		}
+		for _, db := range n.OpenDatabases() {
+			if compared[db.Name()] {
+				continue
+			}
+			report, err := n.Integrity().Verify(ctx, integrity.VerifyRequest{Database: db.Name()})
+			compared[db.Name()] = err == nil
+			if err != nil { // The test has left a replica unavailable.
+				c.t.Logf("the replicas of %s were not compared: %v", db.Name(), err)
+			} else if len(report.Differences) > 0 {
+				c.t.Errorf("the replicas of %s differ: %+v", db.Name(), report.Differences)
+			}
+		}
 	}
 }
 
@@ -249,6 +282,7 @@ func TestSchedule_RebuildsIndexAndComparesReplicas(t *testing.T) {
 		const query = depot + "/queries?waitForNonStaleResults=true&query=from+Items+where+Name='indexed'"
 		c.wantText("a", query, `"TotalResults":1`)
 		c.flip("a", "data/Databases/depot/Indexes", "indexed")
+		c.skipsVerify = true
 		c.overwrite("c", "d", `{"Name":"other","@metadata":{"@collection":"Items"}}`)
 		<-time.After(10 * time.Minute)
 		c.wantText("a", "/admin/cluster/events", "was damaged, and is being rebuilt")
@@ -346,6 +380,7 @@ func TestVerify_ReportsNoLag(t *testing.T) {
 		}
 		c.mustDo("a", "POST", depot+"/bulk_docs", `{"Commands":[`+strings.Join(puts, ",")+`]}`)
 		c.healAndSettle()
+		c.skipsVerify = true
 		c.overwrite("c", "items/999", `{"N":1,"@metadata":{"@collection":"Items"}}`)
 		c.network.CutLink("a", "c") // Node b relays, after a delay.
 		var writer sync.WaitGroup

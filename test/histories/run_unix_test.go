@@ -128,6 +128,7 @@ func (r *testRun) runWorkloads(workloads []workload) {
 		r.isolateForLong(random.IntN(nodes.Count))
 	}
 	r.stopAndCheck(func(w *workloadRun) bool { return !w.survivesLoss }, 0, 1, 2)
+	r.VerifyReplicas(0, nodes.Database)
 	lost := r.Leader()
 	r.loseNode(lost)
 	r.stopAndCheck(func(*workloadRun) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)

@@ -95,7 +95,7 @@ type instance struct {
 func Tag(node int) string { return string(rune('A' + node)) }
 
 // Start returns a cluster in which all nodes, up to seven, are voters and the database is loaded.
-// The cluster is stopped when the test ends.
+// When the test ends, the replicas are compared and the cluster is stopped.
 func Start(t T, options Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -121,6 +121,7 @@ func Start(t T, options Options) *Cluster {
 		return nil
 	})
 	c.createDatabase(cmp.Or(options.Replicas, len(c.nodes)))
+	t.Cleanup(c.verifyAtEnd)
 	return c
 }
 

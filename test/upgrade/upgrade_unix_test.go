@@ -60,6 +60,7 @@ func TestUpgrade(t *testing.T) {
 			u.wantOldBuildRefused(old)
 			u.load.stop()
 			u.load.check(t, u.Cluster)
+			u.VerifyReplicas(nodeA, nodes.Database)
 		})
 	}
 }
