@@ -38,7 +38,7 @@ type Row struct {
 	// Document is the matching document. A reduce result is in Data, and sets no other field.
 	Document     docstore.Document
 	FoundByIndex bool         // an index found the row, rather than the document store
-	Stored       StoredFields // the stored fields of the index entry; nil if there are none
+	Index        StoredFields // the index that has the entry; nil if it stores no fields
 	HasScore     bool
 	Score        float64  // the relevance score, if HasScore is set
 	Spatial      *Spatial // set if the result is ordered by distance
@@ -52,8 +52,8 @@ type Row struct {
 // StoredFields gives access to the fields that an index stores with an entry, which can be read
 // without loading the document.
 type StoredFields interface {
-	// Field returns a stored value, or false if the index stores no such field for this entry.
-	Field(name string) (jsondoc.Value, bool, error)
+	// Stored returns a stored value, or false if the index stores no such field for this entry.
+	Stored(row uint64, name string) (jsondoc.Value, bool, error)
 }
 
 // Spatial holds the distance and location of a row, as reported in its metadata.

@@ -86,8 +86,8 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 	}
 	source := p.r.page.FieldSource
 	ok := false
-	if p.row.Stored != nil && source < FromDocument {
-		v, stored, err := p.row.Stored.Field(f.Label)
+	if p.row.Index != nil && source < FromDocument {
+		v, stored, err := p.row.Index.Stored(p.row.indexRow, f.Label)
 		if err != nil {
 			return dst, false, err
 		}

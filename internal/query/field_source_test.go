@@ -13,7 +13,7 @@ import (
 // storedFields is a fake for the stored fields of an index entry.
 type storedFields struct{ doc jsondoc.Doc }
 
-func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
+func (s storedFields) Stored(_ uint64, name string) (jsondoc.Value, bool, error) {
 	v, ok := s.doc.Root().Field(name)
 	return v, ok, nil
 }
@@ -47,7 +47,7 @@ func TestSelect_HonorsFieldSource(t *testing.T) {
 				if err != nil {
 					return err
 				}
-				row.FoundByIndex, row.Stored = true, storedFields{stored}
+				row.FoundByIndex, row.Index = true, storedFields{stored}
 				text, err := r.AppendRow(nil, &row)
 				if err != nil {
 					return err

@@ -176,7 +176,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 		return false, r.wrapIndexError(err)
 	}
 	row.officialClient = r.page.OfficialClient
-	row.Stored = storedFields{r.db.Index.Reader, hit.Row}
+	row.Index = r.db.Index.Reader
 	row.FoundByIndex, row.HasScore, row.Score, row.indexRow = true, true, hit.Score, hit.Row
 	if r.page.ReturnIndexEntries {
 		// a filter needs the document too
@@ -206,14 +206,4 @@ func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err e
 
 func (r *Result) wrapIndexError(err error) error {
 	return fmt.Errorf("search index %q: %w", r.IndexName, err)
-}
-
-// storedFields reads the stored fields of one index entry.
-type storedFields struct {
-	reader *inverted.Reader
-	row    uint64
-}
-
-func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
-	return s.reader.Stored(s.row, name)
 }

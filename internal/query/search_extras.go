@@ -147,7 +147,7 @@ func (r *Result) findFragments(h *highlight, row *Row) (fragments []string, err 
 		fragments = h.appendFragments(fragments, text, marks)
 		return len(fragments) < h.fragmentCount
 	}
-	if stored, ok, err := row.Stored.Field(h.field); err != nil {
+	if stored, ok, err := row.Index.Stored(row.indexRow, h.field); err != nil {
 		return nil, err
 	} else if ok {
 		stored.Flatten(visit)

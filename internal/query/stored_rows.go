@@ -34,7 +34,7 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 	start := len(dst)
 	dst = append(dst, '{')
 	for _, name := range names {
-		v, ok, err := row.Stored.Field(name)
+		v, ok, err := row.Index.Stored(row.indexRow, name)
 		if err != nil {
 			return dst[:start], fmt.Errorf("read field %s: %w", name, err)
 		}

@@ -89,7 +89,7 @@ func (b *Batch) prefetchRows(n int) {
 const prefetchBytesMax = 2 << 10
 
 // PrefetchRest prefetches the part of the first n rows that follows the two cache lines that
-// GetBatch has prefetched. Call it when the rows are about to be copied.
+// GetBatch has prefetched. Call it when the rows are about to be verified or copied.
 func (b *Batch) PrefetchRest(n int) {
 	var sum uint64
 	for _, row := range b.Rows[:n] {

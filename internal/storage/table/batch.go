@@ -23,6 +23,7 @@ func (t *Table) yieldRows(rows rowReader, yield func(Row, error) bool, fill func
 			// This error concerns an earlier entry than any error from fill.
 			stopErr = storage.ReportCorruption(rows.tx, err)
 		}
+		batch.PrefetchRest(fetched)
 		for i, data := range batch.Rows[:fetched] {
 			var row Row
 			err := t.decodeRow(rows.tx, batch.IDs[i], data, &row)
