@@ -28,7 +28,8 @@ type Service struct {
 	node    Node
 	cluster *cluster.Cluster
 	timeout time.Duration
-	// turn orders this node's updates while the cluster version ignores their etags. Its capacity is 1.
+	// turn orders this node's updates after a conflict, so that they do not keep conflicting, and all of
+	// them while the cluster version ignores their etags. Its capacity is 1.
 	turn chan struct{}
 }
 
@@ -63,33 +64,45 @@ func (s *Service) Merge(ctx context.Context, req Request, changes map[string]str
 func (s *Service) update(ctx context.Context, req Request, derive func(*state.Database) (map[string]string, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	if !s.cluster.State().ChecksRecordEtags() {
-		select {
-		case s.turn <- struct{}{}:
-			defer func() { <-s.turn }()
-		case <-ctx.Done():
-			return fault.Errorf(fault.Unavailable, "wait for another change of settings: %w", ctx.Err())
+	if s.cluster.State().ChecksRecordEtags() {
+		if err := s.tryUpdate(ctx, req, derive); !req.retriesAfter(err) {
+			return err
 		}
+	}
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return fault.Errorf(fault.Unavailable, "wait for another change of settings: %w", ctx.Err())
 	}
 	for {
-		d, err := s.node.Record(ctx, req.Database)
-		if err != nil {
-			return err
-		}
-		settings, err := derive(d)
-		if err != nil {
-			return err
-		}
-		if _, isRetry := s.cluster.State().RequestResult(req.ID); !isRetry {
-			if err := s.check(ctx, req, d, settings); err != nil {
-				return err
-			}
-		}
-		_, err = s.node.Propose(ctx, req.ID, state.PutSettings{Name: d.Name, Settings: state.MustMarshal(settings), Expected: d.Etag})
-		if _, isConflict := errors.AsType[*state.RecordConflictError](err); !isConflict || req.Expected != 0 {
+		if err := s.tryUpdate(ctx, req, derive); !req.retriesAfter(err) {
 			return err
 		}
 	}
+}
+
+func (r Request) retriesAfter(err error) bool {
+	_, isConflict := errors.AsType[*state.RecordConflictError](err)
+	return isConflict && r.Expected == 0
+}
+
+func (s *Service) tryUpdate(ctx context.Context, req Request, derive func(*state.Database) (map[string]string, error)) error {
+	d, err := s.node.Record(ctx, req.Database)
+	if err != nil {
+		return err
+	}
+	settings, err := derive(d)
+	if err != nil {
+		return err
+	}
+	if _, isRetry := s.cluster.State().RequestResult(req.ID); !isRetry {
+		if err := s.check(ctx, req, d, settings); err != nil {
+			return err
+		}
+	}
+	_, err = s.node.Propose(ctx, req.ID, state.PutSettings{Name: d.Name, Settings: state.MustMarshal(settings), Expected: d.Etag})
+	return err
 }
 
 func (s *Service) check(ctx context.Context, req Request, d *state.Database, settings map[string]string) error {
