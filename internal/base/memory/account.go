@@ -47,9 +47,10 @@ func FromContext(ctx context.Context) *Account {
 // those may need, such as the write transaction of a database.
 //
 // The error is a *LimitError if the account can never be that large, the cause of ctx, or a
-// *BusyError. A request gets the last after requestWaitMax. An account that holds memory also gets
-// it if its wait would be a deadlock, and should release its memory before it tries again. It is
-// therefore best to reserve everything in one call. Replication gets only the cause of ctx.
+// *BusyError. A request gets the last after requestWaitMax, or at its deadline. An account that
+// holds memory also gets it if its wait would be a deadlock, and should release its memory before it
+// tries again. It is therefore best to reserve everything in one call. Replication gets only the
+// cause of ctx.
 func (a *Account) Grow(ctx context.Context, n int64) error {
 	if a == nil || n <= 0 {
 		return nil
@@ -105,6 +106,9 @@ func (a *Account) wait(ctx context.Context, w *waiter) error {
 		case <-timeout:
 			return a.cancel(w, nil)
 		case <-ctx.Done():
+			if timeout != nil && errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+				return a.cancel(w, nil)
+			}
 			return a.cancel(w, context.Cause(ctx))
 		}
 	}

@@ -52,6 +52,18 @@ func TestGrow_RefusesWhatCanNeverFit(t *testing.T) {
 	})
 }
 
+func TestGrow_RefusesRequestAtItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudget()
+		hold(t, b, memory.Job, 30)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := hold(t, b, memory.Request, 0).Grow(ctx, 30*oneMiB); !memory.IsBusy(err) {
+			t.Errorf("got %v, want a BusyError", err)
+		}
+	})
+}
+
 func TestGrow_WaitsAccordingToKind(t *testing.T) {
 	f := func(kind memory.Kind, mebibytes int64, wantWait time.Duration, isWanted func(error) bool) {
 		t.Helper()
