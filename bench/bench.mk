@@ -84,11 +84,14 @@ bench-backups: build peers ## compare backups and restores with a copy of the da
 bench-etl: build peers ## compare ETL with PostgreSQL COPY and with a bulk insert, and measure its cost to clients, ROUNDS times; four minutes per round
 	$(COMPARE) -kind etl $(SHORT) $(BENCHFLAGS)
 
-.PHONY: bench-regress
-bench-regress: build ## compare this build with the commit BASE for five minutes; fails if a hot path is slower by more than the noise
-	rm -rf bin/base && mkdir bin/base && git archive $(BASE) | tar -x -C bin/base
+.PHONY: bin/rookery-base
+bin/rookery-base:
+	rm -rf bin/base && mkdir -p bin/base && git archive $(BASE) | tar -x -C bin/base
 	go build -C bin/base -ldflags '-s -w' -o ../rookery-base ./cmd/rookery
 	rm -rf bin/base
+
+.PHONY: bench-regress
+bench-regress: build bin/rookery-base ## compare this build with the commit BASE for five minutes; fails if a hot path is slower by more than the noise
 	bin/rookery-bench regress -dir bin -bin bin/rookery -base bin/rookery-base $(BENCHFLAGS)
 
 .PHONY: bench-history

@@ -70,4 +70,6 @@ jobs:
       - if: matrix.part == 'packages' || matrix.part == 'soak'
         run: sudo env "PATH=$PATH" make deep PARTS=${{ matrix.part }}
       - if: matrix.part == 'limits'
-        run: sudo env "PATH=$PATH" CGROUP=/sys/fs/cgroup make deep PARTS=limits
+        run: |
+          make bin/rookery-base BASE=433f6a8d9
+          sudo env "PATH=$PATH" CGROUP=/sys/fs/cgroup "BASE_BINARY=$PWD/bin/rookery-base" make deep PARTS=limits
