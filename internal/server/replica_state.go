@@ -69,12 +69,20 @@ func (s *Server) CheckServing(name string) *replica.NotServingError {
 	return &replica.NotServingError{Name: r.Record.Name, State: state}
 }
 
-// hasServingPeer reports whether another member has recently reported no problem with the database.
+// hasServingPeer reports whether another member has recently reported no problem with the database. A node
+// that has just started assumes that of the members that it has not heard from.
 func (r *localReplica) hasServingPeer(s *Server) bool {
-	record := r.LatestRecord()
-	return slices.ContainsFunc(s.cluster.PeerStatuses(), func(peer cluster.PeerStatus) bool {
-		isOtherMember := peer.Tag != s.NodeTag() && slices.Contains(record.Topology.Members, peer.Tag)
-		if !isOtherMember || s.now().Sub(peer.At) > peerReportAgeMax {
+	record, peers := r.LatestRecord(), s.cluster.PeerStatuses()
+	return slices.ContainsFunc(record.Topology.Members, func(tag string) bool {
+		if tag == s.NodeTag() {
+			return false
+		}
+		i := slices.IndexFunc(peers, func(peer cluster.PeerStatus) bool { return peer.Tag == tag })
+		if i < 0 {
+			return s.now().Sub(s.startedAt) <= peerReportAgeMax
+		}
+		peer := peers[i]
+		if s.now().Sub(peer.At) > peerReportAgeMax {
 			return false
 		}
 		stopsDatabase := func(p gossip.Problem) bool { return p.Stops(record.Name) }
