@@ -109,6 +109,9 @@ func (r *retryCheck) hazard(cmd Command) string {
 	case *Delete:
 		return r.overtakenHazard(c.Out.ChangeVector)
 	case *Patch:
+		if c.plan == nil { // It has found no document.
+			return r.overtakenHazard(c.Out.ChangeVector)
+		}
 		for w := range c.plan.Writes() {
 			if !isOwnDocument(w, c.In.ID) {
 				return "its script writes more than its own document"

@@ -142,6 +142,15 @@ func (c *Patch) releasePlan() {
 	}
 }
 
+// dropEmptyPlan frees a plan that has found no document. The writer makes it again as fast as it checks it.
+func (c *Patch) dropEmptyPlan() {
+	if c.plan != nil && c.plan.Status() == patch.DocumentDoesNotExist {
+		workspace := c.writerBudget.Memory
+		workspace.Rewind(workspace.UsedBytes() - c.memoryBytes)
+		c.plan, c.memoryBytes = nil, 0
+	}
+}
+
 // runScript replaces c.plan with a plan for tx, and accounts for it and for half of its commit.
 func (c *Patch) runScript(ctx context.Context, tx storage.Tx, state *patch.PlanState) error {
 	othersBytes := state.Memory.UsedBytes() - c.memoryBytes
@@ -206,6 +215,7 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	c.Out, err = c.plan.Apply(tx, store)
+	c.dropEmptyPlan()
 	return err
 }
 
@@ -223,6 +233,9 @@ func (c *Patch) replan(tx *storage.WriteTx) error {
 func (c *Patch) SizeBytes() int {
 	if c.plan != nil {
 		return c.plan.SizeBytes()
+	}
+	if c.runner != nil && c.planErr == nil { // The plan was empty.
+		return 0
 	}
 	return c.In.SizeBytes()
 }
@@ -261,6 +274,9 @@ func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudg
 				return err
 			}
 			plannedBytes += int64(cmd.SizeBytes())
+			if c, ok := cmd.(*Patch); ok {
+				c.dropEmptyPlan()
+			}
 			if plannedBytes > limit {
 				return &PatchOutputError{LimitBytes: limit, Position: i}
 			}

@@ -94,8 +94,8 @@ func (s *Store) ChangeCountersAs(tx *storage.WriteTx, source version.Source, id 
 // recordCounterChanges records one change event for each changed counter, however many operations
 // touched it. The event type depends on the state before the first operation and after the last.
 func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.Outcome) {
-	events := make([]changes.Counter, 0, len(outcomes))
-	existed := make([]bool, 0, len(outcomes))
+	var events []changes.Counter
+	var existed []bool
 	indexByName := map[string]int{}
 	for i := range outcomes {
 		out := &outcomes[i]

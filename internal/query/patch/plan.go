@@ -418,6 +418,9 @@ func (p *Plan) StoredBytes() int64 {
 	return int64(p.sizeBytes)
 }
 
+// Status returns the status that Apply will report.
+func (p *Plan) Status() Status { return p.outcome.Status }
+
 // Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
 // written, the change vector and the modification time come from the original document, both in the
 // fields of the Outcome and in the metadata of Outcome.Modified.

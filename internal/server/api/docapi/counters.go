@@ -66,6 +66,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	}
 	list := counterList{Response: r.Response, perReplica: perReplica}
 	if hasWrites {
+		r.DiscardBody(len(body.Raw()))
 		if err := reserveResults(r, batch.Commands); err != nil {
 			return err
 		}

@@ -52,6 +52,12 @@ func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	n.CheckStorage()
 }
 
+func TestWriteID_RetriesPatchOfMissingDocument(t *testing.T) {
+	t.Parallel()
+	apitest.Start(t).Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch,
+		writeIDHeader, "w/1", "Rookery-Tried-Nodes", "a, b").WantField(t, "DocumentDoesNotExist", "Results", 0, "PatchStatus")
+}
+
 // Besides malformed headers and routes without write IDs, this test covers two retries that cannot
 // be served. A put that generates its document ID is refused with 425 if another node (b) may have
 // run it, because a second run would create a second document. A retry is refused with 413 if the

@@ -29,8 +29,10 @@ func ReadQueryFromBody(r *web.Request) (req executor.Request, err error) {
 	if err != nil {
 		return req, err
 	}
+	req, err = readQuery(body)
+	r.DiscardBody(len(body.Raw()))
 	r.ReleaseExpected()
-	return readQuery(body)
+	return req, err
 }
 
 // readQuery reads the query text, its parameters and its options from a request body.

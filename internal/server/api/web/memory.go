@@ -79,6 +79,14 @@ func (r *Request) reserve(n, expectedBytes int64) error {
 	return nil
 }
 
+// DiscardBody tells r that the handler has decoded the result of ReadObject, whose text has the given
+// size, and no longer refers to it. Later reservations then use its memory first.
+func (r *Request) DiscardBody(textBytes int) {
+	if m := r.memory; m != nil {
+		m.usedBytes = max(m.usedBytes-2*int64(textBytes), 0) // the text, and the parsed document
+	}
+}
+
 // ReleaseExpected releases what was reserved with the body for a commit. A handler calls it if it does
 // not store the body.
 func (r *Request) ReleaseExpected() {
