@@ -14,8 +14,9 @@ func ReportCorruption(tx Tx, err error) error {
 // VerifyOnce calls verify for a value with the given checksum, unless that is the last value for which
 // it has succeeded in tx. It spares a transaction that keeps reading one large value.
 func VerifyOnce(tx Tx, checksum uint64, verify func() error) error {
-	last := &tx.pageFrames().lastVerified
-	if checksum != 0 && last.Load() == checksum {
+	frames := tx.pageFrames()
+	last := &frames.lastVerified
+	if frames.skipsLargeRows || (checksum != 0 && last.Load() == checksum) {
 		return nil
 	}
 	err := verify()
@@ -29,6 +30,10 @@ func VerifyOnce(tx Tx, checksum uint64, verify func() error) error {
 // concurrently with other uses of tx.
 func (tx *ReadTx) SalvageRows() { tx.frames.salvagesRows = true }
 
+// SkipLargeRowChecks lets tx look at the small fields of large rows without reading and verifying the rest.
+// Its results may then be wrong, so it is only for statistics. It must precede all other uses of tx.
+func (tx *ReadTx) SkipLargeRowChecks() { tx.frames.skipsLargeRows = true }
+
 func (tx *ReadTx) environment() *Env  { return tx.env }
 func (tx *WriteTx) environment() *Env { return tx.w.env }
 
@@ -39,6 +44,7 @@ func (tx *WriteTx) pageFrames() *frameCache { return &tx.w.frames }
 func (f *frameCache) begin(e *Env, v *fileView) {
 	f.evictionSampler.Advance()
 	f.salvagesRows = false
+	f.skipsLargeRows = false
 	if f.lastVerified.Load() != 0 {
 		f.lastVerified.Store(0)
 	}

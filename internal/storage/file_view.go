@@ -64,6 +64,9 @@ func (v *fileView) page(no page.No, newest TxID, f *frameCache) ([]byte, error) 
 		return f.page(v, no, newest)
 	}
 	data := v.bytes[no*pageBytes:]
+	if f.skipsLargeRows && hasPlausibleHeader(data, no) && holdsRows(data) && page.RunLen(data) >= readahead.LongRunPages {
+		return data[:page.RunLen(data)*pageBytes], nil
+	}
 	if f.evictionSampler.Selects(no) {
 		v.checkEviction(no)
 	}

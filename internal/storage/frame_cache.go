@@ -27,6 +27,7 @@ type frameCache struct {
 	reserver        Reserver      // of a read transaction; may be nil
 	lastVerified    atomic.Uint64 // see VerifyOnce
 	salvagesRows    bool          // see ReadTx.SalvageRows
+	skipsLargeRows  bool          // see ReadTx.SkipLargeRowChecks
 
 	// The other fields are unused if the file is mapped.
 	source    *frameSource

@@ -252,6 +252,17 @@ func TestDamage_ReplicaHandsOverReadableWrites(t *testing.T) {
 	})
 }
 
+// A query must not read the row that follows its collection, which may be very large.
+func TestQuery_DoesNotReadNextCollection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newDepot(t, "", "a")
+		c.mustDo("a", "PUT", depot+"/docs?id=item&collection=Items", `{"N":1}`)
+		c.mustDo("a", "PUT", depot+"/docs?id=log&collection=Logs", `{"Text":"text of victim`+strings.Repeat("x", 9000)+`"}`)
+		c.flip("a", depotFile, "text of victim")
+		c.wantText("a", depot+"/queries?waitForNonStaleResults=true&query=from+Items+where+N=1", `"TotalResults":1`)
+	})
+}
+
 func TestDamage_ReplicaWithoutIntactPeerIsKept(t *testing.T) {
 	for _, members := range [][]string{{"a"}, {"a", "b"}} {
 		synctest.Test(t, func(t *testing.T) {

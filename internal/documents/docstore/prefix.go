@@ -34,15 +34,12 @@ func (s *Store) ScanPrefix(tx storage.Tx, q PrefixQuery, pins *storage.ScanPins)
 		skipped, yielded := 0, 0
 		for start := q.startKey(prefix); ; pins.Release() {
 			var resumeKey []byte
-			for row, err := range s.documents.Ascend(tx, "", start) {
+			for row, err := range s.documents.AscendPrefixFrom(tx, "", prefix, start) {
 				if err != nil {
 					yield(Document{}, err)
 					return
 				}
-				rest, ok := bytes.CutPrefix(row.Field(fieldKey), prefix)
-				if !ok {
-					return
-				}
+				rest := bytes.TrimPrefix(row.Field(fieldKey), prefix)
 				switch {
 				case matches != nil && !matches.Matches(rest) || exclude.Matches(rest):
 				case skipped < q.Start:

@@ -101,7 +101,7 @@ func (s *Store) NewestSkipping(tx storage.Tx, collection string, skip int) iter.
 	}
 	key := collectionKey(collection)
 	last := etagKey(bytes.Clone(key), math.MaxInt64)
-	return s.decodeDocuments(tx, takeWhileInCollection(s.documents.DescendWithOffset(tx, collectionIndex, last, skip), key))
+	return s.decodeDocuments(tx, s.documents.DescendPrefixFrom(tx, collectionIndex, key, last, skip))
 }
 
 // InCollection yields the documents of a collection that were written after afterEtag, oldest
@@ -188,18 +188,7 @@ func collectionRows(t *table.Table, tx storage.Tx, collection string, afterEtag 
 		return func(func(table.Row, error) bool) {}
 	}
 	key := collectionKey(collection)
-	return takeWhileInCollection(t.Ascend(tx, collectionIndex, etagKey(bytes.Clone(key), afterEtag+1)), key)
-}
-
-// takeWhileInCollection yields rows until it reaches one that is not in the collection.
-func takeWhileInCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[table.Row, error] {
-	return func(yield func(table.Row, error) bool) {
-		for row, err := range rows {
-			if err == nil && !bytes.Equal(row.Field(fieldCollectionKey), key) || !yield(row, err) {
-				return
-			}
-		}
-	}
+	return t.AscendPrefixFrom(tx, collectionIndex, key, etagKey(bytes.Clone(key), afterEtag+1))
 }
 
 // collectionKey returns the lower-case collection name, followed by a zero byte.

@@ -76,7 +76,7 @@ func (s *Store) storedRows(tx storage.Tx, prefix []byte) iter.Seq2[table.Row, er
 
 // lastStoredRows yields the revisions of a document up to an etag, in descending order of etags.
 func (s *Store) lastStoredRows(tx storage.Tx, prefix []byte, etag int64) iter.Seq2[table.Row, error] {
-	return checkedRows(s.revisions.Descend(tx, "", rowKey(prefix, etag)), prefix)
+	return checkedRows(s.revisions.DescendPrefixFrom(tx, "", prefix, rowKey(prefix, etag), 0), prefix)
 }
 
 // checkedRows yields rows as long as their keys start with prefix, and checks their fields.

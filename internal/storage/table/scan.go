@@ -41,6 +41,16 @@ func (t *Table) DescendWithOffset(tx storage.Tx, index string, startKey []byte, 
 	return t.scan(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, descending: true, skip: skipCount})
 }
 
+// AscendPrefixFrom is like Ascend, but ends before the first key without prefix, whose row it does not read.
+func (t *Table) AscendPrefixFrom(tx storage.Tx, index string, prefix, startKey []byte) iter.Seq2[Row, error] {
+	return t.scanTree(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, prefix: prefix})
+}
+
+// DescendPrefixFrom is like DescendWithOffset, and ends as AscendPrefixFrom does.
+func (t *Table) DescendPrefixFrom(tx storage.Tx, index string, prefix, startKey []byte, skipCount int) iter.Seq2[Row, error] {
+	return t.scanTree(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, prefix: prefix, descending: true, skip: skipCount})
+}
+
 // scanSpec describes the range and direction of an index scan.
 type scanSpec struct {
 	startKey   []byte // nil starts at the first entry in scan order

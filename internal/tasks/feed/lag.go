@@ -30,6 +30,7 @@ func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error
 		return lag, err
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
+		tx.SkipLargeRowChecks()
 		store := db.Store()
 		bookmark, closedEtag, err := p.resumeEtags(tx, store, source)
 		if err != nil {

@@ -110,6 +110,7 @@ func (s *Set) LagAge(etag int64, lag Lag) time.Duration {
 		return age
 	}
 	_ = s.opts.DB.View(func(tx *storage.ReadTx) error { // on failure, age remains a lower bound
+		tx.SkipLargeRowChecks()
 		for step, err := range s.opts.DB.Store().ChangeFeed().Steps(tx, "", true, etag) {
 			if err == nil && !step.Time().IsZero() {
 				age = max(age, s.opts.Now().Sub(step.Time()))
