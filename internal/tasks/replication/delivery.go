@@ -36,7 +36,7 @@ func (s *Set) awaitDeliveryTo(ctx context.Context, tag string, etag int64) error
 		switch {
 		case i < 0:
 			return fault.Errorf(fault.Conflict, "node %s no longer has a replica", tag)
-		case max(links[i].RelayedEtag, links[i].CaughtUpTo) >= etag:
+		case links[i].RelayedEtag >= etag: // CaughtUpTo does not wait for the results of merges.
 			return nil
 		case links[i].Err != nil:
 			cause = links[i].Err
