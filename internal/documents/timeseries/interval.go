@@ -32,11 +32,11 @@ func (i *Interval) UnmarshalJSON(data []byte) error {
 	}
 	var text string
 	if err := json.Unmarshal(data, &text); err != nil {
-		return invalidf("an interval must be a string such as \"00:30:00\", not %s", data)
+		return invalidf("an interval must be a string such as \"00:30:00\", not %.100s", data)
 	}
 	parsed, ok := timespan.ParseClock(text)
 	if !ok {
-		return invalidf("interval %q: expected [days.]hours:minutes:seconds", text)
+		return invalidf("interval %.100q: expected [days.]hours:minutes:seconds", text)
 	}
 	*i = Interval(parsed)
 	return nil

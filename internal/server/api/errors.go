@@ -243,6 +243,9 @@ func (h *Handler) writeError(r *web.Request, err error) {
 		h.addRefreshHeaders(r)
 	}
 	message := err.Error()
+	if len(message) > messageBytesMax {
+		message = strings.ToValidUTF8(message[:messageBytesMax], "") + "…"
+	}
 	if kind := fault.Of(err); kind == fault.Internal || kind == fault.Corrupt {
 		log := h.errorLogger(r)
 		if stack := panicStack(err); stack != "" {

@@ -15,4 +15,6 @@ const (
 	abandonCheckAfter = 250 * time.Millisecond
 	// autoDrainBytes is the size below which net/http discards an unread body by itself.
 	autoDrainBytes = 256 << 10
+	// messageBytesMax limits the message of an error, which may quote the body. A response has three copies.
+	messageBytesMax = 256 << 10
 )
