@@ -257,7 +257,9 @@ func TestQuery_DoesNotReadNextCollection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newDepot(t, "", "a")
 		c.mustDo("a", "PUT", depot+"/docs?id=item&collection=Items", `{"N":1}`)
-		c.mustDo("a", "PUT", depot+"/docs?id=log&collection=Logs", `{"Text":"text of victim`+strings.Repeat("x", 9000)+`"}`)
+		padding := make([]byte, 20_000) // incompressible, so that the row has its own pages
+		_, _ = rand.NewChaCha8([32]byte{}).Read(padding)
+		c.mustDo("a", "PUT", depot+"/docs?id=log&collection=Logs", `{"Text":"text of victim`+base64.StdEncoding.EncodeToString(padding)+`"}`)
 		c.flip("a", depotFile, "text of victim")
 		c.wantText("a", depot+"/queries?waitForNonStaleResults=true&query=from+Items+where+N=1", `"TotalResults":1`)
 	})
