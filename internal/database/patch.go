@@ -25,6 +25,7 @@ type Patch struct {
 
 	runner       *patch.Runner
 	plan         *patch.Plan      // made in advance, or by the writer if there was no valid plan
+	hasEmptyPlan bool             // see dropEmptyPlan
 	planErr      error            // why planning in advance failed
 	schemaErr    error            // why that plan fails validation
 	memoryBytes  int64            // what plan uses of the command's workspace
@@ -136,6 +137,7 @@ func forEachPatch(cmd Command, fn func(*Patch)) {
 
 // releasePlan releases the plan of a patch that has been committed or rejected.
 func (c *Patch) releasePlan() {
+	c.hasEmptyPlan = false
 	if c.plan != nil {
 		c.plan.Release()
 		c.plan = nil
@@ -148,6 +150,7 @@ func (c *Patch) dropEmptyPlan() {
 		workspace := c.writerBudget.Memory
 		workspace.Rewind(workspace.UsedBytes() - c.memoryBytes)
 		c.plan, c.memoryBytes = nil, 0
+		c.hasEmptyPlan = true
 	}
 }
 
@@ -234,7 +237,7 @@ func (c *Patch) SizeBytes() int {
 	if c.plan != nil {
 		return c.plan.SizeBytes()
 	}
-	if c.runner != nil && c.planErr == nil { // The plan was empty.
+	if c.hasEmptyPlan {
 		return 0
 	}
 	return c.In.SizeBytes()
