@@ -60,7 +60,7 @@ func (s *Server) CheckServing(name string) *replica.NotServingError {
 		return nil
 	}
 	state := r.state(s)
-	if state.Condition == replica.Serving || !r.Refill.IsAfterDamage() && !r.hasServingPeer(s) {
+	if state.Condition == replica.Serving || !r.Refill.IsAfterDamage() && !r.hasServingPeer(s, state.Condition) {
 		return nil
 	}
 	if err := r.Refill.Err(); err != nil && state.Condition == replica.Stuck { // A stuck replica may serve reads.
@@ -70,8 +70,8 @@ func (s *Server) CheckServing(name string) *replica.NotServingError {
 }
 
 // hasServingPeer reports whether another member has recently reported no problem with the database. A node
-// that has just started assumes that of the members that it has not heard from.
-func (r *localReplica) hasServingPeer(s *Server) bool {
+// that has just started on damaged files assumes that of the members that it has not heard from.
+func (r *localReplica) hasServingPeer(s *Server, own replica.Condition) bool {
 	record, peers := r.LatestRecord(), s.cluster.PeerStatuses()
 	return slices.ContainsFunc(record.Topology.Members, func(tag string) bool {
 		if tag == s.NodeTag() {
@@ -79,7 +79,7 @@ func (r *localReplica) hasServingPeer(s *Server) bool {
 		}
 		i := slices.IndexFunc(peers, func(peer cluster.PeerStatus) bool { return peer.Tag == tag })
 		if i < 0 {
-			return s.now().Sub(s.startedAt) <= peerReportAgeMax
+			return own == replica.Damaged && s.now().Sub(s.startedAt) <= peerReportAgeMax
 		}
 		peer := peers[i]
 		if s.now().Sub(peer.At) > peerReportAgeMax {
