@@ -47,6 +47,9 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	if !n.remove(i) {
 		return newCorruptError(no, entryReason)
 	}
+	if i == 0 {
+		return nil // Deletes in key order are about to empty the leaf, so refilling it would be wasted.
+	}
 	return t.afterRemove(n, level)
 }
 

@@ -43,7 +43,7 @@ func (n node) write(off int, e entry) {
 }
 
 // remove removes entry i, and returns false if the page is malformed. In a leaf, i must be the
-// entry's first slot, and its slots become gaps unless they are at the end.
+// entry's first slot, and its slots become gaps unless they are at either end.
 func (n node) remove(i int) bool {
 	if !n.releaseEntry(i) {
 		return false
@@ -52,14 +52,11 @@ func (n node) remove(i int) bool {
 	if !n.isBranch() {
 		end = n.nextEntrySlot(i)
 	}
-	switch {
-	case n.isBranch() || end == n.slotCount():
+	if n.isBranch() || i == 0 || end == n.slotCount() {
 		copy(n[slotOff(i):], n[slotOff(end):lower])
 		page.SetLower(n, lower-slotBytes*(end-i))
-	case i > 0:
+	} else {
 		n.fillSlots(i, end, n.off(i-1))
-	default:
-		n.fillSlots(i, end, n.off(end))
 	}
 	return true
 }

@@ -37,7 +37,7 @@ func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 	switch {
 	case level == 0:
 		return t.collapseRoot(n)
-	case n.count() < n.capacity()/3:
+	case i > 0 && n.count() < n.capacity()/3: // For i == 0, see Tree.removeEntry.
 		return t.rebalance(level)
 	default:
 		return nil

@@ -113,6 +113,19 @@ func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, wantHea
 	return below, above
 }
 
+// searchEndsFirst is like bisect on the whole leaf, but first tries its last and its first key. An
+// index that is ordered by time of change gets most of its inserts and deletes there.
+func (n node) searchEndsFirst(key []byte) (i int, found, ok bool) {
+	count := n.slotCount()
+	if last, ok := n.keyAt(n.off(count - 1)); !ok || bytes.Compare(last, key) < 0 {
+		return count, false, ok
+	}
+	if first, ok := n.keyAt(n.off(0)); !ok || bytes.Equal(first, key) {
+		return 0, ok, ok
+	}
+	return n.bisect(0, count, key)
+}
+
 // bisect is like search, but is a plain binary search that compares full keys in [lo, hi).
 func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 	for lo < hi {

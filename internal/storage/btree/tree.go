@@ -184,7 +184,7 @@ func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool,
 	}
 	var ok bool
 	if no == t.recentLeaves[0] || no == t.recentLeaves[1] {
-		i, found, ok = leaf.bisect(0, leaf.slotCount(), key)
+		i, found, ok = leaf.searchEndsFirst(key)
 	} else {
 		i, found, ok = leaf.search(0, key)
 		t.recentLeaves = [2]page.No{no, t.recentLeaves[0]}
