@@ -174,7 +174,7 @@ func (h *handler) serveParts(r *web.Request, subject string, parts []diagnosis.P
 		return r.JSON(list)
 	}
 	return h.serveArchive(r, subject, func(sink diagnosis.Sink) error {
-		return diagnosis.Collect(r.HTTP.Context(), parts, sink)
+		return h.server.Diagnosis().Collect(r.HTTP.Context(), parts, sink)
 	})
 }
 

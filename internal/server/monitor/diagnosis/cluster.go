@@ -71,7 +71,7 @@ func (s *Service) CollectCluster(ctx context.Context, p ClusterPackage, sink Sin
 			}
 		})
 	}
-	_ = Collect(ctx, p.Parts, inFolder(p.Tag, sink))
+	_ = s.Collect(ctx, p.Parts, inFolder(p.Tag, sink))
 	peers.Wait()
 	return context.Cause(ctx)
 }
@@ -133,7 +133,7 @@ func (s *Service) ServePeer(ctx context.Context, conn *transport.Conn) {
 	if source := s.source.Load(); source != nil {
 		parts = (*source)(request.Databases)
 	}
-	err = Collect(ctx, parts, func(name string, content []byte) error {
+	err = s.Collect(ctx, parts, func(name string, content []byte) error {
 		return conn.Send(fileMessage, slices.Concat([]byte(name), []byte{0}, content))
 	})
 	if err == nil && conn.Send(endMessage, nil) == nil {

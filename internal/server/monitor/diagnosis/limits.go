@@ -58,6 +58,10 @@ const (
 	// partsRunningMax limits the parts of a package that are read at once. After as many timeouts,
 	// the remaining parts are skipped.
 	partsRunningMax = 128
+	// partSlotsMax limits the parts of all packages that have run for less than partSlotTimeMax, so
+	// that concurrent packages leave processor time for other requests.
+	partSlotsMax    = 4
+	partSlotTimeMax = 50 * time.Millisecond
 	// packagedRecordBytesMax limits the records of the ring file in a debug package.
 	packagedRecordBytesMax = 512 << 10
 )

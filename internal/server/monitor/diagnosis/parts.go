@@ -41,7 +41,7 @@ type Sink func(name string, content []byte) error
 
 // Collect reads the parts, and passes each to sink when it is complete. A part that fails or times
 // out yields its error as content. Collect fails only if sink fails or ctx ends.
-func Collect(ctx context.Context, parts []Part, sink Sink) error {
+func (s *Service) Collect(ctx context.Context, parts []Part, sink Sink) error {
 	defer cpulabel.Restore(ctx)
 	ctx, cancel := context.WithCancelCause(cpulabel.Set(ctx, cpulabel.Operation, "", "DebugPackage"))
 	defer cancel(nil)
@@ -51,7 +51,7 @@ func Collect(ctx context.Context, parts []Part, sink Sink) error {
 	for range min(len(parts), partsRunningMax) {
 		workers.Go(func() {
 			for i := next.Add(1) - 1; i < int64(len(parts)) && ctx.Err() == nil; i = next.Add(1) - 1 {
-				_ = write(parts[i].Name, readPart(ctx, parts[i], &timeouts)) // an error cancels ctx
+				_ = write(parts[i].Name, s.readPart(ctx, parts[i], &timeouts)) // an error cancels ctx
 			}
 		})
 	}
@@ -77,8 +77,9 @@ func serialize(sink Sink, cancel context.CancelCauseFunc) Sink {
 }
 
 // readPart returns the content of a part, or its error as content. It counts a timeout in timeouts.
-func readPart(ctx context.Context, part Part, timeouts *atomic.Int64) []byte {
-	if timeouts.Load() >= partsRunningMax {
+func (s *Service) readPart(ctx context.Context, part Part, timeouts *atomic.Int64) []byte {
+	defer s.acquirePartSlot(ctx)()
+	if timeouts.Load() >= partsRunningMax || ctx.Err() != nil {
 		return errorContent("skipped, because too many other files timed out")
 	}
 	ctx, cancel := context.WithTimeout(ctx, partTimeout)
@@ -99,6 +100,22 @@ func readPart(ctx context.Context, part Part, timeouts *atomic.Int64) []byte {
 	case <-ctx.Done():
 		timeouts.Add(1)
 		return errorContent(fmt.Sprintf("no result within %v", partTimeout))
+	}
+}
+
+// acquirePartSlot waits until a part may start or ctx ends. The slot is released early if the part
+// takes long, because such a part is probably blocked, and must not delay the others.
+func (s *Service) acquirePartSlot(ctx context.Context) (release func()) {
+	select {
+	case s.partSlots <- struct{}{}:
+	case <-ctx.Done():
+		return func() {}
+	}
+	timer := time.AfterFunc(partSlotTimeMax, func() { <-s.partSlots })
+	return func() {
+		if timer.Stop() {
+			<-s.partSlots
+		}
 	}
 }
 

@@ -38,12 +38,13 @@ type Service struct {
 	heapNote  atomic.Value // string
 	baseline  atomic.Pointer[heapBaseline]
 	source    atomic.Pointer[PartSource]
+	partSlots chan struct{} // a semaphore; see acquirePartSlot
 }
 
 // New returns a Service. It reads the ring file, and starts no goroutines. If the file exists but
 // cannot be read, the service leaves it untouched.
 func New(opts Options) *Service {
-	s := &Service{opts: opts, ring: newRing(opts.FS, opts.RingPath)}
+	s := &Service{opts: opts, ring: newRing(opts.FS, opts.RingPath), partSlots: make(chan struct{}, partSlotsMax)}
 	s.opts.Events = nil // only this function needs them
 	if opts.RingPath == "" {
 		return s
