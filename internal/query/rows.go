@@ -46,7 +46,9 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 		if r.isSorted && r.filtered == nil {
 			matches, skip = r.sortedMatches(skip), 0
 		}
-		for row, err := range matches {
+		var row Row // escapes, so all matches share it
+		var err error
+		for row, err = range matches {
 			if err != nil {
 				yield(Row{}, err)
 				return

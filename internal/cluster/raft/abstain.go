@@ -5,8 +5,9 @@ import "go.etcd.io/raft/v3/raftpb"
 // abstention keeps a node out of elections while its log may lack entries that it has acknowledged. Its
 // vote could otherwise elect a leader that lacks them too.
 //
-// If all voters are running and still elect nobody, the others are not a majority. The node then votes, so
-// that one with its original files wins if there is any, and later also campaigns.
+// If all voters are running and no leader is elected, the voters that do not abstain are too few. The
+// node then starts to vote, which lets a node with its original files win. If there is still no leader,
+// it also campaigns.
 type abstention struct {
 	isActive     bool
 	reachesAll   bool

@@ -113,6 +113,11 @@ func (q *Query) waitForBuild(ctx context.Context, idx *index.Index) (mustScan bo
 	case progress.Documents >= scanDocumentsMin:
 		wait.Timeout = min(buildWaitMax-idx.Age(), buildWaitMax)
 	}
+	if !progress.IsStopped && progress.Documents >= scanDocumentsMin {
+		// The hints of the query need the profile, which can be built while the index works. They
+		// report any error when they ask for it again.
+		_, _ = q.Source.DB.Indexes().FieldPresence().LatestProfile(ctx, q.Plan.Collection(), q.execution.StartedAt)
+	}
 	if isFresh, err := wait.waitForIndex(ctx, idx); isFresh || err != nil || q.requiresIndex {
 		return false, err
 	}

@@ -70,13 +70,13 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 // called. It polls the kernel's send queue: the queue holds megabytes, so a write can stay blocked
 // for a long time while a slow client is still reading.
 func (w *IdleTimeoutWriter) watchProgress(control *http.ResponseController, conn net.Conn) (stop func()) {
-	lastQueued, _ := sendQueueBytes(conn)
+	lastQueued := -1  // Most writes end before the first poll, and so need no system call for it.
 	var mu sync.Mutex // guards timer, stopped and lastQueued
 	var timer *time.Timer
 	stopped, interval := false, w.Timeout/4
 	mu.Lock()
 	defer mu.Unlock()
-	timer = time.AfterFunc(interval, func() {
+	timer = time.AfterFunc(interval/8, func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if stopped {
