@@ -356,6 +356,7 @@ func (s *Server) Close() error { return s.close() }
 func (s *Server) shutDown() error {
 	s.cancel()
 	s.operations.Close()
+	s.ongoing.Close()
 	s.loops.Wait()
 	s.replicaWork.Wait()
 	err := s.closeAudit()

@@ -101,3 +101,6 @@ func (q queryEmbeddings) Embed(ctx context.Context, identifier string, texts []s
 	}
 	return nil, fault.Errorf(fault.Invalid, "there is no embeddings generation task with the identifier %q", identifier)
 }
+
+// Close closes the connections that queries have opened to models.
+func (s *Service) Close() { s.queryVectors.Close() }

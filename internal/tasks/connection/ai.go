@@ -55,15 +55,17 @@ func (s AISettings) Model() string {
 	return cmp.Or(s.OpenAI, &OpenAISettings{}).Model
 }
 
+const azureHint = "; for Azure OpenAI, use OpenAiSettings with the Endpoint https://RESOURCE.openai.azure.com/openai/v1"
+
 func (s AISettings) validate() error {
 	u, err := url.Parse(s.EmbeddingsURL())
 	switch {
 	case (s.OpenAI == nil) == (s.Ollama == nil):
-		return Invalidf("give either OpenAiSettings or OllamaSettings: this server has no built-in model, and supports no other providers")
+		return Invalidf("give either OpenAiSettings or OllamaSettings: this server has no built-in model, and supports no other providers" + azureHint)
 	case !strings.EqualFold(s.ModelType, textEmbeddings) && s.ModelType != "":
 		return Invalidf("ModelType is %.40q: this server supports only %s", s.ModelType, textEmbeddings)
 	case strings.ContainsAny(s.EmbeddingsURL(), "@?#"):
-		return Invalidf("the URL of the provider has credentials or a query: use ApiKey")
+		return Invalidf("the URL of the provider has credentials or a query: use ApiKey" + azureHint)
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 		return Invalidf("Endpoint or Uri must be a URL such as https://api.openai.com/v1 or http://localhost:11434")
 	case strings.TrimSpace(s.Model()) == "":

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// runesPerToken estimates tokens, because each model has its own tokenizer.
+	// runesPerToken estimates tokens, because each model has its own tokenizer. It holds for English;
+	// see runeWeight.
 	runesPerToken = 4
 	defaultTokens = 512
 	tokensMax     = 1 << 17 // the largest context of embedding models
@@ -62,6 +63,39 @@ func (o Options) newRunesMax() int {
 	return (cmp.Or(o.MaxTokensPerChunk, defaultTokens)-o.OverlapTokens)*runesPerToken - utf8.RuneCountInString(o.prefix())
 }
 
+// runeWeight returns for how many letters of English a character counts. Tokenizers need about two tokens
+// for four digits or Cyrillic letters, one for a Chinese character, and two for an emoji.
+func runeWeight(r rune) int {
+	if '0' <= r && r <= '9' {
+		return 2
+	}
+	return 1 << (utf8.RuneLen(r) - 1)
+}
+
+// weightMax is like newRunesMax in units of runeWeight, less a margin of an eighth for the estimate.
+func (o Options) weightMax() int {
+	weight := o.newRunesMax() - cmp.Or(o.MaxTokensPerChunk, defaultTokens)/8*runesPerToken
+	for _, r := range o.prefix() {
+		weight -= runeWeight(r) - 1
+	}
+	return max(weight, o.newRunesMax()/2, 1)
+}
+
+// Halve splits a chunk in two, each with the context prefix. It returns false if the chunk has less than
+// bytesMin bytes after its prefix.
+func (o Options) Halve(chunk string, bytesMin int) (first, second string, ok bool) {
+	text := strings.TrimPrefix(chunk, o.prefix())
+	if len(text) < bytesMin {
+		return "", "", false
+	}
+	weight := 0
+	for _, r := range text {
+		weight += runeWeight(r)
+	}
+	end := findEnd(text, weight/2, separators[defaultMethod])
+	return o.prefix() + strings.TrimSpace(text[:end]), o.prefix() + strings.TrimSpace(text[end:]), true
+}
+
 // Check returns an error if the options are invalid.
 func (o Options) Check() error {
 	var reason string
@@ -88,7 +122,7 @@ func (o Options) Split(text string) iter.Seq[string] {
 	text = strings.TrimSpace(text)
 	return func(yield func(string) bool) {
 		for start := 0; start < len(text); {
-			end := start + findEnd(text[start:], o.newRunesMax(), separators[o.method()])
+			end := start + findEnd(text[start:], o.weightMax(), separators[o.method()])
 			chunk := text[findOverlap(text[:start], o.OverlapTokens*runesPerToken):end]
 			if strings.TrimSpace(text[start:end]) != "" && !yield(o.prefix()+strings.TrimSpace(chunk)) {
 				return
@@ -100,10 +134,13 @@ func (o Options) Split(text string) iter.Seq[string] {
 
 // findEnd returns the length of the first chunk of text. It ignores separators in the first eighth,
 // which would leave a chunk with little meaning.
-func findEnd(text string, runesMax int, kinds [][]string) int {
+func findEnd(text string, weightMax int, kinds [][]string) int {
 	limit := 0
-	for ; runesMax > 0 && limit < len(text); runesMax-- {
-		_, size := utf8.DecodeRuneInString(text[limit:])
+	for limit < len(text) {
+		r, size := utf8.DecodeRuneInString(text[limit:])
+		if weightMax -= runeWeight(r); weightMax < 0 && limit > 0 {
+			break
+		}
 		limit += size
 	}
 	if limit == len(text) {
@@ -124,11 +161,12 @@ func findEnd(text string, runesMax int, kinds [][]string) int {
 	return limit
 }
 
-// findOverlap returns the offset of the last words of text that fit into runesMax.
-func findOverlap(text string, runesMax int) int {
+// findOverlap returns the offset of the last words of text that fit into weightMax.
+func findOverlap(text string, weightMax int) int {
 	start := len(text)
-	for ; runesMax > 0 && start > 0; runesMax-- {
-		_, size := utf8.DecodeLastRuneInString(text[:start])
+	for weightMax > 0 && start > 0 {
+		r, size := utf8.DecodeLastRuneInString(text[:start])
+		weightMax -= runeWeight(r)
 		start -= size
 	}
 	if start == 0 {

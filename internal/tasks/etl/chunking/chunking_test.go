@@ -21,7 +21,7 @@ func TestSplit_EndsChunksAtTheBestSeparator(t *testing.T) {
 	}
 	f("", 0, 0, " \n ")
 	f("", 3, 0, "one\ntwo three four", "one\ntwo", "three four")
-	f("", 1, 0, "日本語の文章", "日本語の", "文章")
+	f("", 4, 0, "日本語の文章", "日本語の", "文章")
 	f("PlainTextSplitLines", 3, 0, "one\ntwo three", "one", "two three")
 	f("PlainTextSplitParagraphs", 5, 1, "one two\n\nsix\nseven ten", "one two", "two\n\nsix\nseven ten")
 	f("MarkDownSplitParagraphs", 5, 0, "# A\nx\n# B\n\nsome text", "# A\nx\n# B\n\nsome text")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -27,16 +28,16 @@ type destination struct {
 	confirmOwner func(context.Context) error
 	task         etldef.Embeddings
 	quantization embedding.Type
-	// fetched holds the vectors that are not stored yet, by name. Close passes it to the next
-	// destination through leftover, so that a long document makes progress under a rate limit.
-	fetched  map[string][]byte
-	leftover *atomic.Pointer[map[string][]byte]
+	// Close passes the fetcher to the next destination through leftover, so that a long document makes
+	// progress under a rate limit.
+	fetcher  *fetcher
+	leftover *atomic.Pointer[fetcher]
 }
 
 // NewDriver returns the driver for an embeddings task of db. confirmOwner must return an error if this
 // node no longer owns the task. Both may be nil if nothing is loaded.
 func NewDriver(db *database.DB, confirmOwner func(context.Context) error) load.Driver {
-	var leftover atomic.Pointer[map[string][]byte]
+	var leftover atomic.Pointer[fetcher]
 	return func(o load.Options) (load.Destination, error) {
 		p, err := newProvider(o.Connection, o.Node)
 		if err != nil {
@@ -49,19 +50,16 @@ func NewDriver(db *database.DB, confirmOwner func(context.Context) error) load.D
 			confirmOwner: confirmOwner,
 			task:         o.Definition.Embeddings,
 			quantization: max(quantization, embedding.Single),
-			fetched:      *cmp.Or(leftover.Swap(nil), &map[string][]byte{}),
+			fetcher:      cmp.Or(leftover.Swap(nil), newFetcher()),
 			leftover:     &leftover,
 		}, nil
 	}
 }
 
 func (d *destination) Close() {
-	d.leftover.Store(&d.fetched)
+	d.leftover.Store(d.fetcher)
 	d.provider.Close()
 }
-
-// probeText is a text that every working model accepts.
-const probeText = "test"
 
 func (d *destination) Check(ctx context.Context) load.Report {
 	vectors, err := d.embed(ctx, []string{probeText})
@@ -104,8 +102,12 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoi
 		group = append(group, u)
 		missing += n
 	}
-	if err := d.loadGroup(ctx, group, &refused); err != nil || refused.Err == nil {
+	if err := d.loadGroup(ctx, group, &refused); err != nil {
 		return err
+	}
+	clear(d.fetcher.refused) // A retry of a dead letter asks the model again.
+	if refused.Err == nil {
+		return nil
 	}
 	return &refused
 }
@@ -156,59 +158,52 @@ func (d *destination) loadGroup(ctx context.Context, group []update, refused *lo
 	}
 	for _, u := range group {
 		for _, c := range u.chunks {
-			delete(d.fetched, c.name)
+			delete(d.fetcher.vectors, c.name)
 		}
 	}
 	return nil
 }
 
-// fetch requests the vectors that are neither stored nor fetched.
+// fetch requests the vectors that are neither stored nor fetched. It replaces each chunk that the model
+// refuses with its halves, and returns a *load.RefusedError if that is not possible.
 func (d *destination) fetch(ctx context.Context, group []update) error {
-	if len(d.fetched) > 2*documentChunksMax { // their documents have changed since a failure
-		clear(d.fetched)
+	if len(d.fetcher.vectors) > 2*documentChunksMax { // their documents have changed since a failure
+		clear(d.fetcher.vectors)
 	}
-	var texts []string
-	for _, u := range group {
-		for _, c := range u.missingChunks() {
-			if d.fetched[c.name] == nil {
-				texts = append(texts, c.text)
+	for {
+		var chunks []chunk
+		for _, u := range group {
+			if err := d.splitRefused(u.document); err != nil {
+				return err
 			}
+			chunks = append(chunks, u.missingChunks()...)
 		}
-	}
-	slices.Sort(texts)
-	for texts = slices.Compact(texts); len(texts) > 0; {
-		n := 0
-		for size := 0; n < min(len(texts), requestChunksMax) && size < requestBytesMax; n++ {
-			size += len(texts[n])
+		if chunks = slices.DeleteFunc(chunks, func(c chunk) bool { return d.fetcher.vectors[c.name] != nil }); len(chunks) == 0 {
+			return nil
 		}
-		if err := d.fetchTexts(ctx, texts[:n]); err != nil {
+		slices.SortFunc(chunks, func(a, b chunk) int { return strings.Compare(a.text, b.text) })
+		chunks = slices.CompactFunc(chunks, func(a, b chunk) bool { return a.name == b.name })
+		if err := d.fetcher.fetch(ctx, d.provider, d.quantization, chunks); err != nil {
 			return err
 		}
-		texts = texts[n:]
 	}
-	return nil
 }
 
-// fetchTexts returns a *load.RefusedError only if the provider rejects a single text, and accepts
-// another. Providers use the same statuses for too many texts, and for an invalid model.
-func (d *destination) fetchTexts(ctx context.Context, texts []string) error {
-	vectors, err := d.embed(ctx, texts)
-	for i, v := range vectors {
-		d.fetched[d.vectorName(d.quantization, texts[i])] = v.Convert(d.quantization).Data
-	}
-	if !errors.As(err, new(*load.RefusedError)) {
-		return err
-	}
-	if len(texts) > 1 {
-		if err := d.fetchTexts(ctx, texts[:len(texts)/2]); err != nil {
-			return err
+func (d *destination) splitRefused(doc *document) error {
+	for i := 0; i < len(doc.chunks); {
+		c := doc.chunks[i]
+		reason := d.fetcher.refused[c.name]
+		if reason == nil {
+			i++
+			continue
 		}
-		return d.fetchTexts(ctx, texts[len(texts)/2:])
+		first, second, ok := c.options.Halve(c.text, splitBytesMin)
+		if !ok || len(doc.chunks) >= documentChunksMax {
+			return &load.RefusedError{Err: errors.New(reason.Error())}
+		}
+		doc.chunks = slices.Replace(doc.chunks, i, i+1, d.newChunk(c.path, first, c.options), d.newChunk(c.path, second, c.options))
 	}
-	if _, probeErr := d.embed(ctx, []string{probeText}); probeErr != nil {
-		return fault.Errorf(fault.Unavailable, "%v", probeErr)
-	}
-	return err
+	return nil
 }
 
 // store writes the documents, unless another owner of the task has changed them meanwhile.
@@ -252,7 +247,7 @@ func (d *destination) newWrite(u update) (database.Command, error) {
 	for _, c := range u.chunks {
 		a, ok := u.stored[c.name]
 		if !ok {
-			data := d.fetched[c.name]
+			data := d.fetcher.vectors[c.name]
 			a = bundle.Attachment{Name: c.name, ContentType: "application/octet-stream", Hash: sha256.Sum256(data), Length: int64(len(data))}
 			contents[a.Hash] = bundle.Content{Rest: data, Hash: a.Hash, Length: a.Length}
 		}

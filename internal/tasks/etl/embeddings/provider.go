@@ -32,8 +32,10 @@ func newProvider(c connection.String, node connection.Node) (*provider, error) {
 		return nil, connection.Invalidf("%s is reached without TLS, and the database is encrypted: "+
 			"use https, or set AllowEtlOnNonEncryptedChannel", c.EmbeddingsURL())
 	}
+	transport := node.Policy.Transport(&tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12})
+	transport.MaxIdleConnsPerHost = idleConnectionsMax
 	return &provider{c, &http.Client{
-		Transport:     node.Policy.Transport(&tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12}),
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
@@ -72,7 +74,7 @@ func (p *provider) embed(ctx context.Context, chunks []string) ([]embedding.Vect
 	}
 	body, _ := jsondoc.Parse(text) // a proxy's error page is not JSON, and has no vectors
 	if response.StatusCode != http.StatusOK {
-		return nil, p.classifyFailure(response, body.Root())
+		return nil, p.classifyFailure(response, failureReason(body.Root(), text))
 	}
 	vectors, err := p.parseVectors(body.Root(), len(chunks))
 	if err != nil {
@@ -108,12 +110,18 @@ func (p *provider) newRequest(ctx context.Context, chunks []string) (*http.Reque
 	return request, nil
 }
 
-func (p *provider) classifyFailure(response *http.Response, body jsondoc.Value) error {
-	message, _ := body.Field("error")
-	if inner, ok := message.Field("message"); ok {
-		message = inner
+// failureReason returns the message in the body of an error response, or else all of its text.
+func failureReason(body jsondoc.Value, text []byte) string {
+	for _, path := range []string{"error.message", "error", "message"} {
+		if message, _ := body.Path(path); message.Str() != "" {
+			return message.Str()
+		}
 	}
-	text := fmt.Sprintf("%s responded with status %d: %.500s", p.EmbeddingsURL(), response.StatusCode, p.RedactText(message.Str()))
+	return strings.ToValidUTF8(string(bytes.TrimSpace(text)), "")
+}
+
+func (p *provider) classifyFailure(response *http.Response, reason string) error {
+	text := fmt.Sprintf("%s responded with status %d: %.500s", p.EmbeddingsURL(), response.StatusCode, p.RedactText(reason))
 	err := fault.Errorf(fault.Unavailable, "%s", strings.TrimSuffix(text, ": "))
 	switch response.StatusCode {
 	case http.StatusTooManyRequests:

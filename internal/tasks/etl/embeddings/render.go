@@ -26,6 +26,11 @@ type document struct {
 type chunk struct {
 	path, text string
 	name       string // of the attachment that holds the vector
+	options    *chunking.Options
+}
+
+func (d *destination) newChunk(path, text string, options *chunking.Options) chunk {
+	return chunk{path: path, text: text, name: d.vectorName(d.quantization, text), options: options}
 }
 
 type rendered []document
@@ -121,7 +126,7 @@ func (d *destination) addText(doc *document, path string, value jsondoc.Value, o
 		if len(doc.chunks) == documentChunksMax {
 			return fmt.Errorf("the document has more than %d chunks: raise MaxTokensPerChunk, or split the document", documentChunksMax)
 		}
-		doc.chunks = append(doc.chunks, chunk{path: path, text: text, name: d.vectorName(d.quantization, text)})
+		doc.chunks = append(doc.chunks, d.newChunk(path, text, &options))
 	}
 	return nil
 }
