@@ -86,6 +86,7 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 	}
 	item.Doc, item.Skipped, item.Attachments = d.Doc, d.Doc == nil, d.Attachments
 	item.ForeignID, item.LocalID = d.ID != "", d.ID != "" && !d.GloballyUniqueID
+	item.IsMongoKey = d.IsMongoKey
 	return nil
 }
 

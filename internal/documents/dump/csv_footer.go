@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
@@ -53,6 +54,9 @@ func (d *csvDecoder) isTotalsRow(candidate *row, above []byte) bool {
 	parseNumber := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {
 			return 0, false
+		}
+		if length, ok := ticks.Parse(r.cells[i]); ok {
+			return float64(length) / ticks.PerSecond, true
 		}
 		c := d.columns[i]
 		decimal := cmp.Or(d.knownDecimal(c.sampleKinds), '.')

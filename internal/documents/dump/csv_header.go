@@ -64,6 +64,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
 	}
 	headers := make([]string, d.layout.width)
+	copy(headers, d.layout.declaredNames)
 	d.layout.formulasEscaped = d.text.encoding.hasBOM
 	if d.layout.headerLine == 0 {
 		d.layout.headerLine, d.layout.quotedHeader = at.Line, !d.isSheet && !slices.Contains(d.row.quoted, false)

@@ -31,6 +31,9 @@ type tableLayout struct {
 	// dateOrder is cell.DayFirst or cell.MonthFirst, or 0 if the order is unknown.
 	dateOrder  cell.Kinds
 	totalsLine int64 // line of a skipped row of totals, or 0
+
+	declaresTotals bool     // the rows are those of a table in a workbook, whose row of totals has been removed
+	declaredNames  []string // the columns of a table without a header row
 }
 
 // rowShape summarizes one of the first rows of a file, for layout detection.

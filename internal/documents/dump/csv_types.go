@@ -48,7 +48,7 @@ func (d *csvDecoder) findTypes() error {
 		if heldRow != nil {
 			d.sampleRow(heldRow)
 		}
-		if heldRow = nil; reachesEOF && !layout.exact && r.hasTotalsLabel() {
+		if heldRow = nil; reachesEOF && !layout.exact && !layout.declaresTotals && r.hasTotalsLabel() {
 			heldRow = r.clone()
 		} else {
 			d.sampleRow(r)

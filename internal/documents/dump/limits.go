@@ -82,3 +82,10 @@ const (
 	blockBytes = 512 << 10
 	blocksMax  = 4
 )
+
+const (
+	// tableSampleCells is the number of cells that decide whether a table is the main content of its sheet.
+	tableSampleCells = 20_000
+	// titleCellsMax is the number of cells above a table that are skipped without a warning.
+	titleCellsMax = 8
+)

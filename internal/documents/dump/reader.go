@@ -22,8 +22,9 @@ type Item struct {
 
 	// The remaining fields apply to files from other databases.
 
-	ForeignID bool // the ID in Doc's metadata was derived from another database's key
-	LocalID   bool // that key, such as 1, is unique only within its table or collection
+	ForeignID  bool // the ID in Doc's metadata was derived from another database's key
+	LocalID    bool // that key, such as 1, is unique only within its table or collection
+	IsMongoKey bool // that key is an _id, which other collections may have too even if it is an ObjectId
 	// for an attachment chunk: documents refer to the content by Hash, but Hash is not its SHA-256
 	ForeignHash bool
 	// Skipped is true if the item must not be imported, such as a deleted CouchDB document. The

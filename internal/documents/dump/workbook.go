@@ -23,11 +23,20 @@ const sheetNewline = "\xFF"
 // sheetReader renders one sheet of a workbook as CSV, so that a csvDecoder finds its header and
 // applies the column options. Exactly the text cells are quoted, which preserves each cell's type.
 type sheetReader struct {
-	name     string
-	allNames []string // the sheets that the user can choose from
-	rows     *xlsx.Rows
-	log      *foreign.Log
-	pending  bytes.Buffer
+	name              string
+	allNames          []string // the sheets that the user can choose from
+	rows              *xlsx.Rows
+	log               *foreign.Log
+	pending           bytes.Buffer
+	table             *xlsx.Table // the part of the sheet to read; nil means all
+	reportsOtherCells bool        // the user has not named the table
+	extendsTable      bool        // see extendTable
+	cellsAbove        int         // counts the cells above the table
+	columnNames       []string    // of a table without a header row
+	// sumRow is the number of the row at the start of pending, while that adds up the cells above it and
+	// may be the last one. Otherwise it is 0.
+	sumRow    int
+	hadSumRow bool
 
 	nullMarker string // an error cell with this text is not an omission
 }
@@ -61,15 +70,18 @@ func (r *Reader) initWorkbook() error {
 		return &FormatError{Msg: "the ZIP archive cannot be read as an Excel workbook: " + err.Error(), Hint: hintSaveAsCSV}
 	}
 	r.sheet = &sheetReader{log: &r.log, nullMarker: r.opts.Null}
-	if err := r.sheet.selectSheet(book, r.opts.Sheet); err != nil {
+	if err := r.sheet.selectSheet(book, r.opts.Sheet, r.opts.HeaderLine); err != nil {
 		return err
 	}
+	r.sheet.applyTable(&r.opts)
 	r.text = newWindow(r.sheet, r.opts.Memory)
 	r.text.encoding.name = utf8Name
 	r.opts.Delimiter = ','
 	r.report.Origin = r.opts.Origin
 	r.csv = newCSVDecoder(r.text, &r.opts)
 	r.csv.isSheet = true
+	r.csv.layout.declaresTotals = r.sheet.table != nil && r.sheet.table.HasTotals
+	r.csv.layout.declaredNames = r.sheet.columnNames
 	r.decoder, r.converter = r.csv, r.csvConverter()
 	return r.checkOptionsForFormat()
 }
@@ -95,9 +107,9 @@ func (r *Reader) openWorkbook() (*xlsx.Workbook, error) {
 	return xlsx.OpenAt(r.workbookFile, r.workbookFile.Size(), r.opts.Memory.AdjustBuffers)
 }
 
-// selectSheet opens the named sheet. Without a name, it opens the first visible sheet that has
-// data, and warns about the others.
-func (s *sheetReader) selectSheet(book *xlsx.Workbook, name string) error {
+// selectSheet opens the named sheet or table. Without a name, it opens the first visible sheet that has
+// data, and warns about the others. A headerLine other than 0 overrides the tables of a sheet.
+func (s *sheetReader) selectSheet(book *xlsx.Workbook, name string, headerLine int) error {
 	if len(book.Sheets) == 0 {
 		return &FormatError{Msg: "the workbook is empty"}
 	}
@@ -110,6 +122,11 @@ func (s *sheetReader) selectSheet(book *xlsx.Workbook, name string) error {
 	}
 	if name != "" {
 		selected = slices.IndexFunc(s.allNames, func(other string) bool { return strings.EqualFold(other, name) })
+	}
+	if selected < 0 {
+		selected, s.table = findTable(book, name)
+	} else if headerLine == 0 {
+		s.selectMainTable(book, book.Sheets[selected])
 	}
 	if selected < 0 {
 		return &OptionError{Option: "Sheet", Msg: fmt.Sprintf("%s is not among the sheets with data: %s", quote(name), quoteNames(s.allNames))}
@@ -145,23 +162,42 @@ var (
 )
 
 func (s *sheetReader) Read(p []byte) (int, error) {
-	if s.pending.Len() > 0 {
-		return s.pending.Read(p)
+	for s.pending.Len() == 0 || s.sumRow != 0 {
+		if err := s.readRow(); err != nil {
+			return 0, err
+		}
 	}
+	return s.pending.Read(p)
+}
+
+// readRow appends the next row to s.pending.
+func (s *sheetReader) readRow() error {
 	previous := s.rows.Number
 	err := s.rows.Next()
 	if s.rows.Merged {
 		s.log.Add(mergedCellsFinding)
 	}
 	if errors.Is(err, io.EOF) {
-		return 0, io.EOF
+		if s.sumRow != 0 {
+			s.logTotals(s.sumRow)
+		}
+		return io.EOF
 	}
 	if err != nil {
-		return 0, &FormatError{Msg: fmt.Sprintf("sheet %s cannot be read at row %d: %v", quote(s.name), s.rows.Number, err), Hint: hintSaveAsCSV}
+		return &FormatError{Msg: fmt.Sprintf("sheet %s cannot be read at row %d: %v", quote(s.name), s.rows.Number, err), Hint: hintSaveAsCSV}
+	}
+	switch {
+	case s.table != nil:
+		s.clipToTable()
+	case s.rows.HasSum && !s.hadSumRow: // Further ones are subtotals or a series, and are left to the user.
+		s.sumRow = s.rows.Number
+		s.hadSumRow = true
+	case len(s.rows.Cells) > 0:
+		s.sumRow = 0
 	}
 	s.pending.WriteString(strings.Repeat("\n", s.rows.Number-previous-1))
 	s.renderRow()
-	return s.pending.Read(p)
+	return nil
 }
 
 var sheetEscaper = strings.NewReplacer(`"`, `""`, "\n", sheetNewline)

@@ -31,6 +31,11 @@ type batch struct {
 // exchange (a compare-exchange write), clusterOp and problem is set; none is set if there is
 // nothing to do.
 type entry struct {
+	// fallbackID is the ID for a document from MongoDB if another collection has its key. hasSharedKey is
+	// set if that is the case.
+	fallbackID   string
+	hasSharedKey bool
+
 	kind dump.Kind
 	// position is the item's place in the file, for problem reports.
 	position dump.Position

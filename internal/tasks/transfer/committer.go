@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
@@ -215,6 +216,9 @@ func (c *committer) writeOne(ctx context.Context, e *entry) error {
 		return nil
 	case e.command != nil:
 		err = c.writeCommands(ctx, []*entry{e})
+		if errors.As(err, new(*docstore.CollectionMismatchError)) && e.useFallbackID() {
+			err = c.writeCommands(ctx, []*entry{e})
+		}
 	case e.compareExchange != nil:
 		err = c.writeCompareExchange(ctx, []*entry{e})
 	case e.clusterOp != nil && !c.importer.options.DryRun:

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"math"
@@ -17,7 +18,7 @@ type seenID struct{ spelling, content uint32 }
 // record remembers the ID of e, and sets e.isDuplicate and e.overwrites. It reports whether the ID
 // occurred earlier in a different case.
 func (a *idAssigner) record(e *entry, doc jsondoc.Doc) (otherCase bool) {
-	key := idKey(e.id)
+	key := idKey(cmp.Or(e.fallbackID, e.id))
 	current := seenID{uint32(xxh3.HashString(e.id) & math.MaxUint32), uint32(xxh3.Hash(doc.Text()) & math.MaxUint32)}
 	if earlier, seen := a.seen[key]; seen {
 		e.isDuplicate = true

@@ -57,14 +57,14 @@ func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 	check(`{"_id":1}`, mongoOptions("Orders"), "1 became orders/1")
 	check(`{"_id":1}`, mongoOptions(""), "have no prefix")
 	check(`{"_id":{"$oid":"`+oid+`"}}`, mongoOptions("Users"), "<nil>")
-	check(`{"_id":{"$oid":"`+oid+`"}}`, mongoOptions("Profiles"), "collection Users already has this ID")
+	check(`{"_id":{"$oid":"`+oid+`"}}`, mongoOptions("Profiles"), "references to them need it too")
 	check(`{"_id":"aB"}`+"\n"+`{"_id":"Ab"}`, mongoOptions("Users"), `IDs are case-insensitive, and "users/aB" already exists`)
 	check(`{"_id":{"$oid":"`+oid+`"},"sku":"x"}`, transfer.ImportOptions{IDProperty: "sku"}, "<nil>")
 	got := map[string]bool{}
 	for id, text := range documentsByID(t, db) {
 		got[id] = strings.Contains(text, `"_id"`)
 	}
-	if diff := cmp.Diff(got, map[string]bool{"users/1": true, "orders/1": true, "1": true, oid: false, "users/aB": true, "x": true}); diff != "" {
+	if diff := cmp.Diff(got, map[string]bool{"users/1": true, "orders/1": true, "1": true, oid: false, "profiles/" + oid: false, "users/aB": true, "x": true}); diff != "" {
 		t.Errorf("document IDs, and whether each keeps its _id field (-got +want)\n%s", diff)
 	}
 	check(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)

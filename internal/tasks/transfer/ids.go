@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
@@ -48,6 +49,9 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		if doc, err = jsondoc.Set(doc, []string{"@metadata", "@collection"}, jsondoc.AppendString(nil, collection)); err != nil {
 			return nil, err
 		}
+	}
+	if item.IsMongoKey && opts.IDProperty == "" && collection != "" {
+		e.fallbackID = opts.IDPrefix + strings.ToLower(collection) + "/" + e.id
 	}
 	switch {
 	case opts.IDProperty != "" && (e.id == "" || item.ForeignID):
@@ -141,4 +145,15 @@ func appendBase32(dst []byte, bits uint64, chars int) []byte {
 // uncompressedName returns a file name without its compression extension.
 func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
+}
+
+// useFallbackID moves a document to its fallbackID, and reports whether that is another ID.
+func (e *entry) useFallbackID() bool {
+	restore, ok := e.command.(*database.Restore)
+	if !ok || e.fallbackID == "" || e.fallbackID == e.id {
+		return false
+	}
+	e.id, e.hasSharedKey = e.fallbackID, true
+	restore.In.Put.ID = e.id
+	return true
 }

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -28,6 +29,9 @@ type outcomeCounter struct {
 	// overwritten counts the duplicates that differ from the document that they replaced.
 	overwritten      int64
 	firstOverwritten string
+	// sharedKeys counts the documents that have their entry.fallbackID.
+	sharedKeys     int64
+	firstSharedKey string
 }
 
 const overwrittenPrefix = "documents replaced by a later, different one with the same ID"
@@ -47,6 +51,10 @@ func (o *outcomeCounter) omissions() []string {
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {
 	if e.noCollection {
 		o.noCollection++
+	}
+	if e.hasSharedKey {
+		o.sharedKeys++
+		o.firstSharedKey = cmp.Or(o.firstSharedKey, e.id)
 	}
 	if e.overwrites {
 		if o.overwritten++; o.overwritten == 1 {
@@ -83,6 +91,10 @@ func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
 		list = append(list, fmt.Sprintf("IDs occur more than once in the file, and only the last document with "+
 			"each is kept (repeats: %d, the first is %s): check the ID field",
 			o.DuplicateCount, o.firstDuplicate))
+	}
+	if o.sharedKeys > 0 {
+		list = append(list, fmt.Sprintf("documents whose _id is also in another collection got the name of their own as a "+
+			"prefix (%d, the first is %q): references to them need it too", o.sharedKeys, o.firstSharedKey))
 	}
 	if o.replacedInOtherCollection > 0 {
 		list = append(list, fmt.Sprintf("documents replace those of another collection that have the same ID "+

@@ -20,6 +20,7 @@ type Document struct {
 	// GloballyUniqueID reports that the ID is unique beyond its table or collection, as an ObjectId
 	// is.
 	GloballyUniqueID bool
+	IsMongoKey       bool // ID is from the _id of MongoDB
 	Attachments      []Attachment
 }
 

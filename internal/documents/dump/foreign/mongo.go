@@ -26,6 +26,7 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 		if d.ID, d.GloballyUniqueID = c.mongoID(c.text[valueStart:]); d.ID == "" {
 			return invalidf("_id is %s, which cannot be converted to an ID", value.Raw())
 		}
+		d.IsMongoKey = true
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// An _id that is an ObjectId or UUID is removed from the document, unless the document has
 		// @metadata, whose own @id would take precedence. Other keys are kept, because the ID does

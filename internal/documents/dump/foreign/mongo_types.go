@@ -1,8 +1,12 @@
 package foreign
 
 import (
+	"bytes"
 	"encoding/base64"
+	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -118,8 +122,8 @@ func (c *Converter) appendTime(at time.Time) bool {
 }
 
 // appendBinary appends a BSON binary value, given as Base64 data and a hexadecimal subtype, and
-// reports whether both are valid. Subtype 4 is a UUID, and becomes its usual text. All other values
-// remain Base64.
+// reports whether both are valid. Subtype 4 is a UUID, and becomes its usual text, and subtype 9 is a
+// vector. All other values remain Base64.
 func (c *Converter) appendBinary(data, subtype string) bool {
 	subtypeNumber, err := strconv.ParseUint(subtype, 16, 8)
 	if err != nil {
@@ -131,10 +135,40 @@ func (c *Converter) appendBinary(data, subtype string) bool {
 	switch b := c.scratch; {
 	case subtypeNumber == 4 && len(b) == 16:
 		return c.appendString(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuidsConverted)
+	case subtypeNumber == 9 && len(b) >= 2 && c.appendVector(b[0], b[2:]):
+		return true
 	case subtypeNumber == 3:
 		return c.appendString(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
 	case subtypeNumber != 0:
 		return c.appendString(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", subtypeNumber))
 	}
 	return c.appendString(data, "binary values converted to Base64 strings")
+}
+
+// appendVector appends the elements of a BSON vector in a form that vector search takes. It appends
+// nothing and returns false for an unknown type or invalid data.
+func (c *Converter) appendVector(elementType byte, data []byte) bool {
+	const typeInt8, typeBit, typeFloat32 = 0x03, 0x10, 0x27
+	text := append(c.text, '[') //nolint:gocritic // c.text changes only if all elements are valid.
+	switch {
+	case elementType == typeBit:
+		return c.appendString(base64.StdEncoding.EncodeToString(data), "bit vectors converted to Base64 strings for embedding.i1()")
+	case elementType == typeInt8:
+		for _, b := range data {
+			text = append(strconv.AppendInt(text, int64(int8(b)), 10), ',')
+		}
+	case elementType == typeFloat32 && len(data)%4 == 0:
+		for b := range slices.Chunk(data, 4) {
+			f := float64(math.Float32frombits(binary.LittleEndian.Uint32(b)))
+			if math.IsNaN(f) || math.IsInf(f, 0) {
+				return false
+			}
+			text = append(strconv.AppendFloat(text, f, 'g', -1, 32), ',')
+		}
+	default:
+		return false
+	}
+	c.text = append(bytes.TrimSuffix(text, []byte(",")), ']')
+	c.Log.Count(Finding{What: "vectors converted to arrays of numbers"})
+	return true
 }

@@ -23,3 +23,10 @@ const (
 	// blockBytes is the unit in which a blockBuffer grows.
 	blockBytes = 64 << 10
 )
+
+const (
+	// tablesMax limits the tables of a sheet that can be selected, and tablePartBytesMax the declaration
+	// of one, which takes about 150 bytes for each column.
+	tablesMax         = 64
+	tablePartBytesMax = 512 << 10
+)

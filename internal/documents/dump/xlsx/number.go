@@ -161,3 +161,20 @@ func formatDuration(millis int64) string {
 	}
 	return text
 }
+
+// isoDuration matches a duration such as PT26H30M, which the strict format uses instead of a number of days.
+var isoDuration = regexp.MustCompile(`^(-?)P(?:(\d{1,6})D)?(?:T(?:(\d{1,8})H)?(?:(\d{1,9})M)?(?:(\d{1,9}(?:\.\d+)?)S)?)?$`)
+
+// durationCell converts an ISO 8601 duration. Anything else is kept as text.
+func durationCell(value string) Cell {
+	m := isoDuration.FindStringSubmatch(value)
+	if m == nil {
+		return Cell{Text, value}
+	}
+	millis := 0.0
+	for i, unit := range []float64{dayMillis, dayMillis / 24, 60_000, 1000} {
+		n, _ := strconv.ParseFloat(m[2+i], 64) // It is 0 for a missing part.
+		millis += n * unit
+	}
+	return Cell{Date, m[1] + formatDuration(int64(math.Round(millis)))}
+}

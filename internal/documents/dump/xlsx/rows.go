@@ -33,10 +33,15 @@ type Cell struct {
 type Rows struct {
 	Number int    // the current row's number, from 1
 	Cells  []Cell // the current row from column A to its last cell with content; Next reuses it
-	Merged bool   // the sheet has merged cells; known once Next has returned io.EOF
+	// HasSum reports whether a formula of the current row adds up the cells above it, and all its
+	// numbers come from formulas.
+	HasSum bool
+	Merged bool // the sheet has merged cells; known once Next has returned io.EOF
 
 	workbook *Workbook
 	part     *part
+
+	firstNumberRow, lastNumberRow int // the rows so far that have a number without a formula
 }
 
 // Rows returns an iterator that is positioned before the first row of sheet.
@@ -73,7 +78,8 @@ func (r *Rows) readRow() error {
 		return errors.New("the next row has an invalid number")
 	}
 	r.Number = number
-	r.Cells = r.Cells[:0]
+	hasNumber := p.attr("r") != ""
+	r.Cells, r.HasSum = r.Cells[:0], false
 	column, size := 0, 0
 	for depth := p.depth; p.next(depth); {
 		if p.name() != "c" {
@@ -83,7 +89,10 @@ func (r *Rows) readRow() error {
 		if column > columnsMax {
 			return fmt.Errorf("the row has more than %d columns", columnsMax)
 		}
-		cell, err := r.readCell()
+		if declared := rowNumber(p.attr("r")); !hasNumber && declared > r.Number && declared <= rowsMax {
+			r.Number = declared
+		}
+		cell, err := r.readCell(column)
 		if err != nil {
 			return err
 		}
@@ -96,10 +105,11 @@ func (r *Rows) readRow() error {
 			r.Cells[column-1] = cell
 		}
 	}
+	r.HasSum = r.HasSum && r.lastNumberRow < r.Number
 	return p.err
 }
 
-func (r *Rows) readCell() (Cell, error) {
+func (r *Rows) readCell(column int) (Cell, error) {
 	p := r.part
 	typ := p.attr("t")
 	style, _ := strconv.Atoi(p.attr("s")) // The default is 0.
@@ -112,6 +122,7 @@ func (r *Rows) readCell() (Cell, error) {
 			value = p.richText()
 		case "f":
 			hasFormula = true
+			r.HasSum = r.HasSum || r.sumsCellsAbove(p.appendText(nil), column)
 		}
 	}
 	switch {
@@ -130,13 +141,19 @@ func (r *Rows) readCell() (Cell, error) {
 		return Cell{Error, value}, nil
 	case typ == "d" && strings.Trim(value, "0123456789-+:.TZ") == "":
 		return Cell{Date, value}, nil
+	case typ == "d":
+		return durationCell(value), nil
 	}
-	return r.workbook.numericCell(value, style), nil
+	cell := r.workbook.numericCell(value, style)
+	if cell.Type == Number && !hasFormula {
+		r.firstNumberRow, r.lastNumberRow = cmp.Or(r.firstNumberRow, r.Number), r.Number
+	}
+	return cell, nil
 }
 
 // columnNumber returns the column of a reference such as AB12, from 1, or 0 if it names none.
 func columnNumber(reference string) (n int) {
-	for _, c := range reference {
+	for _, c := range strings.ToUpper(strings.TrimPrefix(reference, "$")) {
 		if c < 'A' || c > 'Z' || n > columnsMax {
 			break
 		}

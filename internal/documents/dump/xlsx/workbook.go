@@ -107,7 +107,10 @@ func (w *Workbook) load() error {
 }
 
 // relationships holds the names of the parts to which one part refers.
-type relationships struct{ byID, byType map[string]string }
+type relationships struct {
+	byID, byType map[string]string
+	tables       []string
+}
 
 // loadRelationships returns the relationships of a part, or of the archive if name is empty.
 func (w *Workbook) loadRelationships(name string) (relationships, error) {
@@ -121,6 +124,9 @@ func (w *Workbook) loadRelationships(name string) (relationships, error) {
 		}
 		related.byID[p.attr("Id")] = target
 		related.byType[path.Base(p.attr("Type"))] = target
+		if path.Base(p.attr("Type")) == "table" {
+			related.tables = append(related.tables, target)
+		}
 	}
 	return related, p.err
 }

@@ -113,3 +113,10 @@ func FuzzParseFormat(f *testing.F) {
 	f.Add(`[$€-407][>1][Red]d\.m "x" [h]:ss.0 AM/PM;_(* #,##0.0E+0 ?/8;General;@`)
 	f.Fuzz(func(_ *testing.T, code string) { parseFormat(code) })
 }
+
+func TestRows_ReadsLowercaseReferencesAndISODurations(t *testing.T) {
+	got, err := readCells(t, `<c r="b1" t="d"><v>PT26H30M0.5S</v></c>`, "General", "")
+	if want := []Cell{{}, {Date, "1.02:30:00.5000000"}}; err != nil || !cmp.Equal(got, want) {
+		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}
