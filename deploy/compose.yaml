@@ -16,6 +16,9 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 60s
   tmpfs: [/tmp]
+  mem_limit: ${ROOKERY_MEMORY:-2g} # Each node sizes its caches by this limit.
+  ulimits:
+    memlock: -1 # Encrypted databases lock their decrypted pages in memory.
   depends_on:
     secret:
       condition: service_completed_successfully

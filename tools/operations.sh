@@ -29,7 +29,7 @@ if [ ! -x "$dir/conda/bin/helm" ]; then
 		kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd docker-compose >/dev/null
 fi
 for program in /usr/sbin/zabbix_server /usr/lib/postgresql/*/bin/{initdb,postgres} \
-	"$dir"/conda/bin/{helm,kube-apiserver,kubectl,etcd,docker-compose}; do
+	"$dir"/conda/bin/{helm,kube-apiserver,kube-controller-manager,kubectl,etcd,docker-compose}; do
 	ln -sf "$program" "$dir"
 done
 

@@ -12,7 +12,7 @@ groups:
           summary: Prometheus cannot scrape a Rookery node.
           description: The node is stopped or unreachable, or refuses the token. See the error of the target in Prometheus.
       - alert: RookeryAbsent
-        expr: absent(up{job=~".*rookery.*"})
+        expr: absent(up{job=~".*rookery.*"}) and absent(rookery_build_info)
         for: 1m
         labels:
           severity: critical
@@ -217,7 +217,7 @@ groups:
       - alert: RookeryMemoryLockFailed
         expr: rookery_alert_active{alert="MemoryLockFailed",severity!="hint"}
         annotations:
-          summary: "Decrypted pages could not be locked in memory."
+          summary: "Decrypted pages could not be locked in memory, and the process can swap."
           description: "The limit of locked memory is too low, so the pages may be swapped to disk. Raise the limit (`ulimit -l`, or `LimitMEMLOCK` with systemd) and restart the node."
       - alert: RookeryUnsafeSetting
         expr: rookery_alert_active{alert="UnsafeSetting",severity!="hint"}

@@ -955,7 +955,7 @@ zabbix_export:
               name: RookeryMemoryLockFailed
               expression: 'last(/Rookery/rookery.alerts[MemoryLockFailed])>0'
               priority: WARNING
-              description: "Decrypted pages could not be locked in memory. The limit of locked memory is too low, so the pages may be swapped to disk. Raise the limit (`ulimit -l`, or `LimitMEMLOCK` with systemd) and restart the node."
+              description: "Decrypted pages could not be locked in memory, and the process can swap. The limit of locked memory is too low, so the pages may be swapped to disk. Raise the limit (`ulimit -l`, or `LimitMEMLOCK` with systemd) and restart the node."
         - uuid: 105700a5eb75414bb5ca1a0c05827d7c
           name: Alerts UnsafeSetting
           type: DEPENDENT

@@ -2,12 +2,14 @@ package server
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/readiness"
+	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
 // readinessPingTimeout is how long a peer may take to respond before a starting node stops waiting
@@ -51,7 +53,7 @@ func (n readinessNode) RefusesAllDatabases() (refuses bool) {
 		if !r.shouldBeOpen() {
 			continue
 		}
-		if n.CheckServing(r.Record.Name) == nil {
+		if !errors.As(r.err, new(*replica.LoadError)) && n.CheckServing(r.Record.Name) == nil {
 			return false
 		}
 		refuses = true

@@ -30,6 +30,7 @@ func TestHelm_RendersOptionsAndRejectsBadValues(t *testing.T) {
 	f("settings: {Monitoring.MaxSeries: 2000000}", `value: "2000000"`)
 	f("clusterSecret: {existingSecret: mine}", `secretName: "mine"`)
 	f("settings: {cluster.seeds: x}", "the chart sets cluster.seeds itself")
+	f("secretSettings: {datadir: {name: a, key: b}}", "datadir is already set")
 	f("replicas: 0", "schema")
 	f("replica: 3", "schema")
 }
@@ -76,7 +77,8 @@ func installChart(h *containerHost) {
 	chart, err := filepath.Abs(helmChart)
 	h.must(err)
 	h.run("helm", "lint", "--strict", chart)
-	h.run("sh", "-ec", `helm template db "$0" --set antiAffinity=required,backups.existingClaim=b,storage.className=fast > all.yaml
+	h.run("sh", "-ec", `helm template db "$0" --set antiAffinity=required,backups.existingClaim=b,storage.className=fast \
+			--set 'zoneSpread=required,userID=1000660000,secretSettings.License.name=a,secretSettings.License.key=b' > all.yaml
 		kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f all.yaml`, chart)
 	h.run("sh", "-ec", `echo "$0" | kubectl apply -f -`, serviceMonitorKind)
 	h.await("No resources", func() *exec.Cmd { return h.command("kubectl", "get", "servicemonitors") })
@@ -86,7 +88,7 @@ func installChart(h *containerHost) {
 	}
 	notes := h.run("helm", "install", "db", chart, "--set", "serviceMonitor.enabled=true")
 	installed := secrets()
-	h.run("helm", "upgrade", "db", chart, "--set", "serviceMonitor.enabled=true,replicas=5")
+	h.run("helm", "upgrade", "db", chart, "--set", "serviceMonitor.enabled=true,replicas=5,allowUnreadyPods=true")
 	h.run("helm", "uninstall", "db")
 	h.run("helm", "install", "db", chart, "--set", `serviceMonitor.enabled=true,settings.Security\.Production=true`)
 	if installed == "" || secrets() != installed {

@@ -48,7 +48,8 @@ func TestPrometheus_MailsFaultsAndFillsDashboard(t *testing.T) {
 	if err := json.Unmarshal([]byte(readText(t, deployPath(t, "grafana/rookery.json"))), &dashboard); err != nil || len(dashboard.Panels) == 0 {
 		t.Fatalf("the dashboard has no panels: %v", err)
 	}
-	variables := strings.NewReplacer("$instance", ".*", "$database", nodes.Database, "$__rate_interval", "1m")
+	variables := strings.NewReplacer("$namespace", ".*", "$job", ".*",
+		"$instance", ".*", "$database", nodes.Database, "$__rate_interval", "1m")
 	for _, panel := range dashboard.Panels {
 		query := variables.Replace(panel.Targets[0].Expr)
 		thirdparty.Await(t, query+" returns data", func() error {

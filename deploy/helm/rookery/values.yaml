@@ -1,7 +1,12 @@
 # The manual for this chart is docs/operate/kubernetes.md.
 
-# The number of nodes. Remove a node from the cluster before you lower it.
+# The number of nodes. Remove a node from the cluster before you lower it, and repeat the lower
+# number in confirmReplicas.
 replicas: 3
+confirmReplicas: 0
+
+# Upgrade although a pod is not ready. Restarting another pod can then stop the cluster.
+allowUnreadyPods: false
 
 # The image that "make image" builds, in a registry that Kubernetes can reach.
 image:
@@ -12,8 +17,10 @@ image:
 
 # Server settings by key, such as "Logs.Format: json". They are visible in the pod's environment.
 settings: {}
+# Settings whose values are in Secrets, such as "Monitoring.Snmp.Community: {name: snmp, key: community}".
+secretSettings: {}
 
-# The volume of each node. Kubernetes does not allow changing these values later.
+# The volume of each node. A later change needs the steps in the manual.
 storage:
   size: 10Gi
   className: ""
@@ -35,8 +42,7 @@ clusterSecret:
   existingSecret: ""
 
 tls:
-  # More DNS names for the server certificate. To apply a change to a certificate that the chart has
-  # generated, delete its Secret before the upgrade.
+  # More DNS names for the server certificate. An upgrade applies a change, and clients keep trusting it.
   extraNames: []
 
 certManager:
@@ -56,6 +62,10 @@ serviceMonitor:
 
 # "required" puts each node on its own machine. "preferred" also works with fewer machines.
 antiAffinity: preferred
+# "required" or "preferred" spreads the nodes evenly over the zones.
+zoneSpread: ""
+# The user and group of the server and its files.
+userID: 65532
 clusterDomain: cluster.local
 nodeSelector: {}
 tolerations: []

@@ -28,7 +28,8 @@ type Node interface {
 	HasJoined() bool
 	// IsOpeningDatabases reports whether a database is still being opened.
 	IsOpeningDatabases() bool
-	// RefusesAllDatabases reports whether the node has replicas, and sends the clients of each one elsewhere.
+	// RefusesAllDatabases reports whether the node has replicas, and each one has failed to open or
+	// sends its clients elsewhere.
 	RefusesAllDatabases() bool
 	// IsDiskStalled reports whether writes to the data directory hang.
 	IsDiskStalled() bool

@@ -69,3 +69,26 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- toJson $own -}}
 {{- end -}}
+
+{{/*
+Fails if an upgrade could stop the majority of the nodes. With the policy Parallel, the controller restarts
+a pod although one with a lower number is unready, and it removes surplus pods all at once.
+*/}}
+{{- define "rookery.checkUpgrade" -}}
+{{- $name := include "rookery.name" . -}}
+{{- $current := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 | int -}}
+{{- $wanted := int .Values.replicas -}}
+{{- if and (lt $wanted $current) (ne $wanted (int .Values.confirmReplicas)) -}}
+{{- fail (printf "this would lower replicas from %d to %d: first remove the nodes of the last pods from the cluster, and then set confirmReplicas=%d" $current $wanted $wanted) -}}
+{{- end -}}
+{{- range until (min $current $wanted | int) -}}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .) -}}
+{{- $isReady := false -}}
+{{- range dig "status" "conditions" (list) $pod -}}
+{{- $isReady = or $isReady (and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp)) -}}
+{{- end -}}
+{{- if not (or $isReady $.Values.allowUnreadyPods) -}}
+{{- fail (printf "the pod %s-%d is not ready, so restarting another one could stop the cluster: repair it first, or set allowUnreadyPods=true" $name .) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,13 +1,13 @@
 {{- /*
 Each Secret is generated once. An upgrade copies it from Kubernetes, and an uninstall keeps it, like
-the volumes. Each certificate has its own authority, whose key is discarded.
+the volumes. The administrator's certificate has its own authority, whose key is discarded.
 */ -}}
 {{- $purposes := list }}
 {{- if not .Values.clusterSecret.existingSecret }}
 {{- $purposes = append $purposes "cluster" }}
 {{- end }}
 {{- if not .Values.certManager.enabled }}
-{{- $purposes = concat $purposes (list "tls" "admin") }}
+{{- $purposes = append $purposes "admin" }}
 {{- end }}
 {{- if and .Values.serviceMonitor.enabled (not .Values.serviceMonitor.existingSecret) }}
 {{- $purposes = append $purposes "monitoring" }}
@@ -24,7 +24,7 @@ metadata:
   labels: {{- include "rookery.labels" $ | nindent 4 }}
   annotations:
     helm.sh/resource-policy: keep
-type: {{ ternary "kubernetes.io/tls" "Opaque" (has $purpose (list "tls" "admin")) }}
+type: {{ ternary "kubernetes.io/tls" "Opaque" (eq $purpose "admin") }}
 data:
   {{- if $existing }}
   {{- toYaml $existing.data | nindent 2 }}
@@ -34,8 +34,7 @@ data:
   token: {{ randAlphaNum 64 | b64enc }}
   {{- else }}
   {{- $ca := genCA (printf "%s CA" $name) 3650 }}
-  {{- $dnsNames := ternary (include "rookery.dnsNames" $ | fromJsonArray) (list) (eq $purpose "tls") }}
-  {{- $pair := genSignedCert $name nil $dnsNames 3650 $ca }}
+  {{- $pair := genSignedCert $name nil nil 3650 $ca }}
   ca.crt: {{ $ca.Cert | b64enc }}
   tls.crt: {{ $pair.Cert | b64enc }}
   tls.key: {{ $pair.Key | b64enc }}

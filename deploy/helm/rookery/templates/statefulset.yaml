@@ -1,4 +1,5 @@
 {{- $name := include "rookery.name" . }}
+{{- include "rookery.checkUpgrade" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,9 +24,10 @@ spec:
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
+        {{- $user := .Values.userID | default 65532 | int }}
+        runAsUser: {{ $user }}
+        runAsGroup: {{ $user }}
+        fsGroup: {{ $user }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- with .Values.image.pullSecrets }}
@@ -39,6 +41,14 @@ spec:
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.zoneSpread }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq . "required") }}
+          labelSelector:
+            matchLabels: {{- include "rookery.selector" $ | nindent 14 }}
       {{- end }}
       affinity:
         podAntiAffinity:
@@ -67,6 +77,14 @@ spec:
             {{- range $key, $value := include "rookery.settings" . | fromJson }}
             - name: ROOKERY_{{ replace "." "_" $key }}
               value: {{ quote $value }}
+            {{- end }}
+            {{- range $key, $source := .Values.secretSettings }}
+            {{- if has (lower $key) (include "rookery.settings" $ | lower | fromJson | keys) }}
+            {{- fail (printf "%s is already set: remove it from secretSettings" $key) }}
+            {{- end }}
+            - name: ROOKERY_{{ replace "." "_" $key }}
+              valueFrom:
+                secretKeyRef: {{ toJson $source }}
             {{- end }}
           ports:
             - {name: https, containerPort: 8080}

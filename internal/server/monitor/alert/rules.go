@@ -370,7 +370,7 @@ var rules = []Rule{
 	},
 	{
 		Name: MemoryLockFailed, Severity: Warning, scope: nodeScope, check: checkMemoryLockFailed,
-		Condition: "Decrypted pages could not be locked in memory.",
+		Condition: "Decrypted pages could not be locked in memory, and the process can swap.",
 		Cause:     "The limit of locked memory is too low, so the pages may be swapped to disk.",
 		Cure:      "Raise the limit (`ulimit -l`, or `LimitMEMLOCK` with systemd) and restart the node.",
 	},

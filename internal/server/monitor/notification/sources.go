@@ -117,6 +117,9 @@ func (s *Service) readNode(out *metrics.Snapshot) {
 		out.AddValue(metrics.BackupRequired, metrics.Labels{}, metrics.Bool(c.Production))
 	}
 	if stats := s.opts.PageMemory.Stats(); stats.LockedBytes < stats.Bytes {
+		if stats.LockFailures > 0 && !memory.CanSwap() { // Locking protects only against swapping.
+			stats.LockFailures = 0
+		}
 		out.AddValue(metrics.MemoryLockFailures, metrics.Labels{}, float64(stats.LockFailures))
 	}
 	if s.opts.Root == nil {

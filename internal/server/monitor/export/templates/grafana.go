@@ -86,23 +86,31 @@ func GrafanaDashboard() ([]byte, error) {
 		"annotations":   object{"list": []object{}},
 		"templating": object{"list": []object{
 			{"name": "datasource", "type": "datasource", "query": "prometheus"},
-			labelVariable("instance", metrics.BuildInfo),
-			labelVariable("database", metrics.DatabaseUp),
+			labelVariable("namespace", metrics.BuildInfo, ""),
+			labelVariable("job", metrics.BuildInfo, namespaceFilter),
+			labelVariable("instance", metrics.BuildInfo, clusterFilter),
+			labelVariable("database", metrics.DatabaseUp, clusterFilter),
 		}},
 	}, "", "  ")
 	return append(text, '\n'), err
 }
 
+// These label matchers select one of the clusters in a Prometheus. "All" also matches a missing label.
+const (
+	namespaceFilter = `namespace=~"$namespace"`
+	clusterFilter   = namespaceFilter + `,job=~"$job"`
+)
+
 func dataSource() object { return object{"type": "prometheus", "uid": "${datasource}"} }
 
 // labelVariable returns a dashboard variable that selects values of a metric's label.
-func labelVariable(label string, metric metrics.Name) object {
+func labelVariable(label string, metric metrics.Name, filter string) object {
 	const onTimeRangeChange = 2
 	return object{
 		"name":       label,
 		"type":       "query",
 		"datasource": dataSource(),
-		"query":      fmt.Sprintf("label_values(%s%s, %s)", metrics.Prefix, metric, label),
+		"query":      fmt.Sprintf("label_values(%s%s{%s}, %s)", metrics.Prefix, metric, filter, label),
 		"refresh":    onTimeRangeChange,
 		"multi":      true,
 		"includeAll": true,
@@ -113,10 +121,10 @@ func labelVariable(label string, metric metrics.Name) object {
 // expression returns the PromQL query that charts a metric.
 func expression(d metrics.Definition) string {
 	name := metrics.Prefix + string(d.Name)
-	filter := `{instance=~"$instance"}`
+	filter := `{` + clusterFilter + `,instance=~"$instance"}`
 	if slices.Contains(d.Labels, "database") {
 		// The empty alternative keeps the alerts that concern no database.
-		filter = `{instance=~"$instance",database=~"$database|"}`
+		filter = `{` + clusterFilter + `,instance=~"$instance",database=~"$database|"}`
 	}
 	switch {
 	case d.Type == metrics.Counter:
