@@ -183,12 +183,12 @@ func backgroundCases() []testCase {
 			name: "background schemas", database: "each#", target: "POST admin/schema-validation/config",
 			text: list(`{"ValidatorsPerCollection":{`, `"C#":{"Schema":"`+list(`{\"properties\":{`, `\"#\":{}`, `}}`)(5<<10)+`"}`, `}}`)(150 << 10),
 		},
-		{name: "background backup", database: "large", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"$dir/backups"}}`},
+		{name: "background backup", database: "backup", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"$dir/backups"}}`},
 		{
-			name: "background restore", database: "large", target: "POST /admin/restore/database",
+			name: "background restore", database: "backup", target: "POST /admin/restore/database",
 			text: `{"BackupLocation":"$dir/backups","DatabaseName":"restored$client","DisableOngoingTasks":true}`,
 		},
-		{name: "background snapshot", database: "large", target: "POST admin/backup", text: `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"$dir/snapshots"}}`},
+		{name: "background snapshot", database: "backup", target: "POST admin/backup", text: `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"$dir/snapshots"}}`},
 		{name: "background comparison", database: "large", target: "POST admin/verify"},
 		{name: "background compaction", database: "large", target: "POST /admin/compact", text: `{"DatabaseName":"large","Documents":true}`},
 	}

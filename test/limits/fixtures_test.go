@@ -83,7 +83,7 @@ func (n *node) prepare(t *testing.T, database string) {
 	must("PUT /admin/databases?name="+database, fmt.Sprintf(`{"DatabaseName":%q}`, database))
 	size := min(n.bodyBytesMax, 64<<20)
 	switch database {
-	case "large":
+	case "large", "backup": // Other cases let "large" grow, until the disk has no room for a copy for each client.
 		must("POST admin/revisions/config", `{"Default":{"MinimumRevisionsToKeep":3}}`)
 		must("PUT docs?id=large&collection=Logs", list(`{"Lines":[`, `"request r# by u# for o#"`, `]}`)(min(n.bodyBytesMax*2/3, 96<<20)))
 		must("PUT docs?id=small&collection=Links", `{"Log":"large"}`)
