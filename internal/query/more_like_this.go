@@ -3,6 +3,7 @@ package query
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
-	"github.com/rookerydb/rookery/internal/query/lucene"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
@@ -26,19 +26,16 @@ type moreLikeThisQuery struct {
 	document jsondoc.Value
 	fields   []string // empty means all fields
 
-	// minimums holds the frequency limits to try, in order, until a term satisfies one of them.
-	minimums             []frequencyLimits
-	docFreqMax           int
-	docFreqPercentMax    int
-	lengthMin, lengthMax int // in characters
-	termsMax             int
-	tokensMax            int     // tokens to read from each field of the base document
-	boost                float64 // boost of the highest-weighted term; 0 disables boosting
-	stopWordsID          string  // ID of a document with stop words; empty for none
-	pos                  rql.Pos
+	termFreqMin, docFreqMin int
+	docFreqMax              int
+	docFreqPercentMax       int
+	lengthMin, lengthMax    int // in characters
+	termsMax                int
+	tokensMax               int     // tokens to read from each field of the base document
+	boost                   float64 // boost of the highest-weighted term; 0 disables boosting
+	stopWordsID             string  // ID of a document with stop words; empty for none
+	pos                     rql.Pos
 }
-
-type frequencyLimits struct{ termFreqMin, docFreqMin int }
 
 func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	var o options
@@ -52,17 +49,13 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		termsMax: o.integer("MaximumQueryTerms", 25), stopWordsID: o.text("StopWordsDocumentId", ""), pos: c.Pos,
 		tokensMax: cmp.Or(o.integer("MaximumNumberOfTokensParsed", 0), math.MaxInt),
 	}
-	// Lucene's defaults come first. They reject every term of a small collection or a short text.
+	// Lucene's own defaults would reject every term of a small collection or a short text.
 	sharedDocFreq := 1
 	if c.Document == nil {
-		sharedDocFreq++ // The base document is counted too.
+		sharedDocFreq++ // A term that only the base document has would displace one that can match.
 	}
-	for _, defaults := range []frequencyLimits{{2, 5}, {2, sharedDocFreq}, {1, sharedDocFreq}} {
-		m.minimums = append(m.minimums, frequencyLimits{
-			termFreqMin: o.integer("MinimumTermFrequency", defaults.termFreqMin),
-			docFreqMin:  o.integer("MinimumDocumentFrequency", defaults.docFreqMin),
-		})
-	}
+	m.termFreqMin = o.integer("MinimumTermFrequency", 1)
+	m.docFreqMin = o.integer("MinimumDocumentFrequency", sharedDocFreq)
 	if o.boolean("Boost") {
 		m.boost = o.number("BoostFactor", 1)
 	}
@@ -93,6 +86,11 @@ func (t *translator) translateMoreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	return m
 }
 
+// A luceneQuery is a lucene.Phrase or a lucene.Word.
+type luceneQuery interface {
+	Rewrite(*inverted.Reader) (inverted.Query, error)
+}
+
 // rewrite replaces the parts of q that depend on the contents of the index with primitive queries,
 // like Lucene's Query.rewrite.
 func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
@@ -102,10 +100,12 @@ func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 		return r.rewriteMoreLikeThis(&q)
 	case vectorQuery:
 		return r.rewriteVectorSearch(q)
-	case lucene.Phrase:
-		return q.Rewrite(r.db.Index.Reader)
-	case lucene.Word:
-		return q.Rewrite(r.db.Index.Reader)
+	case luceneQuery:
+		rewritten, err := q.Rewrite(r.db.Index.Reader)
+		if err != nil {
+			return nil, err
+		}
+		return r.rewrite(rewritten)
 	case inverted.Intersect:
 		q.Terms, err = r.rewriteAll(q.Terms)
 		return q, err
@@ -121,6 +121,9 @@ func (r *Result) rewrite(q inverted.Query) (_ inverted.Query, err error) {
 	case inverted.Boost:
 		q.Term, err = r.rewrite(q.Term)
 		return q, err
+	}
+	if x := r.db.Index; x.Fields == nil && !strings.HasPrefix(x.Name, "Auto/") { // The index has dynamic fields.
+		return x.Reader.ExpandModes(q)
 	}
 	return q, nil
 }
@@ -166,22 +169,11 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 			fields = append(fields, f.Name)
 		}
 	}
-	var terms []weightedTerm
-	for _, field := range fields {
-		words, err := baseTerms(reader, m, id, field)
-		if err != nil {
-			return nil, err
-		}
-		for _, term := range words {
-			if m.accepts(&term, reader.RowCount()) && !stopWords[term.Text] {
-				terms = append(terms, weightedTerm{
-					term, field,
-					float64(term.TermFreq) * math.Log(1+float64(reader.RowCount())/float64(term.DocFreq)),
-				})
-			}
-		}
+	terms, err := r.mergeBaseTerms(m, id, fields)
+	if err != nil {
+		return nil, err
 	}
-	terms = m.frequentTerms(terms)
+	terms = slices.DeleteFunc(terms, func(t weightedTerm) bool { return stopWords[t.Text] || !m.accepts(&t.TermStats, reader.RowCount()) })
 	slices.SortStableFunc(terms, func(a, b weightedTerm) int { return cmp.Compare(b.weight, a.weight) })
 	terms = terms[:min(len(terms), m.termsMax)]
 	if len(terms) == 0 {
@@ -200,23 +192,42 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	return inverted.And{Terms: []inverted.Query{anyTerm, inverted.Not{Term: inverted.IDs{IDs: []string{id}}}}}, nil
 }
 
-// frequentTerms returns the terms that satisfy the first of m.minimums that any term satisfies.
-func (m *moreLikeThisQuery) frequentTerms(terms []weightedTerm) (frequent []weightedTerm) {
-	for i := 0; i < len(m.minimums) && len(frequent) == 0; i++ {
-		for _, term := range terms {
-			if term.TermFreq >= m.minimums[i].termFreqMin && term.DocFreq >= m.minimums[i].docFreqMin {
-				frequent = append(frequent, term)
+// mergeBaseTerms returns the terms of the base document. As in Lucene, the occurrences of a term in all
+// fields are added up, and it is searched only in the field where the most rows have it.
+func (r *Result) mergeBaseTerms(m *moreLikeThisQuery, id string, fields []string) ([]weightedTerm, error) {
+	reader := r.db.Index.Reader
+	frequencies := map[string]int{}
+	for _, field := range fields {
+		words, err := baseTerms(reader, m, id, field)
+		if err != nil {
+			return nil, err
+		}
+		for _, word := range words {
+			frequencies[word.Text] += word.TermFreq
+		}
+	}
+	words := slices.Sorted(maps.Keys(frequencies))
+	terms := make([]weightedTerm, len(words))
+	for _, field := range fields {
+		counts, err := reader.CountRows(r.ctx, field, words)
+		if err != nil {
+			return nil, err
+		}
+		for i, rows := range counts {
+			if rows > terms[i].DocFreq {
+				stats := inverted.TermStats{Text: words[i], TermFreq: frequencies[words[i]], DocFreq: rows}
+				idf := 1 + math.Log(float64(reader.RowCount())/float64(rows+1))
+				terms[i] = weightedTerm{stats, field, float64(stats.TermFreq) * idf}
 			}
 		}
 	}
-	return frequent
+	return terms, nil
 }
 
-// accepts reports whether a term satisfies the limits of m other than minimums. rowCount is the
-// number of rows in the index.
+// accepts reports whether a term satisfies the limits of m. rowCount is the number of rows in the index.
 func (m *moreLikeThisQuery) accepts(term *inverted.TermStats, rowCount int) bool {
 	length := utf8.RuneCountInString(term.Text)
-	return term.DocFreq > 0 && term.DocFreq <= m.docFreqMax &&
+	return term.TermFreq >= m.termFreqMin && term.DocFreq >= max(1, m.docFreqMin) && term.DocFreq <= m.docFreqMax &&
 		term.DocFreq*100 <= rowCount*m.docFreqPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }

@@ -23,6 +23,11 @@ type Page struct {
 	// select clause are marked as projections, floating-point metadata has a decimal point, and
 	// stored decimals are strings.
 	OfficialClient bool
+	// SeriesAsArray selects the form in which the .NET client streams a row that has only a time series:
+	// the metadata first, and then an array of the entries.
+	SeriesAsArray bool
+	// PlainDecimals keeps stored decimals as numbers, also for an official client.
+	PlainDecimals bool
 }
 
 // limitClause is the plan of the limit clause. Clients that write a limit clause also send the same

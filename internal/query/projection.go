@@ -26,6 +26,8 @@ type projector struct {
 	host         scriptHost
 	wholeRowBuf  []byte       // buffer for a column that is the whole row
 	distinct     *distinctSet // the rows seen by select distinct; nil before the first
+
+	storedInScript func() ([]string, error) // caches Result.findStoredInScript
 }
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
@@ -47,6 +49,9 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 	p := &r.projector
 	if err := p.moveTo(r, row); err != nil {
 		return dst, err
+	}
+	if r.page.SeriesAsArray && sel.isOneSeries() {
+		return p.appendSeriesRow(dst, &sel.columns[0])
 	}
 	start := len(dst)
 	dst, err := p.appendColumns(append(dst, '{'), sel)
@@ -94,6 +99,9 @@ func (p *projector) moveTo(r *Result, row *Row) error {
 	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	p.slots.Source, p.slots.Search = &row.Document, row
 	r.beginRow()
+	if err := p.addStoredFields(); err != nil {
+		return err
+	}
 	return p.load()
 }
 

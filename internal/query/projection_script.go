@@ -50,8 +50,9 @@ func (db *Database) compile(p *program) (*script.Program, error) {
 func (p *projector) run(uncompiled *program, compiled *script.Program) ([]byte, error) {
 	r := p.r
 	in := script.Input{
-		Document: p.row.Document.Data, ID: p.row.Document.ID, Args: r.plan.params, ExtraArgs: p.scriptArgs[:0],
+		Document: p.slots.Source.Data, ID: p.row.Document.ID, Args: r.plan.params, ExtraArgs: p.scriptArgs[:0],
 		Host: &p.host, Now: r.db.Now, Seed: uint64(p.row.Document.Etag), UndefinedAsNull: true,
+		DotNet: r.page.OfficialClient, NestedIDs: r.page.OfficialClient || r.background,
 	}
 	p.host.p = p
 	for i := range p.slots.Loaded {

@@ -1,9 +1,11 @@
 package query
 
 import (
+	"bytes"
 	"iter"
 	"math"
 	"strconv"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -258,4 +260,28 @@ func appendValues(dst []byte, values []float64, scale float64) []byte {
 		}
 	}
 	return append(dst, ']')
+}
+
+// seriesColumnName starts the name that the official clients give to a column with a time series.
+const seriesColumnName = "__timeSeriesQueryFunction"
+
+// isOneSeries reports whether the only column is a time series that the application has not named.
+func (sel *selection) isOneSeries() bool {
+	if len(sel.columns) != 1 {
+		return false
+	}
+	_, isSeries := sel.columns[0].value.(*seriesCall)
+	return isSeries && (sel.columnIsRow || strings.HasPrefix(sel.columns[0].name, seriesColumnName))
+}
+
+// appendSeriesRow appends the current row in the form of Page.SeriesAsArray.
+func (p *projector) appendSeriesRow(dst []byte, c *column) ([]byte, error) {
+	text, _, err := c.value.append(p.wholeRowBuf[:0], p)
+	p.wholeRowBuf = text
+	if err != nil {
+		return dst, err
+	}
+	entries := text[bytes.IndexByte(text, '[') : bytes.LastIndexByte(text, ']')+1] // The only other property is a count.
+	dst = append(p.appendMetadata(append(dst, '{')), `,"`+seriesColumnName+`":`...)
+	return append(append(dst, entries...), '}'), nil
 }

@@ -197,7 +197,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, loadDocument func(id strin
 func (r *Result) loadHitDocument(id string) (d docstore.Document, ok bool, err error) {
 	if findResult := r.db.Index.FindReduceResult; findResult != nil {
 		if d.Data, ok, err = findResult(id); ok {
-			d.Data, err = r.plan.trimResult(d.Data)
+			d.Data, err = r.plan.trimResult(r.markStyle().ReplaceMarksIn(d.Data))
 		}
 		return d, ok, err
 	}

@@ -307,8 +307,8 @@ func TestRun_MoreLikeThisAndLucenePhrases(t *testing.T) {
 		}
 	}
 	const noMinimums = `"MinimumTermFrequency":1,"MinimumDocumentFrequency":1`
-	check("c", "from index X where moreLikeThis(id() = 'A', $o)", `{"o":{"MinimumDocumentFrequency":1}}`)
-	check("c", `from index X where moreLikeThis(id() = 'A', '{"MinimumDocumentFrequency":1}')`, "")
+	check("c", "from index X where moreLikeThis(id() = 'A', $o)", `{"o":{"MinimumTermFrequency":2}}`)
+	check("c", `from index X where moreLikeThis(id() = 'A', '{"MinimumTermFrequency":2}')`, "")
 	check("cb", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"Boost":null}}`)
 	check("c", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"StopWordsDocumentId":"stop"}}`)
 	check("", "from index X where moreLikeThis(id() = 'nobody')", "")

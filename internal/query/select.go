@@ -14,7 +14,8 @@ import (
 type selection struct {
 	distinct            bool
 	columns             []column
-	isPlainObject       bool     // see planPlainObject; never reads the index's stored fields
+	isPlainObject       bool     // see planPlainObject
+	plainText           string   // the text of such an object
 	program             *program // computes the whole row, or the columns that call declared functions
 	programBuildsRow    bool     // a result that is not an object goes into columns[0], if any
 	wantsCustomMetadata bool     // "select @metadata" adds the document's custom metadata to the row

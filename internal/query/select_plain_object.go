@@ -15,7 +15,7 @@ import (
 // form.
 func (pl *planner) planPlainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
-	sel := &selection{isPlainObject: true}
+	sel := &selection{isPlainObject: true, plainText: text}
 	for rest.skipSpace(); rest != ""; rest.skipSpace() {
 		name, ok := rest.key()
 		if !ok || name == "__proto__" || sel.hasColumn(name) || !rest.accept(':') {

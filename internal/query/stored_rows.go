@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // An index on counters or time series has many entries per document. Without a select clause, a
@@ -52,10 +53,19 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 
 // appendStored appends the value of a stored field.
 func (r *Result) appendStored(dst []byte, name string, v jsondoc.Value) []byte {
-	if r.page.OfficialClient && v.Kind() == jsondoc.Number && slices.Contains(r.db.Index.DecimalFields, name) {
-		return append(v.AppendJSON(append(dst, '"')), '"')
+	if r.page.OfficialClient && !r.page.PlainDecimals && v.Kind() == jsondoc.Number &&
+		slices.Contains(r.db.Index.DecimalFields, name) {
+		return append(append(append(dst, '"'), entry.PlainNumbers.ReplaceMarks(v.Raw())...), '"')
 	}
-	return v.AppendJSON(dst)
+	return append(dst, r.markStyle().ReplaceMarks(v.Raw())...)
+}
+
+// markStyle returns the form in which the client gets the values that a C# index has computed.
+func (r *Result) markStyle() entry.MarkStyle {
+	if r.page.OfficialClient {
+		return entry.DotNetValues
+	}
+	return entry.PlainNumbers
 }
 
 // storedRowFields returns the fields that entries of the index can have. These are Index.Fields, in

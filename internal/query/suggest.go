@@ -3,7 +3,6 @@ package query
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -39,7 +38,7 @@ func (t *translator) translateSuggestion(c *rql.Call, alias string) summary {
 	}
 	s.fuzzy = inverted.FuzzyOptions{
 		SimilarityMin: o.number("Accuracy", 0.5), ResultsMax: cmp.Or(o.integer("PageSize", 0), 15),
-		ByFrequency: strings.EqualFold(o.text("SortMode", ""), "Popularity"),
+		MorePopular: strings.EqualFold(o.text("SortMode", "Popularity"), "Popularity"),
 	}
 	switch strings.ToLower(o.text("Distance", "")) {
 	case "", "none", "default", "levenshtein":
@@ -76,7 +75,7 @@ func (s *suggestion) appendJSON(dst []byte, r *Result, matches *inverted.Result)
 }
 
 // findTerms returns one page of distinct suggestions for all words together. They are in the order
-// of the words, unless they are sorted by frequency.
+// of the words.
 func (s *suggestion) findTerms(r *Result, matches *inverted.Result) (all []inverted.Term, _ error) {
 	opts := s.fuzzy
 	opts.Matches = matches
@@ -102,9 +101,6 @@ func (s *suggestion) findTerms(r *Result, matches *inverted.Result) (all []inver
 				all = append(all, term)
 			}
 		}
-	}
-	if s.fuzzy.ByFrequency {
-		slices.SortStableFunc(all, func(a, b inverted.Term) int { return cmp.Compare(b.Rows, a.Rows) })
 	}
 	return all[:min(len(all), s.fuzzy.ResultsMax)], nil
 }

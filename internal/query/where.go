@@ -251,5 +251,5 @@ func (t *translator) translateProximity(c *rql.Proximity) inverted.Query {
 			Pos: c.Term.Terms.Position(), What: "proximity() needs multiple search terms", Hint: "use search() for one word",
 		}
 	}
-	return inverted.Proximity{Search: s, Distance: int(distance)}
+	return inverted.Proximity{Search: s, Distance: int(distance), AsLucene: true}
 }

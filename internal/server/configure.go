@@ -97,6 +97,8 @@ func (r *localReplica) applyRecord(s *Server) {
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}
+	settings, _ := s.config.ForDatabase(record.Settings) // databaseOptions logs the error.
+	r.DB.Indexes().SetIntegerDivision(settings.Indexing.IntegerDivision)
 	r.DB.Indexes().SetPending(s.cluster.State().PendingIndexes(record, s.cluster.Tag()))
 	if err := r.DB.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)

@@ -80,6 +80,9 @@ func (d *Definition) checkNew() error {
 	if err := d.Archived.Check(); err != nil {
 		return &DefinitionError{Name: d.Name, Reason: err.Error()}
 	}
+	if _, err := d.boolSetting(IntegerDivisionSetting); err != nil {
+		return err
+	}
 	return d.checkVectorSettings()
 }
 
@@ -104,10 +107,10 @@ func (d *Definition) assemblyError() error {
 // FilterChanged returns the definitions in list that must be written to the database record. It
 // omits a definition that equals the current one, and any definition of an index whose current lock
 // mode is LockIgnore. If the current lock mode is LockError, it omits a definition that produces
-// the same entries, and returns a *LockedError for any other. It calls FillArchivedBehavior first.
+// the same entries, and returns a *LockedError for any other. It calls FillDefaults first.
 func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
 	for _, d := range list {
-		s.FillArchivedBehavior(d)
+		s.FillDefaults(d)
 		desired, _ := s.desiredSpec(d.Name)
 		current := desired.static
 		switch {

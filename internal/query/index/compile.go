@@ -36,7 +36,7 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.CompareExchange == nil {
 		return &DefinitionError{Name: d.Name, Reason: "compare-exchange values are not available here"}
 	}
-	comp, err := s.selectCompiler(d)
+	comp, err := s.selectCompiler(sp)
 	if err != nil {
 		return err
 	}
@@ -57,8 +57,6 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 		for _, m := range compiled {
 			if cSharpMap, ok := m.(*linq.Map); ok && d.Reduce == "" {
 				p.decimalFields = append(p.decimalFields, cSharpMap.DecimalFields()...)
-			} else if ok {
-				cSharpMap.MarkSpans()
 			}
 			if fillNulls {
 				m = newNullFillingMap(m)
@@ -100,21 +98,13 @@ type compiler struct {
 	reduce func(text string, p *program) (reduce.Function, error)
 }
 
-// selectCompiler returns the compiler for the language of d: C# for TypeMap and TypeMapReduce, and
+// selectCompiler returns the compiler for the language of sp: C# for TypeMap and TypeMapReduce, and
 // JavaScript otherwise.
-func (s *Set) selectCompiler(d *Definition) (compiler, error) {
+func (s *Set) selectCompiler(sp spec) (compiler, error) {
+	d := sp.static
 	switch {
-	case d.Type == TypeMap || d.Type == TypeMapReduce:
-		return compiler{
-			maps: func(text string) ([]entry.Map, error) {
-				m, err := linq.Compile(text)
-				if err != nil {
-					return nil, err
-				}
-				return m.PerSource(), nil
-			},
-			reduce: func(text string, p *program) (reduce.Function, error) { return linq.CompileReduce(text, p.fields) },
-		}, nil
+	case d.isCSharp():
+		return newCSharpCompiler(sp), nil
 	case s.opts.Scripts == nil:
 		return compiler{}, &DefinitionError{Name: d.Name, Reason: "no JavaScript engine is configured"}
 	}

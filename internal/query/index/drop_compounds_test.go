@@ -25,7 +25,7 @@ func TestIndex_DropsCompoundsOnlyAfterTooLargeBatch(t *testing.T) {
 		db.put("Orders", orders)
 		x := db.define("A", indexOnN)
 		all := inverted.Range{Field: "N", Low: new(parseValue(t, "0"))}
-		for range 21 {
+		for range 60 { // The tuner ignores a search that finds it busy.
 			synctest.Wait()
 			db.countHits(x, all)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
+	"github.com/rookerydb/rookery/internal/query/index/reduce"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -178,7 +179,7 @@ func (r *dryRunner) collect(id string, entries []entry.Entry) {
 	const sliceBytes = 24
 	mapped := &r.MapResults[len(r.MapResults)-1]
 	for i := range entries {
-		text := entry.TrimSpanMarks(appendEntryJSON(nil, &entries[i]))
+		text := entry.PlainNumbers.ReplaceMarks(appendEntryJSON(nil, &entries[i]))
 		mapped.Entries = append(mapped.Entries, text)
 		r.bytes += len(text)
 		r.retainedBytes += int64(cap(text)) + sliceBytes
@@ -224,8 +225,8 @@ func (r *dryRunner) readResults() error {
 			r.ReduceResultsComplete = false
 			return nil
 		}
-		if c.Result != nil {
-			r.ReduceResults = append(r.ReduceResults, c.Result.AppendJSON(nil))
+		for i := range reduce.CountOutputs(c.Result) {
+			r.ReduceResults = append(r.ReduceResults, reduce.Output(c.Result, i).AppendJSON(nil))
 		}
 	}
 	return nil

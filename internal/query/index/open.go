@@ -114,7 +114,7 @@ func (s *Set) openEnvironment(x *Index, sp spec, o storage.Options) (err error) 
 	if err = x.dropOutdatedCompounds(); err != nil {
 		return err
 	}
-	if x.program, err = s.compile(*x.spec.Load()); err != nil {
+	if x.program, err = s.compile(x.builtSpec()); err != nil {
 		x.program = &program{}
 		return err
 	}

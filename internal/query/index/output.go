@@ -169,10 +169,10 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 }
 
 // buildOutputDocument returns the result of a group with the metadata of the output collection, or
-// nil if the group has no result.
+// nil unless the group has exactly one.
 func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (jsondoc.Doc, error) {
-	result, exists, err := results.Result(group)
-	if err != nil || !exists {
+	result, _, err := results.Result(group)
+	if err != nil || reduce.CountOutputs(result) != 1 {
 		return nil, err
 	}
 	text := result.AppendJSON(nil)

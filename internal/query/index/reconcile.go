@@ -40,12 +40,13 @@ func (s *Set) SetAnalyzers(object []byte) error {
 	return err
 }
 
-// withAnalyzers returns sp with the database's current analyzers.
+// withAnalyzers returns sp with the database's current analyzers and settings.
 func (s *Set) withAnalyzers(sp spec) spec {
 	var current customAnalyzers
 	if stored := s.analyzers.Load(); stored != nil {
 		current = *stored
 	}
+	sp.inheritsIntegerDivision = s.inheritsIntegerDivision(sp.static)
 	return current.resolve(sp)
 }
 

@@ -3,6 +3,7 @@ package index
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -83,17 +84,10 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 			fail(c.Err)
 		}
 		if s.outputCollection != "" {
-			s.pending = append(s.pending, s.buildPendingOutput(&c, fail))
+			s.pending = append(s.pending, s.buildPendingOutput(c, fail))
 		}
-		if c.Result == nil {
-			return s.results.Delete(c.Group.String())
-		}
-		if err := s.results.Put(c.Group.String(), s.buildEntries(c.Result)); err != nil {
-			if b.x.meter.Err() != nil {
-				return err
-			}
-			fail(err)
-			return s.results.Delete(c.Group.String())
+		if err := s.indexOutputs(&c, b.x.meter, fail); err != nil {
+			return err
 		}
 		if s.results.Bytes() < max(b.x.set.opts.BatchBytesMax, pacing.LargeBatchBytes) { // Even a small batch can change many groups.
 			return nil
@@ -112,10 +106,39 @@ func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) e
 	return s.results.Flush(tx)
 }
 
+// indexOutputs replaces the entries of a group. It calls fail for an output that cannot be indexed.
+func (s *reduceSink) indexOutputs(c *reduce.Change, meter *pacing.Meter, fail func(error)) error {
+	count := reduce.CountOutputs(c.Result)
+	for i := range max(count, c.OldOutputs) {
+		name := c.Group.OutputName(i)
+		if i < count {
+			err := s.results.Put(name, s.buildEntries(reduce.Output(c.Result, i)))
+			if err == nil {
+				continue
+			}
+			if meter.Err() != nil {
+				return err
+			}
+			fail(err)
+		}
+		if err := s.results.Delete(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // buildPendingOutput returns the output document for a changed group. It calls fail if the ID of
 // the reference document cannot be computed.
-func (s *reduceSink) buildPendingOutput(c *reduce.Change, fail func(error)) pendingOutput {
-	d := newPendingOutput(s.outputCollection, c)
+func (s *reduceSink) buildPendingOutput(c reduce.Change, fail func(error)) pendingOutput {
+	count := reduce.CountOutputs(c.Result)
+	if count > 1 {
+		fail(fmt.Errorf("a group has %d results, but an output collection takes only one for each group", count))
+	}
+	if count != 1 {
+		c.Result = nil
+	}
+	d := newPendingOutput(s.outputCollection, &c)
 	if s.outputRefs != nil && d.hasResult {
 		var err error
 		if d.refID, err = s.outputRefs.documentID(c.Result); err != nil {

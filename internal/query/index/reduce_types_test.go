@@ -28,5 +28,5 @@ func TestMapReduce_KeepsComputedTypes(t *testing.T) {
 	}
 	db.put("Orders", docs)
 	db.wantLines(db.reduceResults(x, inverted.Equal{Field: "At", Value: parseValue(t, `"2024-01-01T00:00:00Z"`)}),
-		`{"At":"2024-01-01T02:00:00+02:00","N":null,"T":8676000000000,"Text":"10.01:00:00","Hours":241,"Note":"\"1E-000,"}`)
+		`{"At":"2024-01-01T02:00:00+02:00","N":null,"T":8676000000000E-000,"Text":"10.01:00:00","Hours":241E-0000,"Note":"\"1E-000,"}`)
 }

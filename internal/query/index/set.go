@@ -38,7 +38,8 @@ type DocumentSource interface {
 
 // Defaults holds the settings that the definition of an index can override.
 type Defaults struct {
-	VectorSearch embedding.SearchOptions
+	VectorSearch    embedding.SearchOptions
+	IntegerDivision bool
 	// The behavior of new static indexes and auto-indexes; "" excludes archived documents.
 	StaticArchived, AutoArchived docstore.ArchivedBehavior
 }
@@ -117,6 +118,7 @@ type Set struct {
 	maintenance   sync.WaitGroup
 	inMemorySlots chan struct{} // semaphore for dry runs and point-in-time builds
 
+	integerDivision atomic.Bool // the current value of Defaults.IntegerDivision
 	// analyzers and definitions are immutable snapshots, so that readers do not wait for mu.
 	analyzers   atomic.Pointer[customAnalyzers] // nil until SetAnalyzers is called
 	definitions atomic.Pointer[map[string]spec] // a copy of desiredSpecs; nil until it is set
@@ -164,6 +166,7 @@ func Open(o Options) *Set {
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.fieldPresence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&indexList{})
+	s.SetIntegerDivision(o.Defaults.IntegerDivision)
 	s.maintenance.Go(s.runMaintenance)
 	return s
 }

@@ -91,11 +91,15 @@ func (sn *Snapshot) DecimalFields() []string { return sn.index.program.decimalFi
 func (sn *Snapshot) ResultFinder() func(id string) (result jsondoc.Doc, found bool, err error) {
 	find := sn.groups.ResultFinder()
 	return func(id string) (jsondoc.Doc, bool, error) {
-		group, ok := reduce.ParseGroupID(id)
+		group, i, ok := reduce.ParseOutputName(id)
 		if !ok {
 			return nil, false, nil
 		}
-		return find(group)
+		result, _, err := find(group)
+		if err != nil || i >= reduce.CountOutputs(result) {
+			return nil, false, err
+		}
+		return reduce.Output(result, i), true, nil
 	}
 }
 

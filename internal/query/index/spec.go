@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -21,7 +20,8 @@ type spec struct {
 	provisional bool // the auto-index will never be in the database record; see Set.EnsureProvisional
 	// analyzers holds the recipes of the custom analyzers that the static definition uses, as a
 	// JSON object by lowercase name. It is empty if there are none.
-	analyzers string
+	analyzers               string
+	inheritsIntegerDivision bool // see Set.inheritsIntegerDivision
 }
 
 func (s spec) name() string {
@@ -43,8 +43,11 @@ func (s spec) fingerprint() string {
 	version := strconv.Itoa(entry.Version)
 	if s.automatic != nil {
 		version += s.automatic.Requirements.revision()
-	} else if s.static != nil && slices.ContainsFunc(s.static.Maps, sizeProperty.MatchString) {
-		version += ".1"
+	} else if s.static != nil {
+		version += s.static.revision()
+	}
+	if s.inheritsIntegerDivision {
+		version += " " + IntegerDivisionSetting
 	}
 	return version + " " + s.contentKey()
 }

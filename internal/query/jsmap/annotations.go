@@ -147,7 +147,7 @@ func (b *entryBuilder) addField(start int, f entry.Field) {
 		}
 		text := append(old.Value.AppendJSON([]byte{'['}), ',')
 		if merged, err := jsondoc.Parse(append(f.Value.AppendJSON(text), ']')); err == nil {
-			old.Value, old.Options = merged.Root(), f.Options
+			old.Value, old.Options = merged.Root(), f.Options.Merge(old.Options)
 		}
 		return
 	}

@@ -51,7 +51,7 @@ func average(c call) value {
 	if n == 0 {
 		return c.emptyAggregate()
 	}
-	if sum.typ == integerType {
+	if sum.typ == integerType || sum.typ == storedInteger && c.builder.options.IntegerDivision {
 		sum = sum.withType(doubleType)
 	}
 	return ratio(sum, intValue(n))

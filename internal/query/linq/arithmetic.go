@@ -123,7 +123,7 @@ func divide(a, b value) value {
 		if a.kind == smallDecimal && b.kind == smallDecimal && b.num != -1 {
 			return intValue(a.num / b.num)
 		}
-		return truncate(ratio(a, b))
+		return truncate(ratio(a, b)).withType(integerType)
 	}
 	return ratio(a, b)
 }
@@ -132,6 +132,7 @@ func divide(a, b value) value {
 // with a short, finite decimal expansion. It excludes the divisor -1, for which the smallest int64
 // would overflow.
 func ratio(a, b value) value {
+	a.typ = max(a.typ, decimalType)
 	if x, y, _, ok := alignScales(a, b); ok && y != -1 {
 		quotient, rem := x/y, x%y
 		if places := fractionDigits(rem, y); places >= 0 {

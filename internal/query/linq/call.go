@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
 
 // builtin is a function or method that definitions can call.
@@ -22,9 +23,11 @@ type builtin struct {
 type call struct {
 	*run
 	// off is the byte offset of the call in the definition, for errors.
-	off     int
-	args    []value // valid only until the call returns
-	lambdas []lambda
+	off      int
+	args     []value // valid only until the call returns
+	lambdas  []lambda
+	comparer comparer
+	culture  *dotnet.Culture // for formatting; nil means the invariant culture
 }
 
 // this returns args[0]: the receiver of a method, or the first argument of a function.
@@ -85,6 +88,9 @@ func (c *compiler) call(n *callNode) expr {
 	case *memberNode:
 		if class, ok := c.className(callee.target); ok {
 			return c.staticCall(n, class, callee.name)
+		}
+		if with, ok := c.comparerNode(callee.target); ok {
+			return c.comparerCall(n, callee.name, with)
 		}
 		f, ok := methods[callee.name]
 		if !ok {
@@ -178,7 +184,8 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 	}
 	var lambdas []lambda
 	signature := f.signature
-	for _, a := range c.positionalArgs(name, n.args) {
+	args, options := c.cutOptions(name, c.positionalArgs(name, n.args))
+	for _, a := range args {
 		for len(signature) > 1 && (signature[0] == 'V' && isLambda(a) || signature[0] == 'F' && !isLambda(a)) &&
 			strings.ContainsAny(signature[1:], "vVfF") {
 			// The argument is of the other kind (value or lambda), so this optional parameter was
@@ -210,11 +217,38 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 		}
 		v := value{}
 		if r.err == nil { // after an error, let the enclosing loops finish without more work
-			v = impl(call{run: r, off: off, args: r.stack[base:], lambdas: lambdas})
+			v = impl(call{run: r, off: off, args: r.stack[base:], lambdas: lambdas, comparer: options.comparer, culture: options.culture})
 		}
 		r.stack = r.stack[:base]
 		return v
 	}}
+}
+
+// cutOptions removes a comparer or a culture from args, if the named builtin takes one.
+func (c *compiler) cutOptions(name string, args []node) (_ []node, options call) {
+	switch {
+	case len(args) == 0:
+	case name == "ToString":
+		args, options.culture = c.cutCulture(args, len(args)-1)
+	case name == "string.Format":
+		args, options.culture = c.cutCulture(args, 0)
+	case slices.Contains(comparerMethods, strings.TrimPrefix(name, "new ")):
+		args, options.comparer = c.cutComparer(args)
+	}
+	return args, options
+}
+
+// cutCulture removes argument i if it is a culture with a literal name.
+func (c *compiler) cutCulture(args []node, i int) ([]node, *dotnet.Culture) {
+	name, ok := withCultureNames(&callNode{args: args}).args[i].(*literalNode)
+	if !ok || node(name) == args[i] {
+		return args, nil
+	}
+	culture, err := dotnet.FindCulture(name.value.text)
+	if err != nil {
+		c.fail(name.offset(), err.Error(), "")
+	}
+	return slices.Concat(args[:i], args[i+1:]), culture
 }
 
 // skipCasts returns the operand of any casts in n. The caller expects a lambda, a list or an object,

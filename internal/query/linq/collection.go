@@ -162,7 +162,7 @@ func newDictionary(pairs []value) value {
 }
 
 func toLookup(c call) value {
-	return value{kind: list, parts: &parts{items: groupByKey(c.keyedItems()), isLookup: true}}
+	return value{kind: list, parts: &parts{items: c.comparer.groupByKey(c.keyedItems()), isLookup: true}}
 }
 
 func (v value) isLookup() bool { return v.parts != nil && v.parts.isLookup }

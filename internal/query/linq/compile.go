@@ -21,6 +21,7 @@ type compiler struct {
 	slotCount     int       // number of variables so far
 	dynamic       bool      // the definition calls CreateField, so its entries can have any fields
 	decimalFields []string  // the output fields that are cast to decimal
+	dividesStored bool      // see DependsOnIntegerDivision
 	inReduce      bool      // the text is a reduce, which sees rows instead of documents
 }
 
@@ -102,7 +103,7 @@ func (c *compiler) expr(n node) expr {
 	case *binaryNode:
 		return c.binary(n)
 	case *conditionalNode:
-		test, yes, no := c.expr(n.test).eval, c.expr(n.ifTrue).eval, c.expr(n.ifFalse).eval
+		test, yes, no := c.expr(n.test).eval, c.branch(n.ifTrue, n.ifFalse), c.branch(n.ifFalse, n.ifTrue)
 		return expr{eval: func(r *run) value {
 			if test(r).isTrue() {
 				return yes(r)
@@ -121,6 +122,22 @@ func (c *compiler) expr(n node) expr {
 		return c.fail(n.offset(), "there is no parameter '"+n.name+"'", "omit the name")
 	}
 	return c.fail(n.offset(), "this expression is not allowed here", "")
+}
+
+// branch compiles one branch of a conditional. An integer takes the type of the other branch, if that is
+// known to have fractions.
+func (c *compiler) branch(n, other node) eval {
+	e, typ := c.expr(n).eval, staticType(other)
+	if typ < decimalType {
+		return e
+	}
+	return func(r *run) value {
+		v := e(r)
+		if v.isNumber() && v.typ < decimalType {
+			return v.withType(typ)
+		}
+		return v
+	}
 }
 
 func (c *compiler) object(n *objectNode) expr {
@@ -215,7 +232,7 @@ func (c *compiler) interpolation(n *interpolatedNode) expr {
 		for i, p := range n.parts {
 			b.WriteString(p.text)
 			if evals[i] != nil {
-				b.WriteString(r.formatPlaceholder(n.offset(), evals[i](r), p.width, p.format))
+				b.WriteString(call{run: r, off: n.offset()}.formatPlaceholder(evals[i](r), p.width, p.format))
 			}
 		}
 		return r.newString(n.offset(), b.String())

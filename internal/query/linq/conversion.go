@@ -3,6 +3,7 @@ package linq
 import (
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
@@ -110,12 +111,14 @@ func toInteger(v value) (value, bool) {
 	if !ok {
 		return n, false
 	}
+	n.json = jsondoc.Value{} // It may have a fraction of zero.
 	return truncate(n).withType(integerType), true
 }
 
 // toRoundedInteger is like toInteger, but rounds to even as the class Convert does.
 func toRoundedInteger(v value) (value, bool) {
 	n, ok := toNumber(v)
+	n.json = jsondoc.Value{}
 	return roundToPlaces(n, 0, dec.ToEven).withType(integerType), ok
 }
 

@@ -1,5 +1,11 @@
 package linq
 
+import (
+	"math"
+
+	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
+)
+
 // compareTimes compares a and b if they are dates, times of day or time spans, or strings in one of
 // those formats.
 func compareTimes(a, b value) (order int, ok bool) {
@@ -108,13 +114,16 @@ func (r *run) mul(off int, a, b value) value {
 	if aIsSpan == bIsSpan {
 		return r.calculate(off, a, b, multiply)
 	}
-	return ticksToSpan(r.calculate(off, x, y, multiply))
+	return ticksToSpan(r.calculate(off, x, y, func(x, y value) value { return doubleValue(math.RoundToEven(x.float() * y.float())) }))
 }
 
 // div implements the operator /. Unlike divide, it accepts operands of any kind and checks the
 // divisor. A time span can be divided by a number, or by another time span.
 func (r *run) div(off int, a, b value) value {
 	if a.isNumber() {
+		if r.builder.options.IntegerDivision && max(a.typ, b.typ) == storedInteger {
+			a.typ, b.typ = integerType, integerType
+		}
 		return r.checkedDivide(off, a, b, divide)
 	}
 	x, isSpan := spanToTicks(a)
@@ -122,11 +131,11 @@ func (r *run) div(off int, a, b value) value {
 		return r.checkedDivide(off, a, b, divide)
 	}
 	y, bIsSpan := spanToTicks(b)
-	v := r.checkedDivide(off, x, y, ratio)
+	v := r.checkedDivide(off, x, y, func(x, y value) value { return doubleValue(x.float() / y.float()) })
 	if bIsSpan {
 		return v.withType(doubleType)
 	}
-	return ticksToSpan(v)
+	return ticksToSpan(roundToPlaces(v, 0, dec.ToEven))
 }
 
 // ticksToSpan converts a number of ticks to a time span.

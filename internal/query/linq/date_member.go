@@ -1,6 +1,10 @@
 package linq
 
-import "github.com/rookerydb/rookery/internal/query/linq/dotnet"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
+)
 
 // dateMember returns the member of a date with the given lowercase C# name. It uses the date's
 // wall-clock time, even if that is not UTC.
@@ -29,7 +33,9 @@ func dateMember(v value, name string) (value, bool) {
 	case "daynumber":
 		n = int(v.num / ticksPerDay)
 	case "dayofweek":
-		return value{kind: text, text: t.Weekday().String(), scale: enumText, num: int64(t.Weekday())}, true
+		return enumValue(t.Weekday().String(), int(t.Weekday())), true
+	case "kind":
+		return enumValue(dateKinds[v.scale], int(v.scale)), true
 	case "ticks":
 		return intValue(v.num), true
 	default:
@@ -66,15 +72,29 @@ func derivedDateMember(v value, name string) (value, bool) {
 // is then the constant's name, and value.num its number.
 const enumText int8 = 1
 
-// withEnums adds the constants of NumberStyles and DayOfWeek to table.
+func enumValue(name string, number int) value {
+	return value{kind: text, text: name, scale: enumText, num: int64(number)}
+}
+
+// dateKinds lists the constants of DateTimeKind, in the order of zoneUnknown, zoneUTC and zoneOffset.
+var dateKinds = []string{"Unspecified", "Utc", "Local"}
+
+// withEnums adds the constants of the enums that have numbers to table.
 func withEnums(table map[string]value) map[string]value {
 	for name, style := range dotnet.NumberStyles() {
 		table["NumberStyles."+name] = intValue(int64(style))
 	}
-	for i := range int64(7) {
-		// Sunday is 0, and the year 1 began on a Monday, so day 6 was the first Sunday.
-		d, _ := dateMember(value{kind: dateOnly, num: (i + 6) * ticksPerDay}, "dayofweek")
-		table["DayOfWeek."+d.text] = d
+	for enum, names := range map[string][]string{
+		"DayOfWeek":         {"Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"},
+		"CalendarWeekRule":  {"FirstDay", "FirstFullWeek", "FirstFourDayWeek"},
+		"NormalizationForm": {"FormC", "FormD", "FormKC", "FormKD"},
+		"DateTimeKind":      dateKinds,
+		"UnicodeCategory":   unicodeCategories,
+	} {
+		for i, name := range names {
+			name, _, _ = strings.Cut(name, ":")
+			table[enum+"."+name] = enumValue(name, i)
+		}
 	}
 	return table
 }

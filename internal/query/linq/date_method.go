@@ -21,9 +21,13 @@ var dateMethods = map[string]builtin{
 
 	"ToDateTime":             {"v", combineDateAndTime},
 	"ToTimeSpan":             {"", func(c call) value { return c.convert(toTimeSpan, "time") }},
-	"ToUniversalTime":        {"", func(c call) value { return c.thisDateMember("utcdatetime") }},
+	"ToUniversalTime":        {"", toUniversalTime},
 	"ToLocalTime":            {"", func(c call) value { return c.thisDateMember("localdatetime") }},
 	"ToShortDateString":      {"", func(c call) value { return c.stringResult(formatOrEmpty(asTime(c.this()), "MM/dd/yyyy")) }},
+	"ToLongDateString":       {"", func(c call) value { return c.stringResult(c.format(c.this(), "D")) }},
+	"ToShortTimeString":      {"", func(c call) value { return c.stringResult(c.format(c.this(), "t")) }},
+	"ToLongTimeString":       {"", func(c call) value { return c.stringResult(c.format(c.this(), "T")) }},
+	"GetWeekOfYear":          {"vvv", weekOfYear},
 	"ToOffset":               {"v", toOffset},
 	"ToUnixTimeSeconds":      {"", func(c call) value { return c.toUnix(ticksPerSecond) }},
 	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.toUnix(ticksPerSecond / 1000) }},
@@ -143,6 +147,14 @@ func combineDateAndTime(c call) value {
 	return value{kind: date, num: d.num - d.num%ticksPerDay + t.num}
 }
 
+// toUniversalTime converts a date to UTC. A DateTimeOffset keeps its type.
+func toUniversalTime(c call) value {
+	if d, ok := c.thisDate(); ok && d.scale == zoneOffset {
+		return withOffset(d.utcTicks(), 0)
+	}
+	return c.thisDateMember("utcdatetime")
+}
+
 // toOffset returns the same instant with the given offset from UTC.
 func toOffset(c call) value {
 	d, ok := c.thisDate()
@@ -188,4 +200,36 @@ func daysInMonth(c call) value {
 		return c.fail(c.off, "invalid month")
 	}
 	return intValue(int64(monthLength(int(year), int(month))))
+}
+
+// weekOfYear implements Calendar.GetWeekOfYear(date, rule, firstDayOfWeek) for the Gregorian calendar.
+// The days before the first week belong to the last week of the previous year.
+func weekOfYear(c call) value {
+	c.args = c.args[1:]
+	d, ok := c.thisDate()
+	if !ok {
+		return value{}
+	}
+	rule, firstDay := c.number(1).int(), c.number(2).int()
+	if rule < 0 || rule > 2 || firstDay < 0 || firstDay > 6 {
+		return c.fail(c.off, "GetWeekOfYear needs a CalendarWeekRule and a DayOfWeek")
+	}
+	firstWeekDaysMin := [...]int{1, 7, 4}[rule]
+	for t := d.time(); ; t = t.AddDate(0, 0, -t.YearDay()) {
+		lastDayOfWeek := t.YearDay() + 6 - (int(t.Weekday())-int(firstDay)+7)%7
+		if lastDayOfWeek >= firstWeekDaysMin {
+			return intValue(int64((lastDayOfWeek-firstWeekDaysMin)/7 + 1))
+		}
+	}
+}
+
+// isoWeekFunction returns a function of the class ISOWeek, whose result pick selects.
+func isoWeekFunction(pick func(year, week int) int) builtin {
+	return builtin{"v", func(c call) value {
+		d, ok := c.thisDate()
+		if !ok {
+			return value{}
+		}
+		return intValue(int64(pick(d.time().ISOWeek())))
+	}}
 }

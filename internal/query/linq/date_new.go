@@ -25,6 +25,9 @@ func (c *compiler) newValue(n *newNode) expr {
 	if keywordForType(n.typ) == "string" {
 		return c.builtinCall(&callNode{pos: n.pos, args: n.args}, "new string", builtin{"vV", newString}, nil)
 	}
+	if n.typ == "Uri" {
+		return c.builtinCall(&callNode{pos: n.pos, args: n.args}, "new Uri", builtin{"v", newURI}, nil)
+	}
 	if zero := zeroValue(n.typ); len(n.args) == 1 && (zero.isNumber() || zero.kind == boolean) {
 		return c.convert(n.offset(), n.typ, c.expr(n.args[0]))
 	}
@@ -33,6 +36,9 @@ func (c *compiler) newValue(n *newNode) expr {
 		evals[i] = c.expr(a).eval
 	}
 	off := n.offset()
+	if n.typ == "CultureInfo" {
+		return c.fail(off, "a culture is not supported here", "only formatting and the parsing of numbers take one")
+	}
 	constructor, ok := constructors[n.typ]
 	if !ok || !slices.Contains(constructor.args, len(evals)) {
 		return c.fail(off, "'new "+n.typ+"' with these parameters is not supported",
@@ -162,7 +168,7 @@ func newDateTimeOffset(args []value) (value, bool) {
 	case hasOffset:
 		v = withOffset(v.num, offset.num)
 	case v.scale != zoneOffset:
-		v.scale = zoneUTC
+		v = withOffset(v.num, 0)
 	}
 	return v, ok && magnitude(offset.num) <= 14*ticksPerHour && v.utcTicks() >= 0 && v.utcTicks() <= dateTicksMax
 }

@@ -2,6 +2,7 @@ package linq
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -21,9 +22,9 @@ type fieldOptions struct {
 // Values from the document are referenced in place. Computed values are written into one JSON
 // array, which is parsed once at the end, because a jsondoc.Value can only exist within a document.
 type entryBuilder struct {
-	entries  []entry.Entry
-	fields   []entry.Field // backing array for the fields of all entries
-	spanMark string        // follows the ticks of computed time spans
+	entries []entry.Entry
+	fields  []entry.Field // backing array for the fields of all entries
+	options Options
 
 	computedJSON []byte // the JSON array of computed values, without its closing bracket until finish
 	pending      []pendingField
@@ -67,7 +68,7 @@ func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []
 	switch {
 	case v.kind == missing:
 		return entryFields
-	case len(v.json.Raw()) > 0: // A computed null has no JSON yet, unlike a null from a document.
+	case len(v.json.Raw()) > 0 && !b.options.needsFractionMark(v): // A computed null has no JSON yet, unlike a null from a document.
 		f.Value = v.json
 		return append(entryFields, f)
 	}
@@ -76,7 +77,7 @@ func (b *entryBuilder) add(entryFields []entry.Field, f entry.Field, v value) []
 	if len(b.computedJSON) == 0 {
 		separator = '['
 	}
-	b.computedJSON = appendMarkedJSON(append(b.computedJSON, separator), v, b.spanMark)
+	b.computedJSON = appendMarkedJSON(append(b.computedJSON, separator), v, b.options)
 	return append(entryFields, f)
 }
 
@@ -99,10 +100,13 @@ func (b *entryBuilder) finish() error {
 
 // appendJSON appends v as JSON. A missing value is written as null, and a computed time span as its
 // number of ticks.
-func appendJSON(dst []byte, v value) []byte { return appendMarkedJSON(dst, v, "") }
+func appendJSON(dst []byte, v value) []byte { return appendMarkedJSON(dst, v, Options{}) }
 
-// appendMarkedJSON is like appendJSON, but appends spanMark to each computed time span.
-func appendMarkedJSON(dst []byte, v value, spanMark string) []byte {
+// appendMarkedJSON is like appendJSON, but adds type marks if o.MarksTypes is set.
+func appendMarkedJSON(dst []byte, v value, o Options) []byte {
+	if o.needsFractionMark(v) {
+		return append(strconv.AppendInt(dst, v.int(), 10), entry.FractionMark...)
+	}
 	if v.json.Kind() != jsondoc.Null {
 		return v.json.AppendJSON(dst)
 	}
@@ -121,11 +125,17 @@ func appendMarkedJSON(dst []byte, v value, spanMark string) []byte {
 	case timeOnly:
 		return append(appendTimeOnly(append(dst, '"'), v), '"')
 	case timeSpan:
-		return append(appendNumber(dst, intValue(v.num)), spanMark...)
+		if dst = strconv.AppendInt(dst, v.num, 10); o.MarksTypes {
+			dst = append(dst, entry.SpanMark...)
+		}
+		return dst
 	case list:
-		return appendParts(dst, v, "[]", spanMark)
+		return appendParts(dst, v, "[]", o)
 	case object:
-		return appendParts(dst, v, "{}", spanMark)
+		if v.scale == printsAsText {
+			return jsondoc.AppendString(dst, v.text)
+		}
+		return appendParts(dst, v, "{}", o)
 	default:
 		return append(dst, "null"...)
 	}
@@ -134,7 +144,7 @@ func appendMarkedJSON(dst []byte, v value, spanMark string) []byte {
 // appendParts appends a list or object that the map has built. One value can occur in many places,
 // so a short definition could produce a huge result. Beyond ResultBytesMax nothing more is
 // appended, and the run ends with an error.
-func appendParts(dst []byte, v value, brackets, spanMark string) []byte {
+func appendParts(dst []byte, v value, brackets string, o Options) []byte {
 	dst = append(dst, brackets[0])
 	first := true
 	for i := range v.len() {
@@ -149,7 +159,7 @@ func appendParts(dst []byte, v value, brackets, spanMark string) []byte {
 		if v.kind == object {
 			dst = append(jsondoc.AppendString(dst, v.parts.names[i]), ':')
 		}
-		dst = appendMarkedJSON(dst, item, spanMark)
+		dst = appendMarkedJSON(dst, item, o)
 	}
 	return append(dst, brackets[1])
 }
@@ -212,7 +222,12 @@ func (r *run) addNamedField(entryFields []entry.Field, declared []outputField, n
 	v := values[0]
 	if len(values) > 1 {
 		v = listValue(values)
-		v.parts.field = options
+		v.parts.field = new(*options)
+		for _, other := range values[1:] {
+			if other.parts != nil && other.parts.field != nil {
+				v.parts.field.options = v.parts.field.options.Merge(other.parts.field.options)
+			}
+		}
 	}
 	if existing < 0 {
 		return r.builder.add(entryFields, entry.Field{Name: name}, v)

@@ -28,3 +28,6 @@ const (
 	// few KiB.
 	ResultBytesMax = 16 << 20
 )
+
+// layoutBytesMax limits a format string, whose result is built before its memory is reserved.
+const layoutBytesMax = 64 << 10

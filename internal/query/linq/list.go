@@ -239,7 +239,7 @@ func groupBy(c call) value {
 	if last := len(c.lambdas) - 1; len(c.lambdas[last].slots) == 2 {
 		resultSelector, c.lambdas = &c.lambdas[last], c.lambdas[:last]
 	}
-	all := groupByKey(c.keyedItems())
+	all := c.comparer.groupByKey(c.keyedItems())
 	for i, g := range all {
 		if resultSelector != nil {
 			all[i] = resultSelector.call2(c.run, *g.parts.key, g)
@@ -263,11 +263,11 @@ func (c call) keyedItems() []keyedItem {
 }
 
 // groupByKey groups the items by key, in the order of each key's first occurrence.
-func groupByKey(pairs []keyedItem) []value {
+func (c comparer) groupByKey(pairs []keyedItem) []value {
 	indexByKey := map[string]int{}
 	all := []value{}
 	for _, p := range pairs {
-		k := equalityKey(p.key)
+		k := equalityKey(c.fold(p.key))
 		i, ok := indexByKey[k]
 		if !ok {
 			i = len(all)

@@ -15,6 +15,8 @@ type Map struct {
 	fieldNames    []string
 	dynamic       bool
 	decimalFields []string
+	dividesStored bool
+	options       Options
 
 	query  *pipeline
 	fields []outputField
@@ -36,19 +38,20 @@ type outputField struct {
 
 // Compile compiles a map, which is a query or method chain over docs, counters or timeSeries. The
 // error is a *CompileError.
-func Compile(text string) (*Map, error) {
+func (o Options) Compile(text string) (*Map, error) {
 	n, err := parse(text)
 	if err != nil {
 		return nil, err
 	}
 	c := &compiler{text: text}
-	m := &Map{}
+	m := &Map{options: o}
 	clauses := c.clauses(n)
 	sources := c.sources(clauses[0].value)
 	p := c.planClauses(clauses)
 	m.query = p.first
 	m.fields, m.boost = c.outputs(clauses[len(clauses)-1])
 	m.dynamic, m.decimalFields = c.dynamic, c.decimalFields
+	m.dividesStored = c.dividesStored
 	if c.err != nil {
 		return nil, c.err
 	}
@@ -69,7 +72,7 @@ func Compile(text string) (*Map, error) {
 // m.emitEntry, so that Map need not create it for each document.
 func (m *Map) prepare(text string, slots int) {
 	m.emit = m.emitEntry
-	m.run = run{text: text, vars: make([]value, slots)}
+	m.run = run{text: text, vars: make([]value, slots), builder: entryBuilder{options: m.options}}
 }
 
 // PerSource returns one map for each source: m itself, and copies of it if the text names several
@@ -156,9 +159,6 @@ func isDecimalCast(n node) bool {
 	cast, ok := n.(*castNode)
 	return ok && keywordForType(cast.typ) == "decimal"
 }
-
-// MarkSpans makes m write computed time spans with entry.SpanMark, for a reduce to read.
-func (m *Map) MarkSpans() { m.run.builder.spanMark = entry.SpanMark }
 
 // DecimalFields returns the names of the fields that the map casts to decimal.
 func (m *Map) DecimalFields() []string { return m.decimalFields }

@@ -62,16 +62,16 @@ var decimalFunctions = map[string]builtin{
 
 func greater(a, b value) value {
 	if compareNumbers(a, b) < 0 {
-		return b
+		a, b = b, a
 	}
-	return a
+	return a.withType(max(a.typ, b.typ))
 }
 
 func lesser(a, b value) value {
 	if compareNumbers(a, b) > 0 {
-		return b
+		a, b = b, a
 	}
-	return a
+	return a.withType(max(a.typ, b.typ))
 }
 
 // applyNumeric applies fn to the first argument, which must be a number or null.

@@ -18,13 +18,14 @@ import (
 // type only determines what happens to a result that cannot be represented exactly.
 
 // numberType is the C# type of a number. The result of an operation has the greater type of its
-// operands. The constants start at -1, so that the zero value is decimalType.
+// operands. The constants start at -2, so that the zero value is decimalType.
 type numberType int8
 
 const (
-	integerType numberType = iota - 1 // int, long: division truncates
-	decimalType                       // decimal, and all numbers from documents
-	doubleType                        // double, float: inexact results are float64
+	integerType   numberType = iota - 2 // int, long: division truncates
+	storedInteger                       // from a document, without a fraction; see Options.IntegerDivision
+	decimalType                         // decimal, and all other numbers from documents
+	doubleType                          // double, float: inexact results are float64
 )
 
 // scaleMax is the maximum number of fractional digits of kind smallDecimal. It is also the number

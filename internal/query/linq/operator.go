@@ -42,6 +42,7 @@ func (c *compiler) binary(n *binaryNode) expr {
 	if n.op == "+" {
 		n = &binaryNode{n.pos, n.op, separatorAsString(n.left), separatorAsString(n.right)}
 	}
+	c.dividesStored = c.dividesStored || n.op == "/" && staticType(n) == storedInteger
 	a, b, off := c.expr(n.left).eval, c.expr(n.right).eval, n.offset()
 	switch n.op {
 	case "&&":

@@ -114,3 +114,11 @@ func convertToString(c call) value {
 	}
 	return textValue(s)
 }
+
+// convertToBoolean implements Convert.ToBoolean, which also takes numbers, unlike a cast.
+func convertToBoolean(c call) value {
+	if c.this().isNumber() {
+		return boolValue(c.this().float() != 0)
+	}
+	return c.convert(toBool, "boolean")
+}

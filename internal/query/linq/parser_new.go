@@ -55,7 +55,15 @@ func (p *parser) newArray(off pos, typ string) node {
 		typ += "[]"
 	}
 	if length == nil || p.tok.is("{") {
-		return p.initializer()
+		array := p.initializer()
+		if zeroValue(typ).isNumber() {
+			for i, item := range array.items {
+				if _, isLiteral := item.(*literalNode); isLiteral {
+					array.items[i] = &castNode{off, typ, item}
+				}
+			}
+		}
+		return array
 	}
 	return methodNode(off, &nameNode{off, "Enumerable"}, "Repeat", &literalNode{off, zeroValue(typ)}, length)
 }

@@ -194,7 +194,7 @@ func isKnownType(typ string) bool {
 
 // collectionType matches the names of the collections of .NET, followed by "<" if they are generic.
 var collectionType = regexp.MustCompile(
-	`(List|Set|Collection|Enumerable|Dictionary|Queue|Stack|Bag|Array)<|^(ArrayList|Hashtable|IEnumerable|IList)$`)
+	`(List|Set|Collection|Enumerable|Dictionary|Queue|Stack|Bag|Array)<|^(ArrayList|DynamicArray|Hashtable|IEnumerable|IList)$`)
 
 func isCollectionType(typ string) bool {
 	if strings.Contains(typ, "<") {
@@ -229,6 +229,6 @@ func (p *parser) skipNamespace() {
 // isKnownClass reports whether the named class has any supported function or constant.
 func isKnownClass(name string) bool {
 	members := slices.AppendSeq(slices.Collect(maps.Keys(staticFunctions)), maps.Keys(constants))
-	return isKnownType(name) || isEnumerable(name) || name == "Tuple" || name == "ValueTuple" ||
+	return isKnownType(name) || isEnumerable(name) || name == "Tuple" || name == "ValueTuple" || name == "StringComparer" ||
 		slices.ContainsFunc(members, func(member string) bool { return strings.HasPrefix(member, name+".") })
 }

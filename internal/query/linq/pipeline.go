@@ -114,7 +114,7 @@ func (b *barrier) emitGroups(r *run, collected []value, emit func(*run)) {
 	for i := 0; i < len(collected); i += 2 {
 		pairs = append(pairs, keyedItem{collected[i], collected[i+1]})
 	}
-	for _, g := range groupByKey(pairs) {
+	for _, g := range (comparer{}).groupByKey(pairs) {
 		r.vars[b.groupSlot] = g
 		b.next.run(r, emit)
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // Reduce is a compiled reduce, which combines the rows with one key into a single row. A row is a
@@ -29,6 +28,12 @@ type Reduce struct {
 	fields        []outputField
 	emit          func(*run)
 
+	hasWhere, hasFrom bool // see GeneralReduce
+	expandsRows       bool // a from clause precedes the grouping
+	keepsRows         bool // a partial result cannot take the place of its rows
+	appliesWhere      bool // otherwise each where clause is true
+	dividesStored     bool
+
 	run        run
 	parser     jsondoc.Parser
 	resultJSON []byte
@@ -38,7 +43,7 @@ type Reduce struct {
 // "results". mapFields lists the fields of the maps' rows, in any order. The reduce must return the
 // same fields, because its results are reduced again; a nil mapFields skips that check. The error
 // is a *CompileError.
-func CompileReduce(text string, mapFields []string) (*Reduce, error) {
+func (o Options) CompileReduce(text string, mapFields []string) (*Reduce, error) {
 	n, err := parse(text)
 	if err != nil {
 		return nil, err
@@ -63,7 +68,9 @@ func CompileReduce(text string, mapFields []string) (*Reduce, error) {
 		return nil, c.err
 	}
 	red.emit = red.writeResult
-	red.run = run{text: text, vars: make([]value, c.slotCount)}
+	red.dividesStored = c.dividesStored
+	o.MarksTypes = true
+	red.run = run{text: text, vars: make([]value, c.slotCount), builder: entryBuilder{options: o}}
 	return red, nil
 }
 
@@ -78,8 +85,9 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	p := c.newPlanner()
 	p.base = 0
 	for _, cl := range clauses[1:groupIndex] {
-		red.compileClause(p, cl, "a reduce cannot filter: use where in the map")
+		red.compileClause(p, cl)
 	}
+	red.expandsRows = red.hasFrom
 	g := clauses[groupIndex]
 	red.beforeGrouping = p.first
 	red.compileKey(c, g.key)
@@ -92,9 +100,10 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	p.base = 0
 	last := len(clauses) - 1
 	for _, cl := range clauses[groupIndex+1 : last] {
-		red.compileClause(p, cl, "a reduce must return one result per group")
+		red.compileClause(p, cl)
 	}
 	red.afterGrouping = p.first
+	red.keepsRows = red.hasFrom || whereNeedsRows(g.name, clauses[groupIndex+1:])
 	var boost eval
 	if red.fields, boost = c.outputs(clauses[last]); boost != nil {
 		c.fail(clauses[last].offset(), "reduce results cannot be boosted", "")
@@ -105,16 +114,20 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 }
 
 // compileClause compiles a clause that neither groups nor ends the query. An orderby has no effect,
-// and is compiled only to report its errors. A clause that could change the number of rows, such as
-// where or from, is rejected with the given hint.
-func (red *Reduce) compileClause(p *planner, c clause, hint string) {
+// and is compiled only to report its errors.
+func (red *Reduce) compileClause(p *planner, c clause) {
 	switch c.kind {
-	case letClause, selectClause:
+	case letClause, selectClause, nestClause, fromClause:
+		red.hasFrom = red.hasFrom || c.kind == fromClause
 		p.addClause(c)
+	case whereClause:
+		red.hasWhere = true
+		test := p.expr(c.value).eval
+		p.addStage(stage{kind: whereClause, value: func(r *run) value { return boolValue(!red.appliesWhere || test(r).isTrue()) }})
 	case orderClause:
 		p.expr(c.value)
-	default:
-		p.fail(c.offset(), "this is not allowed in a reduce", hint)
+	case groupClause:
+		p.fail(c.offset(), "a reduce can group only once", "group by all keys at once, or index its output collection")
 	}
 }
 
@@ -170,8 +183,25 @@ func (red *Reduce) Fields() []string { return red.fieldNames }
 func (red *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
 	r := &red.run
 	r.reset(context.Background(), nil)
-	r.vars[0] = value{kind: object, json: row}
-	red.beforeGrouping.run(r, func(*run) {})
+	if red.expandsRows {
+		for part := range row.At(expandedKey).Items() {
+			dst = append(dst, part)
+		}
+		return dst, nil
+	}
+	red.bindRow(row)
+	return red.appendBoundKey(dst)
+}
+
+// bindRow sets the variables of the clauses before the grouping.
+func (red *Reduce) bindRow(row jsondoc.Value) {
+	red.run.vars[0] = value{kind: object, json: row}
+	red.beforeGrouping.run(&red.run, func(*run) {})
+}
+
+// appendBoundKey is like AppendKey for the current values of the variables.
+func (red *Reduce) appendBoundKey(dst []jsondoc.Value) ([]jsondoc.Value, error) {
+	r := &red.run
 	for i := range red.keys {
 		v := red.keys[i].eval(r)
 		if d, ok := toDate(v); ok && d.scale == zoneOffset {
@@ -192,21 +222,30 @@ func (red *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.
 
 // Reduce reduces rows that have the same key, and appends the result to dst as a document.
 func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
-	r := &red.run
-	r.reset(ctx, nil)
+	red.bindGroup(ctx, rows)
+	red.afterGrouping.run(&red.run, red.emit)
+	return red.appendResult(dst, red.resultJSON)
+}
+
+// bindGroup starts a run, and sets the variable of the group.
+func (red *Reduce) bindGroup(ctx context.Context, rows []jsondoc.Value) {
+	red.run.reset(ctx, nil)
+	red.resultJSON = red.resultJSON[:0]
 	g := value{kind: list, parts: &parts{rows: rows, key: red.groupKey(rows[0])}}
-	if red.item != nil {
+	if red.item != nil || red.expandsRows {
 		g.parts.items, g.parts.rows = red.groupItems(rows), nil
 	}
-	r.vars[red.groupSlot] = g
-	red.resultJSON = red.resultJSON[:0]
-	red.afterGrouping.run(r, red.emit)
-	if r.err != nil {
-		return dst, r.err
+	red.run.vars[red.groupSlot] = g
+}
+
+// appendResult appends text as a document, unless the run has failed.
+func (red *Reduce) appendResult(dst, text []byte) ([]byte, error) {
+	if red.run.err != nil {
+		return dst, red.run.err
 	}
-	out, err := red.parser.Append(dst, red.resultJSON)
+	out, err := red.parser.Append(dst, text)
 	if err != nil {
-		return dst, &MapError{Pos: position(r.text, 0), Msg: "the result is not a document: " + err.Error()}
+		return dst, &MapError{Pos: position(red.run.text, 0), Msg: "the result is not a document: " + err.Error()}
 	}
 	return out, nil
 }
@@ -214,16 +253,17 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 // groupKey returns the value that the definition sees as the member Key of the row's group. Missing
 // parts become null, because rows with a missing value and rows with null are in the same group.
 func (red *Reduce) groupKey(row jsondoc.Value) *value {
-	r := &red.run
-	r.vars[0] = value{kind: object, json: row}
-	red.beforeGrouping.run(r, func(*run) {})
+	part := func(i int) value { return fromJSON(row.At(expandedKey).At(i)) }
+	if !red.expandsRows {
+		red.bindRow(row)
+		part = func(i int) value { return orNull(red.keys[i].eval(&red.run)) }
+	}
 	if !red.keyIsObject {
-		v := orNull(red.keys[0].eval(r))
-		return &v
+		return new(part(0))
 	}
 	p := &parts{items: make([]value, 0, len(red.keys))}
-	for _, k := range red.keys {
-		p.names, p.items = append(p.names, k.name), append(p.items, orNull(k.eval(r)))
+	for i, k := range red.keys {
+		p.names, p.items = append(p.names, k.name), append(p.items, part(i))
 	}
 	return &value{kind: object, parts: p}
 }
@@ -240,8 +280,11 @@ func (red *Reduce) groupItems(rows []jsondoc.Value) []value {
 	r := &red.run
 	items := make([]value, len(rows))
 	for i, row := range rows {
-		r.vars[0] = value{kind: object, json: row}
-		red.beforeGrouping.run(r, func(*run) {})
+		if red.expandsRows {
+			items[i] = fromJSON(row.At(expandedItem))
+			continue
+		}
+		red.bindRow(row)
 		items[i] = red.item(r)
 	}
 	return items
@@ -260,7 +303,7 @@ func (red *Reduce) writeResult(r *run) {
 			red.resultJSON = append(red.resultJSON, ',')
 		}
 		red.resultJSON = append(jsondoc.AppendString(red.resultJSON, f.name), ':')
-		red.resultJSON = appendMarkedJSON(red.resultJSON, v, entry.SpanMark)
+		red.resultJSON = appendMarkedJSON(red.resultJSON, v, r.builder.options)
 	}
 	red.resultJSON = append(red.resultJSON, '}')
 	r.checkResultSize(len(red.resultJSON))

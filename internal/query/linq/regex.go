@@ -1,7 +1,9 @@
 package linq
 
 import (
+	"cmp"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
@@ -14,6 +16,8 @@ var regexFunctions = map[string]builtin{
 		re := c.regex(2)
 		return boolValue(re != nil && re.MatchString(c.textArg(0)))
 	}},
+	"Match":   {"vvV", regexMatch},
+	"Matches": {"vvV", regexMatches},
 	"Replace": {"vvvV", regexReplace},
 	"Split":   {"vvV", regexSplit},
 }
@@ -68,7 +72,13 @@ func regexReplace(c call) value {
 		if ref == "$" || ref == "$$" {
 			return "$$"
 		}
-		return "${" + strings.ReplaceAll(strings.Trim(ref, "${}"), "&", "0") + "}"
+		name := strings.ReplaceAll(strings.Trim(ref, "${}"), "&", "0")
+		if n, err := strconv.Atoi(name); err == nil && n <= re.NumSubexp() {
+			name = strconv.Itoa(groupOrder(re)[n])
+		} else if re.SubexpIndex(name) < 0 {
+			return "$" + ref // A reference to no group is literal text.
+		}
+		return "${" + name + "}"
 	})
 	var out []byte
 	end, references := 0, int64(strings.Count(template, "$"))
@@ -99,4 +109,80 @@ func regexSplit(c call) value {
 		}
 	}
 	return listValue(append(all, textValue(s[end:])))
+}
+
+func regexMatch(c call) value {
+	re := c.regex(2)
+	if re == nil {
+		return value{}
+	}
+	s := c.textArg(0)
+	return c.newMatch(re, &textCursor{text: s}, re.FindStringSubmatchIndex(s))
+}
+
+func regexMatches(c call) value {
+	re := c.regex(2)
+	if re == nil {
+		return value{}
+	}
+	all, cursor := []value{}, textCursor{text: c.textArg(0)}
+	for _, offsets := range re.FindAllStringSubmatchIndex(cursor.text, StepsMax/len(groupNames)+1) {
+		if c.err != nil {
+			break
+		}
+		all = append(all, c.newMatch(re, &cursor, offsets))
+	}
+	return listValue(all)
+}
+
+// textCursor converts byte offsets to indexes in UTF-16 code units, without counting from the start.
+type textCursor struct {
+	text          string
+	offset, index int
+}
+
+func (t *textCursor) moveTo(offset int) (index int) {
+	if offset < t.offset {
+		t.index -= dotnet.Length(t.text[offset:t.offset])
+	} else {
+		t.index += dotnet.Length(t.text[t.offset:offset])
+	}
+	t.offset = offset
+	return t.index
+}
+
+// groupNames are the members of a Group, and matchNames those of a Match.
+var (
+	matchNames = []string{"Success", "Value", "Index", "Length", "Name", "Groups"}
+	groupNames = matchNames[:len(matchNames)-1]
+)
+
+// groupOrder returns the indexes of the groups in the order in which .NET numbers them: the named ones last.
+func groupOrder(re *regexp.Regexp) []int {
+	var plain, named []int
+	for i, name := range re.SubexpNames() {
+		if name == "" {
+			plain = append(plain, i)
+		} else {
+			named = append(named, i)
+		}
+	}
+	return append(plain, named...)
+}
+
+// newMatch returns a Match. offsets is nil if it has failed.
+func (c call) newMatch(re *regexp.Regexp, cursor *textCursor, offsets []int) value {
+	groups := &parts{}
+	for _, i := range groupOrder(re) {
+		s, index, found := "", 0, offsets != nil && offsets[2*i] >= 0
+		if found {
+			s, index = cursor.text[offsets[2*i]:offsets[2*i+1]], cursor.moveTo(offsets[2*i])
+		}
+		name := cmp.Or(re.SubexpNames()[i], strconv.Itoa(len(groups.items)))
+		groups.names = append(groups.names, name)
+		groups.items = append(groups.items, c.newTextObject(s, groupNames,
+			boolValue(found), textValue(s), intValue(int64(index)), intValue(int64(dotnet.Length(s))), textValue(name)))
+	}
+	whole := groups.items[0]
+	return c.newTextObject(whole.text, matchNames, append(whole.parts.items, value{kind: list, parts: groups})...)
 }

@@ -119,12 +119,12 @@ func (p *path) eval(r *run) value {
 
 // find is the fast path of eval. It returns the value at p if that is in a document and is reached
 // through field names alone, which is nearly always the case. For a variable without members, it
-// returns false if the value has fieldOptions, which a jsondoc.Value would lose.
+// returns false if the value has fieldOptions or a numeric type, which a jsondoc.Value would lose.
 func (p *path) find(r *run) (v jsondoc.Value, ok bool) {
 	start := &r.vars[p.slot]
 	v = start.json
 	if len(p.members) == 0 {
-		return v, v.Kind() != jsondoc.Null && (start.parts == nil || start.parts.field == nil)
+		return v, v.Kind() != jsondoc.Null && !start.isNumber() && (start.parts == nil || start.parts.field == nil)
 	}
 	for _, m := range p.members {
 		if v, ok = v.Field(m.name); !ok {

@@ -14,10 +14,12 @@ var setMethods = map[string]builtin{
 	"IntersectBy": {"vf", func(c call) value { return c.filterByMembership(true) }},
 	"ExceptBy":    {"vf", func(c call) value { return c.filterByMembership(false) }},
 
-	"SequenceEqual": {"v", func(c call) value { return boolValue(slices.EqualFunc(c.items(), c.collectItems(c.arg(1)), equal)) }},
-	"Zip":           {"vF", zip},
-	"Join":          {"vfff", joinLists},
-	"GroupJoin":     {"vfff", groupJoin},
+	"SequenceEqual": {"v", func(c call) value {
+		return boolValue(slices.EqualFunc(c.items(), c.collectItems(c.arg(1)), c.comparer.equal))
+	}},
+	"Zip":       {"vF", zip},
+	"Join":      {"vfff", joinLists},
+	"GroupJoin": {"vfff", groupJoin},
 }
 
 // unique removes duplicates, keeping the first of each. If the call has a lambda, it compares the
@@ -37,7 +39,7 @@ func (c call) itemKey(v value) string {
 	if len(c.lambdas) > 0 {
 		v = c.lambdas[0].call1(c.run, v)
 	}
-	return equalityKey(v)
+	return equalityKey(c.comparer.fold(v))
 }
 
 // filterByMembership returns the distinct items of the receiver that occur in the argument or, if
@@ -46,7 +48,7 @@ func (c call) itemKey(v value) string {
 func (c call) filterByMembership(keepMembers bool) value {
 	other := map[string]bool{}
 	for _, v := range c.collectItems(c.arg(1)) {
-		other[equalityKey(v)] = true
+		other[equalityKey(c.comparer.fold(v))] = true
 	}
 	return listValue(slices.DeleteFunc(c.unique(c.items()), func(v value) bool { return other[c.itemKey(v)] != keepMembers }))
 }

@@ -9,8 +9,9 @@ import (
 
 // sortKey is one key of a sort, computed by fn for each item. A sign of -1 reverses the order.
 type sortKey struct {
-	fn   lambda
-	sign int
+	fn       lambda
+	sign     int
+	comparer comparer
 }
 
 // orderings lists the methods that sort by a lambda. The ThenBy methods add a key to the preceding
@@ -22,10 +23,11 @@ var orderings = map[string]struct{ sign int }{"OrderBy": {1}, "OrderByDescending
 func (c *compiler) orderingCall(n *callNode, m *memberNode) expr {
 	var keys []sortKey
 	for {
-		if len(n.args) != 1 {
+		args, with := c.cutComparer(n.args)
+		if len(args) != 1 {
 			return c.fail(n.offset(), m.name+" takes one function", "write "+m.name+"(x => x.Name)")
 		}
-		keys = append(keys, sortKey{c.lambda(n.args[0]), orderings[m.name].sign})
+		keys = append(keys, sortKey{c.lambda(args[0]), orderings[m.name].sign, with})
 		if strings.HasPrefix(m.name, "OrderBy") {
 			break
 		}
@@ -82,7 +84,7 @@ func sortByKeys(r *run, items []value, keys []sortKey) []value {
 	}
 	slices.SortStableFunc(rows, func(a, b keyed) int {
 		for k := range keys {
-			if n := compareForSort(a.keyValues[k], b.keyValues[k]); n != 0 {
+			if n := keys[k].comparer.compare(a.keyValues[k], b.keyValues[k]); n != 0 {
 				return keys[k].sign * n
 			}
 		}
@@ -97,7 +99,7 @@ func sortByKeys(r *run, items []value, keys []sortKey) []value {
 // sortItems sorts the items by their own values. A sign of -1 reverses the order.
 func (c call) sortItems(sign int) value {
 	all := c.items()
-	slices.SortStableFunc(all, func(a, b value) int { return sign * compareForSort(a, b) })
+	slices.SortStableFunc(all, func(a, b value) int { return sign * c.comparer.compare(a, b) })
 	return listValue(all)
 }
 

@@ -1,6 +1,7 @@
 package linq
 
 import (
+	"encoding/base64"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
@@ -43,13 +44,21 @@ var staticFunctions = withClasses(map[string]builtin{
 	"TimeSpan.FromMilliseconds": {"v", func(c call) value { return c.spanFromUnits(ticksPerSecond / 1000) }},
 	"TimeSpan.FromTicks":        {"v", func(c call) value { return c.spanFromUnits(1) }},
 
+	"ISOWeek.GetYear":       isoWeekFunction(func(year, _ int) int { return year }),
+	"ISOWeek.GetWeekOfYear": isoWeekFunction(func(_, week int) int { return week }),
+
+	"CharUnicodeInfo.GetUnicodeCategory": {"v", unicodeCategory},
+	"char.GetUnicodeCategory":            {"v", unicodeCategory},
+
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
 	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
-	"Convert.ToString":   {"vV", convertToString},
-	"Convert.ToChar":     {"v", func(c call) value { return c.convert(toChar, "character") }},
-	"Convert.ToBoolean":  {"v", func(c call) value { return c.convert(toBool, "boolean") }},
-	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
+	"Convert.ToString":         {"vV", convertToString},
+	"Convert.ToBase64String":   {"v", func(c call) value { return c.stringResult(base64.StdEncoding.EncodeToString(c.bytesArg(0))) }},
+	"Convert.FromBase64String": {"v", func(c call) value { return c.bytesResult(c.bytesArg(0)) }},
+	"Convert.ToChar":           {"v", func(c call) value { return c.convert(toChar, "character") }},
+	"Convert.ToBoolean":        {"v", convertToBoolean},
+	"Convert.ToDateTime":       {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
 
 // withClasses adds the functions of whole classes to table, under each of the classes' C# names.
@@ -62,6 +71,7 @@ func withClasses(table map[string]builtin) map[string]builtin {
 		{[]string{"char", "Char"}, charFunctions},
 		{[]string{"Math", "decimal", "Decimal"}, mathFunctions},
 		{[]string{"decimal", "Decimal"}, decimalFunctions},
+		{[]string{"Path"}, pathFunctions},
 		{[]string{"Regex"}, regexFunctions},
 		{[]string{"Convert"}, numberConversions()},
 	} {
@@ -96,30 +106,16 @@ var stringFunctions = map[string]builtin{
 	"IsNullOrWhiteSpace": {"v", func(c call) value { return boolValue(strings.TrimSpace(c.textArg(0)) == "") }},
 	"Equals":             {"vvV", textMethods["Equals"].impl},
 	"Compare":            {"vvV", compareStrings},
-	"CompareOrdinal":     {"vv", func(c call) value { return compareOrdinal(c.this(), c.arg(1)) }},
+	"CompareOrdinal":     {"vv", func(c call) value { return intValue(int64(comparer{isOrdinal: true}.compare(c.this(), c.arg(1)))) }},
 }
 
 // compareStrings implements string.Compare. The third argument is ignoreCase or a StringComparison.
 func compareStrings(c call) value {
-	a, b := c.this(), c.arg(1)
-	if option := c.arg(2); option.isTrue() || option.text == "IgnoreCase" {
-		a, b = textValue(strings.ToUpper(c.textArg(0))), textValue(strings.ToUpper(c.textArg(1)))
-	}
-	if c.arg(2).num == ordinalComparison {
-		return compareOrdinal(a, b)
-	}
-	return intValue(int64(compareForSort(a, b)))
+	return intValue(int64(comparerOf(c.arg(2)).compare(c.this(), c.arg(1))))
 }
 
 // ordinalComparison, in value.num of a StringComparison, selects the order of character codes.
 const ordinalComparison = 4
-
-func compareOrdinal(a, b value) value {
-	if a.kind == text && b.kind == text {
-		return intValue(int64(strings.Compare(a.text, b.text)))
-	}
-	return intValue(int64(compareForSort(a, b)))
-}
 
 // spanFromUnits implements TimeSpan.FromDays and similar functions. unit is the number of ticks in
 // one unit of the argument.
@@ -206,7 +202,7 @@ func formatString(c call) value {
 		if !ok || !valid || number == "" || i < 0 || i >= len(args) {
 			return c.fail(c.off, "the format has no value for {%.20s}", placeholder)
 		}
-		b.WriteString(c.formatPlaceholder(c.off, args[i], width, layout))
+		b.WriteString(c.formatPlaceholder(args[i], width, layout))
 		rest = after
 	}
 }

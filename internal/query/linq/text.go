@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/query/linq/dotnet"
 )
@@ -13,13 +14,11 @@ import (
 // such as ToString, Equals and Contains. For string operations, null stays null, and other values
 // are first converted to strings.
 var textMethods = map[string]builtin{
-	"ToString": {"VV", func(c call) value { // the culture is always the invariant one
-		s, ok := format(c.this(), c.arg(1).text)
-		if !ok {
-			return c.fail(c.off, "the format %q is not known", c.arg(1).text)
-		}
-		return c.stringResult(s)
-	}},
+	"ToString":  {"VV", func(c call) value { return c.stringResult(c.format(c.this(), c.arg(1).text)) }},
+	"Normalize": {"V", normalize},
+	"GetBytes":  {"v", func(c call) value { return c.bytesResult([]byte(c.textArg(1))) }}, // of Encoding.UTF8
+	"GetString": {"v", func(c call) value { return c.stringResult(strings.ToValidUTF8(string(c.bytesArg(1)), "\uFFFD")) }},
+
 	"ToLower":          {"V", func(c call) value { return c.mapText(strings.ToLower) }},
 	"ToLowerInvariant": {"", func(c call) value { return c.mapText(strings.ToLower) }},
 	"ToUpper":          {"V", func(c call) value { return c.mapText(strings.ToUpper) }},
@@ -27,7 +26,7 @@ var textMethods = map[string]builtin{
 	"Trim":             {"*", func(c call) value { return c.trim(strings.TrimFunc) }},
 	"TrimStart":        {"*", func(c call) value { return c.trim(strings.TrimLeftFunc) }},
 	"TrimEnd":          {"*", func(c call) value { return c.trim(strings.TrimRightFunc) }},
-	"Replace":          {"vv", replace},
+	"Replace":          {"vvV", replace},
 	"Substring":        {"vV", substring},
 	"Split":            {"*", split},
 	"Insert":           {"vv", insert},
@@ -51,11 +50,13 @@ var textMethods = map[string]builtin{
 		if c.this().isLookup() {
 			return boolValue(c.findGroup(c.off, c.this(), c.arg(1)).len() > 0)
 		}
-		return boolValue(slices.ContainsFunc(c.items(), func(v value) bool { return equal(v, c.arg(1)) }))
+		return boolValue(slices.ContainsFunc(c.items(), func(v value) bool { return c.comparer.equal(v, c.arg(1)) }))
 	}},
-	"CompareTo":   {"v", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
-	"IndexOf":     {"vVVV", func(c call) value { return c.findIndex(forward) }},
-	"LastIndexOf": {"vVVV", func(c call) value { return c.findIndex(backward) }},
+	"CompareTo":      {"v", func(c call) value { return intValue(int64(compareForSort(c.this(), c.arg(1)))) }},
+	"IndexOf":        {"vVVV", func(c call) value { return c.findIndex(forward) }},
+	"IndexOfAny":     {"vVV", func(c call) value { return c.findInText(forward, strings.IndexAny) }},
+	"LastIndexOfAny": {"vVV", func(c call) value { return c.findInText(backward, strings.LastIndexAny) }},
+	"LastIndexOf":    {"vVVV", func(c call) value { return c.findIndex(backward) }},
 
 	"ParseInt":     {"V", func(c call) value { return c.parseOrDefault(true) }},
 	"ParseLong":    {"V", func(c call) value { return c.parseOrDefault(true) }},
@@ -94,10 +95,28 @@ func replace(c call) value {
 	if old == "" {
 		return c.stringResult(s)
 	}
+	if comparerOf(c.arg(3)).ignoresCase {
+		return c.stringResult(c.replaceIgnoringCase(s, old, replacement))
+	}
 	if !c.reserveStringBytes(c.off, len(s)+strings.Count(s, old)*max(0, len(replacement)-len(old))) {
 		return value{}
 	}
 	return c.stringResult(strings.ReplaceAll(s, old, replacement))
+}
+
+// replaceIgnoringCase searches a copy of s in upper case, which has the same number of characters.
+func (c call) replaceIgnoringCase(s, old, replacement string) string {
+	var b strings.Builder
+	for upper := range strings.SplitSeq(strings.ToUpper(s), strings.ToUpper(old)) {
+		end := dotnet.ByteOffset(s, dotnet.Length(upper))
+		b.WriteString(s[:end])
+		if s = s[end:]; s == "" || !c.reserveStringBytes(c.off, len(replacement)) {
+			break
+		}
+		b.WriteString(replacement)
+		s = s[dotnet.ByteOffset(s, dotnet.Length(old)):]
+	}
+	return b.String()
 }
 
 func substring(c call) value {
@@ -164,11 +183,12 @@ func split(c call) value {
 	}
 	all := []value{}
 	for rest, more := c.textArg(0), limit > 0; more && c.step(c.off); {
-		s := rest
-		if len(all)+1 < limit {
-			s, rest, more = cutFirst(rest, separators)
-		} else {
-			more = false
+		whole := rest
+		var s string
+		s, rest, more = cutFirst(rest, separators)
+		isRemoved := removeEmpty && limit > 1 && (s == "" || trim && strings.TrimSpace(s) == "")
+		if len(all)+1 == limit && !isRemoved { // The last part has the rest of the string.
+			s, more = whole, false
 		}
 		if trim {
 			s = strings.TrimSpace(s)
@@ -189,8 +209,8 @@ func cutFirst(s string, separators []string) (before, after string, found bool) 
 				return s[:i], s[i+len(c):], true
 			}
 		}
-		if len(separators) == 0 && strings.IndexByte(" \t\r\n", s[i]) >= 0 {
-			return s[:i], s[i+1:], true
+		if r, size := utf8.DecodeRuneInString(s[i:]); len(separators) == 0 && unicode.IsSpace(r) {
+			return s[:i], s[i+size:], true
 		}
 	}
 	return s, "", false

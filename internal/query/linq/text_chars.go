@@ -126,9 +126,21 @@ func (c call) findIndex(direction searchDirection) value {
 		}
 		return intValue(int64(found))
 	}
-	s, part, find := c.textArg(0), c.textArg(1), strings.Index
 	if direction == backward {
-		find = strings.LastIndex
+		return c.findInText(direction, strings.LastIndex)
+	}
+	return c.findInText(direction, strings.Index)
+}
+
+// findInText is findIndex for a string, with a function of package strings. The argument may be a list
+// of characters.
+func (c call) findInText(direction searchDirection, find func(s, part string) int) value {
+	if c.this().isNull() {
+		return value{}
+	}
+	s, part := c.textArg(0), c.textArg(1)
+	if c.arg(1).kind == list {
+		part = strings.Join(flattenStrings(c.args[1:2]), "")
 	}
 	if c.arg(max(2, len(c.args)-1)).text == "IgnoreCase" {
 		s, part = strings.ToLower(s), strings.ToLower(part)

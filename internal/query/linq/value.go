@@ -101,13 +101,7 @@ func fromJSON(v jsondoc.Value) value {
 		r.json = v
 		return r
 	case jsondoc.Number:
-		digits, marked := strings.CutSuffix(unsafeString(v.Raw()), entry.SpanMark)
-		r := parseNumber(digits)
-		if marked && r.kind == smallDecimal && r.scale == 0 {
-			return value{kind: timeSpan, num: r.num, scale: markedSpan}
-		}
-		r.json = v
-		return r
+		return numberFromJSON(v)
 	case jsondoc.String:
 		return value{kind: text, json: v, text: unsafeString(v.Bytes(nil))}
 	case jsondoc.Array:
@@ -117,6 +111,20 @@ func fromJSON(v jsondoc.Value) value {
 	default:
 		return value{kind: null, json: v}
 	}
+}
+
+func numberFromJSON(v jsondoc.Value) value {
+	digits, isSpan := strings.CutSuffix(unsafeString(v.Raw()), entry.SpanMark)
+	r := parseNumber(strings.TrimSuffix(digits, entry.FractionMark))
+	isWhole := r.kind != double && r.scale == 0
+	if isSpan && isWhole && r.kind == smallDecimal {
+		return value{kind: timeSpan, num: r.num, scale: markedSpan}
+	}
+	if isWhole && !strings.ContainsAny(digits, ".eE") {
+		r.typ = storedInteger
+	}
+	r.json = v
+	return r
 }
 
 // unsafeString is like string(b) without the copy. b must not be modified while the string is in

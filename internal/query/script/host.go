@@ -51,7 +51,7 @@ func isWriteFunction(name string) bool {
 func (r *runtime) natives() []func(args []lib.TJSValue) lib.TJSValue {
 	return []func(args []lib.TJSValue) lib.TJSValue{
 		r.nativeID, r.nativeHost, r.nativeOutput, r.nativeNow, r.nativeRandom, r.nativeRaw, r.nativeClass, r.nativeVisit, r.nativeEmit,
-		r.nativeHasHost, r.nativeReferences,
+		r.nativeHasHost, r.nativeReferences, r.nativeFormat, r.nativeSubtractDates, r.nativeIsDotNet,
 	}
 }
 

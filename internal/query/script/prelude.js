@@ -10,7 +10,7 @@
 // They are not global, so scripts reach them only through what the prelude defines. The last three
 // parameters are limits from limits.go, where textEasyMax is called textUncheckedMax. The prelude
 // returns nativeVisit, which runtime.prepare keeps for printing values as JSON.
-(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, nativeHasHost, nativeReferences, elementsMax, textWorkMax, textEasyMax) {
+(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, nativeHasHost, nativeReferences, nativeFormat, nativeSubtractDates, nativeIsDotNet, elementsMax, textWorkMax, textEasyMax) {
   'use strict';
   const { apply, construct, ownKeys, getPrototypeOf, defineProperty, getOwnPropertyDescriptor } = Reflect;
   const { freeze, create } = Object;
@@ -220,7 +220,12 @@
     regex(text, pattern) { return typeof text === 'string' && new RegExp(pattern).test(text); },
     Raven_Min(a, b) { return compare(a, b) <= 0 ? a : b; },
     Raven_Max(a, b) { return compare(a, b) >= 0 ? a : b; },
-    compareDates(a, b, op) { return relate(new EngineDate(a).getTime() - new EngineDate(b).getTime(), op); },
+    compareDates(a, b, op) {
+      const span = nativeSubtractDates(dateText(a), dateText(b));
+      if (op === 'Subtract' || (op === undefined && nativeIsDotNet())) return span ?? null;
+      if (span === undefined) return relate(new EngineDate(a).getTime() - new EngineDate(b).getTime(), op);
+      return relate(span[0] === '-' ? -1 : Number(span !== '00:00:00'), op);
+    },
     // scalarToRawString returns a field of the document `what` as it is written, such as the exact
     // digits of a number. path is a function such as x => x.Price.Net. It is called with a Proxy
     // that records the names of the fields that it reads.
@@ -261,46 +266,23 @@
   });
   plain(['put', 'del', 'cmpxchg', 'include']);
 
-  // toStringWithFormat takes the format strings that .NET clients write. Numbers have formats such
-  // as F1 (fixed point), N2 (with thousands separators), P0 (percent), D5 (zero-padded integer), X
-  // (hexadecimal) and 0.00. Dates have formats such as yyyy-MM-dd HH:mm, and are formatted in UTC.
-  // A date and time without a time zone is read as UTC too.
-  const names = (text) => text.split(' ');
-  const months = names('January February March April May June July August September October November December');
-  const weekdays = names('Sunday Monday Tuesday Wednesday Thursday Friday Saturday');
-  const formatNumber = (n, format) => {
-    const [, kind, digits] = /^([a-z])(\d{0,2})$/i.exec(format) ?? [];
-    const fixed = (fallback) => n.toFixed(digits === '' ? fallback : Number(digits));
-    const grouped = (text) => text.replace(/^(-?\d+)/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ','));
-    switch (kind?.toUpperCase()) {
-      case 'F': return fixed(2);
-      case 'N': return grouped(fixed(2));
-      case 'P': return `${grouped((n * 100).toFixed(digits === '' ? 2 : Number(digits)))} %`;
-      case 'D': return `${n < 0 ? '-' : ''}${String(Math.abs(Math.trunc(n))).padStart(Number(digits), '0')}`;
-      case 'X': return Math.trunc(n).toString(16).toUpperCase().padStart(Number(digits), '0');
+  // dateText returns a date or a time span in the notation of documents, or else an empty string.
+  function dateText(value) {
+    if (typeof value === 'string' && /^(\d{4}-\d\d-\d\d|-?(\d+\.)?\d\d:\d\d:\d\d)/.test(value)) {
+      return value.replace(/(:\d\d(?:\.\d+)?[+-]\d\d)(\d\d)$/, '$1:$2');
     }
-    const custom = /^(#,##)?0(\.0+)?$/.exec(format);
-    if (!custom) throw new TypeError(`toStringWithFormat() does not know the format ${format} for numbers`);
-    const text = n.toFixed(custom[2] ? custom[2].length - 1 : 0);
-    return custom[1] ? grouped(text) : text;
-  };
-  const formatDate = (d, format) => {
-    const two = (n) => String(n).padStart(2, '0'), year = d.getUTCFullYear(), month = d.getUTCMonth(), hour = d.getUTCHours();
-    const parts = {
-      yyyy: String(year).padStart(4, '0'), yy: two(year % 100), MMMM: months[month], MMM: months[month].slice(0, 3), MM: two(month + 1), M: month + 1,
-      dddd: weekdays[d.getUTCDay()], ddd: weekdays[d.getUTCDay()].slice(0, 3), dd: two(d.getUTCDate()), d: d.getUTCDate(),
-      HH: two(hour), H: hour, hh: two(hour % 12 || 12), h: hour % 12 || 12, mm: two(d.getUTCMinutes()), m: d.getUTCMinutes(),
-      ss: two(d.getUTCSeconds()), s: d.getUTCSeconds(), fff: String(d.getUTCMilliseconds()).padStart(3, '0'), tt: hour < 12 ? 'AM' : 'PM',
-    };
-    return format.replace(/'([^']*)'|yyyy|yy|MMMM|MMM|MM|M|dddd|ddd|dd|d|HH|H|hh|h|mm|m|ss|s|fff|tt/g, (part, literal) => (literal === undefined ? parts[part] : literal));
-  };
-  house({ toStringWithFormat(value, format) {
-    if (value === null || value === undefined || format === undefined) return String(value ?? '');
-    if (typeof value === 'number') return formatNumber(value, `${format}`);
-    const text = typeof value === 'string' && value.includes('T') && !/(Z|[+-]\d\d:?\d\d)$/.test(value) ? `${value}Z` : value;
-    const date = new EngineDate(text);
-    if (isNaN(date)) throw new TypeError('toStringWithFormat() takes numbers and dates');
-    return formatDate(date, `${format}`);
+    const date = new EngineDate(value ?? NaN);
+    return isNaN(date) ? '' : date.toISOString();
+  }
+  // toStringWithFormat(value[, format][, culture]) is ToString of .NET.
+  house({ toStringWithFormat(value, format, culture) {
+    if (value === null || value === undefined || (format === undefined && !nativeIsDotNet())) return String(value ?? '');
+    if (typeof value === 'number' && !isFinite(value)) return String(value);
+    const isGuid = typeof value === 'string' && /^[\da-f]{8}-[\da-f-]{27}$/i.test(value);
+    const plainValue = typeof value === 'number' || typeof value === 'boolean' || isGuid ? value : dateText(value);
+    if (plainValue === '' && format === undefined) return String(value);
+    if (plainValue === '') throw new TypeError('toStringWithFormat() takes numbers, dates and time spans');
+    return nativeFormat(plainValue, `${format ?? ''}`, `${culture ?? ''}`);
   } });
   // timeSpan formats a duration as a .NET time span, [-][d.]hh:mm:ss[.fffffff]. A tick is 100 ns,
   // so a millisecond has 1e4 ticks, and a second 1e7.

@@ -17,6 +17,7 @@ type printer struct {
 	depth           int
 	valueCount      int  // values printed so far
 	undefinedAsNull bool // print undefined properties as null instead of omitting them
+	addsIDs         bool // give nested documents their ID
 
 	strict bool // fail with a *valueError for a value without a JSON form; see strict.go
 	// stored is the value that the document had at the place of the value that is printed next, or
@@ -29,8 +30,8 @@ type printer struct {
 
 // print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
 // is a *LimitError, a *ResultError, or an exception from one of the script's getters.
-func (rn *run) print(v lib.TJSValue, undefinedAsNull bool) ([]byte, error) {
-	p := printer{rn: rn, undefinedAsNull: undefinedAsNull}
+func (rn *run) print(v lib.TJSValue) ([]byte, error) {
+	p := printer{rn: rn}
 	return p.print(v)
 }
 
@@ -177,11 +178,7 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	defer func() { p.depth-- }()
 	r := p.rn.runtime
 	if o := r.lookupLazy(v); o != nil {
-		if !o.materialized {
-			return true, p.lazyObject(o)
-		}
-		p.stored = o.value
-		return true, p.fields(v, o.value)
+		return true, p.documentObject(v, o)
 	}
 	switch int(lib.XJS_GetClassID(r.tls, v)) {
 	case lib.EJS_CLASS_OBJECT:
@@ -194,6 +191,31 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 		}
 		return p.stringify(v)
 	}
+}
+
+// documentObject appends v, which is backed by the object o of a document.
+func (p *printer) documentObject(v lib.TJSValue, o *lazyObject) (err error) {
+	start, id := len(p.out), o.id
+	if o.materialized {
+		p.stored = o.value
+		err = p.fields(v, o.value)
+	} else {
+		err = p.lazyObject(o)
+	}
+	if err != nil || !p.addsIDs || id == "" || p.depth == 1 {
+		return err
+	}
+	if err := p.reserve(2 * (len(p.out) - start)); err != nil {
+		return err
+	}
+	doc, err := jsondoc.Parse(p.out[start:])
+	if err == nil {
+		doc, err = jsondoc.Set(doc, []string{"@metadata", "@id"}, jsondoc.AppendString(nil, id))
+	}
+	if err == nil { // Otherwise the script has replaced the metadata with another value.
+		p.out = append(p.out[:start], doc.Text()...)
+	}
+	return nil
 }
 
 // lazyObject appends an object that has not been materialized. It has the same fields as in the

@@ -47,7 +47,7 @@ func (rn *run) currentValue(v lib.TJSValue) (jsondoc.Value, error) {
 	if o := rn.runtime.lookupLazy(v); o != nil && !o.materialized && len(o.children) == 0 {
 		return o.value, nil
 	}
-	text, err := rn.print(v, false)
+	text, err := rn.print(v)
 	if err != nil {
 		return jsondoc.Value{}, err
 	}

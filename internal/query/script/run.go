@@ -35,6 +35,10 @@ type Input struct {
 	// UndefinedAsNull prints undefined properties of the returned value as null instead of omitting
 	// them.
 	UndefinedAsNull bool
+	// DotNet selects the defaults that scripts translated from C# need in compareDates and toStringWithFormat.
+	DotNet bool
+	// NestedIDs gives each document inside the returned value its ID, in its metadata.
+	NestedIDs bool
 	// PreserveNumberText makes short numbers keep their text when the script moves them, so that
 	// 1.50 stays 1.50. Long numbers always keep their text. The option works only on 64-bit
 	// systems.
@@ -336,7 +340,8 @@ func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Resu
 		}
 		result.Changed = !bytes.Equal(result.Document, rn.in.Document.Text())
 	}
-	if result.Returned, err = rn.print(returned, rn.in.UndefinedAsNull); err != nil {
+	out := printer{rn: rn, undefinedAsNull: rn.in.UndefinedAsNull, addsIDs: rn.in.NestedIDs}
+	if result.Returned, err = out.print(returned); err != nil {
 		return Result{}, err
 	}
 	if err := rn.checkStop(); err != nil && rn.stepsLeft > 0 {

@@ -10,8 +10,8 @@ import (
 func TestJaroWinkler_MatchesPaperExamples(t *testing.T) {
 	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
-		for _, got := range []float64{text.JaroWinkler([]byte(a), []byte(b)), text.JaroWinkler([]byte(b), []byte(a))} {
-			if math.Abs(got-want) > 0.0006 {
+		for _, got := range []float32{text.JaroWinkler([]rune(a), []rune(b)), text.JaroWinkler([]rune(b), []rune(a))} {
+			if math.Abs(float64(got)-want) > 0.0006 {
 				t.Errorf("%s and %s: got %.3f, want %.3f", a, b, got, want)
 			}
 		}
@@ -26,16 +26,16 @@ func TestJaroWinkler_MatchesPaperExamples(t *testing.T) {
 	wantSimilarity("é", "é", 1)
 }
 
-func TestBigramSimilarity_CountsSharedBigrams(t *testing.T) {
+func TestBigramSimilarity_WeighsEditsOfBigrams(t *testing.T) {
 	wantSimilarity := func(a, b string, want float64) {
 		t.Helper()
-		if got := text.BigramSimilarity([]byte(a), []byte(b)); math.Abs(got-want) > 1e-9 {
+		if got := text.BigramSimilarity([]rune(a), []rune(b)); math.Abs(float64(got)-want) > 1e-6 {
 			t.Errorf("%s and %s: got %f, want %f", a, b, got, want)
 		}
 	}
 	wantSimilarity("night", "night", 1)
-	wantSimilarity("night", "nacht", 0.4) // the shared bigrams are the initial n and ht
-	wantSimilarity("aaaa", "aa", 4.0/6)
+	wantSimilarity("night", "nacht", 0.6)
+	wantSimilarity("aaaa", "aa", 0.5)
 	wantSimilarity("", "", 1)
 	wantSimilarity("a", "b", 0)
 }

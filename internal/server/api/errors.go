@@ -47,6 +47,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security/access"
 	"github.com/rookerydb/rookery/internal/server/security/throttle"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/embeddings"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
@@ -163,6 +164,7 @@ func statusFor(err error) web.ErrorStatus {
 	case web.IsError[*database.TooManyLeasesError](err),
 		web.IsError[*admission.OverloadError](err),
 		web.IsError[*operation.BusyError](err),
+		web.IsError[*embeddings.RateLimitError](err),
 		memory.IsBusy(err),
 		web.IsError[*playground.BusyError](err):
 		// Not 503, which would make clients treat the node as down.
@@ -326,6 +328,7 @@ func appendError(r *web.Request, typ, message string, err error) {
 		r.Str(`,"Hints":`)
 		r.Raw(state.MustMarshal(refused.Hints))
 	}
+	docapi.WriteConcurrencyViolations(r, err)
 	docapi.WriteUniqueViolation(r, err)
 	docapi.WriteSchemaViolations(r, err)
 	if stopped, ok := errors.AsType[*transfer.StoppedError](err); ok {

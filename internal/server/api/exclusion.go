@@ -25,7 +25,7 @@ func checkExclusion(r *web.Request, excluded error, database string) error {
 		}
 		return excluded
 	}
-	if database != "" && (changesData(r) || r.Header["Raven-Client-Version"] != nil) {
+	if database != "" && (changesData(r) || r.Client().IsLibrary()) {
 		return excluded
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -94,12 +96,20 @@ func newHandler(o Options, limits admission.Options) *Handler {
 	for i := range h.routeTable {
 		h.routeTable[i].Name = h.routeTable[i].Method + " " + h.routeTable[i].Path
 		h.routeTable[i].Class = web.Classify(&h.routeTable[i])
+		h.routeTable[i].IsCompressible = o.Server.Config().CompressesResponses && returnsDocuments(&h.routeTable[i])
 		h.routeTable[i].Needs = routeNeeds(&h.routeTable[i])
 	}
 	h.router = web.NewRouter(h.routeTable)
 	o.Server.Diagnosis().SetPartSource(monitorapi.PeerParts(h.env, o.Logs))
 	h.openAPI = lazyOpenAPIDocument(h.routeTable, web.PublicVersion(o.Server))
 	return h
+}
+
+// returnsDocuments reports whether rt reads documents, their extensions or the results of queries as text.
+func returnsDocuments(rt *web.Route) bool {
+	subject, _, _ := strings.Cut(strings.TrimPrefix(rt.Path, "/databases/{db}/"), "/")
+	subjects := []string{"docs", "queries", "streams", "multi_get", "revisions", "counters", "timeseries", "collections"}
+	return rt.Permission == access.ReadDatabase && rt.Method != http.MethodHead && slices.Contains(subjects, subject)
 }
 
 // WithConn is the function for http.Server.ConnContext. Without it, a Handler cannot close the
@@ -179,6 +189,7 @@ func (h *Handler) serve(r *web.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	maskSecrets(r, err)
+	h.env.RefuseOperation(r, err)
 	h.writeError(r, err)
 	if web.IsError[*admission.OverloadError](err) || memory.IsBusy(err) {
 		r.CloseMemory()
@@ -261,6 +272,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 		}
 	} else {
 		h.addClusterRefreshHeader(r)
+	}
+	if rt.IsCompressible {
+		r.AllowCompression()
 	}
 	// The two most frequent routes open their account only for a large document.
 	if rt.Name != "GET /databases/{db}/docs" && rt.Name != "PUT /databases/{db}/docs" {

@@ -21,7 +21,7 @@ var missingFeatures = map[string]string{
 	"{db}/admin/etl/elasticsearch":     "RavenDB's own tests of ETL tasks",
 	"{db}/admin/etl/queue":             "RavenDB's own tests of ETL tasks",
 	"{db}/etl":                         "the diagnostics of RavenDB's ETL",
-	"{db}/replication":                 "replication conflicts",
+	"{db}/replication":                 "the diagnostics of RavenDB's replication (use debug/replication)",
 	"{db}/debug/subscriptions":         "the diagnostics of RavenDB's subscriptions",
 	"{db}/admin/integrations":          "the PostgreSQL protocol",
 	"{db}/admin/configuration/studio":  "the configuration of RavenDB's Studio",

@@ -87,7 +87,7 @@ func limitBody(p *playground.Playground, r *web.Request) error {
 		return err
 	}
 	r.Header.Del("Content-Encoding")
-	r.Body = p.LimitBody(decompressed)
+	r.Body, r.PartBytesMax = p.LimitBody(decompressed), p.BodyBytesMax()
 	// Clients end the body of a bulk insert only after its response. Other bodies are read now, so
 	// that the upload does not count toward the time limit.
 	if r.Route.Path == "/databases/{db}/bulk_insert" {

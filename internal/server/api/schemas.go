@@ -21,6 +21,7 @@ func sharedTypes() []openapi.Type {
 			type: string, title: string, status: int, detail: string, TraceId?: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object,
 			Output?: string[], Constraint?: UniqueConstraint, OtherId?: string,
+			ConcurrencyViolations?: {Id: string, Type: 'Document' | 'CompareExchange', Expected: int, Actual: int}[],
 			Collection?: string, Violations?: {Path: string, Pointer: string, Keyword: string, Message: string}[], HasMoreViolations?: bool,
 			Hints?: Hint[], TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
 		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool}`},

@@ -11,6 +11,8 @@ import (
 type StaleDocumentError struct {
 	ID               string
 	Expected, Actual string // change vectors; both are empty if another attempt of the request was refused
+	// ExpectedIndex and ActualIndex are the log indexes of the cluster-wide transactions in these vectors.
+	ExpectedIndex, ActualIndex uint64
 }
 
 func (e *StaleDocumentError) Kind() fault.Kind { return fault.Conflict }

@@ -272,11 +272,8 @@ func (g *Guards) isInherited(v changevector.Vector) bool {
 // the guard, so expectedGuard detects them by comparing the other entries of the stored and the
 // loaded change vector.
 func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (uint64, error) {
-	stale := &StaleDocumentError{ID: id, Expected: loadedVector}
+	stale := g.staleError(id, loadedVector, stored)
 	loaded, err := changevector.Parse(loadedVector)
-	if stored.exists {
-		stale.Actual = stored.vector.String()
-	}
 	if err != nil {
 		return 0, stale // Clients can send any string, and an invalid change vector matches no document.
 	}
@@ -324,4 +321,14 @@ func (g *Guards) withoutClusterTx(v changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
 		return changevector.IsTimestamp(e) || changevector.IsClusterTxEntry(e) && e.DatabaseID == g.clusterTxID
 	})
+}
+
+// staleError returns the error for a document that has changed since it had loadedVector.
+func (g *Guards) staleError(id, loadedVector string, stored storedVersion) *StaleDocumentError {
+	loaded, _ := changevector.Parse(loadedVector) // An invalid vector has no index.
+	stale := &StaleDocumentError{ID: id, Expected: loadedVector, ExpectedIndex: g.clusterTxIndex(loaded)}
+	if stored.exists {
+		stale.Actual, stale.ActualIndex = stored.vector.String(), g.clusterTxIndex(stored.vector)
+	}
+	return stale
 }

@@ -219,10 +219,7 @@ func (c *condition) checkDocuments(tx storage.Tx, store *docstore.Store) error {
 			return nil
 		}
 		c.conflict = &values.TransactionConflictError{ID: w.ID, Expected: impossibleGuardIndex, Actual: guard}
-		c.stale = &StaleDocumentError{ID: w.ID, Expected: loaded}
-		if stored.exists {
-			c.stale.Actual = stored.vector.String()
-		}
+		c.stale = guards.staleError(w.ID, loaded, stored)
 		return nil
 	}
 	return nil

@@ -30,6 +30,7 @@ type Config struct {
 	ConcurrentLoads          int           // databases that load in parallel at startup; at least 1
 	TombstoneCleanupInterval time.Duration // positive
 	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
+	CompressesResponses      bool
 	ParentProcessID          int           // 0 means that no parent process is watched
 	WorkersMax               int           // maximum number of subscription workers per database
 	RequestBurst             int           // requests that may wait in an admission queue, however slow it is

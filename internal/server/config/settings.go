@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -14,7 +15,7 @@ func settings() []Setting {
 		seedSettings(),
 		playgroundSettings(),
 		observerSettings(), alertSettings(), consistencySettings(), querySettings(), vectorSearchSettings(),
-		archivedBehaviorSettings(), logSettings(), trafficWatchSettings(), exportSettings(),
+		archivedBehaviorSettings(), cSharpSettings(), logSettings(), trafficWatchSettings(), exportSettings(),
 		openTelemetrySettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(),
 		auditSettings(), integritySettings(), backupSettings(), etlSettings(), licenseSettings(), acceptedSettings())
@@ -109,7 +110,17 @@ func serverSettings() []Setting {
 		{
 			Key: "Testing.ParentProcessId", IfMisconfigured: Local, Type: Int, Default: "0", Min: 0, Max: math.MaxInt32,
 			Doc:   "Shut down when the process with this ID exits. 0 disables this.",
-			store: func(c *Config, v value) { c.ParentProcessID = int(v.number) },
+			store: func(c *Config, v value) { c.ParentProcessID = cmp.Or(int(v.number), c.ParentProcessID) },
+		},
+		{
+			Key: "Embedded.ParentProcessId", IfMisconfigured: Local, Type: Int, Default: "0", Max: math.MaxInt32, lenient: true,
+			Doc:   "The same as `Testing.ParentProcessId`.",
+			store: func(c *Config, v value) { c.ParentProcessID = cmp.Or(int(v.number), c.ParentProcessID) },
+		},
+		{
+			Key: "Http.UseResponseCompression", IfMisconfigured: Local, Type: Bool, Default: "true", lenient: true,
+			Doc:   "Compress documents and query results of 32 KiB or more for clients that accept gzip or zstd.",
+			store: func(c *Config, v value) { c.CompressesResponses = v.flag },
 		},
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/embedding"
+	"github.com/rookerydb/rookery/internal/query/index"
 )
 
 func vectorSearchSettings() []Setting {
@@ -42,4 +43,16 @@ func archivedBehaviorSettings() []Setting {
 		setting("Indexing.Auto.", "auto-indexes", func(c *Config) *docstore.ArchivedBehavior { return &c.Indexing.AutoArchived }),
 		setting("Subscriptions.", "subscriptions", func(c *Config) *docstore.ArchivedBehavior { return &c.SubscriptionsArchived }),
 	}
+}
+
+// IntegerDivisionKey is the key of the setting that selects the integer division of C#.
+const IntegerDivisionKey = index.IntegerDivisionSetting
+
+func cSharpSettings() []Setting {
+	return []Setting{{
+		Key: IntegerDivisionKey, IfMisconfigured: Silent, Type: Bool, Default: "false", PerDatabase: true, lenient: true,
+		Doc: "[Divide the integers of documents](index-definitions.md#c-definitions) as C# does. An index can set its own value. " +
+			"A change needs no reload, and rebuilds the indexes that divide.",
+		store: func(c *Config, v value) { c.Indexing.IntegerDivision = v.flag },
+	}}
 }

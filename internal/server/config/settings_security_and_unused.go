@@ -81,7 +81,7 @@ func acceptedPrefixes() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",
 		"Etl.", "Backup.", "Server.", "Monitoring.", "Migration.", "PerformanceHints.", "Integrations.PostgreSQL.",
-		"Embedded.", "TransactionMerger.", "Subscriptions.", "TrafficWatch.",
+		"Embedded.", "TransactionMerger.", "Subscriptions.", "TrafficWatch.", "License.",
 	}
 }
 

@@ -58,6 +58,7 @@ type Registry struct {
 type reservation struct {
 	id       ID
 	database string
+	refusal  *Status // set by Refuse
 }
 
 // activeOperation is a running operation.
@@ -88,6 +89,26 @@ func (r *Registry) Reserve(database string) ID {
 	}
 	r.reserved = append(r.reserved, reservation{id: id, database: database})
 	return id
+}
+
+func (r *Registry) findReservationLocked(database string, id ID) int {
+	return slices.IndexFunc(r.reserved, func(v reservation) bool { return v.id == id && v.database == database })
+}
+
+// Refuse records that the request which was to start the reserved id has failed with err. Status then
+// reports the operation as Faulted, so that no client keeps waiting for it. A later request can still use
+// the ID. Refuse does nothing if the ID is not reserved.
+func (r *Registry) Refuse(id ID, spec Spec, err error) {
+	r.mu.Lock()
+	i := r.findReservationLocked(spec.Database, id)
+	if i >= 0 {
+		now := r.now()
+		r.reserved[i].refusal = &Status{ID: id, Spec: spec, State: Faulted, StartedAt: now, EndedAt: now, Err: err}
+	}
+	r.mu.Unlock()
+	if i >= 0 {
+		r.notify(spec.Database, id)
+	}
 }
 
 // Start runs an operation in a new goroutine. The operation outlives the request that started it;
@@ -142,7 +163,7 @@ func (r *Registry) claimLocked(id ID, database string) error {
 	if err := r.checkCanStartLocked(); err != nil {
 		return err
 	}
-	i := slices.Index(r.reserved, reservation{id: id, database: database})
+	i := r.findReservationLocked(database, id)
 	if i < 0 {
 		return IDTaken(id)
 	}
@@ -302,7 +323,10 @@ func (r *Registry) Status(database string, id ID) (Status, error) {
 	if i := slices.IndexFunc(r.finished, func(s Status) bool { return s.ID == id && s.Database == database }); i >= 0 {
 		return r.finished[i], nil
 	}
-	if slices.Contains(r.reserved, reservation{id: id, database: database}) {
+	if i := r.findReservationLocked(database, id); i >= 0 {
+		if refusal := r.reserved[i].refusal; refusal != nil {
+			return *refusal, nil
+		}
 		return Status{ID: id, Spec: Spec{Database: database}}, nil
 	}
 	return Status{}, &MissingError{ID: id}
@@ -350,7 +374,7 @@ func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 		op.cancel()
 		return false, nil
 	}
-	if i := slices.Index(r.reserved, reservation{id: id, database: database}); i >= 0 {
+	if i := r.findReservationLocked(database, id); i >= 0 {
 		r.reserved = slices.Delete(r.reserved, i, i+1)
 		now := r.now()
 		r.finished = append(r.finished, Status{

@@ -20,6 +20,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
+// BodyBytesMax returns the size of the largest request body.
+func (p *Playground) BodyBytesMax() int64 { return p.limits.BodyBytesMax }
+
 // LimitBody returns a reader of body that fails if body is larger than the playground allows.
 func (p *Playground) LimitBody(body io.Reader) io.Reader {
 	return limitedBody{http.MaxBytesReader(nil, io.NopCloser(body), p.limits.BodyBytesMax)}

@@ -55,6 +55,9 @@ func (imp *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e
 	}
 	e.id = stringField(definition.Root(), "Name")
 	d, err := index.ParseDefinition(definition.Root().Raw())
+	if err == nil && imp.file.Report().Origin == dump.RavenDB {
+		d.DefaultToIntegerDivision()
+	}
 	e.clusterOp = func() error {
 		if err != nil {
 			return &skippedError{"index", e.id, err}

@@ -148,7 +148,8 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", target.Name, setting.Key)
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
-		if strings.HasPrefix(setting.Key, "Consistency.") || setting.Key == config.FailOnHintsKey {
+		if strings.HasPrefix(setting.Key, "Consistency.") || setting.Key == config.FailOnHintsKey ||
+			setting.Key == config.IntegerDivisionKey {
 			return cli.PrintIfOK(cmd, nil, "Setting %s saved. It needs no reload.", setting.Key)
 		}
 		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", setting.Key)

@@ -1,6 +1,8 @@
 package entry
 
 import (
+	"cmp"
+
 	"github.com/rookerydb/rookery/internal/query/embedding"
 )
 
@@ -31,6 +33,22 @@ type Options struct {
 	// SkipsInvalid makes an invalid location or vector cost only this field instead of all entries of
 	// its document, and admits vectors of different lengths. It is not stored in the index.
 	SkipsInvalid bool
+	// OtherModes has a bit for each further Indexing of a value that a map has created several times.
+	OtherModes uint8
+}
+
+// Modes returns a set with a bit for each way in which a value with these options is indexed.
+func (o *Options) Modes() uint8 { return (o.OtherModes | 1<<o.Indexing) &^ (1 << NotIndexed) }
+
+// Merge returns the options for the combination of two values with the same name. Either may be nil.
+func (o *Options) Merge(other *Options) *Options {
+	if o == nil || other == nil {
+		return cmp.Or(o, other)
+	}
+	merged := *o
+	merged.Stored = o.Stored || other.Stored
+	merged.OtherModes |= other.Modes()
+	return &merged
 }
 
 // Spatial specifies how a spatial field is indexed. MinX, MaxX, MinY and MaxY are the bounds of the

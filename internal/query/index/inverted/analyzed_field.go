@@ -92,8 +92,8 @@ func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	}
 }
 
-// hasPhrase reports whether one value of a full-text field contains the phrase of m.
-func (d *fieldData) hasPhrase(m *text.PhraseMatcher) (bool, error) {
+// hasPhrase reports whether a full-text field contains the phrase of m.
+func (d *fieldData) hasPhrase(m *text.PhraseMatcher, rules phraseRules) (bool, error) {
 	position, encoded := 0, d.positions
 	for rest := d.terms; len(rest) > 0; {
 		term, after, err := cutTerm(rest)
@@ -104,14 +104,16 @@ func (d *fieldData) hasPhrase(m *text.PhraseMatcher) (bool, error) {
 		if size <= 0 {
 			return false, errMalformedRecord
 		}
-		if delta&1 != 0 { // The previous value is complete.
-			if m.Matches() {
-				return true, nil
-			}
-			position = 0
+		startsValue := delta&1 != 0
+		if startsValue && !rules.joinsValues && m.Matches() {
+			return true, nil
 		}
-		position += int(delta >> 1)
 		if term[0] == markText {
+			if rules.ignoresGaps {
+				position++
+			} else {
+				position += int(delta>>1 + delta&1)
+			}
 			word, _ := termText(nil, term)
 			m.Add(word, position)
 		}

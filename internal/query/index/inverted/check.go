@@ -78,7 +78,7 @@ func (c *checker) reportf(what, format string, args ...any) {
 }
 
 func (c *checker) checkFields() {
-	fields, err := c.Fields()
+	fields, err := readFields(c.fields)
 	c.report(err)
 	for _, f := range fields {
 		if c.fieldsByNumber[f.number] != nil {

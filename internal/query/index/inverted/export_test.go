@@ -31,7 +31,7 @@ func DecodeRecord(record []byte) error {
 			termNumber(term)
 		}
 		if data.positions != nil {
-			if _, err := data.hasPhrase(text.NewPhraseMatcher(&text.SearchClause{}, 0)); err != nil {
+			if _, err := data.hasPhrase(text.NewPhraseMatcher(&text.SearchClause{}, 0), phraseRules{}); err != nil {
 				return err
 			}
 		}

@@ -46,15 +46,14 @@ const (
 	spatialBoxes
 )
 
-// isCompatible reports whether v can be indexed in f. Both must be spatial, or neither. If v has
-// options of its own, they must have the same indexing mode, analyzer and storage as f, and the
-// same spatial options if they have any.
+// isCompatible reports whether v can be indexed in f. Both must be spatial, with the same spatial options
+// if v has any, or neither.
 func (f *Field) isCompatible(v *entry.Field) bool {
-	a, b := &f.Options, v.Options
-	if v.Spatial != (a.Spatial != nil) || b == nil {
-		return v.Spatial == (a.Spatial != nil)
+	own := f.Options.Spatial
+	if own == nil || !v.Spatial {
+		return own == nil && !v.Spatial
 	}
-	return a.Indexing == b.Indexing && a.Analyzer == b.Analyzer && a.Stored == b.Stored && (b.Spatial == nil || *a.Spatial == *b.Spatial)
+	return v.Options == nil || v.Options.Spatial == nil || *own == *v.Options.Spatial
 }
 
 func (f *Field) isFullText() bool { return f.Options.Indexing == entry.Search }

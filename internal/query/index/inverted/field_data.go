@@ -1,6 +1,7 @@
 package inverted
 
 import (
+	"cmp"
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -17,7 +18,12 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 		flags |= flagBoost
 		body = appendFloat(body, v.Boost)
 	}
-	if f.Options.Stored {
+	options := cmp.Or(v.Options, &f.Options)
+	if options.Stored {
+		if !f.Options.Stored {
+			f.Options.Stored = true
+			w.changedFields = append(w.changedFields, f)
+		}
 		if err := w.reserve(len(v.Value.Raw())); err != nil {
 			return err
 		}
@@ -35,7 +41,7 @@ func (w *Writer) appendFieldData(f *Field, v *entry.Field) error {
 	switch {
 	case v.Problem != nil:
 		err = v.Problem
-	case f.Options.Indexing == entry.NotIndexed:
+	case f.Options.Indexing == entry.NotIndexed, options.Modes() == 0:
 	case v.Vector:
 		body, err = w.appendVectorTerm(body, f, v)
 	case f.Options.Spatial != nil:

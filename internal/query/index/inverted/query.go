@@ -80,6 +80,9 @@ type Search struct {
 type Proximity struct {
 	Search   Search
 	Distance int
+	// AsLucene counts positions as RavenDB's Lucene does: the values of an array follow each other, and
+	// a stop word of the default analyzer leaves no gap.
+	AsLucene bool
 }
 
 // SharedTerm is a term that rows may share with a given document. It matches like Equal, and scores

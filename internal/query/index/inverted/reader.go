@@ -3,6 +3,8 @@ package inverted
 import (
 	"encoding/binary"
 	"iter"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -47,7 +49,10 @@ func (r *Reader) RowCount() int { return int(r.rows.Entries()) }
 func (r *Reader) DocumentCount() int { return int(r.ids.Entries()) }
 
 // Fields returns every field that has ever occurred in a row, sorted by name.
-func (r *Reader) Fields() ([]*Field, error) { return readFields(r.fields) }
+func (r *Reader) Fields() ([]*Field, error) {
+	fields, err := readFields(r.fields)
+	return slices.DeleteFunc(fields, func(f *Field) bool { return strings.HasPrefix(f.Name, modeFieldPrefix) }), err
+}
 
 func loadFields(tx storage.Tx) ([]*Field, error) {
 	view, _ := tx.Tree(fieldsName)

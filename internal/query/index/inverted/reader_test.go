@@ -119,9 +119,9 @@ func TestReader_Suggest(t *testing.T) {
 			}
 		})
 	}
-	wantSuggestions("text", "fux", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fox2 fix1")
-	wantSuggestions("text", "FOX", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1") // the word itself is excluded
-	wantSuggestions("text", "fix", inverted.FuzzyOptions{SimilarityMin: 0.5, ByFrequency: true, ResultsMax: 1}, "fox2")
+	wantSuggestions("text", "fux", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1 fox2")
+	wantSuggestions("text", "FOX", inverted.FuzzyOptions{SimilarityMin: 0.5}, "fix1 foxes1") // the word itself is excluded
+	wantSuggestions("text", "fix", inverted.FuzzyOptions{SimilarityMin: 0.5, MorePopular: true, ResultsMax: 1}, "fox2")
 	wantSuggestions("a", "hero", inverted.FuzzyOptions{SimilarityMin: 0.5}, "heron1 hens1")
 	wantSuggestions("text", "foxe", inverted.FuzzyOptions{Distance: inverted.JaroWinkler, SimilarityMin: 0.9}, "foxes1 fox2")
 	wantSuggestions("text", "foxe", inverted.FuzzyOptions{Distance: inverted.NGram, SimilarityMin: 0.7}, "foxes1 fox2")

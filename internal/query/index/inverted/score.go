@@ -126,6 +126,9 @@ func (s *scorer) add(q Query, eligible rowSet, factor float64) error {
 		if f == nil || err != nil {
 			return err
 		}
+		if !f.isFullText() {
+			return s.add(wholeValueSearch(&q), eligible, factor)
+		}
 		return s.addWords(f, q.Text, eligible, factor)
 	}
 	rows, err := s.evalQuery(q)

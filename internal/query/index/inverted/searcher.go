@@ -95,7 +95,7 @@ func (s *searcher) field(name string) (*Field, error) {
 	if f, ok := s.fieldCache[name]; ok {
 		return f, nil
 	}
-	f, err := s.Field(name)
+	f, err := s.indexedField(name)
 	if err != nil {
 		return nil, err
 	}

@@ -60,5 +60,12 @@ func (s *clauseScorer) sharedTermFactor(offset uint32) float64 {
 		return 1
 	}
 	frequency := float64(max(1, s.freqs.counts[offset]))
-	return math.Sqrt(frequency / max(frequency, float64(s.norms.counts[offset])))
+	return math.Sqrt(frequency) * lengthNorm(max(frequency, float64(s.norms.counts[offset])))
+}
+
+// lengthNorm returns 1/√length, truncated to the three significant bits that Lucene stores. Fields of
+// similar length thus tie.
+func lengthNorm(length float64) float64 {
+	const droppedBits = 1<<21 - 1
+	return float64(math.Float32frombits(math.Float32bits(float32(1/math.Sqrt(length))) &^ droppedBits))
 }

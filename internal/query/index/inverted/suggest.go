@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -29,8 +28,7 @@ type FuzzyOptions struct {
 	Distance      StringDistance
 	SimilarityMin float64 // 1 accepts only the same word, and 0 accepts anything
 	ResultsMax    int     // maximum number of terms to return; 0 means 15
-	ByFrequency   bool    // order by frequency first, rather than by similarity
-
+	MorePopular   bool    // leave out the terms that are rarer than the word, and break ties by frequency
 	// Matches limits the terms and their frequencies to the rows of a search; nil means all rows.
 	Matches *Result
 	// LoadDocument returns a document, or null if it is missing. If it is set, the terms of a
@@ -39,7 +37,7 @@ type FuzzyOptions struct {
 }
 
 // Suggest returns the terms of a field that are spelled similarly to word, best first, excluding
-// word itself. It scans all terms of the field.
+// word itself. It follows the rules of Lucene's SpellChecker, but scans all terms of the field.
 func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOptions) ([]Term, error) {
 	s := newSearcher(ctx, r, 0)
 	f, err := s.field(field)
@@ -62,17 +60,27 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 		}
 		matches = &rows
 	}
-	best := topSuggestions{order: suggestionOrder(opts.ByFrequency), limit: opts.ResultsMax}
+	best := topSuggestions{byFrequency: opts.MorePopular, limit: opts.ResultsMax}
 	reserved := memory.FromContext(ctx).NewReservation()
 	defer reserved.Release()
 	reservedCount := 0
-	runes := utf8.RuneCount(target)
+	rowsMin := 1
+	if opts.MorePopular {
+		rows, err := s.rowsWithTerm(f.number, appendStringTerm(nil, target, true))
+		if err != nil {
+			return nil, err
+		}
+		if matches != nil {
+			rows = rows.and(*matches)
+		}
+		rowsMin = max(1, rows.count)
+	}
+	grams := text.NewSpellingGrams(target)
 	for texts.next() {
-		if opts.Distance == Levenshtein && lengthsDifferTooMuch(runes, utf8.RuneCount(texts.text), opts.SimilarityMin) ||
-			bytes.Equal(texts.text, target) {
+		if !grams.Overlaps(texts.text) || bytes.Equal(texts.text, target) {
 			continue
 		}
-		if similarity := opts.similarity(target, texts.text); similarity >= opts.SimilarityMin && similarity > 0 {
+		if similarity := opts.similarity(target, texts.text); similarity >= float32(opts.SimilarityMin) {
 			if len(best.candidates) == reservedCount {
 				const suggestionBytes = 128
 				reservedCount++
@@ -81,6 +89,9 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 				}
 			}
 			rows := texts.rows(s.rowLimit, matches)
+			if rows.count < rowsMin {
+				continue
+			}
 			for row := range rows.all() {
 				best.add(suggestion{Term{string(texts.text), rows.count}, similarity, row})
 				break
@@ -129,45 +140,39 @@ func appendStrings(dst [][]byte, v jsondoc.Value) [][]byte {
 	return dst
 }
 
-// lengthsDifferTooMuch reports whether two strings with the lengths a and b, in characters, cannot
-// reach the minimum Levenshtein similarity. The similarity is 1 - distance/min(a, b), and the edit
-// distance is at least the difference of the lengths. The 1e-9 allows for rounding errors.
-func lengthsDifferTooMuch(a, b int, similarityMin float64) bool {
-	return float64(max(a, b)-min(a, b)) > (1-similarityMin)*float64(min(a, b))+1e-9
-}
-
-func (o *FuzzyOptions) similarity(a, b []byte) float64 {
-	switch o.Distance {
-	case JaroWinkler:
-		return text.JaroWinkler(a, b)
-	case NGram:
-		return text.BigramSimilarity(a, b)
-	default:
-		return text.Similarity(a, b)
+// similarity returns the similarity of a and b, or 0 if their lengths show that it is below the minimum.
+func (o *FuzzyOptions) similarity(a, b []byte) float32 {
+	x, y := []rune(string(a)), []rune(string(b))
+	switch {
+	case o.Distance == JaroWinkler:
+		return text.JaroWinkler(x, y)
+	case float64(min(len(x), len(y))+1) < o.SimilarityMin*float64(max(len(x), len(y))):
+		return 0
+	case o.Distance == NGram:
+		return text.BigramSimilarity(x, y)
 	}
+	return text.LevenshteinSimilarity(x, y)
 }
 
 type suggestion struct {
 	Term
-	similarity float64
+	similarity float32
 	firstRow   uint32
 }
 
 // topSuggestions keeps the best suggestions seen so far.
 type topSuggestions struct {
-	order      func(a, b suggestion) int
-	limit      int
-	candidates []suggestion
+	byFrequency bool // the frequency breaks ties
+	limit       int
+	candidates  []suggestion
 }
 
-func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
-	return func(a, b suggestion) int {
-		rows, similarity := cmp.Compare(b.Rows, a.Rows), cmp.Compare(b.similarity, a.similarity)
-		if byFrequency {
-			return cmp.Or(rows, similarity, cmp.Compare(a.Text, b.Text))
-		}
-		return cmp.Or(similarity, rows, cmp.Compare(a.Text, b.Text))
+func (s *topSuggestions) compare(a, b suggestion) int {
+	order := cmp.Compare(b.similarity, a.similarity)
+	if order == 0 && s.byFrequency {
+		order = cmp.Compare(b.Rows, a.Rows)
 	}
+	return cmp.Or(order, cmp.Compare(a.Text, b.Text))
 }
 
 // add adds a candidate. To amortize the cost of sorting, it truncates the list only when the list
@@ -179,6 +184,6 @@ func (s *topSuggestions) add(candidate suggestion) {
 }
 
 func (s *topSuggestions) truncate() {
-	slices.SortFunc(s.candidates, s.order)
+	slices.SortFunc(s.candidates, s.compare)
 	s.candidates = s.candidates[:min(len(s.candidates), s.limit)]
 }

@@ -1,9 +1,12 @@
 package inverted
 
 import (
+	"cmp"
+	"context"
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -89,6 +92,32 @@ func (r *Reader) termStats(f *Field, freqs map[string]int) ([]TermStats, error) 
 	}
 	slices.SortFunc(stats, func(a, b TermStats) int { return strings.Compare(a.Text, b.Text) })
 	return stats, nil
+}
+
+// CountRows returns, for each word, the number of rows whose field has it as a term. It returns nil if the
+// field has no terms.
+func (r *Reader) CountRows(ctx context.Context, field string, words []string) ([]int, error) {
+	f, err := r.Field(field)
+	if f == nil || err != nil {
+		return nil, err
+	}
+	counts := make([]int, len(words))
+	for i, word := range words {
+		terms := map[string]int{string(appendStringTerm(nil, []byte(word), true)): 0}
+		if !f.isFullText() {
+			if number, err := jsondoc.Parse([]byte(word)); err == nil && number.Root().Kind() == jsondoc.Number {
+				terms[string(appendTerm(nil, number.Root(), true))] = 0
+			}
+		}
+		stats, err := r.termStats(f, terms)
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		for _, s := range stats {
+			counts[i] += s.DocFreq
+		}
+	}
+	return counts, nil
 }
 
 // TextRange is a range of byte offsets in a text.

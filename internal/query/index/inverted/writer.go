@@ -161,7 +161,7 @@ func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 			return err
 		}
 		start := len(w.arena)
-		if err := w.appendFieldData(f, &e.Fields[i]); err != nil {
+		if err := w.appendValue(f, &e.Fields[i]); err != nil {
 			if w.meter.Err() != nil {
 				return err
 			}
@@ -186,7 +186,7 @@ func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 		return f, nil
 	}
 	if ok {
-		return nil, &RowError{Field: v.Name, Reason: "another document indexes it with different options"}
+		return nil, &RowError{Field: v.Name, Reason: "another document indexes it with different spatial options"}
 	}
 	if v.Name == "" || len(v.Name) > FieldNameBytesMax {
 		return nil, &RowError{

@@ -2,6 +2,7 @@ package reduce
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -34,9 +35,46 @@ type Change struct {
 	Group GroupID
 	// Key is the encoded group key. Unlike Group, it is the same in every index with the same
 	// definition. It is valid for as long as Result is.
-	Key    []byte
-	Result jsondoc.Doc // the new result; nil if the group has no rows left, or if Err is set
+	Key        []byte
+	Result     jsondoc.Doc // the new result; nil if the group has no rows left, or if Err is set
+	OldOutputs int         // the number of outputs in the previous result
 	// Err is set if the group has rows but the reduce function failed. The function is retried when
 	// the group next changes.
 	Err error
+}
+
+// CountOutputs returns the number of objects in the result of a group, which may be nil. Only a
+// GeneralFunction can produce another number than 1.
+func CountOutputs(result jsondoc.Doc) int {
+	switch {
+	case len(result) == 0:
+		return 0
+	case result.Root().Kind() == jsondoc.Array:
+		return result.Root().Len()
+	}
+	return 1
+}
+
+// Output returns object i in the result of a group.
+func Output(result jsondoc.Doc, i int) jsondoc.Doc {
+	if root := result.Root(); root.Kind() == jsondoc.Array {
+		return root.At(i).Doc()
+	}
+	return result
+}
+
+// OutputName returns the name of output i of a group. For the first one, that is GroupID.String.
+func (g GroupID) OutputName(i int) string {
+	if i == 0 {
+		return g.String()
+	}
+	return g.String() + "." + GroupID(i).String()
+}
+
+// ParseOutputName is the inverse of GroupID.OutputName.
+func ParseOutputName(s string) (g GroupID, i int, ok bool) {
+	group, output, _ := strings.Cut(s, ".")
+	g, ok = ParseGroupID(group)
+	n, _ := ParseGroupID(output)
+	return g, int(n), ok
 }

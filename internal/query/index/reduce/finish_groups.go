@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
+
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // finishGroups updates every group of the batch in group ID order, and calls onChange for each
@@ -61,7 +63,7 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 	if err != nil {
 		return change, false, err
 	}
-	change = Change{Group: g.id, Key: rec.key, Err: reduceErr}
+	change = Change{Group: g.id, Key: rec.key, OldOutputs: CountOutputs(oldResult), Err: reduceErr}
 	if !hasRows {
 		return change, len(oldResult) > 0, w.deleteGroup(recordKey, rec.key)
 	}
@@ -71,7 +73,7 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 		err = w.store.groups.Put(recordKey, value)
 	}
 	if reduceErr == nil {
-		change.Result = rec.result
+		change.Result = entry.PlainNumbers.ReplaceMarksIn(rec.result)
 	}
 	return change, reduceErr != nil || !bytes.Equal(oldResult, rec.result), err
 }

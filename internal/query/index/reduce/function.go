@@ -20,3 +20,14 @@ type Function interface {
 	// must not retain rows or dst.
 	Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)
 }
+
+// A GeneralFunction can drop or multiply rows before it groups them, and can have any number of outputs
+// for a group. Its method Reduce computes only partial results.
+type GeneralFunction interface {
+	Function
+	// Expand returns the rows that take the place of a map result.
+	Expand(ctx context.Context, row jsondoc.Doc) ([]jsondoc.Doc, error)
+	// Finish is like Reduce for all rows and partial results of a group. The result is an object, or an
+	// array of no or several objects.
+	Finish(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)
+}

@@ -22,6 +22,7 @@ type RowWriter struct {
 // NewRowWriter returns a RowWriter that reduces with f.
 func NewRowWriter(f Function) *RowWriter {
 	w := &RowWriter{trees: treeAggregator{function: f}}
+	w.trees.general, _ = f.(GeneralFunction)
 	w.aggregator = &w.trees
 	w.groups.reset()
 	return w
@@ -33,7 +34,7 @@ func NewRowWriter(f Function) *RowWriter {
 // Rows of one document with the same key are reduced immediately. If the reduce function fails, Put
 // returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
-	return w.replaceDocumentRows(ctx, id, func() error { return w.putRows(rows) })
+	return w.replaceDocumentRows(ctx, id, func() error { return w.putRows(ctx, rows) })
 }
 
 // replaceDocumentRows replaces the rows of a document with the rows that addRows buffers.
@@ -52,21 +53,32 @@ func (w *RowWriter) replaceDocumentRows(ctx context.Context, id string, addRows 
 }
 
 // putRows encodes rows, finds their groups, and appends them to w.rows.
-func (w *RowWriter) putRows(rows []entry.Entry) error {
+func (w *RowWriter) putRows(ctx context.Context, rows []entry.Entry) error {
 	for _, e := range rows {
 		data, err := w.encodeEntry(e)
+		expanded := []jsondoc.Doc{data}
+		if err == nil && w.trees.general != nil {
+			expanded, err = w.trees.general.Expand(ctx, data)
+		}
+		for i := 0; i < len(expanded) && err == nil; i++ {
+			err = w.putRow(expanded[i])
+		}
 		if err != nil {
 			return err
 		}
-		if w.keyValues, err = w.trees.function.AppendKey(w.keyValues[:0], data.Root()); err != nil {
-			return err
-		}
-		w.encodedKey = w.encodedKey[:0]
-		for _, v := range w.keyValues {
-			w.encodedKey = AppendKey(w.encodedKey, v)
-		}
-		w.addRow(w.encodedKey, data)
 	}
+	return nil
+}
+
+func (w *RowWriter) putRow(data jsondoc.Doc) (err error) {
+	if w.keyValues, err = w.trees.function.AppendKey(w.keyValues[:0], data.Root()); err != nil {
+		return err
+	}
+	w.encodedKey = w.encodedKey[:0]
+	for _, v := range w.keyValues {
+		w.encodedKey = AppendKey(w.encodedKey, v)
+	}
+	w.addRow(w.encodedKey, data)
 	return nil
 }
 
@@ -117,17 +129,4 @@ func (w *RowWriter) combineRows(ctx context.Context, firstRow int) error {
 	}
 	w.rows = w.rows[:firstRow+len(kept)]
 	return nil
-}
-
-// withoutSpanMarks returns a row or result as clients see it; see entry.SpanMark. row may be nil.
-func withoutSpanMarks(row jsondoc.Doc) jsondoc.Doc {
-	if len(row) == 0 {
-		return row
-	}
-	if text := entry.TrimSpanMarks(row.Text()); len(text) < len(row.Text()) {
-		if trimmed, err := jsondoc.Parse(text); err == nil {
-			return trimmed
-		}
-	}
-	return row
 }

@@ -31,6 +31,8 @@ const (
 // one call of the reduce function per level. All changes of a batch descend the tree together, and
 // propagation stops at a node whose result is unchanged.
 type treeAggregator struct {
+	general     GeneralFunction // function, if it has that type
+	isRoot      bool            // set while the result of a whole group is computed
 	function    Function
 	changes     []rowChange
 	sorted      bool
@@ -115,8 +117,9 @@ func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id Gro
 	}
 	t.state = appendItems(append(t.state[:0], level), level, items)
 	r.state = t.state
+	t.isRoot = true
 	r.result, err = t.reduceItems(level, items)
-	r.result = withoutSpanMarks(r.result)
+	t.isRoot = false
 	return true, t.reduceErr, err
 }
 
@@ -193,7 +196,7 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 			return nil, nil
 		}
 		value, rows, isResult := splitMultiRow(it.data)
-		if len(items) == 1 && (isResult || level > 0) {
+		if len(items) == 1 && (isResult || level > 0) && !t.isFinishing() {
 			return value, nil
 		}
 		if !rows.hasMore() {
@@ -213,10 +216,16 @@ func (t *treeAggregator) reduceItems(level uint8, items []item) (jsondoc.Doc, er
 	return result, nil
 }
 
+func (t *treeAggregator) isFinishing() bool { return t.isRoot && t.general != nil }
+
 // reduce calls the reduce function on t.reduceInput, and returns the result in memory that the
 // given arena owns.
 func (t *treeAggregator) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
-	result, err := t.function.Reduce(ctx, memory.reserve(resultBytesHint), t.reduceInput)
+	combine := t.function.Reduce
+	if t.isFinishing() {
+		combine = t.general.Finish
+	}
+	result, err := combine(ctx, memory.reserve(resultBytesHint), t.reduceInput)
 	clear(t.reduceInput)
 	switch {
 	case err != nil:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
 // TreePath shows how the result of a group derives from its rows, for debugging. Its data points
@@ -150,7 +151,7 @@ func (in *Inspector) FirstGroups(count int) (paths []TreePath, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if paths = append(paths, TreePath{Key: key, Result: r.result}); len(paths) == count {
+		if paths = append(paths, TreePath{Key: key, Result: entry.PlainNumbers.ReplaceMarksIn(r.result)}); len(paths) == count {
 			break
 		}
 	}
@@ -182,7 +183,7 @@ func (in *Inspector) buildPath(group GroupID, documentNumber uint64) (treePath T
 	if err != nil {
 		return treePath, false, err
 	}
-	treePath.Result, treePath.key = r.result, r.key
+	treePath.Result, treePath.key = entry.PlainNumbers.ReplaceMarksIn(r.result), r.key
 	if treePath.Key, err = keyText(r.key); err != nil || in.Totals != nil || len(r.state) == 0 {
 		return treePath, err == nil, err
 	}
@@ -226,7 +227,7 @@ func (in *Inspector) describeNode(group GroupID, level uint8, items []item) (Nod
 		n.Items[i] = NodeItem{Number: it.number, Rows: 1}
 		if len(it.data) > 0 {
 			value, _, _ := splitMultiRow(it.data)
-			n.Items[i].Value = withoutSpanMarks(value)
+			n.Items[i].Value = entry.PlainNumbers.ReplaceMarksIn(value)
 		}
 		if level > 0 {
 			rows, err := in.countRows(group, level-1, it.node)

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
@@ -37,11 +38,11 @@ func (v View) Result(g GroupID) (jsondoc.Doc, bool, error) {
 		return nil, false, err
 	}
 	r, err := decodeRecord(value)
-	return r.result, len(r.result) > 0, err
+	return entry.PlainNumbers.ReplaceMarksIn(r.result), len(r.result) > 0, err
 }
 
-// ResultFinder returns a function that is equivalent to Result, but faster if groups are requested
-// in ID order. The function is not safe for concurrent use.
+// ResultFinder returns a function that is like Result, but keeps the type marks, and is faster if groups
+// are requested in ID order. The function is not safe for concurrent use.
 func (v View) ResultFinder() func(GroupID) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
 	var key [groupIDBytes]byte
@@ -62,7 +63,7 @@ func (v View) ResultFinder() func(GroupID) (jsondoc.Doc, bool, error) {
 func (v View) Results(afterID GroupID) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for r, err := range v.records(afterID) {
-			if !yield(Change{Group: r.group, Result: r.result}, err) {
+			if !yield(Change{Group: r.group, Result: entry.PlainNumbers.ReplaceMarksIn(r.result)}, err) {
 				return
 			}
 		}

@@ -1,30 +1,67 @@
 package dotnet
 
 import (
+	"cmp"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 )
 
-// datePatterns holds .NET's standard date formats for the invariant culture.
-var datePatterns = map[string]string{
-	"d": "MM/dd/yyyy", "D": "dddd, dd MMMM yyyy", "t": "HH:mm", "T": "HH:mm:ss", "s": "yyyy-MM-ddTHH:mm:ss",
-	"g": "MM/dd/yyyy HH:mm", "G": "MM/dd/yyyy HH:mm:ss",
-	"o": "yyyy-MM-ddTHH:mm:ss.fffffffK", "O": "yyyy-MM-ddTHH:mm:ss.fffffffK", "u": "yyyy-MM-dd HH:mm:ssZ",
-	"Y": "yyyy MMMM", "y": "yyyy MMMM", "M": "MMMM dd", "m": "MMMM dd",
-	"f": "dddd, dd MMMM yyyy HH:mm", "F": "dddd, dd MMMM yyyy HH:mm:ss", "U": "dddd, dd MMMM yyyy HH:mm:ss",
-	"r": "ddd, dd MMM yyyy HH:mm:ss 'GMT'", "R": "ddd, dd MMM yyyy HH:mm:ss 'GMT'",
+// fixedDatePatterns holds the standard date formats that are the same in all cultures.
+var fixedDatePatterns = map[string]string{
+	"s": "yyyy-MM-ddTHH:mm:ss", "o": "yyyy-MM-ddTHH:mm:ss.fffffffK", "O": "yyyy-MM-ddTHH:mm:ss.fffffffK",
+	"u": "yyyy-MM-dd HH:mm:ssZ", "r": "ddd, dd MMM yyyy HH:mm:ss 'GMT'", "R": "ddd, dd MMM yyyy HH:mm:ss 'GMT'",
+}
+
+// datePattern returns the pattern for a standard format, and any other layout unchanged.
+func (c *Culture) datePattern(layout string) string {
+	patterns := c.orInvariant().DatePatterns
+	switch layout {
+	case "f", "F", "U":
+		return patterns["D"] + " " + patterns[map[string]string{"f": "t", "F": "T", "U": "T"}[layout]]
+	case "g":
+		return patterns["d"] + " " + patterns["t"]
+	case "G", "":
+		return patterns["d"] + " " + patterns["T"]
+	case "m", "y":
+		return patterns[strings.ToUpper(layout)]
+	}
+	return cmp.Or(fixedDatePatterns[layout], patterns[layout], layout)
+}
+
+// dayNumber matches a pattern that has the day of the month.
+var dayNumber = regexp.MustCompile(`(^|[^d])dd?($|[^d])`)
+
+// dateFormatter formats the components of one date.
+type dateFormatter struct {
+	*Culture
+	time   time.Time
+	months Names
 }
 
 // FormatDate formats a date with a .NET pattern such as yyyy-MM-dd, in which each sequence of equal
 // letters represents a component. hasZone is false for a date whose time zone is unknown.
-func FormatDate(t time.Time, hasZone bool, layout string) string {
+func (c *Culture) FormatDate(t time.Time, hasZone bool, layout string) string {
 	if len(layout) == 1 && strings.Contains("uUrR", layout) {
 		t = t.UTC()
 	}
-	if p, ok := datePatterns[layout]; ok {
-		layout = p
+	if fixedDatePatterns[layout] != "" {
+		c = nil
 	}
+	c = c.orInvariant()
+	pattern := c.datePattern(layout)
+	if layout == "" && t.Location() != time.UTC {
+		pattern += " zzz"
+	}
+	f := dateFormatter{c, t, c.Months}
+	if strings.Contains(pattern, "MMM") && dayNumber.MatchString(pattern) {
+		f.months = c.GenitiveMonths
+	}
+	return f.format(pattern, hasZone)
+}
+
+func (f *dateFormatter) format(layout string, hasZone bool) string {
 	var b strings.Builder
 	for i := 0; i < len(layout); {
 		c := layout[i]
@@ -46,11 +83,11 @@ func FormatDate(t time.Time, hasZone bool, layout string) string {
 		case c == '%', c == 'K' && !hasZone:
 		case c == '.' && strings.HasPrefix(layout[i:], ".F"): // The point is as optional as the fraction.
 			n = len(layout[i:]) - len(strings.TrimLeft(layout[i+1:], "F"))
-			b.WriteString(strings.TrimSuffix("."+formatComponent(t, 'F', n-1, ""), "."))
+			b.WriteString(strings.TrimSuffix("."+f.formatComponent('F', n-1, ""), "."))
 		case c == 'K', c == 'z':
-			b.WriteString(formatZone(t, c, n))
+			b.WriteString(formatZone(f.time, c, n))
 		default:
-			b.WriteString(formatComponent(t, c, n, layout[i:i+n]))
+			b.WriteString(f.formatComponent(c, n, layout[i:i+n]))
 		}
 		i += n
 	}
@@ -76,7 +113,8 @@ func formatZone(t time.Time, c byte, n int) string {
 
 // formatComponent formats the component for the pattern letter c, repeated n times. If c is not a
 // pattern letter, it returns the given literal text, which is those n characters.
-func formatComponent(t time.Time, c byte, n int, literal string) string {
+func (f *dateFormatter) formatComponent(c byte, n int, literal string) string {
+	t := f.time
 	switch c {
 	case 'y':
 		if n <= 2 {
@@ -84,9 +122,9 @@ func formatComponent(t time.Time, c byte, n int, literal string) string {
 		}
 		return zeroPad(t.Year(), n)
 	case 'M':
-		return formatNameOrNumber(t.Month().String(), int(t.Month()), n)
+		return f.months.format(int(t.Month())-1, int(t.Month()), n)
 	case 'd':
-		return formatNameOrNumber(t.Weekday().String(), t.Day(), n)
+		return f.Days.format(int(t.Weekday()), t.Day(), n)
 	case 'H':
 		return zeroPad(t.Hour(), min(n, 2))
 	case 'h':
@@ -98,23 +136,33 @@ func formatComponent(t time.Time, c byte, n int, literal string) string {
 	case 'f':
 		return zeroPad(t.Nanosecond()/100, 7)[:min(n, 7)]
 	case 'F':
-		return strings.TrimRight(formatComponent(t, 'f', n, literal), "0")
+		return strings.TrimRight(f.formatComponent('f', n, literal), "0")
 	case 't':
-		return t.Format("PM")[:min(n, 2)]
+		designator := [...]string{f.AM, f.PM}[t.Hour()/12]
+		if n == 1 {
+			return designator[:ByteOffset(designator, 1)]
+		}
+		return designator
+	case 'g':
+		return f.Era
+	case '/':
+		return strings.Repeat(f.DateSeparator, n)
+	case ':':
+		return strings.Repeat(f.TimeSeparator, n)
 	}
 	return literal
 }
 
-// formatNameOrNumber formats a month or day whose pattern letter is repeated n times: as a number
+// format formats a month or day whose pattern letter is repeated n times: as a number
 // for one or two, as an abbreviation for three, and as the full name for more.
-func formatNameOrNumber(name string, number, n int) string {
+func (names Names) format(index, number, n int) string {
 	switch {
 	case n <= 2:
 		return zeroPad(number, n)
 	case n == 3:
-		return name[:3]
+		return names.Short[index]
 	}
-	return name
+	return names.Long[index]
 }
 
 // zeroPad formats n with leading zeros to at least the given number of digits.

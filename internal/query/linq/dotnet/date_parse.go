@@ -16,10 +16,7 @@ type DateFields struct {
 // ParseDate is the inverse of FormatDate. A year, month or day that the layout lacks is 1.
 func ParseDate(s, layout string) (DateFields, bool) {
 	p := dateParser{rest: s, fields: map[byte]int{'y': 1, 'M': 1, 'd': 1}}
-	if pattern, ok := datePatterns[layout]; ok {
-		layout = pattern
-	}
-	ok := p.parse(layout)
+	ok := p.parse((*Culture)(nil).datePattern(layout))
 	f := p.fields
 	if h, ok := f['h']; ok {
 		f['H'] = h%12 + f['p']

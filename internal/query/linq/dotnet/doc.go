@@ -2,6 +2,6 @@
 // strings for dates, time spans and numbers, number styles and cultures, the order of strings,
 // escapes and regular expressions.
 //
-// Start at FormatDate, FormatSpan and NormalizeNumber. A layout is a .NET format string, and a tick
+// Start at the methods of Culture, and at NormalizeNumber. A layout is a .NET format string, and a tick
 // is 100 nanoseconds. All functions are safe for concurrent use, and start no goroutines.
 package dotnet

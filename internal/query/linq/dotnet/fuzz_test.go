@@ -1,6 +1,7 @@
 package dotnet
 
 import (
+	"strconv"
 	"testing"
 	"time"
 )
@@ -12,8 +13,10 @@ func FuzzLayouts(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, s, layout string, n int64) {
 		_, _ = NormalizeNumber(s, "int", NumberStyle(n), layout)
 		ParseDate(s, layout)
-		FormatDate(time.Time{}, true, layout)
-		FormatSpan(n, layout)
+		var c *Culture
+		c.FormatNumber(Number{Text: strconv.FormatInt(n, 10) + "e-3", IsDouble: n%2 == 0}, layout)
+		c.FormatDate(time.Time{}, true, layout)
+		c.FormatSpan(n, layout)
 		Compare(s, layout)
 	})
 }

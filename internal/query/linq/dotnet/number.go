@@ -1,109 +1,206 @@
 package dotnet
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
 )
 
-// Number is a number that FormatNumber can format.
-type Number interface {
-	// String returns the number in its default format.
-	String() string
-	// Fixed returns the number times 10^shift without an exponent, rounded to at most the given
-	// number of fractional digits.
-	Fixed(shift, places int) string
+// Number is a number that Culture.FormatNumber can format.
+type Number struct {
+	Text     string // as in JSON
+	IsDouble bool   // the number is the float64 that is nearest to Text
 }
+
+// digits is the number 0.d₁d₂… × 10^point. Its text has no zero at either end, and is empty for zero.
+type digits struct {
+	text     string
+	point    int
+	negative bool
+}
+
+func parseDigits(s string) digits {
+	s, negative := strings.CutPrefix(s, "-")
+	mantissa, exponentText, _ := strings.Cut(s, "e")
+	power, _ := strconv.Atoi(exponentText) // It is 0 if there is none.
+	integer, fraction, _ := strings.Cut(mantissa, ".")
+	text := strings.TrimLeft(integer+fraction, "0")
+	if text == "" {
+		return digits{negative: negative}
+	}
+	return digits{strings.TrimRight(text, "0"), len(text) - len(fraction) + power, negative}
+}
+
+// round keeps count digits, and rounds halves away from zero. A result of zero has no sign.
+func (d digits) round(count int) digits {
+	switch {
+	case count >= len(d.text):
+	case count < 0 || d.text[count] < '5':
+		d.text = strings.TrimRight(d.text[:max(0, count)], "0")
+	default:
+		kept := []byte(strings.TrimRight(d.text[:count], "9"))
+		if len(kept) == 0 {
+			return digits{"1", d.point + 1, d.negative}
+		}
+		kept[len(kept)-1]++
+		d.text = string(kept)
+	}
+	if d.text == "" {
+		return digits{}
+	}
+	return d
+}
+
+// shift multiplies d by 10^n.
+func (d digits) shift(n int) digits {
+	if d.text != "" {
+		d.point += n
+	}
+	return d
+}
+
+// slice returns the digits from position start up to end, with zeros outside d.text.
+func (d digits) slice(start, end int) string {
+	var b []byte
+	for i := start; i < end; i++ {
+		if i >= 0 && i < len(d.text) {
+			b = append(b, d.text[i])
+		} else {
+			b = append(b, '0')
+		}
+	}
+	return string(b)
+}
+
+// round rounds n as strconv.FormatFloat does for the format 'f' or 'e'.
+func (n Number) round(format byte, precision int) digits {
+	if n.IsDouble {
+		f, _ := strconv.ParseFloat(n.Text, 64)
+		return parseDigits(strconv.FormatFloat(f, format, precision, 64))
+	}
+	d := parseDigits(n.Text)
+	switch {
+	case precision < 0:
+		return d
+	case format == 'f':
+		return d.round(d.point + precision)
+	}
+	return d.round(precision + 1)
+}
+
+// precisionMax limits the precision of a standard format.
+const precisionMax = 999
 
 // FormatNumber formats a number with one of .NET's standard formats, or with a pattern such as
 // #,##0.00. A standard format is a letter in either case, with an optional precision:
 //   - D5 is an integer with at least 5 digits.
-//   - F2 has 2 fractional digits, which is also the default for F, N and P.
-//   - N2 is like F2, with thousands separators.
-//   - P0 is a percentage without fractional digits.
+//   - F2 has 2 fractional digits. N2 also has group separators, and C2 and P2 are an amount of money and
+//     a percentage.
 //   - G and R are the default format, and G3 has 3 significant digits.
 //   - E2 has an exponent and 2 fractional digits.
 //   - X4 and B4 are hexadecimal and binary integers with at least 4 digits.
-//
-// The layout must not be empty.
-func FormatNumber(v Number, layout string) (string, bool) {
-	precision, err := strconv.Atoi(layout[1:])
-	if err != nil && layout[1:] != "" || precision < 0 || precision > 100 {
-		return formatPattern(v, layout)
+func (c *Culture) FormatNumber(n Number, layout string) (string, bool) {
+	c, layout = c.orInvariant(), cmp.Or(layout, "G")
+	letter := layout[0] | 0x20
+	if letter < 'a' || letter > 'z' || strings.Trim(layout[1:], "0123456789") != "" {
+		return c.formatPattern(n, layout), true
 	}
-	places := precision
-	if layout[1:] == "" {
-		places = 2
+	precision, _ := strconv.Atoi(cmp.Or(layout[1:], "-1")) // A number that is too large saturates.
+	if precision > precisionMax {
+		return "", false
 	}
-	switch layout[0] | 0x20 {
+	plain := NumberConventions{Point: c.Number.Point, Digits: c.Number.Digits, Positive: "#", Negative: c.Minus + "#"}
+	switch letter {
 	case 'd':
-		integer, _, _ := strings.Cut(v.Fixed(0, 28), ".")
-		return formatFixed(integer, 0, precision, false), true
+		d := parseDigits(n.Text)
+		return plain.surround(d, d.slice(d.point-max(1, d.point, precision), d.point)), true
 	case 'f':
-		return formatFixed(v.Fixed(0, places), places, 1, false), true
+		return plain.format(n, 0, precision), true
 	case 'n':
-		return formatFixed(v.Fixed(0, places), places, 1, true), true
+		return c.Number.format(n, 0, precision), true
+	case 'c':
+		return c.Currency.format(n, 0, precision), true
 	case 'p':
-		return formatFixed(v.Fixed(2, places), places, 1, true) + " %", true
+		return c.Percent.format(n, 2, precision), true
 	case 'x', 'b':
-		return formatBits(v, layout[0], precision)
+		return formatBits(n, layout[0], precision)
 	case 'e':
-		if layout[1:] == "" {
+		if precision < 0 {
 			precision = 6
 		}
-		return formatFloat(v, layout[0], precision), true
+		return c.formatScientific(&plain, n.round('e', precision), precision, layout[:1]+"+000"), true
 	case 'g', 'r':
-		if layout[0]|0x20 == 'g' && precision > 0 && precision <= 15 {
-			return formatFloat(v, layout[0], precision), true
-		}
-		return v.String(), true
+		return c.formatGeneral(&plain, n, layout[0], precision), true
 	}
-	return formatPattern(v, layout)
+	return "", false
 }
 
-// formatPattern formats a number with a pattern, in which 0 is a required digit and # an optional
-// one. Text around the digits is copied, and a % in it multiplies the number by 100. formatPattern
-// returns false for the features that it does not support: sections separated by semicolons,
-// escapes and quotes, and commas other than thousands separators.
-func formatPattern(v Number, layout string) (string, bool) {
-	start, end := strings.IndexAny(layout, "0#."), strings.LastIndexAny(layout, "0#.")+1
-	if start < 0 || strings.Trim(layout[start:end], "0#.,") != "" || strings.ContainsAny(layout, ";\\'\"") {
-		return "", false
+// formatGeneral implements the formats G and R, which use an exponent for large and small numbers.
+func (c *Culture) formatGeneral(plain *NumberConventions, n Number, letter byte, precision int) string {
+	if letter|0x20 == 'r' || precision < 0 {
+		precision = 0
 	}
-	shift := 0
-	if strings.Contains(layout, "%") {
-		shift = 2
+	d := n.round('e', precision-1)
+	if precision == 0 && n.IsDouble {
+		precision = max(15, len(d.text))
 	}
-	integer, fraction, _ := strings.Cut(layout[start:end], ".")
-	if strings.ContainsAny(fraction, ".,") || strings.HasSuffix(integer, ",") {
-		return "", false
+	if precision > 0 && (d.point > precision || d.point < -3) {
+		return c.formatScientific(plain, d, len(d.text)-1, string('E'|letter&0x20)+"+00")
 	}
-	s := formatFixed(v.Fixed(shift, len(fraction)), len(fraction), strings.Count(integer, "0"), strings.Contains(integer, ","))
-	for optional := len(fraction) - 1 - strings.LastIndexByte(fraction, '0'); optional > 0 && strings.HasSuffix(s, "0"); optional-- {
-		s = s[:len(s)-1]
-	}
-	return layout[:start] + strings.TrimSuffix(s, ".") + layout[end:], true
+	return plain.formatDigits(d, len(d.text)-d.point)
 }
 
-// formatFixed pads s to the given number of fractional digits, at least integerDigits digits
-// before the point, and thousands separators if commas is set.
-func formatFixed(s string, places, integerDigits int, commas bool) string {
+func (c *Culture) formatScientific(plain *NumberConventions, d digits, places int, exponentPattern string) string {
+	mantissa := d.shift(1 - d.point)
+	return plain.formatDigits(mantissa, places) + c.formatExponent(d.point-mantissa.point, exponentPattern)
+}
+
+// formatExponent formats a power of ten with a pattern such as E+00 or e0.
+func (c *Culture) formatExponent(power int, pattern string) string {
 	sign := ""
-	if strings.HasPrefix(s, "-") {
-		sign, s = "-", s[1:]
+	if power < 0 {
+		sign = c.Minus
+	} else if pattern[1] == '+' {
+		sign = c.Plus
 	}
-	digits, fraction, _ := strings.Cut(s, ".")
-	digits = strings.TrimLeft(digits, "0")
-	digits = strings.Repeat("0", max(0, integerDigits-len(digits))) + digits
-	if commas {
-		for i := len(digits) - 3; i > 0; i -= 3 {
-			digits = digits[:i] + "," + digits[i:]
+	return pattern[:1] + sign + zeroPad(max(power, -power), strings.Count(pattern, "0"))
+}
+
+// format formats n × 10^shift. A negative number of places selects the default.
+func (nc *NumberConventions) format(n Number, shift, places int) string {
+	if places < 0 {
+		places = nc.Digits
+	}
+	return nc.formatDigits(n.round('f', places+shift).shift(shift), places)
+}
+
+func (nc *NumberConventions) formatDigits(d digits, places int) string {
+	s := nc.integerDigits(d, max(1, d.point), 0)
+	if places > 0 {
+		s += nc.Point + d.slice(d.point, d.point+places)
+	}
+	return nc.surround(d, s)
+}
+
+// integerDigits returns the digits of d for the powers of ten below high, down to low. Each is followed
+// by a group separator if one is due.
+func (nc *NumberConventions) integerDigits(d digits, high, low int) string {
+	var b strings.Builder
+	for power := high - 1; power >= low; power-- {
+		b.WriteString(d.slice(d.point-power-1, d.point-power))
+		if sizes := nc.GroupSizes; len(sizes) > 0 && power >= sizes[0] && (power-sizes[0])%sizes[len(sizes)-1] == 0 {
+			b.WriteString(nc.Group)
 		}
 	}
-	if places > 0 {
-		digits += "." + fraction + strings.Repeat("0", places-len(fraction))
+	return b.String()
+}
+
+func (nc *NumberConventions) surround(d digits, s string) string {
+	if d.negative {
+		return strings.Replace(nc.Negative, "#", s, 1)
 	}
-	return sign + digits
+	return strings.Replace(nc.Positive, "#", s, 1)
 }
 
 // FormatInteger formats n in base 2, 8, 10 or 16. Except in base 10, a negative number is written
@@ -122,7 +219,7 @@ func FormatInteger(n, base int64) (string, error) {
 
 // formatBits implements the formats X and B, which apply only to integers.
 func formatBits(v Number, letter byte, digits int) (string, bool) {
-	n, err := strconv.ParseInt(v.String(), 10, 64)
+	n, err := strconv.ParseInt(v.Text, 10, 64)
 	base := int64(16)
 	if letter|0x20 == 'b' {
 		base = 2
@@ -132,14 +229,4 @@ func formatBits(v Number, letter byte, digits int) (string, bool) {
 		s = strings.ToUpper(s)
 	}
 	return strings.Repeat("0", max(0, digits-len(s))) + s, err == nil
-}
-
-// formatFloat implements the formats E and G, with the precision of a float64.
-func formatFloat(v Number, letter byte, precision int) string {
-	f, _ := strconv.ParseFloat(v.String(), 64)
-	s := strconv.FormatFloat(f, letter, precision, 64)
-	if i := len(s) - 2; letter|0x20 == 'e' && !isDigit(s[i-1]) {
-		return s[:i] + "0" + s[i:] // The exponent has three digits.
-	}
-	return s
 }

@@ -17,13 +17,17 @@ const (
 // FormatSpan formats a time span with a pattern such as hh\:mm, in which runs of d, h, m, s and f
 // represent its components, and other characters must be escaped or quoted. The empty layout and
 // .NET's standard formats c, t and T select the format of ticks.Append.
-func FormatSpan(length int64, layout string) (string, bool) {
+func (c *Culture) FormatSpan(length int64, layout string) (string, bool) {
 	if layout == "" || layout == "c" || layout == "t" || layout == "T" {
 		return string(ticks.Append(nil, length)), true
 	}
 	if layout == "g" || layout == "G" {
-		return formatGeneralSpan(length, layout), true
+		return strings.Replace(formatGeneralSpan(length, layout), ".", c.orInvariant().Number.Point, 1), true
 	}
+	return formatSpanPattern(length, layout)
+}
+
+func formatSpanPattern(length int64, layout string) (string, bool) {
 	absTicks := max(length, -max(length, -math.MaxInt64))
 	var b strings.Builder
 	for i := 0; i < len(layout); {
@@ -71,7 +75,7 @@ func formatGeneralSpan(length int64, layout string) string {
 	if layout == "g" {
 		pattern = `d\:h\:mm\:ss\.FFFFFFF`
 	}
-	s, _ := FormatSpan(length, pattern)
+	s, _ := formatSpanPattern(length, pattern)
 	if layout == "g" {
 		s = strings.TrimSuffix(strings.TrimPrefix(s, "0:"), ".")
 	}

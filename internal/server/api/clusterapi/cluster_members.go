@@ -195,7 +195,7 @@ func nodeTagParam(r *web.Request) (string, error) {
 
 // expectsEmptyResponse reports whether the request comes from one of RavenDB's official client
 // libraries. On routes where these clients expect an empty response, they fail if it has a body.
-func expectsEmptyResponse(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
+func expectsEmptyResponse(r *web.Request) bool { return r.Client().IsLibrary() }
 
 // writeMemberResult writes the result of a change to the cluster's nodes. If a node was removed,
 // the result lists the databases that had no replica on any other node, and are therefore gone.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -327,6 +328,31 @@ func recordEtag(header http.Header) (uint64, bool) {
 	return n, err == nil && n > 0
 }
 
+// deleteExisting runs cmd. For the official clients, it leaves out the databases that do not exist,
+// because their programs list databases and then delete them, while others may do the same.
+func (h *handler) deleteExisting(
+	r *web.Request, cmd state.DeleteDatabases, timeout time.Duration,
+) (result cluster.Result, pending []string, err error) {
+	for requestID := r.RaftRequestID(); ; requestID = "" { // The cluster remembers the refusal of an ID.
+		result, pending, err = h.server.DeleteDatabases(r.HTTP.Context(), requestID, cmd, timeout)
+		if !web.IsError[*state.DatabaseMissingError](err) || !r.FromOfficialClient() || len(cmd.FromNodes) > 0 {
+			return result, pending, err
+		}
+		current := h.server.Cluster().State()
+		remaining := slices.DeleteFunc(slices.Clone(cmd.Names), func(name string) bool {
+			_, exists := current.Database(name)
+			return !exists
+		})
+		switch len(remaining) {
+		case 0:
+			return cluster.Result{}, nil, nil
+		case len(cmd.Names):
+			return result, pending, err
+		}
+		cmd.Names = remaining
+	}
+}
+
 // deleteDatabases deletes databases, and waits until all reachable nodes have removed their
 // replicas, or until the timeout in the request has passed. PendingDeletes in the response lists
 // the nodes that still have a replica.
@@ -345,7 +371,7 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	if cmd.FromNodes, err = fromNodesField(body); err != nil {
 		return err
 	}
-	result, pending, err := h.server.DeleteDatabases(r.HTTP.Context(), r.RaftRequestID(), cmd, confirmationTimeout(body))
+	result, pending, err := h.deleteExisting(r, cmd, confirmationTimeout(body))
 	if err != nil {
 		return err
 	}

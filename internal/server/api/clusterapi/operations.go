@@ -2,7 +2,6 @@ package clusterapi
 
 import (
 	"slices"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -70,14 +69,8 @@ func (h *handler) writeOperationEntry(r *web.Request, status operation.Status) e
 	r.Quote(status.Kind)
 	r.Str(`,"Description":`)
 	r.Quote(status.Description)
-	r.Str(`,"StartTime":`)
-	r.Quote(status.StartedAt.UTC().Format(time.RFC3339Nano))
-	r.Str(`,"EndTime":`)
-	if status.EndedAt.IsZero() {
-		r.Str(`null`)
-	} else {
-		r.Quote(status.EndedAt.UTC().Format(time.RFC3339Nano))
-	}
+	r.TimeField(`,"StartTime":`, status.StartedAt)
+	r.TimeField(`,"EndTime":`, status.EndedAt)
 	r.Str(`,"Killed":`)
 	r.Bool(status.Cancelling || status.State == operation.Canceled)
 	r.Str(`,"State":`)

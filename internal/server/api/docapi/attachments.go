@@ -189,7 +189,8 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 	header := r.Writer.Header()
 	header["X-Content-Type-Options"], header["Content-Security-Policy"] = noSniff, attachmentCSP
 	header["Content-Type"] = nil // nil keeps net/http from guessing a type
-	if a.ContentType != "" {
+	// The Java client fails without the header, and the others report its value as the type.
+	if a.ContentType != "" || r.FromOfficialClient() {
 		header["Content-Type"] = []string{a.ContentType}
 	}
 	rangeHeader := r.HTTP.Header.Get("Range")

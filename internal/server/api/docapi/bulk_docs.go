@@ -2,7 +2,6 @@ package docapi
 
 import (
 	"fmt"
-	"mime/multipart"
 	"net/http"
 	"strings"
 
@@ -29,7 +28,7 @@ type bulkRequest struct {
 	// that ID. A later AttachmentPUT that uses the same ID refers to that put's document.
 	generatedPuts map[string]*database.Put
 
-	form *multipart.Reader // positioned after the commands; nil if the body is plain JSON
+	form *web.MultipartReader // positioned after the commands; nil if the body is plain JSON
 	// where readContents stores the content of each AttachmentPUT, in the order of the form's parts
 	contents []*bundle.Content
 	// uploads writes the attachment contents to the database before the commands that attach them

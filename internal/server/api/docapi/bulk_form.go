@@ -4,23 +4,24 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"mime"
-	"mime/multipart"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// A batch with attachment contents is sent as multipart/form-data (RFC 7578). The first part, named
-// "main", holds the commands. One part follows for each AttachmentPUT, in the order of the
+// A batch with attachment contents is sent as a multipart body. The first part, which is named "main"
+// or has no name, holds the commands. One part follows for each AttachmentPUT, in the order of the
 // commands; the names of these parts are ignored.
 
 // readBody parses the JSON object that holds the commands: the whole body, or the first part of a
 // form.
 func (b *bulkRequest) readBody() (jsondoc.Value, error) {
-	mediaType, params, err := mime.ParseMediaType(web.FirstValue(b.r.Header["Content-Type"]))
-	if err != nil || mediaType != "multipart/form-data" {
+	var err error
+	if b.form, err = b.r.Multipart(); err != nil {
+		return jsondoc.Value{}, err
+	}
+	if b.form == nil {
 		var v jsondoc.Value
 		err := b.r.ParseBody(web.BatchBody, func(text []byte) (err error) {
 			v, err = b.buffers.parseObject(text)
@@ -28,20 +29,12 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 		})
 		return v, err
 	}
-	body, err := b.r.BodyStream()
-	if err != nil {
-		return jsondoc.Value{}, err
-	}
-	if params["boundary"] == "" {
-		return jsondoc.Value{}, web.InvalidForm("its Content-Type has no boundary")
-	}
-	b.form = multipart.NewReader(body, params["boundary"])
-	part, err := b.form.NextRawPart()
+	part, err := b.form.Next()
 	if err != nil {
 		return jsondoc.Value{}, web.WrapFormError("it has no first part", err)
 	}
-	if part.FormName() != "main" {
-		return jsondoc.Value{}, web.InvalidForm("its first part is called %q, not main", web.Truncate(part.FormName()))
+	if part.Name != "main" && part.Name != "" {
+		return jsondoc.Value{}, web.InvalidForm("its first part is called %q, not main", web.Truncate(part.Name))
 	}
 	text, err := b.r.ReadAll(web.BatchBody, part, nil)
 	if readErr, ok := errors.AsType[*web.BodyReadError](err); ok {
@@ -63,7 +56,7 @@ func (b *bulkRequest) readContents() error {
 		return err
 	}
 	for i, content := range b.contents {
-		part, err := b.form.NextRawPart()
+		part, err := b.form.Next()
 		if errors.Is(err, io.EOF) {
 			return web.InvalidForm("it has contents for %d of %d AttachmentPUT commands", i, len(b.contents))
 		}
@@ -74,7 +67,7 @@ func (b *bulkRequest) readContents() error {
 			return err
 		}
 	}
-	switch _, err := b.form.NextRawPart(); {
+	switch _, err := b.form.Next(); {
 	case err == nil:
 		return web.InvalidForm("it has more parts than its %d AttachmentPUT commands", len(b.contents))
 	case !errors.Is(err, io.EOF):

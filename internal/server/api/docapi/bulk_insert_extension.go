@@ -58,10 +58,23 @@ func (b *bulkInsert) addSeries(c bulkinsert.Command, id string, v jsondoc.Value)
 				Want: "[milliseconds, number of values, values …, tag]",
 			}
 		}
+		if format == "" {
+			e.At = instantFromTicksOrMilliseconds(int64(e.At))
+		}
 		cmd.In.Appends = append(cmd.In.Appends, e)
 	}
 	b.currentBatch.add(c, insertTimeSeries, id, cmd)
 	return nil
+}
+
+// instantFromTicksOrMilliseconds decodes a time without a TimeFormat. The .NET client sends ticks of 100 ns
+// since the year 1. From the year 2 on, these exceed the Unix milliseconds of any valid time.
+func instantFromTicksOrMilliseconds(n int64) timeseries.Instant {
+	const ticksPerMillisecond, ticksOfYear2, unixEpochMilliseconds = 10_000, 315_360_000_000_000, 62_135_596_800_000
+	if n >= ticksOfYear2 {
+		n = n/ticksPerMillisecond - unixEpochMilliseconds
+	}
+	return timeseries.Instant(n)
 }
 
 // decodeCompactEntry decodes a time series entry of a bulk insert. The entry is an array: the Unix

@@ -18,7 +18,7 @@ func (h *handler) getChanges(r *web.Request) error {
 	socket := changesSocket{
 		handler: h,
 		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
-		message: web.Request{Response: &web.Response{}, Header: r.Header, Caller: r.Caller},
+		message: web.Request{Response: &web.Response{}, HTTP: r.HTTP, Caller: r.Caller},
 	}
 	return h.env.ServeWebSocket(r, socket.listen, socket.run)
 }

@@ -33,13 +33,13 @@ func (h *handler) getCompareExchange(r *web.Request) error {
 		list := v.List(r.Params.Get("startsWith"))
 		if r.Params.Has("key") {
 			keys := r.Params.All("key")
-			if len(keys) == 1 && wantsEmptyNotFound(r) {
+			if len(keys) == 1 && r.Client().WantsEmptyNotFound() {
 				if _, ok, err := v.Get(keys[0]); !ok {
 					r.Status = http.StatusNotFound
 					return err
 				}
 			}
-			includeMissing := len(keys) > 1 && !strings.HasPrefix(web.FirstValue(r.HTTP.Header["Raven-Client-Version"]), "4.")
+			includeMissing := len(keys) > 1 && !r.Client().IsVersion4()
 			list, start, size = lookupExchanges(v, keys, includeMissing), 0, int(web.MaxInt)
 		}
 		return h.writeExchangeList(r, list, start, size)

@@ -119,6 +119,7 @@ func (h *handler) timeSeriesRoutes() []web.Route {
 			Headers: []string{"Rookery-Snapshot"},
 			Responses: []string{
 				"200 {DocumentId: string, TimeSeries: {Name: string, NumberOfEntries: int, StartDate: time, EndDate: time}[]}",
+				"404",
 			},
 		},
 		{

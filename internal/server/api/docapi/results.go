@@ -139,13 +139,3 @@ func finishEtag(h *xxh3.Hasher, groups ...[]render.LoadedDocument) string {
 	binary.BigEndian.PutUint64(sum[8:], s.Lo)
 	return hex.EncodeToString(sum[:])
 }
-
-// wantsEmptyNotFound reports whether the client needs a 404 without a body when the one
-// compare-exchange value or revision that it requested is missing. The official Python client fails
-// on an empty list of values, and the Java client on a list with a null revision. The Node.js client
-// is excluded: it returns null for these lists, but undefined for an empty 404.
-func wantsEmptyNotFound(r *web.Request) bool {
-	agent := r.HTTP.UserAgent()
-	isNodeJS := strings.HasPrefix(agent, "node") || agent == "undici"
-	return r.FromOfficialClient() && !isNodeJS
-}

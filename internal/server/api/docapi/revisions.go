@@ -48,7 +48,7 @@ func loadRevisionsByChangeVector(r *web.Request, vectors []string, metadataOnly 
 		}
 		if len(vectors) == 1 && !loaded[0].Found {
 			r.Status = http.StatusNotFound
-			if inMultiGet := r.Writer == nil; inMultiGet && wantsEmptyNotFound(r) {
+			if inMultiGet := r.Writer == nil; inMultiGet && r.Client().WantsEmptyNotFound() {
 				return nil
 			}
 		} else if r.NotModified(combinedEtag(loaded, nil)) {

@@ -224,7 +224,7 @@ func (h *handler) documentRoutes() []web.Route {
 				web.RequestIDParam,
 			},
 			Headers:   []string{web.WriteIDHeader, web.TriedNodesHeader},
-			Bodies:    []string{"Batch", "multipart/form-data"},
+			Bodies:    []string{"Batch", "multipart/form-data", "multipart/mixed"},
 			Responses: []string{"201 {Results: object[], TransactionIndex?: int}"},
 		},
 		{

@@ -104,6 +104,12 @@ func (h *handler) getTimeSeriesStats(r *web.Request) error {
 		return err
 	}
 	return r.View(func(tx *storage.ReadTx) error {
+		if r.Client().WantsEmptyNotFound() {
+			if etag, err := r.DB.Store().DocumentEtag(tx, id); etag == 0 {
+				r.Status = http.StatusNotFound
+				return err
+			}
+		}
 		r.Str(`{"DocumentId":`)
 		r.Quote(id)
 		r.Str(`,"TimeSeries":[`)

@@ -178,7 +178,14 @@ func (t *Traffic) logRequest(r *web.Request, record *requestRecord) {
 }
 
 func (h *handler) getTrafficWatchConfiguration(r *web.Request) error {
-	return r.JSON(h.traffic.logFilter.Load())
+	f := *h.traffic.logFilter.Load()
+	if r.FromOfficialClient() { // A filter that is not set is null for them.
+		f.StatusCodes = append([]int(nil), f.StatusCodes...)
+		for _, list := range []*[]string{&f.Databases, &f.HTTPMethods, &f.ChangeTypes, &f.CertificateThumbprints} {
+			*list = append([]string(nil), *list...)
+		}
+	}
+	return r.JSON(f)
 }
 
 // postTrafficWatchConfiguration replaces the filter of the request log until the server restarts.

@@ -104,8 +104,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Method: "GET", Path: "/admin/traffic-watch/configuration", Permission: access.Operate,
 			Handler: h.getTrafficWatchConfiguration,
 			Summary: "Returns which HTTP requests this node logs.",
-			Responses: []string{`200 {TrafficWatchMode: string, Databases: string[], StatusCodes: int[], HttpMethods: string[],
-				ChangeTypes: string[], CertificateThumbprints: string[],
+			Responses: []string{`200 {TrafficWatchMode: string, Databases: string[] | null, StatusCodes: int[] | null,
+				HttpMethods: string[] | null, ChangeTypes: string[] | null, CertificateThumbprints: string[] | null,
 				MinimumResponseSizeInBytes: int, MinimumRequestSizeInBytes: int, MinimumDurationInMs: int}`},
 		},
 		{

@@ -85,8 +85,8 @@ func (h *handler) getIndexStats(r *web.Request) error {
 }
 
 // writeIndexStats appends the statistics of one index as a JSON object in RavenDB's format.
-// Properties that have no counterpart in Rookery get a fixed value: null, 0, false, or "Corax", the
-// name of a search engine of RavenDB.
+// Properties that have no counterpart in Rookery get a fixed value: null, 0 or false. The search
+// engine of RavenDB is the one that the definition names, which has no effect.
 func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	d := s.Definition
 	r.Str(`{"Name":`)
@@ -107,7 +107,7 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	writeStringOrNull(r, `,"PatternReferencesCollectionName":`, d.PatternReferencesCollectionName)
 	r.Str(`,"MappedPerSecondRate":`)
 	r.Buf = strconv.AppendFloat(r.Buf, s.MappedPerSecond, 'f', 2, 64)
-	r.Str(`,"ReducedPerSecondRate":0`)
+	r.Str(`,"ReducedPerSecondRate":0.0`)
 	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.MaxEntriesPerDocument)
 	if len(s.Compounds) > 0 {
 		compounds, _ := json.Marshal(s.Compounds) // strings and booleans cannot fail
@@ -129,7 +129,11 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.TimeField(`,"LastQueryingTime":`, s.QueriedAt)
 	render.IndexState(r, s)
 	r.TimeField(`,"CreatedTimestamp":`, s.CreatedAt)
-	r.Str(`,"SearchEngineType":"Corax","Status":`)
+	engine := "Corax"
+	if strings.EqualFold(d.Configuration["Indexing.Static.SearchEngineType"], "Lucene") {
+		engine = "Lucene"
+	}
+	r.Str(`,"SearchEngineType":"` + engine + `","Status":`)
 	r.Quote(status)
 	r.IntField(`,"EntriesCount":`, int64(s.Entries))
 	r.IntField(`,"ErrorsCount":`, int64(s.StoredFailures))

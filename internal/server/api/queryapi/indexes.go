@@ -35,11 +35,20 @@ func (h *handler) putIndexes(r *web.Request) error {
 		r.Str(`}`)
 	}
 	r.Str(`]`)
+	var warnings []string
+	for _, d := range list {
+		if warning := r.DB.Indexes().DivisionWarning(d); warning != "" {
+			warnings = append(warnings, warning)
+			// The official clients do not show the warnings of a response.
+			h.env.Log.Warn("index divides without Indexing.IntegerDivision", "db", r.DBName, "index", d.Name)
+		}
+	}
 	isRolling := func(d *index.Definition) bool { return d.DeploymentMode == index.DeployRolling }
 	if st := h.env.Server.Cluster().State(); len(st.Nodes) > 1 && st.ClusterVersion() < state.DurabilityVersion &&
 		slices.ContainsFunc(list, isRolling) {
-		r.Warnings([]string{"all nodes build the index at once: for rolling deployment, run 'rookery cluster upgrade'"})
+		warnings = append(warnings, "all nodes build the index at once: for rolling deployment, run 'rookery cluster upgrade'")
 	}
+	r.Warnings(warnings)
 	r.Str(`}`)
 	return nil
 }

@@ -115,9 +115,9 @@ func TestSuggest_LimitsAllWordsTogether(t *testing.T) {
 	n := startWithNotes(t, `"T":"cart card milk"`, `"T":"mill milk"`)
 	n.indexAllFields(`{"Indexing":"Search","Suggestions":true}`)
 	resp := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index I select suggest(T, $w, $o)",
-		"WaitForNonStaleResults":true,"QueryParameters":{"w":["carp","mild"],"o":{"PageSize":2,"SortMode":"Popularity"}}}`)
-	if got := fmt.Sprint(resp.Get(t, "Results", 0, "Suggestions")); got != "[milk card]" {
-		t.Errorf("got %s, want [milk card]", got)
+		"WaitForNonStaleResults":true,"QueryParameters":{"w":["carp","mild"],"o":{"PageSize":3,"SortMode":"Popularity"}}}`)
+	if got := fmt.Sprint(resp.Get(t, "Results", 0, "Suggestions")); got != "[card cart milk]" {
+		t.Errorf("got %s, want [card cart milk]", got)
 	}
 }
 

@@ -136,6 +136,8 @@ func (h *handler) streamQuery(r *web.Request, req executor.Request) error {
 		return err
 	}
 	q.Stream = true
+	q.Page.PlainDecimals = format == streamCSV
+	q.Page.SeriesAsArray = format == streamJSON && r.Client().IsDotNet()
 	start := h.now()
 	return withQueryView(r, q, func(v executor.View) error {
 		if format == streamCSV {

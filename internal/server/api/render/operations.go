@@ -1,24 +1,23 @@
 package render
 
 import (
-	"strings"
-
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
 // OperationState appends the status, result and progress of an operation.
 func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
+	form := operationFormOf(s.Kind)
 	r.Str(`{"Status":`)
 	r.Quote(stateName(r, s.State))
 	r.Str(`,"Result":`)
 	if s.State == operation.Faulted {
 		writeOperationError(env, r, s.Err)
-	} else if err := r.JSON(s.Result); err != nil {
+	} else if err := form.write(r, form.resultClass, s.Result, s.State); err != nil {
 		return err
 	}
 	r.Str(`,"Progress":`)
-	if err := r.JSON(s.Progress); err != nil {
+	if err := form.write(r, form.progressClass, s.Progress, s.State); err != nil {
 		return err
 	}
 	r.Str(`}`)
@@ -29,7 +28,7 @@ func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
 // 4.x expect "Canceled" to be spelled with a double l, and otherwise wait forever for the operation
 // to end.
 func stateName(r *web.Request, s operation.State) string {
-	if s == operation.Canceled && strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.") {
+	if s == operation.Canceled && r.Client().IsVersion4() {
 		return "Cancelled"
 	}
 	return s.String()

@@ -10,10 +10,12 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -69,7 +71,13 @@ func (h *handler) requireSecurity(feature string) (*security.Service, error) {
 }
 
 func readCertificateRequest(r *web.Request) (request certificateRequest, err error) {
-	body, err := r.ReadObject()
+	var body jsondoc.Value
+	err = r.ParseBody(web.ObjectBody, func(text []byte) (err error) {
+		if body, err = web.ParseObject(text); err != nil {
+			body, err = web.ParseObject(repairPermissions(text))
+		}
+		return err
+	})
 	if err != nil {
 		return request, err
 	}
@@ -239,4 +247,21 @@ func (h *handler) getWhoAmI(r *web.Request) error {
 		response["Playground"] = p.Status()
 	}
 	return r.JSON(response)
+}
+
+// commaPermissions matches the property Permissions as the .NET client writes it, with commas in place
+// of colons: "Permissions":{"Shop","ReadWrite","Logs","Read"}.
+var (
+	commaPair        = regexp.MustCompile(`("[^"]*"\s*),(\s*"\w*")`)
+	commaPermissions = regexp.MustCompile(`[{,]\s*"Permissions"\s*:\s*\{((?:\s*` + commaPair.String() + `\s*,?)+)\}`)
+)
+
+// repairPermissions returns text with colons in the property that commaPermissions matches.
+func repairPermissions(text []byte) []byte {
+	match := commaPermissions.FindSubmatchIndex(text)
+	if match == nil {
+		return text
+	}
+	start, end := match[2], match[3]
+	return slices.Concat(text[:start], commaPair.ReplaceAll(text[start:end], []byte("$1:$2")), text[end:])
 }

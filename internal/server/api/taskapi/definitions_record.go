@@ -153,7 +153,7 @@ func (d deployment) indexKind() *deploy.Kind {
 			if err != nil {
 				return nil, err
 			}
-			d.r.DB.Indexes().FillArchivedBehavior(def)
+			d.r.DB.Indexes().FillDefaults(def)
 			return def.ClientJSON(), nil
 		},
 		Prepare: d.prepareIndex,

@@ -68,7 +68,7 @@ func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.
 	configuration := ongoing.TaskJSON(record, def)
 	// Official clients derive EtlType from the task type, and the Node.js client throws if it is
 	// present.
-	if r.Header["Raven-Client-Version"] != nil {
+	if r.Client().IsLibrary() {
 		properties := taskdef.DecodeProperties(configuration)
 		delete(properties, "EtlType")
 		if transforms := properties["Transforms"]; transforms != nil && r.FromOfficialClient() {

@@ -3,10 +3,7 @@ package taskapi
 import (
 	"bufio"
 	"context"
-	"errors"
 	"io"
-	"mime"
-	"mime/multipart"
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -78,30 +75,20 @@ func openRecording(r *web.Request) (io.Reader, error) {
 	if r.Body == nil {
 		return nil, &web.InvalidError{What: "the request body", Want: "a recording"}
 	}
-	mediaType, params, err := mime.ParseMediaType(web.FirstValue(r.Header["Content-Type"]))
-	if err != nil || mediaType != "multipart/form-data" {
-		return bodyReader{r.Body}, nil
+	parts, err := r.Multipart()
+	if err != nil {
+		return nil, err
 	}
-	parts := multipart.NewReader(bodyReader{r.Body}, params["boundary"])
+	if parts == nil {
+		return r.BodyStream()
+	}
 	for {
-		part, err := parts.NextPart()
+		part, err := parts.Next()
 		if err != nil {
 			return nil, &web.InvalidError{What: "the request body", Want: "multipart/form-data with a file"}
 		}
-		if part.FileName() != "" {
+		if part.FileName != "" {
 			return part, nil
 		}
 	}
-}
-
-// bodyReader reports a failed or truncated request body as a *web.BodyReadError, so that it is not
-// mistaken for the end of the recording.
-type bodyReader struct{ content io.Reader }
-
-func (b bodyReader) Read(p []byte) (int, error) {
-	n, err := b.content.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = &web.BodyReadError{Cause: err}
-	}
-	return n, err
 }

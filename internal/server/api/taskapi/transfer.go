@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"mime"
-	"mime/multipart"
 	"net/http"
 	"slices"
 	"strings"
@@ -171,24 +170,20 @@ func drainImport(r *web.Request) {
 // openImportFile returns a reader of the file in the request, and the JSON text of the import
 // options, if any.
 func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) {
-	body, err := r.BodyStream()
+	parts, err := r.Multipart()
 	if err != nil {
 		return nil, nil, err
 	}
-	mediaType, params, err := mime.ParseMediaType(web.FirstValue(r.Header["Content-Type"]))
-	if err != nil || mediaType != "multipart/form-data" {
-		return body, nil, nil
+	if parts == nil {
+		file, err = r.BodyStream()
+		return file, nil, err
 	}
-	if params["boundary"] == "" {
-		return nil, nil, web.InvalidForm("its Content-Type has no boundary")
-	}
-	parts := multipart.NewReader(body, params["boundary"])
 	for {
-		part, err := parts.NextRawPart()
+		part, err := parts.Next()
 		if err != nil {
 			return nil, nil, web.WrapFormError("it has no part with a file", err)
 		}
-		if part.FormName() != "importOptions" { // clients use different names for the file part
+		if part.Name != "importOptions" { // clients use different names for the file part
 			return &formFile{file: web.ClientReader{Reader: part}, parts: parts}, options, nil
 		}
 		if options, err = io.ReadAll(io.LimitReader(part, dump.OptionsBytesMax+1)); err != nil {
@@ -201,7 +196,7 @@ func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) 
 // instead of io.EOF, because options that arrive after the file are too late to apply.
 type formFile struct {
 	file  io.Reader
-	parts *multipart.Reader
+	parts *web.MultipartReader
 	err   error
 }
 
@@ -213,10 +208,10 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 		return n, err
 	}
 	f.err = io.EOF
-	if part, err := f.parts.NextRawPart(); err == nil {
+	if part, _ := f.parts.Next(); part.Reader != nil {
 		f.err = web.InvalidForm(
 			"part %q comes after the file: send importOptions first, and each file in its own request",
-			part.FormName())
+			part.Name)
 	}
 	return n, f.err
 }

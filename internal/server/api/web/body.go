@@ -176,7 +176,7 @@ func Truncate(s string) string {
 // WrapFormError returns the error for a failure to read a multipart body. partDesc describes where
 // in the body the failure occurred, for the error message.
 func WrapFormError(partDesc string, err error) error {
-	if IsError[*BodyReadError](err) || memory.IsRefusal(err) {
+	if IsError[*BodyReadError](err) || IsError[*UnsupportedError](err) || memory.IsRefusal(err) {
 		return err // the form is not at fault
 	}
 	return InvalidForm("%s: %v", partDesc, err)

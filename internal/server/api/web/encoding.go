@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/klauspost/compress/flate"
 	"github.com/klauspost/compress/gzip"
@@ -33,7 +34,13 @@ var decompressors = map[string]func(io.Reader) (io.Reader, error){
 	"deflate": inflate,
 }
 
-func gunzip(in io.Reader) (io.Reader, error) { return gzip.NewReader(in) }
+// gzipReaders holds decoders for reuse, because the .NET client compresses even the smallest body.
+var gzipReaders = sync.Pool{New: func() any { return new(gzip.Reader) }}
+
+func gunzip(in io.Reader) (io.Reader, error) {
+	r, _ := gzipReaders.Get().(*gzip.Reader)
+	return r, r.Reset(bufio.NewReader(in))
+}
 
 // inflate decodes the encoding "deflate". It accepts the zlib format, which HTTP specifies for this
 // name, and also raw DEFLATE data, which many programs send instead. The first two bytes identify a
@@ -51,9 +58,9 @@ func inflate(in io.Reader) (io.Reader, error) {
 	return flate.NewReader(buffered), nil
 }
 
-// encodings returns the content encodings of the body, in the order in which they were applied.
-func (r *Request) encodings() (list []string, err error) {
-	for _, header := range r.Header["Content-Encoding"] {
+// parseEncodings returns the encodings in a Content-Encoding header, in the order in which they were applied.
+func parseEncodings(headers []string) (list []string, err error) {
+	for _, header := range headers {
 		for name := range strings.SplitSeq(header, ",") {
 			switch name = strings.ToLower(strings.TrimSpace(name)); {
 			case name == "" || name == "identity":
@@ -75,11 +82,13 @@ func (r *Request) encodings() (list []string, err error) {
 // decompressBody returns a reader that decompresses src. If compressed is true, the decompressed
 // length is not the Content-Length.
 func (r *Request) decompressBody(src io.Reader) (body io.Reader, compressed bool, err error) {
+	return r.decompress(src, r.Header["Content-Encoding"])
+}
+
+// decompress is like decompressBody for the given Content-Encoding header.
+func (r *Request) decompress(src io.Reader, header []string) (body io.Reader, compressed bool, err error) {
 	body = src
-	if len(r.Header["Content-Encoding"]) == 0 {
-		return body, false, nil
-	}
-	list, err := r.encodings()
+	list, err := parseEncodings(header)
 	for _, encoding := range slices.Backward(list) {
 		reservation := r.Memory().NewReservation()
 		body = &decompressingReader{compressed: body, encoding: encoding, ctx: r.HTTP.Context(), window: reservation}
@@ -117,10 +126,16 @@ func (r *decompressingReader) Read(p []byte) (n int, err error) {
 		return 0, r.err
 	}
 	n, r.err = r.decoder.Read(p)
-	if closer, ok := r.decoder.(*zstd.Decoder); ok && r.err != nil {
-		closer.Close()
-		r.decoder = nil
-		r.window.Release()
+	if r.err == nil {
+		return n, nil
 	}
+	switch decoder := r.decoder.(type) {
+	case *zstd.Decoder:
+		decoder.Close()
+		r.window.Release()
+	case *gzip.Reader:
+		gzipReaders.Put(decoder)
+	}
+	r.decoder = nil
 	return n, r.err
 }

@@ -52,7 +52,11 @@ func (r *Response) Comma(i int) {
 
 // JSON appends the JSON encoding of value.
 func (r *Request) JSON(value any) error {
-	text, err := json.Marshal(value)
+	marshal := json.Marshal
+	if r.FromOfficialClient() {
+		marshal = MarshalOfficial
+	}
+	text, err := marshal(value)
 	if err != nil {
 		return err
 	}

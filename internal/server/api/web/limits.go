@@ -56,3 +56,11 @@ const (
 	// open without sending anything.
 	drainIdleTimeout = 5 * time.Second
 )
+
+const (
+	// compressedBytesMin is the size of the smallest response that is compressed. A smaller one takes less
+	// time to send within a data center than to compress.
+	compressedBytesMin = 32 << 10
+	// encoderBytes is the memory of a response's compressor, including its output buffer.
+	encoderBytes = 2 << 20
+)

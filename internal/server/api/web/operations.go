@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/database"
@@ -95,5 +96,20 @@ func WithLoadThrottling[Progress, Result any](
 			return err
 		})
 		return result, err
+	}
+}
+
+// RefuseOperation ends the operation that the client has reserved for r, if r has failed with err
+// before it could start it. A client may wait for the operation without reading the response.
+func (env *Env) RefuseOperation(r *Request, err error) {
+	if r.DB == nil { // The caller may not be authorized.
+		return
+	}
+	name := "operationId"
+	if strings.HasSuffix(r.Route.Path, "/bulk_insert") {
+		name = "id"
+	}
+	if id, parseErr := strconv.ParseInt(r.Params.Get(name), 10, 64); parseErr == nil {
+		env.Server.Operations().Refuse(operation.ID(id), r.OperationSpec("Refused", r.Route.Name), err)
 	}
 }

@@ -36,6 +36,8 @@ type Request struct {
 	Audit         *audit.Entry // entry for the request's outcome; nil unless its start was audited
 
 	Budget *memory.Budget // of the node; nil for inner requests
+	// PartBytesMax, if not 0, limits the total size of the decompressed parts of a multipart body.
+	PartBytesMax int64
 	// BodyReader is Body with an idle timeout. It is set when a handler starts to read the body.
 	BodyReader IdleTimeoutReader
 
@@ -52,16 +54,6 @@ type Request struct {
 	// QueryIndex is the snapshot of the query's index, if this is an inner request that runs a
 	// query and multi_get has opened that snapshot in advance. Otherwise it is nil.
 	QueryIndex *executor.IndexSnapshot
-}
-
-// FromOfficialClient reports whether one of RavenDB's client libraries sent the request, or the
-// multi_get that contains it. Handlers use it where these libraries need a different response than
-// the documented one. Rookery's Go client sends their version header too, but has its own
-// User-Agent.
-func (r *Request) FromOfficialClient() bool {
-	header := r.HTTP.Header
-	return header["Raven-Client-Version"] != nil &&
-		!strings.HasPrefix(FirstValue(header["User-Agent"]), "rookery-go-client/")
 }
 
 // NotModified sets the ETag of the response. If the client already has that version, it also sets

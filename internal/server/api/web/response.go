@@ -51,6 +51,7 @@ type Response struct {
 	StartedAt      time.Time     // when the request arrived
 	clientWaitTime time.Duration // total time spent waiting for the client to read
 
+	compressible *Request              // the request, if it allows compression
 	memory       *requestMemory        // nil until it is needed
 	spool        *spool                // takes the place of Writer for an inner request; may be nil
 	Source       *database.DB          // the database that the response is read from, or nil
@@ -213,7 +214,7 @@ func (r *Response) writeChunks(data []byte) error {
 // Interrupt aborts a write that is waiting for the client, by setting a write deadline in the past.
 // Later writes fail too, until Resume is called. Interrupt may be called from any goroutine.
 func (r *Response) Interrupt() {
-	if r.Writer != nil {
+	if r.TimeoutWriter.ResponseWriter != nil {
 		// fails only for writers without deadlines, which never block
 		_ = r.TimeoutWriter.SetDeadline(time.Unix(1, 0))
 	}
@@ -233,6 +234,12 @@ func (r *Response) Send(omitBody bool) {
 	}
 	if !r.HeadersSent {
 		r.SendHeaders(len(r.Buf))
+	}
+	if w, ok := r.Writer.(*encodingWriter); ok {
+		if r.flushBuffer() == nil { // Otherwise the stream must stay incomplete.
+			w.close()
+		}
+		return
 	}
 	if omitBody || len(r.Buf) == 0 {
 		return
@@ -285,7 +292,8 @@ func (r *Response) SendHeaders(length int) {
 		} else {
 			h["Content-Type"] = jsonType
 		}
-		if length >= 0 {
+		isCompressed := r.compressible != nil && r.Status == http.StatusOK && r.compressible.startCompression(length)
+		if length >= 0 && !isCompressed {
 			h["Content-Length"] = []string{strconv.Itoa(length)}
 		}
 	}

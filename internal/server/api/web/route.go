@@ -17,6 +17,8 @@ type Route struct {
 	Name       string       // the method and the path; set by package api
 	Class      RequestClass // set by package api, with Classify
 	Needs      Needs        // set by package api
+	// IsCompressible is set by package api; see Request.AllowCompression.
+	IsCompressible bool
 
 	Group   string          // the OpenAPI tag; see InGroup
 	Summary string          // one sentence
