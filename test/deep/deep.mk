@@ -196,6 +196,11 @@ examples: $(BUILT) ## the sample applications, including the blog on three nodes
 backups: $(BUILT) ## back up and restore random databases, with power cuts and failing targets
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 20m ./internal/tasks/backup/... ./test/backup
 
+.PHONY: oracles
+oracles: ## compare C# expressions with .NET and full-text functions with Lucene 3, for the seed FIRST
+	tools/oracles.sh
+	$(LONG_TEST) -v ./test/oracles -sdk $(CURDIR)/bin/oracles -seed $(FIRST) $(UPDATE) | $(QUIET)
+
 .PHONY: targets
 targets: $(BUILT) ## back up to MinIO, Azurite and OpenSSH, with object lock, minimal permissions and cut connections
 	tools/targets.sh

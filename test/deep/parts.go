@@ -63,6 +63,14 @@ var parts = []part{
 		duration:    250 * time.Second,
 	},
 	{
+		name:         "oracles",
+		description:  "C# expressions have the values that .NET computes, and full-text functions find what Lucene 3 finds",
+		packages:     []string{"./test/oracles"},
+		targets:      []string{"oracles"},
+		duration:     60 * time.Second,
+		needsInstall: true,
+	},
+	{
 		name:        "simulation",
 		description: "2,000 simulated clusters lose no acknowledged write, whatever happens to their nodes",
 		packages:    []string{"./test/simulation/..."},
