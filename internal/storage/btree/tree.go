@@ -162,7 +162,10 @@ func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
 		if err != nil {
 			return nil, 0, false, err
 		}
-		i, ok := n.findChild(key)
+		i, ok := n.slotCount()-1, true
+		if !t.sameLeaf || t.path[level].childIndex != i || !n.isInLastChild(key) { // Appends skip the search.
+			i, ok = n.findChild(key)
+		}
 		if !ok {
 			return nil, 0, false, newCorruptError(no, entryReason)
 		}
@@ -191,6 +194,12 @@ func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool,
 	}
 	t.path[t.state.Depth-1] = pathStep{no, i}
 	return leaf, i, found, checkEntry(ok, no)
+}
+
+// isInLastChild reports whether key belongs to the last child of the branch n.
+func (n node) isInLastChild(key []byte) bool {
+	order, ok := n.compareAt(n.slotCount()-1, key)
+	return ok && order <= 0
 }
 
 // inCurrentLeaf reports whether key is known to be in the range of the leaf at the end of t.path,
