@@ -50,6 +50,8 @@ const (
 	// together.
 	HintsMax     = 8
 	fieldScanMax = 10_000
+	// partialScanMax is the number of documents that a profile scans in a larger collection.
+	partialScanMax = 2_000
 	queryScanMax = 50_000
 	// recheckInterval is the minimum interval between repetitions of the work for a hint: resuming
 	// an unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.

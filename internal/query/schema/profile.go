@@ -52,8 +52,12 @@ func (p *Presence) Profile(ctx context.Context, collection string, state Collect
 		return latest, nil
 	}
 	next := &Profile{state: state, builtAt: now}
+	scanMax := int64(fieldScanMax)
+	if state.Documents > fieldScanMax { // One scan cannot finish, so it should not delay the query.
+		scanMax = partialScanMax
+	}
 	err := p.withField(ctx, Source{Collection: collection}, archivedPath, func(c Collection, field *fieldState) error {
-		result, err := field.resume(ctx, c, archivedPath, fieldScanMax)
+		result, err := field.resume(ctx, c, archivedPath, scanMax)
 		if next.HasArchived = result == present; err == nil {
 			next.Sample, err = Describe(ctx, c, Options{Sample: probeSize})
 		}
