@@ -356,7 +356,9 @@ func (s *Server) Close() error { return s.close() }
 func (s *Server) shutDown() error {
 	s.cancel()
 	s.operations.Close()
-	s.ongoing.Close()
+	if s.ongoing != nil { // Open may have failed earlier.
+		s.ongoing.Close()
+	}
 	s.loops.Wait()
 	s.replicaWork.Wait()
 	err := s.closeAudit()
