@@ -11,9 +11,9 @@ permissions:
 jobs:
   part:
     runs-on: ubuntu-latest
-    # The tests of operations need Debian's packages, and root for network namespaces.
+    # The parts operations and oracles need Debian's packages, and root for network namespaces.
     container:
-      image: ${{ matrix.part == 'operations' && 'buildpack-deps:bookworm' || '' }}
+      image: ${{ (matrix.part == 'operations' || matrix.part == 'oracles') && 'buildpack-deps:bookworm' || '' }}
       options: --privileged
     timeout-minutes: ${{ matrix.part == 'limits' && 350 || 60 }}
     strategy:
@@ -40,6 +40,7 @@ jobs:
           - acme
           - targets
           - operations
+          - oracles
           - etl
           - whole
           - race
