@@ -1,12 +1,12 @@
 package embeddings
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -27,13 +27,14 @@ type fetcher struct {
 	// dimensions has the length of the first vector, by the URL and the name of the model.
 	dimensions map[string]int
 
-	chunksMax int           // in the next request
-	timeout   time.Duration // of a request other than the probe
-	failure   error         // of the last request, until a probe succeeds
-	suspect   string        // the name of the last chunk that has failed alone
-	suspicion int           // the weight of its failures
-	probedAt  time.Time     // when a probe last succeeded
-	busyCount int           // of the consecutive responses with 429
+	chunksMax    int           // in the next request
+	timeout      time.Duration // of a request other than the probe
+	failure      error         // of the last request, until a probe succeeds
+	suspect      string        // the name of the last chunk that has failed alone
+	suspectBytes int
+	suspicion    int       // the weight of its failures
+	probedAt     time.Time // when a probe last succeeded
+	busyCount    int       // of the consecutive responses with 429
 }
 
 func newFetcher() *fetcher {
@@ -98,8 +99,8 @@ func (f *fetcher) isRateLimited(ctx context.Context, p *provider, err error) boo
 		return false
 	}
 	f.busyCount++
-	return f.busyCount < busyCountMax || busy.RetryAfter > restartTimeMax || f.embedNewText(ctx, p) != nil ||
-		retry.Sleep(ctx, cmp.Or(busy.RetryAfter, busyDelay)) != nil
+	return f.busyCount < busyCountMax || busy.RetryAfter > restartTimeMax || f.embedNewText(ctx, p, 0) != nil ||
+		retry.Sleep(ctx, max(busy.RetryAfter, busyDelay)) != nil
 }
 
 // isConclusive reports whether a failure is worth few repetitions: the server blames the request, or the
@@ -119,7 +120,7 @@ func (f *fetcher) record(chunks []chunk, err error) {
 		return
 	}
 	if f.suspect != chunks[0].name {
-		f.suspect, f.suspicion = chunks[0].name, 0
+		f.suspect, f.suspectBytes, f.suspicion = chunks[0].name, len(chunks[0].text), 0
 	}
 	f.suspicion++
 	if isConclusive(err) {
@@ -136,8 +137,11 @@ func (f *fetcher) probe(ctx context.Context, p *provider) error {
 		err = f.embedProbe(ctx, p, probeText)
 	}
 	if err == nil && f.suspect != "" && f.suspicion >= suspicionMax {
-		timeout := f.timeout
-		if err = f.embedNewText(ctx, p); err == nil && f.timeout < 2*timeout { // Otherwise the model is only slow.
+		timeout, size := f.timeout, 0
+		if !isConclusive(f.failure) { // An overloaded model may still serve tiny requests.
+			size = min(f.suspectBytes, splitBytesMin)
+		}
+		if err = f.embedNewText(ctx, p, size); err == nil && f.timeout < 2*timeout { // Otherwise the model is only slow.
 			f.refused[f.suspect] = f.failure
 		}
 		f.suspect = ""
@@ -148,9 +152,10 @@ func (f *fetcher) probe(ctx context.Context, p *provider) error {
 	return err
 }
 
-// embedNewText is like embedProbe for a text that no gateway has in its cache.
-func (f *fetcher) embedNewText(ctx context.Context, p *provider) error {
-	return f.embedProbe(ctx, p, fmt.Sprint(probeText, " ", rand.IntN(1e6))) //nolint:gosec // It is no secret.
+// embedNewText is like embedProbe for a text of at least the given size that no gateway has in its cache.
+func (f *fetcher) embedNewText(ctx context.Context, p *provider, size int) error {
+	words := strings.Repeat(probeText+" ", max(1, size/len(probeText+" ")))
+	return f.embedProbe(ctx, p, fmt.Sprintf("%s%06d", words, rand.IntN(1e6)))
 }
 
 // embedProbe sends a text that every working model accepts, and adapts the timeout to the model's speed.

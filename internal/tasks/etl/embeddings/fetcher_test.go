@@ -111,10 +111,20 @@ func TestFetch_CachedProbeRefusesNothing(t *testing.T) {
 	})
 }
 
+func TestFetch_OverloadRefusesNothing(t *testing.T) {
+	for _, failure := range []int{429, 503} {
+		requests := 0
+		wantNoRefusal(t, func(texts string) int {
+			requests++
+			return map[bool]int{true: 200, false: failure}[len(texts) < 50 || requests > 200]
+		})
+	}
+}
+
 func wantNoRefusal(t *testing.T, m model) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		if _, err := fetchDocument(t, m, "tea"); err != nil {
+		if _, err := fetchDocument(t, m, strings.Repeat("tea ", 30)); err != nil {
 			t.Error(err)
 		}
 	})

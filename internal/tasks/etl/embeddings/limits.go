@@ -19,8 +19,8 @@ const (
 	requestTimeoutMin, requestTimeoutMax = 20 * time.Second, 4 * time.Minute
 	// restartTimeMax is how long after a successful probe a failed one is repeated each second.
 	restartTimeMax = 2 * time.Minute
-	// After busyCountMax responses with 429, the request itself is suspected. Without Retry-After, it is
-	// repeated after busyDelay, so that the rounds for one text outlast a quota for each minute.
+	// After busyCountMax responses with 429, the request itself is suspected. It is repeated after
+	// at least busyDelay, so that the rounds for one text outlast a quota for each minute.
 	busyCountMax, busyDelay = 3, 25 * time.Second
 	// A text is refused after suspicionMax rounds of textAttempts failures. A server that fails half of
 	// all requests at random does that to one text in 4,000.
