@@ -112,7 +112,7 @@ func (s *sheetReader) clipToTable() {
 			width = i + 1
 			continue
 		case !s.reportsOtherCells:
-		case row < t.FirstRow && s.cellsAbove < titleCellsMax:
+		case row < t.FirstRow && c.Type != xlsx.Number && s.cellsAbove < titleCellsMax:
 			s.cellsAbove++
 			s.log.CountWithExample(aboveTableFinding, s.rows.Reference(i))
 		default:
