@@ -75,7 +75,10 @@ func (r *Result) keepDuplicatesIfStored() error {
 		}
 		r.page.KeepDuplicates = r.page.KeepDuplicates || info != nil && info.Options.Stored
 	}
-	return nil
+	names, err := r.findStoredInScript()
+	r.projector.storedInScript = names
+	r.page.KeepDuplicates = r.page.KeepDuplicates || len(names) > 0
+	return err
 }
 
 // append reads the field from the index or the document, as the request's FieldSource prescribes.

@@ -27,7 +27,7 @@ type projector struct {
 	wholeRowBuf  []byte       // buffer for a column that is the whole row
 	distinct     *distinctSet // the rows seen by select distinct; nil before the first
 
-	storedInScript func() ([]string, error) // caches Result.findStoredInScript
+	storedInScript []string // see Result.findStoredInScript
 }
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
@@ -99,15 +99,15 @@ func (p *projector) moveTo(r *Result, row *Row) error {
 	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	p.slots.Source, p.slots.Search = &row.Document, row
 	r.beginRow()
-	if err := p.addStoredFields(); err != nil {
-		return err
-	}
 	return p.load()
 }
 
 // appendColumns appends the columns as JSON properties, each followed by a comma. A column without
 // a value is null, or is omitted if the request's FieldSource is FromIndex.
 func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
+	if err := p.addStoredFields(); err != nil {
+		return dst, err
+	}
 	if sel.wantsCustomMetadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)
 	}

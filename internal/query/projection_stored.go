@@ -1,9 +1,7 @@
 package query
 
 import (
-	"slices"
 	"strings"
-	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -18,7 +16,7 @@ func (r *Result) findStoredInScript() (names []string, _ error) {
 	if sel.program != nil {
 		text = sel.program.original.text.String()
 	}
-	if text == "" {
+	if text == "" || !r.page.OfficialClient {
 		return nil, nil
 	}
 	fields, err := r.db.Index.Reader.Fields()
@@ -30,41 +28,31 @@ func (r *Result) findStoredInScript() (names []string, _ error) {
 	return names, err
 }
 
-// addStoredFields replaces the source of the projection with a copy that has the stored fields.
-func (p *projector) addStoredFields() error {
+// addStoredFields replaces the source of the projection with a copy that has the stored fields that it lacks.
+func (p *projector) addStoredFields() (err error) {
 	r, row := p.r, p.row
-	if !r.page.OfficialClient || r.plan.selection == nil || row.Index == nil || row.Document.Data == nil ||
-		r.page.FieldSource >= FromDocument {
+	if len(p.storedInScript) == 0 || row.Index == nil || row.Document.Data == nil {
 		return nil
 	}
-	if p.storedInScript == nil {
-		p.storedInScript = sync.OnceValues(r.findStoredInScript)
-	}
-	names, err := p.storedInScript()
-	if len(names) == 0 || err != nil {
-		return err
-	}
-	text, added := []byte{'{'}, make([]string, 0, len(names))
-	for _, name := range names {
-		v, ok, err := row.Index.Stored(row.indexRow, name)
+	text, root := []byte{'{'}, row.Document.Data.Root()
+	for _, name := range p.storedInScript {
+		v, isStored, err := row.Index.Stored(row.indexRow, name)
 		if err != nil {
 			return err
 		}
-		if ok {
-			text = append(append(jsondoc.AppendString(text, name), ':'), r.markStyle().ReplaceMarks(v.Raw())...)
-			text, added = append(text, ','), append(added, name)
+		if _, isInDocument := root.Field(name); isStored && !isInDocument {
+			text = append(jsondoc.AppendString(text, name), ':')
+			text = append(append(text, r.markStyle().ReplaceMarks(v.Raw())...), ',')
 		}
 	}
-	if len(added) == 0 {
+	if len(text) == 1 {
 		return nil
 	}
 	if err := r.reserveForRow(textCopies * (len(text) + len(row.Document.Data))); err != nil {
 		return err
 	}
-	for name, v := range row.Document.Data.Root().Fields() {
-		if !slices.Contains(added, name) {
-			text = append(v.AppendJSON(append(jsondoc.AppendString(text, name), ':')), ',')
-		}
+	for name, v := range root.Fields() {
+		text = append(v.AppendJSON(append(jsondoc.AppendString(text, name), ':')), ',')
 	}
 	text[len(text)-1] = '}'
 	p.slots.Source = new(row.Document)

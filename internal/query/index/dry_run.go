@@ -49,6 +49,8 @@ type Sample struct {
 //
 // d must have passed Check. The error is a *DryRunTimeoutError, or an error from ctx or fn.
 func (s *Set) DryRun(ctx context.Context, d *Definition, sample Sample, fn func(*DryRun) error) error {
+	d = new(*d)
+	s.FillDefaults(d)
 	var runner *dryRunner
 	build := func(x *Index) error {
 		runner = &dryRunner{DryRun: DryRun{FieldNames: x.program.fields}, batch: x.newBatch()}

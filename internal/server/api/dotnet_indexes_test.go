@@ -174,9 +174,9 @@ func TestDotNet_OutputCollectionOmitsFilteredGroups(t *testing.T) {
 func TestDotNet_ScriptsSeeStoredFields(t *testing.T) {
 	n := startDotNet(t)
 	n.put("o/1", `"N":2`)
-	n.putIndex(`from o in docs.Orders select new { V = o.N * 10 }`, "")
-	n.wantValues("from index I as x select { V: x.V }", "20")
-	n.wantValues("from index I as x select { V: x.V + x.N }", "22")
+	n.putIndex(`from o in docs.Orders from i in new[] { 10, 20 } select new { V = o.N * i }`, "")
+	n.wantValues("from index I as x select { V: x.V }", "20", "40")
+	n.wantValues("from index I as x select distinct { V: x.V + x.N }", "22", "42")
 }
 
 func TestDotNet_DynamicFieldWhoseFirstValueIsOnlyStored(t *testing.T) {
