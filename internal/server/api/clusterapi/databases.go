@@ -455,6 +455,11 @@ func fromNodesField(v jsondoc.Value) ([]string, error) {
 
 // stringItems returns the items of list, which must all be strings. name is used in errors.
 func stringItems(list jsondoc.Value, name string) ([]string, error) {
+	if list.Len() > namesMax {
+		return nil, &web.InvalidError{
+			What: "the length of " + name, Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(namesMax),
+		}
+	}
 	out := make([]string, 0, list.Len())
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.String {

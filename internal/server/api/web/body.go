@@ -3,6 +3,7 @@ package web
 import (
 	"encoding/json"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
@@ -231,7 +232,8 @@ func StringsField(v jsondoc.Value, name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var texts []string
+	// Growing a large slice cannot be preempted, and so delays all requests if a collection starts.
+	texts := slices.Grow([]string(nil), list.Len())
 	for item := range list.Items() {
 		if item.Kind() != jsondoc.String || item.Str() == "" {
 			return nil, &InvalidError{What: "an entry of " + name, JSON: Truncate(string(item.Raw())), Want: "a non-empty string"}
