@@ -173,7 +173,9 @@ func (r *Result) rewriteMoreLikeThis(m *moreLikeThisQuery) (inverted.Query, erro
 	if err != nil {
 		return nil, err
 	}
-	terms = slices.DeleteFunc(terms, func(t weightedTerm) bool { return stopWords[t.Text] || !m.accepts(&t.TermStats, reader.RowCount()) })
+	terms = slices.DeleteFunc(terms, func(t weightedTerm) bool {
+		return stopWords[t.Text] || !m.accepts(&t.TermStats, reader.RowCount())
+	})
 	slices.SortStableFunc(terms, func(a, b weightedTerm) int { return cmp.Compare(b.weight, a.weight) })
 	terms = terms[:min(len(terms), m.termsMax)]
 	if len(terms) == 0 {

@@ -52,7 +52,7 @@ const (
 	fieldScanMax = 10_000
 	// partialScanMax is the number of documents that a profile scans in a larger collection.
 	partialScanMax = 2_000
-	queryScanMax = 50_000
+	queryScanMax   = 50_000
 	// recheckInterval is the minimum interval between repetitions of the work for a hint: resuming
 	// an unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
 	recheckInterval = time.Second

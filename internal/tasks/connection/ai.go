@@ -61,7 +61,8 @@ func (s AISettings) validate() error {
 	u, err := url.Parse(s.EmbeddingsURL())
 	switch {
 	case (s.OpenAI == nil) == (s.Ollama == nil):
-		return Invalidf("give either OpenAiSettings or OllamaSettings: this server has no built-in model, and supports no other providers" + azureHint)
+		return Invalidf("give either OpenAiSettings or OllamaSettings: this server has no built-in model, " +
+			"and supports no other providers" + azureHint)
 	case !strings.EqualFold(s.ModelType, textEmbeddings) && s.ModelType != "":
 		return Invalidf("ModelType is %.40q: this server supports only %s", s.ModelType, textEmbeddings)
 	case strings.ContainsAny(s.EmbeddingsURL(), "@?#"):
