@@ -297,6 +297,7 @@ func (r *Response) SendHeaders(length int) {
 			h["Content-Length"] = []string{strconv.Itoa(length)}
 		}
 	}
+	h["Date"] = dateHeader(time.Now())
 	r.Writer.WriteHeader(r.Status)
 	if r.memory != nil {
 		r.memory.work.DisableTimeout() // It is too late to respond with 429.
