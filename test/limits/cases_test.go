@@ -186,7 +186,8 @@ func backgroundCases() []testCase {
 		{name: "background backup", database: "backup", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"$dir/backups"}}`},
 		{
 			name: "background restore", database: "backup", target: "POST /admin/restore/database",
-			text: `{"BackupLocation":"$dir/backups","DatabaseName":"restored$client","DisableOngoingTasks":true}`,
+			text:    `{"BackupLocation":"$dir/backups","DatabaseName":"restored$client","DisableOngoingTasks":true}`,
+			cleanup: (*node).deleteRestoredDatabases,
 		},
 		{name: "background snapshot", database: "backup", target: "POST admin/backup", text: `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"$dir/snapshots"}}`},
 		{name: "background comparison", database: "large", target: "POST admin/verify"},

@@ -49,6 +49,8 @@ type testCase struct {
 	isInvalid bool
 	// creates is the number of documents that a successful request adds, if that is known.
 	creates int
+	// cleanup, if set, removes what the case has left on the disk.
+	cleanup func(n *node, t *testing.T)
 	// isGenerated selects smaller bodies, and allows the errors of nonsensical requests.
 	isGenerated bool
 }
@@ -189,6 +191,9 @@ func (n *node) runCase(t *testing.T, c testCase) {
 		n.restartIfDead()
 	}
 	defer n.prepareCase(t, &c)()
+	if c.cleanup != nil {
+		defer c.cleanup(n, t)
+	}
 	c.mayBeRefused = c.mayBeRefused || c.isGenerated || n.isPlayground
 	if c.body == nil {
 		n.runRound(t, &c, clients, c.text)

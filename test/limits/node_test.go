@@ -208,3 +208,12 @@ func (n *node) countDocuments(t *testing.T, database string) int {
 	}
 	return stats.CountOfDocuments
 }
+
+// deleteRestoredDatabases deletes the copies that the clients have restored, which take many gigabytes.
+func (n *node) deleteRestoredDatabases(t *testing.T) {
+	t.Helper()
+	for client := range clients {
+		body := fmt.Sprintf(`{"DatabaseNames":["restored%d"],"HardDelete":true}`, client)
+		n.send(t.Context(), request{target: "DELETE /admin/databases", body: body})
+	}
+}
