@@ -79,6 +79,7 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	if d.term, err = r.task.Term(ctx); err != nil {
 		return nil, fmt.Errorf("claim the subscription: %w", err)
 	}
+	r.awaitHandled(ctx, d.feedSource())
 	d.cursor, err = feed.Open(opts.DB, d.feedSource(), r.task.Position(), opts.Replicas)
 	if _, unreadable := errors.AsType[*feed.PositionError](err); unreadable {
 		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}

@@ -3,9 +3,12 @@ package subscription
 import (
 	"context"
 	"errors"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // databaseRecord returns the record of the hub's database in s. It returns false if the database
@@ -99,6 +102,41 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// awaitHandled waits for the versions that the previous owner has delivered, as long as all replicas
+// are available. A node that has just come back may get the subscription seconds before replication
+// reconnects, and would deliver older versions meanwhile. If a replica is away, the versions may never
+// arrive, so that waiting would only delay the failover.
+func (r *run) awaitHandled(ctx context.Context, source feed.Source) {
+	s, changed := r.hub.opts.Cluster.Changed()
+	if !r.hub.hasAllReplicas(s) {
+		return
+	}
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watcher.Go(func() {
+		defer cancel()
+		for ; r.hub.hasAllReplicas(s); s, changed = r.hub.opts.Cluster.Changed() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	_ = feed.AwaitHandled(ctx, r.hub.opts.DB, source, r.task.Position()) // feed.Open reports the same errors.
+}
+
+// hasAllReplicas reports whether the database has several members, and none is away or in rehab.
+func (h *Hub) hasAllReplicas(s *state.State) bool {
+	d, ok := h.databaseRecord(s)
+	if !ok || len(d.Topology.Members) < 2 || len(d.Topology.Rehabs) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(s.Nodes, func(n state.Node) bool { return n.IsAway() && d.Topology.Has(n.Tag) })
 }
 
 // catchUp blocks until this node has applied all committed cluster commands.
