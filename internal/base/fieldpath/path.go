@@ -1,6 +1,8 @@
 package fieldpath
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -12,6 +14,27 @@ const (
 	Values = "$Values" // all values of an object
 	Size   = "$Count"  // the number of items, characters or fields
 )
+
+// itemPrefix and a position form the name that selects one item of an array.
+const itemPrefix = "$Item"
+
+// ItemAt returns the step to the item at a position, which starts at 0.
+func ItemAt(position int) Step { return Step{Name: itemPrefix + strconv.Itoa(position)} }
+
+// Position returns the argument of ItemAt, or false if s is another step.
+func (s Step) Position() (_ int, ok bool) {
+	digits, ok := strings.CutPrefix(s.Name, itemPrefix)
+	if !ok {
+		return 0, false
+	}
+	position, err := strconv.Atoi(digits)
+	return position, err == nil && position >= 0
+}
+
+// HasPosition reports whether any step selects one item of an array.
+func (p Path) HasPosition() bool {
+	return slices.ContainsFunc(p, func(s Step) bool { _, ok := s.Position(); return ok })
+}
 
 // Path is a sequence of steps from a value to the values inside it. An empty path selects the value
 // itself.
@@ -56,7 +79,15 @@ func (p Path) String() string {
 }
 
 // Label returns p without any quotes, as the name of a column or of a field of a static index.
-func (p Path) Label() string { return p.format(func(name string) string { return name }) }
+func (p Path) Label() string {
+	label := p.format(func(name string) string { return name })
+	for _, s := range p {
+		if position, ok := s.Position(); ok {
+			label = strings.TrimPrefix(strings.Replace("."+label, "."+s.Name, "["+strconv.Itoa(position)+"]", 1), ".")
+		}
+	}
+	return label
+}
 
 func (p Path) format(quote func(name string) string) string {
 	if len(p) == 1 && !p[0].EachItem {

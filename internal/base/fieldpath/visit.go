@@ -40,12 +40,52 @@ func (p Path) descend(at *Position) {
 			next, ok = p.size(*at)
 		} else if !ok && at.Value.Kind() == jsondoc.String {
 			next, ok = at.Value.Member(name)
+		} else if !ok && at.Value.Kind() == jsondoc.Array {
+			next, ok = p[at.Steps].item(at.Value)
 		}
 		if !ok {
 			return
 		}
 		at.Value, at.IsItem = next, false
 	}
+}
+
+// item returns the item of an array that s selects, if s is a position.
+func (s Step) item(array jsondoc.Value) (_ jsondoc.Value, ok bool) {
+	if position, ok := s.Position(); ok && position < array.Len() {
+		return array.At(position), true
+	}
+	return jsondoc.Value{}, false
+}
+
+// Lookup returns the one value at p in v, or null if there is none. It returns false if the path
+// passes through an array or a dictionary, and so may have several values.
+func (p Path) Lookup(v jsondoc.Value) (_ jsondoc.Value, isSingle bool) {
+	for i := range p {
+		next, ok := v.Field(p[i].Name)
+		if !ok {
+			return p.lookupFrom(Position{Value: v, Steps: i})
+		}
+		v = next
+	}
+	return v, true
+}
+
+func (p Path) lookupFrom(at Position) (_ jsondoc.Value, isSingle bool) {
+	if p.descend(&at); at.Steps == len(p) {
+		return at.Value, true
+	}
+	return jsondoc.Value{}, !p.expandsArray(at) && !p.expandsDictionary(at)
+}
+
+func (p Path) expandsArray(at Position) bool {
+	_, isPosition := p[at.Steps].Position()
+	return at.Value.Kind() == jsondoc.Array && !isPosition
+}
+
+func (p Path) expandsDictionary(at Position) bool {
+	name := p[at.Steps].Name
+	return at.Value.Kind() == jsondoc.Object && (name == Keys || name == Values || p.isBracketed(at))
 }
 
 // isBracketed reports whether the value at a position is the one that a name with [] has selected.
@@ -70,14 +110,14 @@ func (p Path) size(at Position) (jsondoc.Value, bool) {
 // fanOut takes a step that selects any number of values, and the steps after it.
 func (p Path) fanOut(at Position, fn func(jsondoc.Value) bool) bool {
 	name := p[at.Steps].Name
-	switch kind := at.Value.Kind(); {
-	case kind == jsondoc.Array:
+	switch {
+	case p.expandsArray(at):
 		for item := range at.Value.Items() {
 			if !p.Resume(Position{Value: item, Steps: at.Steps, IsItem: true}, fn) {
 				return false
 			}
 		}
-	case kind == jsondoc.Object && (name == Keys || name == Values || p.isBracketed(at)):
+	case p.expandsDictionary(at):
 		for i := range at.Value.Len() {
 			key, value := at.Value.Entry(i)
 			if !p.Resume(enterEntry(name, at.Steps, key, value), fn) {
@@ -143,7 +183,7 @@ func (p Path) AppendJSON(dst []byte, v jsondoc.Value) (_ []byte, found bool) {
 	}
 	start := len(dst)
 	dst = append(dst, '[')
-	found = at.Value.Kind() == jsondoc.Array
+	found = p.expandsArray(at)
 	p.fanOut(at, func(value jsondoc.Value) bool {
 		found = true
 		if value.Kind() != jsondoc.Array || !p[len(p)-1].EachItem {

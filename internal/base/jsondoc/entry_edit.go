@@ -92,7 +92,7 @@ func (e *entryEdit) indexBytes(d Doc) int {
 // rebuild appends the new tables of v, an array or object that contains the edited entry at path.
 // start is the text offset of v's own entry. It returns the element of Parser.slots for that entry.
 func (e *entryEdit) rebuild(v Value, path []string, start uint32) (slot uint32) {
-	p, d := e.parser, v.doc
+	p, d := e.parser, v.doc()
 	var t tableLayout
 	if v.table != 0 {
 		t = v.layout()
@@ -155,7 +155,7 @@ func (e *entryEdit) appendValue() uint32 {
 // element of Parser.slots. The tables of one entry are adjacent and refer to each other by
 // distance, so they can be copied as a whole.
 func (e *entryEdit) copyEntry(v Value, t tableLayout, i, delta int) uint32 {
-	p, d := e.parser, v.doc
+	p, d := e.parser, v.doc()
 	start, table := v.readSlot(t.slots, i)
 	if table == 0 {
 		return uint32(start - d.textOff() + delta)

@@ -36,7 +36,7 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 func (p *Parser) buildIndex(v Value, width int) bool {
 	p.reset(nil, nil, width)
 	if v.table != 0 {
-		p.copyTable(v, v.start-uint32(v.doc.textOff()), 0)
+		p.copyTable(v, v.start-uint32(v.doc().textOff()), 0)
 	}
 	return len(p.index) < int(slotFlag(width)) || width == widthMax
 }
@@ -52,7 +52,7 @@ func (p *Parser) buildIndex(v Value, width int) bool {
 // An entry begins at its head: the name in an object, and the value in an array, for which Entry
 // returns the zero Value as the name.
 func (p *Parser) copyTable(v Value, origin, start uint32) {
-	t, d, w := v.layout(), v.doc, v.doc.width()
+	t, d, w := v.layout(), v.doc(), v.doc().width()
 	base := p.top
 	p.reserveSlots(t.n)
 	p.top += t.n

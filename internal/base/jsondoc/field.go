@@ -1,6 +1,7 @@
 package jsondoc
 
 import (
+	"encoding/binary"
 	"math/bits"
 	"strings"
 )
@@ -14,10 +15,10 @@ type tableLayout struct {
 
 // layout returns the layout of v's table. v must have a table.
 func (v Value) layout() (t tableLayout) {
-	width := v.doc.width()
-	t.n, t.names = v.doc.tableCount(int(v.table))
+	width := v.doc().width()
+	t.n, t.names = v.doc().tableCount(int(v.table))
 	t.names -= width // skip the table's "start" field, which precedes the count
-	if v.doc[v.start] == '{' {
+	if v.data[v.start] == '{' {
 		if t.n <= linearFieldsMax {
 			t.names -= t.n
 		} else {
@@ -62,8 +63,8 @@ func (d Doc) decodeSlot(s uint32, tableEnd, width int) (start, table int) {
 // readSlot reads the slot of entry i of v, and decodes it as Doc.decodeSlot does. slots is the
 // offset at which the slots of v's table begin.
 func (v Value) readSlot(slots, i int) (start, table int) {
-	width := v.doc.width()
-	return v.doc.decodeSlot(v.doc.loadUint(slots+i*width, width), int(v.table), width)
+	width := v.doc().width()
+	return v.doc().decodeSlot(v.doc().loadUint(slots+i*width, width), int(v.table), width)
 }
 
 // entryEnd returns the offset just past entry i of v.
@@ -83,9 +84,9 @@ func (v Value) Entry(i int) (name, value Value) {
 	}
 	t := v.layout()
 	start, childTable := v.readSlot(t.slots, i)
-	value = Value{doc: v.doc, start: uint32(start), end: v.entryEnd(t, i), table: uint32(childTable)}
-	if v.doc[v.start] == '{' {
-		name = Value{doc: v.doc, start: uint32(start), end: uint32(stringEnd(v.doc, start))}
+	value = Value{data: v.data, start: uint32(start), end: v.entryEnd(t, i), table: uint32(childTable)}
+	if v.data[v.start] == '{' {
+		name = Value{data: v.data, start: uint32(start), end: uint32(stringEnd(v.doc(), start))}
 		value.start = name.end + 1 // skip the colon
 	}
 	return name, value
@@ -94,15 +95,55 @@ func (v Value) Entry(i int) (name, value Value) {
 // Field returns the value of the named field. ok is false if there is no such field or v is not an
 // object. Field does not allocate unless name needs escaping.
 func (v Value) Field(name string) (value Value, ok bool) {
-	if v.table == 0 || v.doc[v.start] != '{' {
+	if v.table == 0 || v.data[v.start] != '{' {
 		return Value{}, false
+	}
+	d := v.doc()
+	// Most documents are below 32 KiB, and most objects small. Constant sizes make those faster.
+	if n := int(d[v.table-1]); n <= linearFieldsMax && d.width() == widthMin && !needsEscape(name) {
+		return v.smallField(n, name)
 	}
 	t := v.layout()
 	f, ok := v.find(t, name)
 	if !ok {
 		return Value{}, false
 	}
-	return Value{doc: v.doc, start: uint32(f.value), end: v.entryEnd(t, f.i), table: uint32(f.table)}, true
+	return Value{data: v.data, start: uint32(f.value), end: v.entryEnd(t, f.i), table: uint32(f.table)}, true
+}
+
+// smallField is Field for an object with n fingerprints, offsets of widthMin bytes, and a canonical name.
+func (v Value) smallField(n int, name string) (Value, bool) {
+	d, fp := v.doc(), fingerprintString(name)
+	t := tableLayout{n: n, names: int(v.table) - 1 - widthMin - n}
+	t.slots = t.names - n*widthMin
+	for k := 0; k < n; k += 8 {
+		for m := d.matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
+			i := k + bits.TrailingZeros64(m)/8
+			start, table := d.readSmallSlot(t.slots+i*widthMin, int(v.table))
+			if !d.hasName(start, name) {
+				continue
+			}
+			next := int(v.end)
+			if i+1 < n {
+				next, _ = d.readSmallSlot(t.slots+(i+1)*widthMin, int(v.table))
+			}
+			return Value{data: v.data, start: uint32(start + len(name) + 3), end: uint32(next - 1), table: uint32(table)}, true
+		}
+	}
+	return Value{}, false
+}
+
+// readSmallSlot is like decodeSlot for the slot of widthMin bytes at off.
+func (d Doc) readSmallSlot(off, tableEnd int) (start, table int) {
+	const flag = 1 << (8*widthMin - 1)
+	if start = int(binary.LittleEndian.Uint16(d[off:])); start >= flag {
+		table = tableEnd + flag - start
+		if off = table - 1 - widthMin; d[table-1] == longCountMarker {
+			off -= longCountBytes - 1
+		}
+		start = int(binary.LittleEndian.Uint16(d[off:]))
+	}
+	return start + (headerFixedBytes + widthMin), table
 }
 
 // fieldMatch is the result of a field lookup: the index of the field, the offset of its value, and
@@ -123,10 +164,10 @@ func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 	}
 	fp := fingerprintString(name)
 	for k := 0; k < t.n; k += 8 {
-		for m := v.doc.matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
+		for m := v.doc().matchFingerprints(t, k, fp); m != 0; m &= m - 1 {
 			i := k + bits.TrailingZeros64(m)/8
 			start, childTable := v.readSlot(t.slots, i)
-			if v.doc.hasName(start, name) {
+			if v.doc().hasName(start, name) {
 				return fieldMatch{i, start + len(name) + 3, childTable}, true // skip two quotes and the colon
 			}
 		}
@@ -157,13 +198,13 @@ func (d Doc) hasName(start int, name string) bool {
 // linearFieldsMax fields. The table of such an object lists the field positions in the order of
 // their names.
 func (v Value) binarySearch(t tableLayout, name string) (fieldMatch, bool) {
-	width := v.doc.width()
+	width := v.doc().width()
 	low, high := 0, t.n
 	for low < high {
 		mid := int(uint(low+high) / 2)
-		i := int(v.doc.loadUint(t.names+mid*width, width))
+		i := int(v.doc().loadUint(t.names+mid*width, width))
 		start, childTable := v.readSlot(t.slots, i)
-		switch c := v.doc.compareName(start, name); {
+		switch c := v.doc().compareName(start, name); {
 		case c == 0:
 			return fieldMatch{i, start + len(name) + 3, childTable}, true
 		case c < 0:

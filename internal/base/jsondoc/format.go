@@ -99,3 +99,13 @@ func putUint(d []byte, n uint32, width int) {
 
 func le64(b []byte) uint64 { return binary.LittleEndian.Uint64(b) }
 func le32(b []byte) uint32 { return binary.LittleEndian.Uint32(b) }
+
+// ScalarHeaderBytesMax is the most that AppendScalar adds to its text.
+const ScalarHeaderBytesMax = headerFixedBytes + widthMax
+
+// AppendScalar appends the Doc of a number, a string, a boolean or null, without parsing it. The caller
+// must ensure that text is canonical, as the output of AppendString is.
+func AppendScalar(dst, text []byte) []byte {
+	width := minOffsetWidth(len(text))
+	return append(appendUint(append(dst, formatMagic, byte(width-widthMin)), uint32(len(text)), width), text...)
+}

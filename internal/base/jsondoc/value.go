@@ -36,7 +36,7 @@ func (d Doc) Root() Value {
 		return Value{}
 	}
 	base := d.textOff()
-	v := Value{doc: d, start: uint32(base), end: uint32(base + d.textBytes())}
+	v := Value{data: borrowString(d), start: uint32(base), end: uint32(base + d.textBytes())}
 	if int(v.end) < len(d) {
 		v.table = uint32(len(d))
 	}
@@ -65,10 +65,14 @@ func (d Doc) textBytes() int { return getUint(d, headerFixedBytes, d.width()) }
 // A Value is a small handle to a value in a Doc, meant to be passed by value. The zero Value is
 // null.
 type Value struct {
-	doc        Doc
-	start, end uint32 // offsets in doc
-	table      uint32 // offset of the end of its table in doc; 0 for a scalar, [] or {}
+	// data is the Doc. A slice would make the struct larger than four words, and the compiler would then
+	// copy it through memory at every step instead of keeping it in registers.
+	data       string
+	start, end uint32 // offsets in data
+	table      uint32 // offset of the end of its table in data; 0 for a scalar, [] or {}
 }
+
+func (v Value) doc() Doc { return unsafe.Slice(unsafe.StringData(v.data), len(v.data)) }
 
 // kinds maps the first byte of a value to its kind.
 var kinds = [256]Kind{
@@ -81,7 +85,7 @@ func (v Value) Kind() Kind {
 	if v.end == 0 {
 		return Null
 	}
-	return kinds[v.doc[v.start]]
+	return kinds[v.data[v.start]]
 }
 
 // IsNull reports whether v is null.
@@ -89,8 +93,8 @@ func (v Value) IsNull() bool { return v.Kind() == Null }
 
 // EnclosingDoc returns the document that contains v, and reports whether v is its root.
 func (v Value) EnclosingDoc() (d Doc, isRoot bool) {
-	root := v.doc.Root()
-	return v.doc, v.start == root.start && v.end == root.end
+	root := v.doc().Root()
+	return v.doc(), v.start == root.start && v.end == root.end
 }
 
 // Len returns the number of elements or fields of v, or 0 for a scalar.
@@ -98,13 +102,13 @@ func (v Value) Len() int {
 	if v.table == 0 {
 		return 0
 	}
-	n, _ := v.doc.tableCount(int(v.table))
+	n, _ := v.doc().tableCount(int(v.table))
 	return n
 }
 
 // Raw returns the canonical JSON text of v. The result aliases the document. For the zero Value, it
 // is empty rather than "null".
-func (v Value) Raw() []byte { return v.doc[v.start:v.end:v.end] }
+func (v Value) Raw() []byte { return v.doc()[v.start:v.end:v.end] }
 
 // AppendJSON appends v's canonical JSON text to dst. It appends nothing for the zero Value.
 func (v Value) AppendJSON(dst []byte) []byte { return append(dst, v.Raw()...) }
@@ -114,7 +118,7 @@ func (v Value) Span() (start, end int) {
 	if v.end == 0 {
 		return 0, 0
 	}
-	base := v.doc.textOff()
+	base := v.doc().textOff()
 	return int(v.start) - base, int(v.end) - base
 }
 
@@ -125,7 +129,7 @@ func (v Value) Bytes(buf []byte) []byte {
 	if v.Kind() != String {
 		return nil
 	}
-	raw := v.doc[v.start+1 : v.end-1 : v.end-1]
+	raw := v.doc()[v.start+1 : v.end-1 : v.end-1]
 	if bytes.IndexByte(raw, '\\') < 0 {
 		return raw
 	}
@@ -140,7 +144,7 @@ func (v Value) Bool() (value, ok bool) {
 	if v.Kind() != Bool {
 		return false, false
 	}
-	return v.doc[v.start] == 't', true
+	return v.data[v.start] == 't', true
 }
 
 // Int64 returns the value of a number that is written without a decimal point or an exponent. ok is
@@ -165,8 +169,31 @@ func (v Value) Float64() (f float64, ok bool) {
 	if v.Kind() != Number {
 		return 0, false
 	}
+	if f, ok := parseShortDecimal(v.data[v.start:v.end]); ok {
+		return f, true
+	}
 	f, err := strconv.ParseFloat(borrowString(v.Raw()), 64)
 	return f, err == nil
+}
+
+// parseShortDecimal parses a number of up to 15 characters that has no sign and no exponent. Both operands
+// of its division are exact, so the result is rounded correctly.
+func parseShortDecimal(text string) (_ float64, ok bool) {
+	if len(text) > 15 {
+		return 0, false
+	}
+	var digits, scale int64
+	for i := range len(text) {
+		switch c := text[i]; {
+		case c-'0' <= 9:
+			digits, scale = 10*digits+int64(c-'0'), 10*scale
+		case c == '.':
+			scale = 1
+		default:
+			return 0, false
+		}
+	}
+	return float64(digits) / float64(max(scale, 1)), true
 }
 
 // borrowString converts b to a string without copying, so the string must not be retained. Package

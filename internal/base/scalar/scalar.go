@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
@@ -38,6 +39,20 @@ func FoldRune(r rune) rune {
 
 // FoldCase applies FoldRune to each character of s.
 func FoldCase(s string) string { return strings.Map(FoldRune, s) }
+
+// AppendFolded appends the result of FoldCase for text.
+func AppendFolded(dst, text []byte) []byte {
+	for i, c := range text {
+		if c >= utf8.RuneSelf {
+			return append(dst, FoldCase(string(text[i:]))...)
+		}
+		if c-'A' <= 'Z'-'A' {
+			c += 'a' - 'A'
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}
 
 // AppendCanonical appends the one spelling that all equal temporal strings share. For any other
 // text, it appends nothing and returns false.

@@ -24,6 +24,9 @@ func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 	if !ok {
 		return dst, false
 	}
+	if len(fraction) == fractionDigits && len(zone) <= 1 && text[10] == 'T' {
+		return append(append(dst, text[:TextBytes-1]...), 'Z'), true
+	}
 	start := len(dst)
 	dst = append(dst, text[:dateTimeBytes]...)
 	dst[start+10] = 'T'
@@ -46,19 +49,13 @@ func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 // startsWithDateTime reports whether text starts with a valid calendar date and time of day. The T
 // between them may be in either case. text must be at least dateTimeBytes long.
 func startsWithDateTime(text []byte) bool {
-	for i, c := range "0000-00-00T00:00:00" {
-		switch {
-		case c == '0':
-			if text[i]-'0' > 9 {
-				return false
-			}
-		case c == 'T':
-			if text[i]|0x20 != 't' {
-				return false
-			}
-		case text[i] != byte(c):
-			return false
-		}
+	t := (*[dateTimeBytes]byte)(text)
+	if t[4] != '-' || t[7] != '-' || t[10]|0x20 != 't' || t[13] != ':' || t[16] != ':' {
+		return false
+	}
+	if t[0]-'0' > 9 || t[1]-'0' > 9 || t[2]-'0' > 9 || t[3]-'0' > 9 || t[5]-'0' > 9 || t[6]-'0' > 9 || t[8]-'0' > 9 ||
+		t[9]-'0' > 9 || t[11]-'0' > 9 || t[12]-'0' > 9 || t[14]-'0' > 9 || t[15]-'0' > 9 || t[17]-'0' > 9 || t[18]-'0' > 9 {
+		return false
 	}
 	year, month, day := twoDigits(text, 0)*100+twoDigits(text, 2), twoDigits(text, 5), twoDigits(text, 8)
 	return month >= 1 && month <= 12 && day >= 1 && day <= daysInMonth(year, month) &&
@@ -117,13 +114,38 @@ func isOffset(text []byte) bool {
 // toUTC converts the date and time at dst[start:] to UTC, in place. zone is their offset from UTC,
 // such as "+02:00". It fails if the resulting year is not between 0 and 9999.
 func toUTC(dst []byte, start int, zone []byte) (_ []byte, ok bool) {
-	at, err := time.Parse(time.RFC3339, string(dst[start:])+string(zone))
-	if err != nil {
-		return dst, false
-	}
-	at = at.UTC()
+	at := toTime(dst[start:], nil, zone)
 	if at.Year() < 0 || at.Year() > 9999 {
 		return dst, false
 	}
-	return at.AppendFormat(dst[:start], "2006-01-02T15:04:05"), true
+	return Append(dst[:start], at)[:start+dateTimeBytes], true
+}
+
+// Instant returns the time in UTC of a text that AppendCanonical accepts. It does not allocate.
+func Instant(text []byte) (_ time.Time, ok bool) {
+	if len(text) < dateTimeBytes || !startsWithDateTime(text) {
+		return time.Time{}, false
+	}
+	fraction, zone, ok := cutFraction(text[dateTimeBytes:])
+	if !ok {
+		return time.Time{}, false
+	}
+	return toTime(text, fraction, zone), true
+}
+
+// toTime converts the valid parts of a timestamp.
+func toTime(text, fraction, zone []byte) time.Time {
+	ticks, offsetMinutes := 0, 0
+	for i := range fractionDigits {
+		if ticks *= 10; i < len(fraction) {
+			ticks += int(fraction[i] - '0')
+		}
+	}
+	if len(zone) > 1 {
+		if offsetMinutes = twoDigits(zone, 1)*60 + twoDigits(zone, 4); zone[0] == '-' {
+			offsetMinutes = -offsetMinutes
+		}
+	}
+	return time.Date(twoDigits(text, 0)*100+twoDigits(text, 2), time.Month(twoDigits(text, 5)), twoDigits(text, 8),
+		twoDigits(text, 11), twoDigits(text, 14)-offsetMinutes, twoDigits(text, 17), ticks*int(tick), time.UTC)
 }

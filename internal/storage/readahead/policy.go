@@ -107,6 +107,8 @@ func (p *Policy) DetectEviction(no page.No) bool {
 func (p *Policy) readAhead(extent int64) {
 	p.mapping.WillNeed(extent*extentBytes, extentBytes)
 	switch {
+	case p.isScanned(extent-1) && p.isScanned(extent-2): // The previous extent has requested all but the last.
+		p.mapping.WillNeed((extent+aheadExtents)*extentBytes, extentBytes)
 	case p.isScanned(extent - 1):
 		p.mapping.WillNeed((extent+1)*extentBytes, aheadExtents*extentBytes)
 	case p.isScanned(extent + 1):

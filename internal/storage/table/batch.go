@@ -23,8 +23,8 @@ func (t *Table) yieldRows(rows rowReader, yield func(Row, error) bool, fill func
 			// This error concerns an earlier entry than any error from fill.
 			stopErr = storage.ReportCorruption(rows.tx, err)
 		}
-		batch.PrefetchRest(fetched)
 		for i, data := range batch.Rows[:fetched] {
+			batch.PrefetchAhead(i, fetched)
 			var row Row
 			err := t.decodeRow(rows.tx, batch.IDs[i], data, &row)
 			if !yield(row, err) || err != nil {

@@ -200,3 +200,11 @@ func (t *Table) loadEntryRow(rows rowReader, ix *index, key, value []byte) (row 
 	}
 	return row, err
 }
+
+// RowAfter returns the row that AscendPrefixFrom would yield after skip others, which it does not read.
+func (t *Table) RowAfter(tx storage.Tx, index string, prefix, startKey []byte, skip int) (_ Row, ok bool, _ error) {
+	for row, err := range t.scanTree(tx, t.mustFindIndex(index), scanSpec{startKey: startKey, prefix: prefix, skip: skip}) {
+		return row, err == nil, err
+	}
+	return Row{}, false, nil
+}

@@ -100,12 +100,15 @@ func (r *Row) Parse(src []byte) (reason string) {
 	r.fieldCount = src[offFields]
 	off, total := HeaderBytes, uint64(0)
 	for i := range int(r.fieldCount) {
-		n, width := binary.Uvarint(src[off:])
-		if width <= 0 || n > BytesMax {
+		if off < len(src) && src[off] < 0x80 { // Most lengths take one byte.
+			total += uint64(src[off])
+			off++
+		} else if n, width := binary.Uvarint(src[off:]); width > 0 && n <= BytesMax {
+			total += n
+			off += width
+		} else {
 			return "invalid field length"
 		}
-		off += width
-		total += n
 		r.ends[i] = uint32(total) // relative to r.start for now; the next loop makes it absolute
 	}
 	if total > uint64(len(src)-off) {
@@ -113,7 +116,7 @@ func (r *Row) Parse(src []byte) (reason string) {
 	}
 	r.start = uint32(off)
 	for i := range int(r.fieldCount) {
-		r.ends[i] += r.start
+		r.ends[i] += uint32(off)
 	}
 	end := off + int(total)
 	r.bytes = src[:end:end]
