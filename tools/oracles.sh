@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the .NET SDK into bin/oracles, and Lucene 3 from Debian, for "make oracles".
+# Installs the .NET SDK into bin/oracles, and Lucene 3 and PostgreSQL from Debian, for "make oracles".
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -12,10 +12,10 @@ if [ ! -x bin/oracles/lib/dotnet/dotnet ]; then
 	micromamba create --quiet --yes --prefix "$PWD/bin/oracles" --override-channels --channel conda-forge dotnet-sdk=8 icu=78 >/dev/null
 fi
 
-packages=(liblucene3-java liblucene3-contrib-java default-jdk-headless)
-if [ ! -f /usr/share/java/lucene3-spellchecker.jar ] || ! command -v javac >/dev/null; then
+packages=(liblucene3-java liblucene3-contrib-java default-jdk-headless postgresql)
+if [ ! -f /usr/share/java/lucene3-spellchecker.jar ] || ! command -v javac >/dev/null || [ ! -d /usr/lib/postgresql ]; then
 	if [ "$(id -u)" != 0 ]; then
-		echo "the comparison with Lucene needs these packages of Debian: ${packages[*]}" >&2
+		echo "the comparisons with Lucene and PostgreSQL need these packages of Debian: ${packages[*]}" >&2
 		exit 1
 	fi
 	apt-get update -qq || true # the existing package lists may be sufficient

@@ -150,6 +150,8 @@ type DB struct {
 	store   *bundle.Store
 	queue   *writeQueue
 
+	queryOptions atomic.Pointer[QueryOptions]
+
 	patches     patch.Runner
 	compression *compression.Service // compresses document bodies
 

@@ -61,6 +61,12 @@ func (pl *planner) mention(f *binding.Field) {
 	if len(f.Path) > 1 && f.Path.AsSize() != nil {
 		pl.linter.AddUse(lint.SizeName, f, "")
 	}
+	if f.Slot > 0 && pl.loads[f.Slot-1].kind == rql.Unnest && len(f.Path) > 0 && !f.BindsSizeLate() && !f.Path.HasPosition() {
+		array := &pl.loads[f.Slot-1].from // Hints look for the field of an item in the documents.
+		path := slices.Concat(array.Path, f.Path)
+		pl.mention(&binding.Field{Slot: array.Slot, Path: path, Written: path, Label: path.Label()})
+		return
+	}
 	isDocumentCount := f.Slot > 0 && len(f.Path) == 1 && f.BindsSizeLate() && pl.loads[f.Slot-1].array
 	if len(f.Path) > 0 && !isDocumentCount && !f.IsServerMetadata() {
 		pl.mentions = append(pl.mentions, *f)
@@ -107,7 +113,7 @@ func writtenName(p *rql.Path, f *binding.Field) string {
 	switch {
 	case f.Slot > 0:
 		return p.Text()
-	case len(p.Segments) == 1:
+	case len(p.Segments) == 1, f.Path.HasPosition():
 		return f.Label
 	}
 	return f.Written.String()

@@ -22,6 +22,10 @@ type Database struct {
 	Index           *Index                // set for plans that need an index; otherwise nil
 	// Archived selects the documents of Index, or those that an auto-index would have.
 	Archived docstore.ArchivedBehavior
+	Workers  *Workers // nil runs every query on its caller's goroutine
+	// MemoryBytesMax limits the groups and join tables of a query. If it is 0, only the memory account does.
+	MemoryBytesMax int64
+	Clock          func() time.Time // for Result.Steps; may be nil
 }
 
 // CompareExchangeValues gives access to the compare-exchange values of a database, which the
@@ -47,6 +51,7 @@ type Row struct {
 	spooled        *io.SectionReader // the part of a long facet or suggestion that precedes RawJSON
 	indexRow       uint64            // the number of the index entry; see inverted.Hit.Row
 	officialClient bool              // see Page.OfficialClient; set only if FoundByIndex is
+	isExpanded     bool              // the projector already has the other slots of the row; see joiner
 }
 
 // StoredFields gives access to the fields that an index stores with an entry, which can be read

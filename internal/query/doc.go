@@ -20,6 +20,10 @@
 // or groups (grouping.go) the rows itself if no index can. A scan is a plan that does all of this
 // without an index.
 //
+// A report adds join and unnest clauses (join_plan.go, joiner.go), expressions (expression.go) and
+// computed groups (grouper.go). Result.scanMatches (parallel.go) passes its rows to the sort or the
+// grouping in one pass, and steps.go measures that.
+//
 // The second stage is the same for every row, however it was found. The filter clause and select
 // distinct (filter.go) scan all matches before the first row is returned, and record which matches
 // pass. Columns (select.go) are copied as JSON text from the stored document, which is never
@@ -33,7 +37,7 @@
 // A subscription supplies its own rows, so a Matcher (matcher.go) has only the second stage. A
 // MatchBatch (match_batch.go) builds a batch of items: the JSON that is sent for each document.
 //
-// The package knows nothing about HTTP or the storage format of documents, and starts no
-// goroutines. A Plan holds no transaction and may be run many times, including concurrently. A
+// The package knows nothing about HTTP or the storage format of documents. Only Plan.Run starts
+// goroutines, and waits for them. A Plan holds no transaction and may be run many times, including concurrently. A
 // Result belongs to the transaction in which it was created, and to one goroutine.
 package query

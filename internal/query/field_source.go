@@ -2,9 +2,12 @@ package query
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 )
 
 // FieldSource specifies where the fields of a select clause are read from.
@@ -81,6 +84,32 @@ func (r *Result) keepDuplicatesIfStored() error {
 	return err
 }
 
+// prepareProjectedFields lets expressions, keys and aggregates read their fields as a column would.
+func (r *Result) prepareProjectedFields() error {
+	for _, name := range r.plan.projectedFields {
+		info, err := r.db.Index.Reader.Field(name)
+		if err != nil {
+			return fmt.Errorf("look up field %s: %w", name, err)
+		}
+		isStored := info != nil && info.Options.Stored && r.page.FieldSource < FromDocument
+		if isStored || r.page.FieldSource != FromIndexOrDocument && r.page.FieldSource != FromDocument {
+			r.projectedFields = append(r.projectedFields, name)
+			r.projector.projected = r.readProjectedField
+		}
+		r.page.KeepDuplicates = r.page.KeepDuplicates || isStored
+	}
+	return nil
+}
+
+func (r *Result) readProjectedField(f *binding.Field) (_ jsondoc.Value, ok bool) {
+	if !slices.Contains(r.projectedFields, f.Label) {
+		return jsondoc.Value{}, false
+	}
+	defer func(was bool) { r.page.PlainDecimals = was }(r.page.PlainDecimals)
+	r.page.PlainDecimals = true
+	return r.projector.readColumn(&field{*f}), true
+}
+
 // append reads the field from the index or the document, as the request's FieldSource prescribes.
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 	if f.Slot > 0 {
@@ -102,7 +131,7 @@ func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 		dst, ok = f.AppendJSON(dst, &p.slots)
 	}
 	if !ok && (source == FromIndexStrict || source == FromDocumentStrict) && !f.IsMetadata() {
-		return dst, false, &MissingFieldError{p.row.Document.ID, f.Label, source}
+		return dst, false, &MissingFieldError{strings.Clone(p.row.Document.ID), f.Label, source}
 	}
 	return dst, ok, nil
 }

@@ -14,6 +14,7 @@ import (
 // filter is a condition that is tested on each row: the filter clause, or the part of where that no
 // index answers.
 type filter struct {
+	written     rql.Condition // tree before its scripts were extracted
 	tree        rql.Condition // nil if there is only a filter_limit
 	cond        *condition.Condition
 	programs    []*program // parallel to scriptTests, the parts of tree that JavaScript evaluates
@@ -31,19 +32,11 @@ func (pl *planner) planFilter(c rql.Condition, clause binding.Clause, limit rql.
 	return f
 }
 
-func (pl *planner) operandBinder(clause binding.Clause) func(rql.Value) (condition.Operand, error) {
-	return func(v rql.Value) (condition.Operand, error) { return pl.bindOperand(v, clause) }
-}
-
-func (pl *planner) compileFilter(c rql.Condition, bind func(rql.Value) (condition.Operand, error)) *filter {
-	f := &filter{limit: allRows}
+func (pl *planner) compileFilter(c rql.Condition, bind bindFunc) *filter {
+	f := &filter{written: c, limit: allRows}
 	f.tree = rql.Rewrite(c, func(c rql.Condition) rql.Condition { return pl.extractScriptTest(c, f) })
-	scope := condition.Scope{Params: pl.params.doc, Bind: bind, AllowsCalls: true}
-	if !pl.isSubscription { // The values of now() and cmpxchg() would never change.
-		scope.Evaluate = pl.evalCall
-	}
 	var err error
-	if f.cond, err = condition.New(f.tree, scope); err != nil {
+	if f.cond, err = condition.New(f.tree, pl.conditionScope(bind)); err != nil {
 		pl.fail(err)
 	}
 	return f
@@ -66,7 +59,7 @@ func (pl *planner) extractScriptTest(c rql.Condition, f *filter) rql.Condition {
 	case *rql.CallCondition:
 		return add(c, returning(pl.scriptExpression(c.Call)))
 	case *rql.Compare:
-		if call, ok := c.Left.(*rql.Call); ok && pl.isDeclared(call) {
+		if call, ok := c.Left.(*rql.Call); ok && pl.isDeclared(call) && !pl.isComputedTest(c) {
 			comparison := pl.scriptExpression(call) + " " + scriptOperators[c.Op] + " " + pl.scriptExpression(c.Right)
 			return add(&rql.CallCondition{Pos: c.Pos, Call: call}, returning(comparison))
 		}
@@ -112,7 +105,14 @@ func (f *filterRun) test(row *Row) (bool, error) {
 	return f.testCurrentRow()
 }
 
-func (f *filterRun) testCurrentRow() (bool, error) { return f.cond.Matches(&f.r.projector.slots, f) }
+func (f *filterRun) testCurrentRow() (bool, error) {
+	if f == nil {
+		return true, nil
+	}
+	ok, err := f.cond.Matches(&f.r.projector.slots, f)
+	f.r.profile.lap(f.filter, ok)
+	return ok, err
+}
 
 // Call runs a script of the condition on the current row of the projector.
 func (f *filterRun) Call(test *rql.CallCondition) (bool, error) {
@@ -140,10 +140,18 @@ func (m *filteredMatches) keep(i int) {
 
 func (m *filteredMatches) has(i int) bool { return i>>6 < len(m.kept) && m.kept[i>>6]&(1<<(i&63)) != 0 }
 
+// precedesSort reports whether f, which may be nil, gives the same result in any order of the rows.
+func (f *filter) precedesSort() bool { return f == nil || f.limit == allRows && len(f.programs) == 0 }
+
+// testsRows reports whether the number of matches is known only after reading them.
+func (p *Plan) testsRows() bool {
+	return p.residual != nil || p.filter != nil || p.stages != nil || p.isScan
+}
+
 // applyFilter scans the matches if some of them may not be in the result.
 func (r *Result) applyFilter() error {
 	p := r.plan
-	if !p.testsSortedMatches() && (r.isSorted || p.residual == nil && !p.isScan) {
+	if !p.testsSortedMatches() && (r.isSorted || !p.testsRows()) {
 		return nil
 	}
 	matches := &filteredMatches{}
@@ -153,7 +161,9 @@ func (r *Result) applyFilter() error {
 			ok, err = r.acceptIfDistinct(row)
 		}
 		if ok {
+			words := cap(matches.kept)
 			matches.keep(position)
+			err = cmp.Or(err, r.reserve(8*(cap(matches.kept)-words))) // Joins make any number of rows.
 		}
 		return err
 	})
@@ -176,6 +186,9 @@ func (r *Result) forEachPassingMatch(fn func(position int, row *Row) error) erro
 	if r.isSorted {
 		residual = nil // sortMatches has applied it
 	}
+	if r.isSorted && r.plan.filter.precedesSort() {
+		clause = nil
+	}
 	var current Row // declared here because the projector retains its address
 	position, scanned := -1, 0
 	for row, err := range r.allMatches() {
@@ -186,6 +199,7 @@ func (r *Result) forEachPassingMatch(fn func(position int, row *Row) error) erro
 			break
 		}
 		position++
+		r.profile.lap(sourceStep, false)
 		current = row
 		ok, err := residual.test(&current)
 		if ok && clause != nil {

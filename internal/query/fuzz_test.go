@@ -24,6 +24,10 @@ func FuzzRows(f *testing.F) {
 		"from @all_docs select @metadata.@collection, @metadata, @metadata.@flags as f, cmpxchg($p).a.b, counter(Company, 'x') include revisions($p), revisions(Company)",
 		"from Orders select Freight, * limit 3", "from Orders select $p, -1.5e3 as a, true as b, 007 as c filter_limit 2",
 		"declare function f(o) { return 1 } from Orders as o where f(o) = 2 order by f(o)",
+		"from Orders o left join Companies c on id(c) = o.Company unnest o.Lines l group by M having count(distinct l) > 1 " +
+			"order by M select date_trunc('month', $p, 'Europe/Berlin') + 1mo as M, percentile(-l.Quantity * (Freight - 1), 95)",
+		"from Orders a join Orders b on b.Company = a.Company where any(a.Lines as l where l.Quantity % 2 in ($list)) " +
+			"order by b.Freight / $n select case when b.Company like 'c%' then concat(a.Freight, 'x') else a.Lines[0] end",
 	} {
 		f.Add(text)
 	}

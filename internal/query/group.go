@@ -1,12 +1,14 @@
 package query
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/expr"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -20,30 +22,37 @@ type groupScope struct {
 	columns    map[string]rql.Value // by name
 	// loadsByKey tells for each item of the load clause whether all documents of a group load the same.
 	loadsByKey []bool
+	// isInColumn is set while the expression of a column is compiled, which cannot refer to computed columns.
+	isInColumn bool
+	compiled   map[rql.Value]*expr.Expr // see compileColumn
 }
 
 // groupKey is a key of group by.
 type groupKey struct {
 	index.GroupKey
-	name   string        // of its field in a reduce result
-	label  string        // the default name of its column
-	source binding.Field // in the documents
+	name     string        // of its field in a reduce result
+	label    string        // the default name of its column
+	source   binding.Field // in the documents; zero for a key that is not a path
+	computed rql.Value     // set for a key that no index can have, and that does not expand arrays
 }
 
-// aggregate is a call of count, sum, avg, min or max.
+// aggregate is a call of an aggregate function.
 type aggregate struct {
 	index.RequiredField
 	argument binding.Field // in the documents; unused for a count
+	name     string        // of its field in a reduce result
+	call     *rql.Call     // set instead of RequiredField and argument if no index can keep the aggregate
 }
 
 func (pl *planner) newGroupScope(q *rql.Query) *groupScope {
-	g := &groupScope{pl: pl, columns: map[string]rql.Value{}}
+	g := &groupScope{pl: pl, columns: map[string]rql.Value{}, compiled: map[rql.Value]*expr.Expr{}}
 	for _, k := range q.GroupBy {
 		g.addKey(k, q.Select)
 	}
-	for _, load := range pl.loads {
+	for i, load := range pl.loads {
 		from := &load.from.Field
-		g.loadsByKey = append(g.loadsByKey, load.ids != nil || g.findKey(from) != nil || from.Slot > 0 && g.loadsByKey[from.Slot-1])
+		followsKey := load.ids != nil || g.findKey(from) != nil || from.Slot > 0 && g.loadsByKey[from.Slot-1]
+		g.loadsByKey = append(g.loadsByKey, load.kind == rql.Load && followsKey || g.findIDKey(i+1) != nil)
 	}
 	if q.Select == nil {
 		return g
@@ -56,38 +65,65 @@ func (pl *planner) newGroupScope(q *rql.Query) *groupScope {
 		}
 	}
 	for _, item := range q.Select.Items {
-		if v, ok := item.Value.(rql.Value); ok && rql.IsField(v) && !pl.isDeclaredCall(v) {
+		if v, ok := item.Value.(rql.Value); ok && rql.IsField(v) {
 			g.bind(v, binding.Output) // Conditions may refer to the selected aggregates by their fields.
 		}
 	}
 	return g
 }
 
-// addKey adds a key, which may be the name of a column that selects a path.
+// addKey adds a key, which may be the name of a column.
 func (g *groupScope) addKey(k rql.GroupKey, s *rql.Select) {
-	pl, path := g.pl, k.Path
-	if s != nil && len(path.Segments) == 1 {
-		value, isColumn := pl.findColumn(s, path.Text())
-		if column, isPath := value.(*rql.Path); isColumn && isPath && !pl.isStoredInsteadOfColumn(path, column) {
-			path = column
-		} else if isColumn && pl.isComputedColumn(value) && !pl.isStored(binding.Steps(path)) {
-			pl.reject(path.Pos, "the column "+quote(path.Text())+" is computed, and cannot be a key",
-				"group by a field, or compute the key in a map-reduce index")
+	pl, v := g.pl, k.Computed
+	if v == nil {
+		v = pl.resolveKeyName(k.Path, s)
+	}
+	key := groupKey{computed: v, label: rql.FormatValue(v)}
+	if path, ok := v.(*rql.Path); ok {
+		f := pl.bind(path, binding.Search)
+		if pl.isWholeDocument(&f) {
+			pl.reject(path.Pos, path.Text()+" is the whole document", "name one of its fields: "+path.Text()+".Name")
+		}
+		key = groupKey{GroupKey: index.GroupKey{Path: indexPath(path, &f), Array: k.Array}, label: writtenName(path, &f), source: f}
+		if key.name = key.Name(); f.Path.HasPosition() {
+			key.computed, key.name = v, key.label
+		}
+	} else {
+		key.name = pl.canonicalText(v)
+	}
+	if rql.ContainsValue(v, rql.IsAggregate) {
+		pl.reject(k.Pos, "a key cannot contain an aggregate", "test aggregates with having")
+	}
+	for i := range g.keys {
+		if other := &g.keys[i]; other.name == key.name && other.source.Equal(&key.source) {
+			return
+		} else if other.name == key.name {
+			key.name = "key(" + key.name + ")"
 		}
 	}
-	f := pl.bind(path, binding.Search)
-	if f.IsWholeDocument() {
-		pl.reject(path.Pos, path.Text()+" is the whole document", "name one of its fields: "+path.Text()+".Name")
-	}
-	key := groupKey{GroupKey: index.GroupKey{Path: indexPath(path, &f), Array: k.Array}, label: writtenName(path, &f), source: f}
-	key.name = key.Name()
 	g.keys = append(g.keys, key)
 }
 
-// isComputedColumn reports whether v, a result of findColumn, is neither a field nor an aggregate.
-func (pl *planner) isComputedColumn(v rql.SelectExpr) bool {
-	value, ok := v.(rql.Value)
-	return ok && (!rql.IsField(value) || pl.isDeclaredCall(value))
+// resolveKeyName returns the value of the column that a key names, or the key itself.
+func (pl *planner) resolveKeyName(path *rql.Path, s *rql.Select) rql.Value {
+	if s == nil || len(path.Segments) > 1 {
+		return path
+	}
+	column, isColumn := pl.findColumn(s, path.Text())
+	value, isValue := column.(rql.Value)
+	switch {
+	case !isColumn, !isValue, rql.ContainsValue(value, rql.IsAggregate), rql.ContainsValue(value, isKeyCall):
+	case !pl.isStoredInsteadOfColumn(path, value):
+		return value
+	}
+	return path
+}
+
+func isKeyCall(v rql.SelectExpr) bool { return rql.IsCall(v, "key") }
+
+// isWholeDocument reports whether f is the alias of a document, and not of an item.
+func (pl *planner) isWholeDocument(f *binding.Field) bool {
+	return f.IsWholeDocument() && (f.Slot == 0 || pl.loads[f.Slot-1].kind != rql.Unnest)
 }
 
 // indexPath returns the path by which an auto-index, or a grouping without one, knows a field.
@@ -99,25 +135,30 @@ func indexPath(p *rql.Path, f *binding.Field) string {
 }
 
 func (g *groupScope) findKey(f *binding.Field) *groupKey {
-	if i := slices.IndexFunc(g.keys, func(k groupKey) bool { return k.source.Equal(f) }); i >= 0 {
+	if i := slices.IndexFunc(g.keys, func(k groupKey) bool { return k.Path != "" && k.source.Equal(f) }); i >= 0 {
 		return &g.keys[i]
 	}
 	return nil
 }
 
-// aggregateKind returns the kind of aggregate that v computes, or false if v is not a call of a
-// built-in aggregate function. A declared function hides a built-in one.
+// aggregateKind returns the kind of aggregate that v computes, or false if v is not an aggregate that an
+// index can keep. A declared function hides a built-in one.
 func (pl *planner) aggregateKind(v rql.SelectExpr) (index.FieldKind, bool) {
 	c, ok := v.(*rql.Call)
-	if !ok || pl.isDeclared(c) {
+	if !ok || c.IsDeclared {
 		return index.Plain, false
+	}
+	if len(c.Args) > 0 {
+		if path := aggregateArgument(c); path == nil || c.Name == "count" || binding.Steps(path).HasPosition() {
+			return index.Plain, false
+		}
 	}
 	return index.AggregateKind(c.Name)
 }
 
-// aggregateArgument returns the field that a built-in aggregate other than count() reads.
+// aggregateArgument returns the first argument of c if that is a path, and otherwise nil.
 func aggregateArgument(c *rql.Call) *rql.Path {
-	path, _ := c.Args[0].(*rql.Path) // the parser accepts only a path
+	path, _ := c.Args[0].(*rql.Path)
 	return path
 }
 
@@ -139,23 +180,42 @@ func (pl *planner) aggregateColumnName(kind index.FieldKind, c *rql.Call) string
 func (g *groupScope) ensureAggregate(kind index.FieldKind, argument *rql.Path) binding.Field {
 	a := aggregate{RequiredField: index.RequiredField{Kind: kind}}
 	if argument != nil {
-		a.argument = g.pl.scope.Bind(argument, binding.Filter)
+		clause := binding.Filter
+		if len(g.keys) == 0 {
+			clause = binding.Output
+		}
+		a.argument = g.pl.scope.Bind(argument, clause)
 		a.Path = indexPath(argument, &a.argument)
 	}
-	if !slices.ContainsFunc(g.aggregates, func(other aggregate) bool { return other.RequiredField == a.RequiredField }) {
-		if len(g.aggregates) == fieldsMax {
-			g.pl.fail(tooManyFieldsError())
-			return binding.Named(a.Name())
+	a.name = a.Name()
+	return g.addAggregate(&a)
+}
+
+// addAggregate adds a unless the groups have it already, and returns its field.
+func (g *groupScope) addAggregate(a *aggregate) binding.Field {
+	for i := range g.aggregates {
+		if other := &g.aggregates[i]; other.name == a.name {
+			if other.argument.Slot == a.argument.Slot && other.argument.LiteralName() == a.argument.LiteralName() {
+				return binding.Named(a.name)
+			}
+			a.name += "'"
 		}
-		g.aggregates = append(g.aggregates, a)
-		g.pl.mention(&a.argument)
-		g.pl.lintAggregate(kind, &a.argument)
 	}
-	return binding.Named(a.Name())
+	if len(g.aggregates) == fieldsMax && len(g.keys) > 0 {
+		g.pl.fail(tooManyFieldsError())
+		return binding.Named(a.name)
+	}
+	g.aggregates = append(g.aggregates, *a)
+	g.pl.mention(&a.argument)
+	g.pl.lintAggregate(a.Kind, &a.argument)
+	return binding.Named(a.name)
 }
 
 // bind returns the field of a group that v names. It returns false if v is a field of the documents.
 func (g *groupScope) bind(v rql.Value, clause binding.Clause) (_ binding.Field, ok bool) {
+	if key := g.findComputedKey(v); key != nil {
+		return binding.Named(key.name), true
+	}
 	switch v := v.(type) {
 	case *rql.Call:
 		return g.bindCall(v)
@@ -175,7 +235,9 @@ func (g *groupScope) bindCall(c *rql.Call) (_ binding.Field, ok bool) {
 		return g.ensureAggregate(kind, nil), true
 	case isAggregate:
 		return g.ensureAggregate(kind, aggregateArgument(c)), true
-	case c.Name == "key":
+	case rql.IsAggregate(c):
+		return g.addAggregate(&aggregate{name: g.pl.canonicalText(c), call: c}), true
+	case c.Name == "key" && len(g.keys) > 0:
 		return binding.Named(g.keys[0].name), true
 	case c.Name == "id":
 		f, ok := g.pl.scope.BindID(c)
@@ -193,7 +255,7 @@ func (g *groupScope) bindKey(f *binding.Field) (_ binding.Field, ok bool) {
 	if f.Slot > 0 {
 		return *f, g.loadsByKey[f.Slot-1]
 	}
-	return *f, f.IsWholeDocument()
+	return *f, f.IsWholeDocument() && len(g.keys) > 0
 }
 
 // bindName binds the name of a column, or a name that stands for an aggregate.
@@ -202,8 +264,9 @@ func (g *groupScope) bindName(f *binding.Field) (_ binding.Field, ok bool) {
 		return *f, false
 	}
 	switch column := g.columns[f.Label].(type) {
-	case *rql.Call:
-		if bound, ok := g.bindCall(column); ok {
+	case *rql.Call, *rql.Case:
+		// In a column, the name may be the field from which a key is computed.
+		if bound, ok := g.bind(column, binding.Output); ok && !(g.isInColumn && rql.IsComputed(column)) {
 			return bound, true
 		}
 	case *rql.Path:
@@ -212,14 +275,14 @@ func (g *groupScope) bindName(f *binding.Field) (_ binding.Field, ok bool) {
 		}
 	}
 	for _, a := range g.aggregates {
-		if a.Kind == index.Sum && a.argument.Equal(f) {
-			return binding.Named(a.Name()), true
+		if a.Kind == index.Sum && a.argument.Equal(f) && !g.isInColumn {
+			return binding.Named(a.name), true
 		}
 	}
 	if strings.EqualFold(f.Label, "count") {
 		return g.ensureAggregate(index.Count, nil), true
 	}
-	isResultField := slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return a.Name() == f.Label }) ||
+	isResultField := slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return a.name == f.Label }) ||
 		slices.ContainsFunc(g.keys, func(k groupKey) bool { return k.name == f.Label })
 	return binding.Named(f.Label), isResultField
 }
@@ -229,6 +292,8 @@ func (g *groupScope) mustBind(v rql.Value, clause binding.Clause) binding.Field 
 	f, ok := g.bind(v, clause)
 	call, isCall := v.(*rql.Call)
 	switch {
+	case !ok && len(g.keys) == 0:
+		g.pl.reject(v.Position(), "without group by, aggregates cannot be combined with other columns", "group by this field, or remove it")
 	case !rql.IsField(v):
 		g.pl.reject(v.Position(), "a condition must start with a field, not with "+rql.FormatValue(v), "swap the two sides")
 	case isCall && call.Name == "id" && !ok:
@@ -262,7 +327,7 @@ func (g *groupScope) resultFields() (names []string) {
 	}
 	names = append(names, index.RequiredField{Kind: index.Count}.Name())
 	for i := range g.aggregates {
-		names = append(names, g.aggregates[i].Name())
+		names = append(names, g.aggregates[i].name)
 	}
 	return names
 }
@@ -284,13 +349,18 @@ func (p *Plan) trimResult(result jsondoc.Doc) (_ jsondoc.Doc, err error) {
 // isCountOrSum reports whether the named field of a reduce result is a count or a sum.
 func (g *groupScope) isCountOrSum(name string) bool {
 	return slices.ContainsFunc(g.aggregates, func(a aggregate) bool {
-		return (a.Kind == index.Count || a.Kind == index.Sum) && a.Name() == name
+		return (a.Kind == index.Count || a.Kind == index.Sum) && a.name == name
 	})
 }
 
 // column returns the value and the default name of a column.
 func (g *groupScope) column(v rql.SelectExpr) (value columnValue, name string) {
 	pl := g.pl
+	if e, ok := v.(rql.Value); ok && g.findComputedKey(e) != nil {
+		return groupValue{g.findComputedKey(e).name}, rql.FormatValue(e)
+	} else if isExpressionColumn(v) {
+		return computedColumn{g.compileColumn(e)}, rql.FormatValue(e)
+	}
 	switch v := v.(type) {
 	case *rql.Path:
 		f, written := g.mustBind(v, binding.Output), pl.scope.Bind(v, binding.Output)
@@ -300,12 +370,15 @@ func (g *groupScope) column(v rql.SelectExpr) (value columnValue, name string) {
 		case f.Slot > 0:
 			return &field{f}, f.Label
 		case written.Slot > 0:
-			return groupValue{f.Label}, written.Label
+			return groupValue{f.Label}, cmp.Or(written.Label, v.Text())
 		}
 		return groupValue{f.Label}, writtenName(v, &written)
 	case *rql.Call:
 		if kind, ok := pl.aggregateKind(v); ok {
 			return groupValue{g.mustBind(v, binding.Output).Label}, pl.aggregateColumnName(kind, v)
+		}
+		if rql.IsAggregate(v) || len(g.keys) == 0 && !v.IsDeclared {
+			return groupValue{g.mustBind(v, binding.Output).Label}, rql.FormatValue(v)
 		}
 		if v.Name == "key" && !pl.isDeclared(v) {
 			return g.keyColumn()

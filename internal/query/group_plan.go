@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/javascript"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -14,8 +15,8 @@ import (
 // splitTerms holds the terms of a condition in a query with group by, by what they test.
 type splitTerms struct{ documents, groups []rql.Condition }
 
-// planGroups plans a query with group by. An auto map-reduce index keeps the groups if they cover all
-// documents and read nothing else. Otherwise the query computes them; see grouping.
+// planGroups plans a query with group by or with totals. An auto map-reduce index keeps the groups if
+// they cover all documents and read nothing else. Otherwise the query computes them; see grouping.
 func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 	g := pl.newGroupScope(q)
 	where, filter := g.split(q, q.Where, binding.Search), g.split(q, q.Filter, binding.Filter)
@@ -25,15 +26,12 @@ func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 	// All aggregates must be known before the groups are planned.
 	pl.groups = g
 	order := pl.resolveOrder(q)
-	rql.InspectOperands(q.Having, pl.isDeclared, func(v rql.Value) { g.bind(v, binding.Search) })
-	for _, term := range order {
-		g.bind(term.By, binding.Search)
-	}
+	g.addAggregatesOf(q, order)
 
 	filterLimit := q.FilterLimit
-	if pl.scans || len(where.documents)+len(filter.documents) > 0 || g.readsLoadedDocuments() {
+	if pl.scans || len(where.documents)+len(filter.documents) > 0 || !g.fitsIndex() {
 		var documentLimit rql.Value
-		if len(filter.documents) > 0 {
+		if len(filter.documents) > 0 || len(g.keys) == 0 {
 			documentLimit, filterLimit = filterLimit, nil
 		}
 		pl.groups = nil
@@ -54,12 +52,20 @@ func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 }
 
 // split splits c, the where or filter clause of q, at its top-level "and". A term tests groups if all
-// of its names are those of groups. With a having clause, only keys count as such names.
+// of its names are those of groups. With a having clause, only keys count as such names, and only
+// if testing the groups gives the result of testing their documents.
 func (g *groupScope) split(q *rql.Query, c rql.Condition, clause binding.Clause) (terms splitTerms) {
+	if len(g.keys) == 0 {
+		return splitTerms{documents: rql.AppendConjuncts(nil, c)}
+	}
 	for _, term := range rql.AppendConjuncts(nil, c) {
 		var documentField, aggregate rql.Value
-		rql.InspectOperands(term, g.pl.isDeclared, func(v rql.Value) {
+		rql.InspectOperands(term, func(v rql.Value) {
 			switch kind := g.classify(v, clause); {
+			case kind != callsAggregate && g.pl.namesIndex,
+				g.pl.scope.JoinSlots != nil && g.aggregateOfField(v) != nil, // Only clients mean the aggregate.
+				kind == namesKey && q.Having != nil && g.isStoredKey(v, clause) && g.pl.tellsMissingFromNull(term):
+				documentField = v
 			case kind == namesKey, kind == namesGroup && q.Having == nil:
 			case kind == callsAggregate, kind == namesAggregate && q.Having == nil:
 				aggregate = v
@@ -85,6 +91,28 @@ func (g *groupScope) split(q *rql.Query, c rql.Condition, clause binding.Clause)
 	return terms
 }
 
+func (g *groupScope) isStoredKey(v rql.Value, clause binding.Clause) bool {
+	path, ok := v.(*rql.Path)
+	if !ok {
+		return false
+	}
+	key := g.findKey(new(g.pl.scope.Bind(path, clause)))
+	return key != nil && !key.Array
+}
+
+// tellsMissingFromNull reports whether c may treat a missing field and null differently, which are one group.
+func (pl *planner) tellsMissingFromNull(c rql.Condition) (tells bool) {
+	rql.Inspect(c, func(c rql.Condition) {
+		compare, _ := c.(*rql.Compare)
+		_, isExists := c.(*rql.Exists)
+		tells = tells || isExists || compare != nil && compare.Op == rql.NotEqual || pl.isComputedTest(c)
+		for v := range rql.Comparands(c) {
+			tells = tells || rql.DependsOnRow(v) || pl.isDeclaredCall(v) || !pl.evalValue(v).Flatten(condition.ActsAsLiteral)
+		}
+	})
+	return tells
+}
+
 // operandKind tells what an operand refers to in a query with group by.
 type operandKind uint8
 
@@ -98,9 +126,18 @@ const (
 
 func (g *groupScope) classify(v rql.Value, clause binding.Clause) operandKind {
 	f, ok := g.bind(v, clause)
+	if column := g.computedColumn(v); column != nil {
+		switch {
+		case g.pl.isStored(binding.Steps(v.(*rql.Path))):
+			return namesDocumentField
+		case rql.ContainsValue(column, rql.IsAggregate):
+			return namesAggregate
+		}
+		return namesKey
+	}
 	_, isCall := v.(*rql.Call)
 	switch {
-	case !ok:
+	case !ok, rql.IsCall(v, "id") && f.Slot == 0:
 		return namesDocumentField
 	case f.Slot > 0, slices.ContainsFunc(g.keys, func(k groupKey) bool { return k.name == f.Label }):
 		return namesKey
@@ -112,9 +149,13 @@ func (g *groupScope) classify(v rql.Value, clause binding.Clause) operandKind {
 	return namesAggregate
 }
 
-func (g *groupScope) readsLoadedDocuments() bool {
-	return slices.ContainsFunc(g.keys, func(k groupKey) bool { return !k.source.IsIndexable() }) ||
-		slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return !a.argument.IsIndexable() })
+// fitsIndex reports whether a map-reduce auto-index can keep the keys and the aggregates.
+func (g *groupScope) fitsIndex() bool {
+	if len(g.keys) == 0 || g.pl.namesIndex || g.pl.scope.JoinSlots != nil {
+		return false
+	}
+	return !slices.ContainsFunc(g.keys, func(k groupKey) bool { return k.computed != nil || !k.source.IsIndexable() }) &&
+		!slices.ContainsFunc(g.aggregates, func(a aggregate) bool { return a.call != nil || !a.argument.IsIndexable() })
 }
 
 // readsSlot reports whether a key or an aggregate reads the documents of a slot.
@@ -128,7 +169,12 @@ func (g *groupScope) readsSlot(slot int) bool {
 func (g *groupScope) planLoads(q *rql.Query) []loadItem {
 	loads := slices.Clone(g.pl.loads)
 	for i := range loads {
-		switch key := g.findKey(&loads[i].from.Field); {
+		key := g.findIDKey(i + 1)
+		if key == nil && loads[i].kind == rql.Load {
+			key = g.findKey(&loads[i].from.Field)
+		}
+		loads[i].kind, loads[i].join = rql.Load, nil
+		switch {
 		case loads[i].ids != nil:
 		case key != nil:
 			loads[i].from = field{binding.Named(key.name)}
@@ -156,7 +202,7 @@ func usesVariable(script, name string) bool {
 // lintAmbiguousAggregates adds hints for a field in where that stands for its own aggregate, if where
 // precedes group by. Clients never write it there, but users of SQL do, and mean the documents.
 func (g *groupScope) lintAmbiguousAggregates(q *rql.Query, where splitTerms) {
-	if q.Where == nil || q.Having != nil || q.Where.Position().Off > q.GroupBy[0].Off {
+	if q.Where == nil || q.Having != nil || len(q.GroupBy) == 0 || q.Where.Position().Off > q.GroupBy[0].Off {
 		return
 	}
 	var name *rql.Path
@@ -164,7 +210,7 @@ func (g *groupScope) lintAmbiguousAggregates(q *rql.Query, where splitTerms) {
 	asDocuments := splitTerms{documents: slices.Clone(where.documents)}
 	for _, term := range where.groups {
 		isAmbiguous := false
-		rql.InspectOperands(term, g.pl.isDeclared, func(v rql.Value) {
+		rql.InspectOperands(term, func(v rql.Value) {
 			if a := g.aggregateOfField(v); a != nil {
 				name, meaning, isAmbiguous = v.(*rql.Path), *a, true
 			}
@@ -188,8 +234,8 @@ func (g *groupScope) lintAmbiguousAggregates(q *rql.Query, where splitTerms) {
 		g.pl.linter.Add(hint)
 	}
 	propose(asDocuments, fmt.Sprintf("%s in where is read as %s of each group. To test the documents instead, add a having clause.",
-		name.Text(), meaning.Name()))
-	propose(where, fmt.Sprintf("To keep testing %s of each group, move the condition to having.", meaning.Name()))
+		name.Text(), meaning.name))
+	propose(where, fmt.Sprintf("To keep testing %s of each group, move the condition to having.", meaning.name))
 }
 
 // aggregateOfField returns the aggregate that v stands for, if v is also the argument of that aggregate.
@@ -201,7 +247,15 @@ func (g *groupScope) aggregateOfField(v rql.Value) *aggregate {
 	bound, _ := g.bind(v, binding.Search)
 	written := g.pl.scope.Bind(path, binding.Search)
 	for i := range g.aggregates {
-		if a := &g.aggregates[i]; a.Kind != index.Count && a.Name() == bound.Label && a.argument.Equal(&written) {
+		a := &g.aggregates[i]
+		readsField := a.Kind != index.Count && a.argument.Equal(&written)
+		if a.call != nil {
+			readsField = rql.ContainsValue(a.call, func(v rql.SelectExpr) bool {
+				p, ok := v.(*rql.Path)
+				return ok && written.Equal(new(g.pl.scope.Bind(p, binding.Filter)))
+			})
+		}
+		if a.name == bound.Label && readsField {
 			return a
 		}
 	}

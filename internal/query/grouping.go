@@ -1,17 +1,17 @@
 package query
 
 import (
-	"fmt"
-	"iter"
+	"bytes"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/aggregation"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
+	"github.com/rookerydb/rookery/internal/query/expr"
 	"github.com/rookerydb/rookery/internal/query/index"
-	"github.com/rookerydb/rookery/internal/query/index/reduce"
+	"github.com/rookerydb/rookery/internal/query/lint"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
@@ -22,222 +22,194 @@ type grouping struct {
 	// itemFilter holds the conditions on paths that start like a key. A key through an array makes a row
 	// of each item, and these conditions test that item.
 	itemFilter *filter
-	table      reduce.TableOptions
-	roots      []groupRoot
+	spec       aggregation.Spec
+	// The keys of spec are pathKeys, which expand arrays, followed by computedKeys.
+	pathKeys     []*groupKey
+	computedKeys []*expr.Expr
+	itemFields   []*binding.Field // see itemOperand
 }
 
-// groupRoot is a value from which the paths of a grouping start.
-type groupRoot struct {
-	kind  rootKind
-	slot  int
-	field *binding.Field // for fieldRoot
-}
-
-type rootKind uint8
-
-const (
-	bodyRoot     rootKind = iota // the document in the slot
-	metadataRoot                 // an object with its metadata
-	fieldRoot                    // an object whose field wrapperName has the value of a binding.Field
-)
-
-const wrapperName = "value"
+// isTotals reports whether p has aggregates without group by, and so returns one result.
+func (p *Plan) isTotals() bool { return p.grouping != nil && len(p.grouping.spec.Keys) == 0 }
 
 // planGrouping plans the grouping of the documents that satisfy the terms of where and filter.
 func (pl *planner) planGrouping(g *groupScope, q *rql.Query, where, filter []rql.Condition, filterLimit rql.Value) *grouping {
+	input := &Plan{params: pl.params.doc, loads: pl.loads, limit: limitClause{size: allRows}, isGroupingInput: true}
+	plan := &grouping{input: input}
 	if hasSummaries(q.Select) {
-		pl.reject(q.GroupBy[0].Pos, "facets and suggestions do not support group by", "remove group by")
+		pl.reject(q.Select.Pos, "facets and suggestions do not support group by", "remove group by")
+		return plan
 	}
-	plan := &grouping{input: &Plan{params: pl.params.doc, loads: pl.loads, limit: limitClause{size: allRows}}}
-	plan.addKeysAndAggregates(g)
-	pl.lint(rql.Conjoin(where), binding.Search)
-	pl.lint(rql.Conjoin(filter), binding.Filter)
-
+	plan.addKeys(g)
+	plan.addAggregates(g)
+	input.projectedFields, pl.projectedFields = pl.projectedFields, nil
 	var itemTerms []rql.Condition
 	takeItemTerm := func(term rql.Condition) bool {
-		isItemTerm := g.startsLikeKey(term) && !requiresIndex(term)
+		isItemTerm := g.testsItems(term)
 		if isItemTerm {
 			itemTerms = append(itemTerms, term)
 		}
 		return isItemTerm
 	}
-	where, filter = slices.DeleteFunc(where, takeItemTerm), slices.DeleteFunc(filter, takeItemTerm)
-	pl.planFrom(&q.From, plan.input)
-	pl.planMatches(plan.input, q, rql.Conjoin(where), nil)
-	plan.input.isScan = plan.input.lookup == nil
-	plan.input.filter = pl.planFilter(rql.Conjoin(filter), binding.Filter, filterLimit)
-	if plan.input.lookup != nil && plan.input.lookup.hasVectorSearch {
+	allWhere, allFilter := rql.Conjoin(slices.Clone(where)), rql.Conjoin(slices.Clone(filter))
+	if !pl.namesIndex {
+		where = slices.DeleteFunc(where, takeItemTerm)
+	}
+	filter = slices.DeleteFunc(filter, takeItemTerm)
+	pl.planFrom(&q.From, input)
+	pl.conditionMentions[0] = len(pl.mentions)
+	pl.planMatches(input, q, rql.Conjoin(where), nil)
+	input.isScan = input.isScan || input.lookup == nil && len(g.keys) > 0
+	input.filter = pl.planFilter(rql.Conjoin(filter), binding.Filter, filterLimit)
+	pl.conditionMentions[1] = len(pl.mentions)
+	if input.lookup != nil && input.lookup.hasVectorSearch && len(g.keys) > 0 {
 		pl.reject(q.GroupBy[0].Pos, "vector.search() cannot be combined with group by", "use a facet to count its results")
 	}
 	if itemTerms != nil {
-		pl.checkResidual(q, plan.input, rql.Conjoin(itemTerms))
-		plan.itemFilter = pl.compileFilter(rql.Conjoin(itemTerms), func(v rql.Value) (condition.Operand, error) {
-			f, err := pl.bindOperand(v, binding.Search)
-			if err != nil || f.IsID || f.IsWholeDocument() {
-				return f, err
-			}
-			plan.table.Fields = append(plan.table.Fields, plan.source(f))
-			return itemOperand(len(plan.table.Fields) - 1), nil
-		})
+		rql.Inspect(rql.Conjoin(itemTerms), pl.checkRightFields)
+		plan.itemFilter = pl.compileFilter(rql.Conjoin(itemTerms), plan.itemBinder(g, pl.operandBinder(binding.Search)))
 	}
-	plan.input.series = pl.series
-	plan.table.Roots = len(plan.roots)
+	pl.lint(allWhere, binding.Search)
+	pl.lint(allFilter, binding.Filter)
+	input.series, input.scansWithScripts = pl.series, pl.hasPrograms
 	return plan
 }
 
-// startsLikeKey reports whether c has a path whose first name is that of a key.
-func (g *groupScope) startsLikeKey(c rql.Condition) (found bool) {
-	rql.InspectOperands(c, g.pl.isDeclared, func(v rql.Value) {
+// testsItems reports whether c has a path that may pass through an array that a key expands.
+func (g *groupScope) testsItems(c rql.Condition) (found bool) {
+	rql.InspectOperands(c, func(v rql.Value) {
 		if path, ok := v.(*rql.Path); ok {
-			f := g.pl.scope.Bind(path, binding.Search)
-			found = found || slices.ContainsFunc(g.keys, func(k groupKey) bool {
-				isArraySlot := f.Slot > 0 && g.pl.loads[f.Slot-1].array
-				return k.source.Slot == f.Slot && !k.Array && (isArraySlot || k.source.Path.CommonSteps(f.Path) > 0)
-			})
+			found = found || g.startsLikeKey(new(g.pl.scope.Bind(path, binding.Search)))
 		}
 	})
-	return found
+	return found && !requiresIndex(c)
 }
 
-func (plan *grouping) addKeysAndAggregates(g *groupScope) {
-	def := &plan.table.Aggregates
-	def.CountField = index.RequiredField{Kind: index.Count}.Name()
+// startsLikeKey reports whether the first name of f is that of a key that expands arrays.
+func (g *groupScope) startsLikeKey(f *binding.Field) bool {
+	isArraySlot := f.Slot > 0 && g.pl.loads[f.Slot-1].array
+	return !f.Path.HasPosition() && slices.ContainsFunc(g.keys, func(k groupKey) bool {
+		return k.computed == nil && k.source.Slot == f.Slot && !k.Array && (isArraySlot || k.source.Path.CommonSteps(f.Path) > 0)
+	})
+}
+
+func (plan *grouping) addKeys(g *groupScope) {
+	var computedNames []string
 	for i := range g.keys {
-		k := &g.keys[i]
-		def.Keys = append(def.Keys, reduce.Key{Name: k.name, WholeArray: k.Array})
-		plan.table.Keys = append(plan.table.Keys, plan.source(&k.source))
+		if k := &g.keys[i]; k.computed == nil {
+			plan.pathKeys, plan.spec.Keys = append(plan.pathKeys, k), append(plan.spec.Keys, k.name)
+			g.pl.project(&k.source)
+		} else {
+			plan.computedKeys = append(plan.computedKeys, g.pl.compileExpression(k.computed, plan.itemBinder(g, g.pl.projectingBinder())))
+			computedNames = append(computedNames, k.name)
+		}
 	}
+	plan.spec.Keys = append(plan.spec.Keys, computedNames...)
+}
+
+func (plan *grouping) addAggregates(g *groupScope) {
+	plan.spec.CountField = index.RequiredField{Kind: index.Count}.Name()
 	for i := range g.aggregates {
-		if a := &g.aggregates[i]; a.Kind != index.Count {
-			def.Fields = append(def.Fields, reduce.Aggregate{Op: a.Kind.Operator(), Name: a.Name()})
-			plan.table.Fields = append(plan.table.Fields, plan.source(&a.argument))
+		a := &g.aggregates[i]
+		column := aggregation.Aggregate{Name: a.name}
+		switch {
+		case a.call != nil:
+			g.pl.planComputedAggregate(&column, a.call, plan.itemBinder(g, g.pl.projectingBinder()))
+		case a.Kind == index.Count:
+			continue
+		default:
+			g.pl.project(&a.argument)
+			column.Argument, column.Initial.Op = plan.itemOperand(g, &a.argument), a.Kind.Operator()
+		}
+		plan.spec.Aggregates = append(plan.spec.Aggregates, column)
+	}
+}
+
+// planComputedAggregate plans an aggregate that no index can keep.
+func (pl *planner) planComputedAggregate(a *aggregation.Aggregate, c *rql.Call, bind bindFunc) {
+	if rql.ContainsValue(c.Args[0], rql.IsAggregate) {
+		pl.reject(c.Args[0].Position(), "an aggregate cannot contain another one", "compute with their results instead: sum(Total) / count()")
+	}
+	var err error
+	if a.Argument, err = condition.NewArgument(c.Args[0], pl.conditionScope(bind)); err != nil {
+		pl.fail(err)
+	}
+	switch kind, _ := index.AggregateKind(c.Name); {
+	case c.IsDistinct:
+		a.Function = aggregation.CountDistinct
+	case kind == index.Count:
+		a.Function = aggregation.Count
+	case kind != index.Plain:
+		a.Initial.Op = kind.Operator()
+	default:
+		percent := 50.0
+		if len(c.Args) > 1 {
+			percent = pl.evalNumber(c.Args[1], "a percentage from 0 to 100", 0, 100)
+		}
+		a.Function, a.Fraction = aggregation.Percentile, numeric.FromFloat(percent).Mul(numeric.New(1, -2))
+		if f, ok := a.Argument.(*binding.Field); ok {
+			pl.lintUse(lint.Percentile, f)
 		}
 	}
 }
 
-// source returns f as a path from a root, which it adds if necessary. Fields in the same documents
-// share their root, so that paths through one array are paired by item.
-func (plan *grouping) source(f *binding.Field) reduce.Source {
-	root, path := groupRoot{slot: f.Slot}, f.Path
-	switch wrapper := (fieldpath.Path{{Name: wrapperName}}); {
-	case f.BindsSizeLate():
-		root.kind, root.field, path = fieldRoot, f, wrapper
-	case f.Slot > 0 && plan.input.loads[f.Slot-1].array:
-		root.kind, path = fieldRoot, append(wrapper, f.Path...)
-	case f.IsMetadata():
-		root.kind = metadataRoot
+// itemBinder applies itemOperand to the fields that bind returns.
+func (plan *grouping) itemBinder(g *groupScope, bind bindFunc) bindFunc {
+	return func(v rql.Value) (condition.Operand, error) {
+		operand, err := bind(v)
+		if f, ok := operand.(*binding.Field); ok && err == nil {
+			return plan.itemOperand(g, f), nil
+		}
+		return operand, err
 	}
-	i := slices.Index(plan.roots, root)
-	if i < 0 {
-		i, plan.roots = len(plan.roots), append(plan.roots, root)
-	}
-	return reduce.Source{Root: i, Path: path}
 }
 
-// read returns the value of the root in a row, or null if there is none.
-func (root *groupRoot) read(row *binding.Row) (jsondoc.Value, error) {
-	doc := row.Document(root.slot)
-	switch {
-	case root.kind == fieldRoot:
-	case doc == nil:
-		return jsondoc.Value{}, nil
-	case root.kind == metadataRoot:
-		return row.Metadata(doc), nil
-	default:
-		return doc.Data.Root(), nil
+// itemOperand returns the operand that reads f in the rows that the keys make of a document.
+func (plan *grouping) itemOperand(g *groupScope, f *binding.Field) condition.Operand {
+	if len(f.Path) == 0 || !g.startsLikeKey(f) {
+		return f
 	}
-	f := root.field
-	if f == nil {
-		f = &binding.Field{Slot: root.slot}
-	}
-	text, found := f.AppendJSON([]byte(`{"`+wrapperName+`":`), row)
-	if !found {
-		return jsondoc.Value{}, nil
-	}
-	wrapper, err := jsondoc.Parse(append(text, '}'))
-	return wrapper.Root(), err
+	plan.itemFields = append(plan.itemFields, f)
+	return itemOperand{f, len(plan.itemFields) - 1}
 }
 
-// itemOperand is an element of reduce.TableOptions.Fields, in the row that a table is testing.
-type itemOperand int
+// itemOperand is a field in which an array that a key expands has only the item of the current row.
+type itemOperand struct {
+	field *binding.Field
+	index int // in grouping.itemFields
+}
 
-func (i itemOperand) Any(r *binding.Row, fn func(jsondoc.Value) bool) bool {
-	return !r.Items.Visit(int(i), func(found jsondoc.Value) bool {
+func (o itemOperand) Any(r *binding.Row, fn func(jsondoc.Value) bool) bool {
+	if r.Items == nil {
+		return o.field.Any(r, fn)
+	}
+	return !r.Items.Visit(o.index, func(found jsondoc.Value) bool {
 		return found.Flatten(func(v jsondoc.Value) bool { return !fn(v) })
 	})
 }
 
-func (i itemOperand) Exists(r *binding.Row) bool {
-	return !r.Items.Visit(int(i), func(jsondoc.Value) bool { return false })
+func (o itemOperand) Exists(r *binding.Row) bool {
+	if r.Items == nil {
+		return o.field.Exists(r)
+	}
+	return !r.Items.Visit(o.index, func(jsondoc.Value) bool { return false })
 }
 
-// computeGroups groups the documents of the input, and returns the number of groups.
-func (r *Result) computeGroups() (int64, error) {
-	plan := r.plan.grouping
-	in := newResult(r.ctx, plan.input, r.tx, r.db, Page{Size: allRows, OfficialClient: r.page.OfficialClient})
-	defer in.Close()
-	options := plan.table
-	options.Reserve = in.reserve
-	table := reduce.NewTable(options)
-	if err := in.addToTable(plan, table); err != nil {
-		return 0, err
+func (o itemOperand) Value(r *binding.Row) (value jsondoc.Value) {
+	if r.Items == nil {
+		return o.field.Value(r)
 	}
-	r.IndexName, r.IndexedAt, r.Stale, r.Scanned = in.IndexName, in.IndexedAt, in.Stale, in.Scanned
-	r.addHints(in.Hints...)
-	for result, err := range table.Results() {
-		if err == nil {
-			result, err = r.plan.trimResult(result)
-		}
-		if err != nil {
-			return 0, fmt.Errorf("compute a group: %w", err)
-		}
-		size := int64(cap(result) + mapEntryBytes) // The table has reserved it.
-		r.memory.ForceGrow(size)
-		in.memory.Shrink(size)
-		r.groups = append(r.groups, result)
+	if r.Items.Visit(o.index, func(v jsondoc.Value) bool {
+		isFirst := len(value.Raw()) == 0
+		value = v
+		return isFirst
+	}) {
+		return value
 	}
-	return int64(len(r.groups)), nil
-}
-
-// addToTable adds the matches of r, which runs the input of plan, in one pass.
-func (r *Result) addToTable(plan *grouping, table *reduce.Table) error {
-	if r.plan.lookup != nil || r.plan.access.kind == accessIDs {
-		if _, err := r.count(0); err != nil {
-			return err
-		}
-	}
-	items, err := r.newFilterRun(plan.itemFilter)
-	if err != nil {
-		return err
-	}
-	var accept func() (bool, error)
-	if items != nil {
-		accept, r.projector.slots.Items = items.testCurrentRow, table
-	}
-	roots := make([]jsondoc.Value, len(plan.roots))
-	return r.forEachPassingMatch(func(_ int, row *Row) (err error) {
-		err = r.projector.moveTo(r, row)
-		for i := 0; i < len(roots) && err == nil; i++ {
-			roots[i], err = plan.roots[i].read(&r.projector.slots)
-		}
-		if err == nil {
-			err = table.Add(roots, accept)
-		}
-		if err != nil {
-			return fmt.Errorf("group %s: %w", row.Document.ID, err)
-		}
-		return nil
+	text := []byte{'['}
+	o.Any(r, func(v jsondoc.Value) bool {
+		text = append(v.AppendJSON(text), ',')
+		return false
 	})
-}
-
-// groupRows yields the results of computeGroups.
-func (r *Result) groupRows() iter.Seq2[Row, error] {
-	return func(yield func(Row, error) bool) {
-		for _, result := range r.groups {
-			row, err := Row{Document: docstore.Document{Data: result}, officialClient: r.page.OfficialClient}, r.ctx.Err()
-			if !yield(row, err) || err != nil {
-				return
-			}
-		}
-	}
+	return r.Parse(append(bytes.TrimSuffix(text, []byte{','}), ']'))
 }

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -50,14 +52,14 @@ func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
 	if err != nil {
 		return err
 	}
-	r.addHints(p.linter.CheckSample(0, profile.Sample, r.Total > 0 && p.totals == nil && !hasSummaries(p.query.Select))...)
+	r.addHints(p.linter.CheckSample(0, profile.Sample, r.Total > 0 && !p.isTotals() && !hasSummaries(p.query.Select))...)
 	return r.addArchivedHints(ctx, from, []string{p.collection}, profile)
 }
 
 // addNamedIndexHints is AddDataHints for a query that names its index.
 func (r *Result) addNamedIndexHints(ctx context.Context, from HintSource) error {
 	p, x := r.plan, r.db.Index
-	isThorough := from.ChangesDocuments || r.Total == 0 || p.totals != nil
+	isThorough := from.ChangesDocuments || r.Total == 0 || p.isTotals()
 	hints, err := p.linter.CheckIndex(isThorough, func(field string) (schema.Values, error) {
 		hasNumbers, texts, err := x.Reader.FirstValues(ctx, field)
 		return schema.IndexedValues(hasNumbers, texts), err
@@ -106,7 +108,7 @@ func (r *Result) addDocumentFieldHints(ctx context.Context, from HintSource) err
 		if err != nil {
 			return r.wrapIndexError(err)
 		}
-		if isFiltered := i < p.conditionMentions; isFiltered || info == nil || !info.Options.Stored {
+		if isFiltered := p.conditionMentions[0] <= i && i < p.conditionMentions[1]; isFiltered || info == nil || !info.Options.Stored {
 			mentions.fields = append(mentions.fields, f)
 		}
 	}
@@ -117,7 +119,8 @@ func (r *Result) addDocumentFieldHints(ctx context.Context, from HintSource) err
 	for _, hint := range hints {
 		if slices.Contains(x.Fields, hint.Name) {
 			hint = schema.NewHint(hint.Kind, hint.Name, "", fmt.Sprintf(
-				"Only the index has the field %q. Test it in where, not in filter. To select it, let the index store it.", hint.Name))
+				"Only the index has the field %q. Test it in where, not in filter or in an expression. "+
+					"To select it, let the index store it.", hint.Name))
 		}
 		if hint.Kind == schema.UnknownField {
 			r.addHints(hint)
@@ -129,7 +132,7 @@ func (r *Result) addDocumentFieldHints(ctx context.Context, from HintSource) err
 // skipsArchived reports whether the query leaves out the archived documents of its source.
 func (r *Result) skipsArchived() bool {
 	p := r.plan
-	return (p.NeedsIndex() || p.isScan || p.grouping != nil) && !r.db.Archived.Includes(docstore.Archived)
+	return (p.NeedsIndex() || p.isScan || p.grouping != nil && p.grouping.input.isScan) && !r.db.Archived.Includes(docstore.Archived)
 }
 
 // addArchivedHints adds a hint for each collection with archived documents that the query has left
@@ -157,7 +160,7 @@ func (r *Result) addArchivedHints(ctx context.Context, from HintSource, collecti
 // the source collection tell which collections these are in.
 func (r *Result) addLoadedFieldHints(ctx context.Context, from HintSource, source string) error {
 	p := r.plan
-	if !slices.ContainsFunc(p.mentions.fields, func(f binding.Field) bool { return f.Slot > 0 }) {
+	if !slices.ContainsFunc(p.mentions.fields, func(f binding.Field) bool { return f.Slot > 0 }) && p.query.FirstJoin() == nil {
 		return nil
 	}
 	collections, err := r.probeLoads(source)
@@ -188,7 +191,17 @@ func (r *Result) addLoadedFieldHints(ctx context.Context, from HintSource, sourc
 // probeLoads returns, for each item of the load clause, the collection of a document that it finds, or
 // "" if it finds none for the first documents of the source.
 func (r *Result) probeLoads(source string) ([]string, error) {
-	plan := &Plan{allDocs: source == "", collection: source, loads: r.plan.documentLoads}
+	plan := &Plan{allDocs: source == "", collection: source, loads: slices.Clone(r.plan.documentLoads)}
+	collections := make([]string, len(plan.loads))
+	for i := range plan.loads {
+		item := &plan.loads[i]
+		if item.kind != rql.Load {
+			item.ids = &jsondoc.Value{} // loads nothing
+		}
+		if item.join != nil {
+			collections[i] = item.join.collection
+		}
+	}
 	tx := r.tx
 	if readTx, ok := tx.(*storage.ReadTx); ok { // The scan must not release the pages of the result.
 		clone := readTx.Clone()
@@ -197,7 +210,6 @@ func (r *Result) probeLoads(source string) ([]string, error) {
 	}
 	probe := newResult(r.ctx, plan, tx, r.db, Page{})
 	defer probe.Close()
-	collections := make([]string, len(plan.loads))
 	probed := 0
 	for row, err := range probe.candidates() {
 		if err == nil {

@@ -64,3 +64,13 @@ const probedDocumentsMax = 16
 
 // pagedCandidatesMax limits the candidates that a vector search takes by default to fill its page.
 const pagedCandidatesMax = 10_000
+
+// joinCacheFactor enlarges the cache of related documents for joins and groupings, which read all rows.
+const joinCacheFactor = 8
+
+// parallelDocumentsMin is the number of documents from which a scan uses several workers. They take
+// blockDocuments at a time, which is about a millisecond of work.
+const (
+	parallelDocumentsMin = 20_000
+	blockDocuments       = 2048
+)

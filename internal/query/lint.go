@@ -2,9 +2,11 @@ package query
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/lint"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -23,7 +25,23 @@ func (pl *planner) lintAggregate(kind index.FieldKind, argument *binding.Field) 
 	if kind == index.Sum || kind == index.Avg {
 		use = lint.Sum
 	}
-	pl.linter.AddUse(use, argument, "")
+	pl.lintUse(use, argument)
+}
+
+func (pl *planner) lintUse(use lint.Use, f *binding.Field) { pl.linter.AddUse(use, f, "") }
+
+// lintArgument passes a field that an operator or a function computes with to the linter.
+func (pl *planner) lintArgument(c *rql.Call, argument *rql.Path) {
+	use := lint.Arithmetic
+	switch {
+	case c.AddsDuration(), strings.HasPrefix(c.Name, "date_"):
+		use = lint.Time
+	case c.Name == "lower", c.Name == "upper":
+		use = lint.Text
+	case c.Name == "coalesce", c.Name == "concat", c.Name == "length":
+		return
+	}
+	pl.lintUse(use, new(pl.scope.Bind(argument, binding.Filter)))
 }
 
 func (pl *planner) lintOrder(order []orderTerm) {
@@ -43,6 +61,9 @@ func (pl *planner) lintOrder(order []orderTerm) {
 // lintLoads passes the load clause to the linter. Groups by an array have one of its items each.
 func (pl *planner) lintLoads(loads []loadItem) {
 	for i := range loads {
+		if loads[i].kind != rql.Load {
+			continue
+		}
 		use := lint.LoadFirst
 		if loads[i].array || pl.groups != nil && pl.groups.loadsByKey[i] && !pl.groups.readsSlot(i+1) {
 			use = lint.LoadAll
@@ -96,10 +117,11 @@ type lintResolver struct {
 }
 
 func (r lintResolver) Value(v rql.Value) (_ jsondoc.Value, ok bool) {
-	if r.pl.isDeclaredCall(v) || rql.IsField(v) {
+	if r.pl.isDeclaredCall(v) || rql.DependsOnRow(v) {
 		return jsondoc.Value{}, false
 	}
-	return r.pl.evalValue(v), true
+	value := r.pl.evalValue(v)
+	return value, !rql.IsComputed(v) || condition.ActsAsLiteral(value)
 }
 
 func (r lintResolver) Field(v rql.Value) (_ binding.Field, kind lint.OperandKind) {
@@ -131,7 +153,7 @@ func (r lintResolver) groupField(v rql.Value) (binding.Field, lint.OperandKind) 
 		}
 	}
 	for i := range g.aggregates {
-		if a := &g.aggregates[i]; a.Kind != index.Min && a.Kind != index.Max && a.Name() == f.Label {
+		if a := &g.aggregates[i]; a.name == f.Label && !strings.HasPrefix(a.name, "min(") && !strings.HasPrefix(a.name, "max(") {
 			return binding.Field{}, lint.NumberOperand
 		}
 	}

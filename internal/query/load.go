@@ -8,12 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/condition"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
 // loadItem is one item of the load clause: "path as alias", or "path as alias[]" to load all
-// documents whose IDs are at the path.
+// documents whose IDs are at the path. It can also be an unnest clause or a join.
 type loadItem struct {
+	kind  rql.LoadKind
+	join  *join // set for a join, which has no path
 	from  field
 	ids   *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
 	alias string
@@ -21,13 +24,18 @@ type loadItem struct {
 }
 
 func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
-	for _, item := range items {
-		load := loadItem{alias: item.Alias, array: item.Array}
-		if item.ID != nil {
-			ids := pl.evalValue(item.ID)
-			load.ids = &ids
-		} else {
+	for i, item := range items {
+		pl.checkAliasOrder(items[i:])
+		load := loadItem{kind: item.Kind, alias: item.Alias, array: item.Array}
+		switch {
+		case item.ID != nil:
+			load.ids = new(pl.evalValue(item.ID))
+		case item.Kind == rql.Load:
 			load.from = pl.resolveField(item.Path)
+		case item.Kind == rql.Unnest:
+			load.from = pl.resolveField(condition.AllItems(item.Path))
+		default:
+			load.join = &join{collection: item.Collection}
 		}
 		for _, l := range pl.loads {
 			if l.alias == item.Alias {
@@ -38,40 +46,51 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 			pl.reject(item.Pos, quote(item.Alias)+" is already the alias of the from clause", "each loaded document needs its own alias")
 		}
 		pl.loads, pl.scope.Loads = append(pl.loads, load), append(pl.scope.Loads, item.Alias)
+		if item.Kind != rql.Load {
+			pl.scope.JoinSlots = append(pl.scope.JoinSlots, len(pl.loads))
+		}
+		if load.join != nil {
+			pl.planJoin(load.join, &item)
+		}
 	}
 	return pl.loads
 }
 
-// load runs the load clause for the current row. An alias without [] gets the first document found.
-func (p *projector) load() error {
-	items := p.r.plan.loads
-	if len(items) == 0 {
-		return nil
-	}
-	if p.slots.Loaded == nil {
-		p.slots.Loaded = make([]binding.Loaded, len(items))
-	}
+// newSlots returns the empty slots for the items.
+func newSlots(items []loadItem) []binding.Loaded {
+	slots := make([]binding.Loaded, len(items))
 	for i := range items {
-		l := &p.slots.Loaded[i]
-		clear(l.Documents)
-		l.Documents, l.IsArray = l.Documents[:0], items[i].array
-		var loadErr error
-		items[i].forEachID(p, func(v jsondoc.Value) bool {
-			if v.Kind() != jsondoc.String {
-				return true
-			}
-			var doc *docstore.Document
-			if doc, loadErr = p.r.loadRelated(v.Str()); doc != nil {
-				l.Documents = append(l.Documents, *doc)
-				loadErr = p.r.reserveForRow(documentBytes)
-			}
-			return loadErr == nil && (items[i].array || doc == nil)
-		})
-		if loadErr != nil {
-			return loadErr
-		}
+		slots[i] = binding.Loaded{IsArray: items[i].array, IsItem: items[i].kind == rql.Unnest}
 	}
-	return nil
+	return slots
+}
+
+// load runs one item of the load clause for the current row. An alias without [] gets the first document
+// found.
+func (p *projector) load(i int) (err error) {
+	item, l := &p.r.plan.loads[i], &p.slots.Loaded[i]
+	clear(l.Documents)
+	l.Documents = l.Documents[:0]
+	item.forEachID(p, func(v jsondoc.Value) bool {
+		if v.Kind() != jsondoc.String {
+			return true
+		}
+		var doc *docstore.Document
+		if doc, err = p.r.loadReferenced(v.Bytes(nil)); doc != nil {
+			l.Documents = append(l.Documents, *doc)
+			err = p.r.reserveForRow(documentBytes)
+		}
+		return err == nil && (item.array || doc == nil)
+	})
+	return err
+}
+
+// loadReferenced is like loadRelated, but does not allocate for a cached document.
+func (r *Result) loadReferenced(id []byte) (*docstore.Document, error) {
+	if doc, ok := r.relatedCache[string(id)]; ok {
+		return doc, nil
+	}
+	return r.loadRelated(string(id))
 }
 
 // forEachID calls fn with each ID until fn returns false.
@@ -103,8 +122,12 @@ func (r *Result) loadRelated(id string) (*docstore.Document, error) {
 	if err := r.reserveForRow(len(doc.Data)); err != nil {
 		return nil, err
 	}
-	isFull := len(r.relatedCache) >= relatedCacheMax ||
-		int64(r.relatedCacheBytes) >= min(relatedCacheBytesMax, memory.FromContext(r.ctx).BytesMax()/relatedCacheShare)
+	bytesMax := min(relatedCacheBytesMax, memory.FromContext(r.ctx).BytesMax()/relatedCacheShare)
+	isFull := len(r.relatedCache) >= relatedCacheMax || int64(r.relatedCacheBytes) >= bytesMax
+	if r.plan.stages != nil {
+		isFull = int64(r.relatedCacheBytes) >= joinCacheFactor*bytesMax
+		r.relatedCacheBytes += documentBytes + len(id)
+	}
 	if r.relatedCache == nil || isFull {
 		r.relatedCache, r.relatedCacheBytes = make(map[string]*docstore.Document), 0
 	}

@@ -38,7 +38,7 @@ func (pl *planner) planLookup(q *rql.Query, where rql.Condition, order []rql.Ord
 		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
 		!strings.Contains(q.From.Name, "ReducedBy")
 	if !pl.namesIndex {
-		t.requirements = &index.Requirements{Collection: q.From.Name}
+		t.requirements = &index.Requirements{Collection: q.From.Name, Analyzer: pl.env.SearchAnalyzer}
 	}
 	if t.isGrouped() {
 		for _, k := range pl.groups.keys {
@@ -92,7 +92,7 @@ func (t *translator) operandField(v rql.Value) string {
 		case "id":
 			t.checkID(v)
 			return inverted.FieldID
-		case "key", "count", "sum", "avg", "min", "max":
+		case "key", "count", "sum", "avg", "min", "max", "median", "percentile":
 			return t.aggregateField(v)
 		}
 		t.reject(v.Pos, v.Name+"() cannot be the left side of a comparison", "it is a value: put it on the right side of the operator")

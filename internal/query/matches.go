@@ -24,12 +24,16 @@ func (pl *planner) planMatches(p *Plan, q *rql.Query, where rql.Condition, order
 	}
 	if len(items) < len(order) {
 		p.sort = pl.planSort(order)
+		pl.conditionMentions[0] = len(pl.mentions)
 	}
 	if residual != nil {
 		pl.checkResidual(q, p, residual)
-		p.residual = pl.planFilter(residual, binding.Search, nil)
 	}
-	p.isScan = p.lookup == nil && (p.residual != nil || p.sort != nil)
+	p.isScan = p.lookup == nil && (residual != nil || p.sort != nil)
+	if p.isGroupingInput || pl.scope.JoinSlots != nil {
+		residual = pl.planStages(p, residual)
+	}
+	p.residual = pl.planFilter(residual, binding.Search, nil)
 }
 
 // splitWhere separates the residual terms of c from the others. Either result may be nil.
@@ -50,16 +54,17 @@ func (pl *planner) splitWhere(c rql.Condition) (others, residual rql.Condition) 
 
 // isResidual reports whether c has a part that no index can answer.
 func (pl *planner) isResidual(c rql.Condition) (isResidual bool) {
-	rql.InspectOperands(c, pl.isDeclared, func(v rql.Value) { isResidual = isResidual || !pl.isIndexable(v) })
+	rql.InspectOperands(c, func(v rql.Value) { isResidual = isResidual || !pl.isIndexable(v) })
+	rql.Inspect(c, func(c rql.Condition) { isResidual = isResidual || pl.isComputedTest(c) })
 	if isResidual || pl.namesIndex {
 		return isResidual
 	}
 	rql.Inspect(c, func(c rql.Condition) {
-		switch c := c.(type) {
-		case *rql.Compare:
-			left, isCall := c.Left.(*rql.Call)
-			comparesFields := rql.IsField(c.Left) && rql.IsField(c.Right)
-			isResidual = isResidual || comparesFields || isCall && pl.isDeclared(left)
+		for v := range rql.Comparands(c) {
+			isResidual = isResidual || rql.IsField(v) && rql.IsField(rql.Subject(c))
+		}
+		isResidual = isResidual || pl.isDeclaredCall(rql.Subject(c))
+		switch c.(type) {
 		case *rql.CallCondition:
 			isResidual = true
 		case *rql.Exact, *rql.Search: // An index has the keys of groups only as whole values in lower case.
@@ -75,6 +80,8 @@ func (pl *planner) isIndexable(v rql.Value) bool {
 	var f binding.Field
 	path, isPath := v.(*rql.Path)
 	switch call, _ := v.(*rql.Call); {
+	case pl.groups != nil && pl.groups.computedColumn(v) != nil:
+		return false
 	case pl.groups != nil:
 		f, _ = pl.groups.bind(v, binding.Search)
 	case isPath && (len(pl.loads) > 0 || path.Segments[0].Quoted || len(path.Segments) > 1):
@@ -87,7 +94,7 @@ func (pl *planner) isIndexable(v rql.Value) bool {
 
 // checkResidual rejects residual terms where their result would be misleading.
 func (pl *planner) checkResidual(q *rql.Query, p *Plan, residual rql.Condition) {
-	const what = "a condition on a loaded document, on two fields or on a function"
+	const what = "a condition on a loaded document, on two fields or on a computed value"
 	switch {
 	case hasSummaries(q.Select):
 		pl.reject(residual.Position(), "facets and suggestions cannot be combined with "+what,
@@ -97,9 +104,7 @@ func (pl *planner) checkResidual(q *rql.Query, p *Plan, residual rql.Condition) 
 			"to test the candidates that it has found, move the condition to filter")
 	}
 	rql.Inspect(residual, func(c rql.Condition) {
-		if compare, ok := c.(*rql.Compare); ok && pl.groups == nil {
-			pl.checkRightField(compare.Right)
-		}
+		pl.checkRightFields(c)
 		if name := indexFunction(c); name != "" {
 			pl.reject(c.Position(), name+"() needs an index, which cannot answer "+what,
 				"apply it to a field of the documents themselves, and join it to the other conditions with and")
@@ -108,12 +113,31 @@ func (pl *planner) checkResidual(q *rql.Query, p *Plan, residual rql.Condition) 
 	if !pl.namesIndex {
 		return
 	}
-	rql.InspectOperands(residual, pl.isDeclared, func(v rql.Value) {
+	uncomputed := rql.Rewrite(residual, func(c rql.Condition) rql.Condition {
+		if pl.isComputedTest(c) {
+			return nil
+		}
+		return c
+	})
+	rql.InspectOperands(uncomputed, func(v rql.Value) {
 		if path, ok := v.(*rql.Path); ok && pl.isIndexable(v) {
 			pl.reject(path.Pos, fmt.Sprintf("the index field %s cannot be in one term with metadata or a loaded document", path.Text()),
 				"join the two with and, or use filter, which reads the fields of the documents")
 		}
 	})
+}
+
+// checkRightFields calls checkRightField for the values that c compares its subject with. In an
+// expression, that concerns the start of what looks like an ID, such as orders/1-A.
+func (pl *planner) checkRightFields(c rql.Condition) {
+	for v := range rql.Comparands(c) {
+		for rql.IsCall(v, "-") && rql.IsCall(v.(*rql.Call).Args[0], "/") || rql.IsCall(v, "/") {
+			v = v.(*rql.Call).Args[0]
+		}
+		if pl.groups == nil {
+			pl.checkRightField(v)
+		}
+	}
 }
 
 // checkRightField rejects a bare name on the right of a comparison unless a document has that field.
@@ -206,7 +230,7 @@ func (p *Plan) scanPlan() *Plan {
 			return
 		}
 		byScore := slices.ContainsFunc(scan.sort, func(k sortKey) bool { return k.isScore })
-		isRanked := len(p.query.OrderBy) == 0 && scan.totals == nil && scan.grouping == nil || byScore || pl.readsScore
+		isRanked := len(p.query.OrderBy) == 0 && scan.grouping == nil || byScore || pl.readsScore
 		if !isRanked || !ranks(p.query.Where) {
 			p.scan = scan
 		}

@@ -1,11 +1,15 @@
 package query
 
 import (
+	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -26,9 +30,50 @@ func (r *Result) Close() {
 	for i := range r.extraTexts {
 		r.extraTexts[i].Close()
 	}
+	if r.report != nil {
+		r.report.reservation.Release()
+		r.groups, r.joinTables = nil, nil
+	}
 	r.memory.Release()
 	r.included.memory.Release()
 	r.rowMemory.Release()
+}
+
+// reportMemory accounts for the groups and join tables of a result, which its workers share.
+type reportMemory struct {
+	ctx      context.Context //nolint:containedctx // It is that of the result.
+	bytesMax int64           // 0 means no limit
+
+	mu          sync.Mutex // held while waiting for memory, which the other workers would do too
+	reservation memory.Reservation
+}
+
+func (r *Result) reportMemory() *reportMemory {
+	if r.report == nil {
+		r.report = &reportMemory{ctx: r.ctx, reservation: memory.FromContext(r.ctx).NewReservation()}
+		r.report.bytesMax = r.db.MemoryBytesMax
+	}
+	return r.report
+}
+
+// reserve is an aggregation.ReserveFunc.
+func (m *reportMemory) reserve(n int64) error {
+	const problem = "the groups, distinct values, percentiles and join tables of the query do not fit into "
+	const cure = "narrow the query with where, or define a map-reduce index"
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case n <= 0:
+		m.reservation.Shrink(-n)
+		return nil
+	case m.bytesMax > 0 && m.reservation.Bytes()+n > m.bytesMax:
+		return fault.Errorf(fault.TooLarge, problem+"the %d MiB of Query.MemoryLimitInMb; raise the setting, "+cure, m.bytesMax>>20)
+	}
+	err := m.reservation.Grow(m.ctx, n)
+	if memory.IsRefusal(err) && !memory.IsBusy(err) {
+		return fmt.Errorf(problem+"the memory of one request, which Query.MemoryLimitInMb cannot raise; "+cure+": %w", err)
+	}
+	return err
 }
 
 // reserve reserves n bytes until r is closed.

@@ -72,7 +72,7 @@ func (pl *planner) testParameters(test rql.Condition) bool {
 		pl.fail(err)
 		return false
 	}
-	holds, _ := compiled.Matches(nil, nil) // Only calls can fail.
+	holds, _ := compiled.Matches(&binding.Row{}, nil) // Only calls can fail.
 	return holds
 }
 
@@ -91,5 +91,7 @@ type constantOperand struct{ value jsondoc.Value }
 func (c constantOperand) Any(_ *binding.Row, fn func(jsondoc.Value) bool) bool {
 	return !c.value.Flatten(func(v jsondoc.Value) bool { return !fn(v) })
 }
+
+func (c constantOperand) Value(*binding.Row) jsondoc.Value { return c.value }
 
 func (constantOperand) Exists(*binding.Row) bool { return true }

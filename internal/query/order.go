@@ -41,7 +41,7 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 // orderTypes is indexed by rql.OrderType.
 var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
 
-// orderByCall translates an ordering by a built-in function; the default case is spatial.distance.
+// orderByCall translates an ordering by a built-in function.
 // Counts and sums are sorted as numbers unless the query specifies a type.
 func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.OrderType) {
 	switch c.Name {
@@ -57,7 +57,7 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 			o.Seed, _ = t.evalText(c.Args[0])
 		}
 		t.volatile = t.volatile || o.Seed == ""
-	case "key", "avg", "min", "max":
+	case "key", "avg", "min", "max", "median", "percentile":
 		o.Field = t.aggregateField(c)
 	case "count", "sum":
 		o.Field = t.aggregateField(c)
@@ -68,8 +68,10 @@ func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, sortType rql.Or
 		if sortType != rql.OrderDefault {
 			t.reject(c.Pos, "custom() defines its own order", "remove the type")
 		}
-	default:
+	case "spatial.distance":
 		t.orderByDistance(o, c)
+	default:
+		t.reject(c.Pos, c.Name+"() cannot order rows", "order by a field or an expression")
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 // orderTerm is an item of order by in which the name of a column has been resolved.
 type orderTerm struct {
 	rql.OrderItem
-	column string // the name of a column that has to be computed for sorting; By is then unused
+	column     string // the name of a column that has to be computed for sorting; By is then unused
+	isComputed bool   // By is an expression
 }
 
 func orderItems(order []orderTerm) []rql.OrderItem {
@@ -33,8 +34,10 @@ func (pl *planner) resolveOrder(q *rql.Query) []orderTerm {
 	order := make([]orderTerm, len(q.OrderBy))
 	for i, item := range q.OrderBy {
 		order[i].OrderItem = item
+		order[i].isComputed = rql.IsComputed(item.By) && !rql.IsCall(item.By, "score") ||
+			pl.groups != nil && (pl.groups.computedColumn(item.By) != nil || pl.groups.findComputedKey(item.By) != nil)
 		path, ok := item.By.(*rql.Path)
-		if !ok || q.Select == nil || len(path.Segments) > 1 {
+		if !ok || order[i].isComputed || q.Select == nil || len(path.Segments) > 1 {
 			continue
 		}
 		if pl.groups != nil {
@@ -47,9 +50,12 @@ func (pl *planner) resolveOrder(q *rql.Query) []orderTerm {
 		if !isColumn || pl.groups == nil && pl.isStoredInsteadOfColumn(path, value) {
 			continue
 		}
-		if by, ok := value.(rql.Value); ok && rql.IsField(by) && pl.groups == nil && !pl.namesIndex && !pl.isDeclaredCall(by) {
+		switch by, _ := value.(rql.Value); {
+		case rql.IsComputed(by):
+			order[i].By, order[i].isComputed = by, true
+		case rql.IsField(by) && pl.groups == nil && !pl.namesIndex:
 			order[i].By = by
-		} else {
+		default:
 			order[i].column = name
 		}
 	}
@@ -85,7 +91,7 @@ func (pl *planner) findColumn(s *rql.Select, name string) (_ rql.SelectExpr, ok 
 // isStoredInsteadOfColumn reports whether the name of a column is also a stored field, which then takes
 // precedence. If so, it adds a hint. value is the result of findColumn.
 func (pl *planner) isStoredInsteadOfColumn(name *rql.Path, value rql.SelectExpr) bool {
-	if !pl.isStored(binding.Steps(name)) {
+	if pl.isReportColumn(value) || !pl.isStored(binding.Steps(name)) {
 		return false
 	}
 	if value == nil { // Clients often compute a property from the field of the same name.
@@ -110,6 +116,19 @@ func (pl *planner) isStoredInsteadOfColumn(name *rql.Path, value rql.SelectExpr)
 	}
 	pl.linter.Add(hint)
 	return true
+}
+
+// isReportColumn reports whether a column has an expression, a position, or the alias of a join or an
+// unnest clause. No client generates those, so their names win over stored fields.
+func (pl *planner) isReportColumn(v rql.SelectExpr) bool {
+	return rql.ContainsValue(v, func(v rql.SelectExpr) bool {
+		path, ok := v.(*rql.Path)
+		if !ok {
+			return rql.IsComputed(v)
+		}
+		f := pl.scope.Bind(path, binding.Output)
+		return f.Path.HasPosition() || slices.Contains(pl.scope.JoinSlots, f.Slot)
+	})
 }
 
 // objectKeys returns the names that start the properties of a JavaScript object literal.

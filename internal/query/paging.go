@@ -17,6 +17,7 @@ type Page struct {
 	ReturnIndexEntries bool // return the index entry of each match instead of its document
 	KeepDuplicates     bool // return every matching index entry of a document, not only the first
 	ForceDocuments     bool // return documents even from an index on counters or time series
+	RecordsSteps       bool // see Result.Steps
 	// SkipTotal allows Result.Total to count only the matches up to the last row that was read.
 	SkipTotal bool
 	// OfficialClient selects the form of rows that the official clients need: only the results of a

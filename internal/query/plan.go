@@ -1,6 +1,7 @@
 package query
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,6 +31,13 @@ type Plan struct {
 	// archived documents that the index would not have.
 	isScan   bool
 	residual *filter // the terms of where that are tested on each row; nil if there are none
+	// stages holds the terms of where that are tested before each item of loads; an element may be nil. It
+	// is set if a joiner fills the slots.
+	stages           []*filter
+	isGroupingInput  bool
+	scansWithScripts bool // finding or sorting the matches runs scripts
+	// projectedFields lists the fields that expressions, keys and aggregates read in the rows of a named index.
+	projectedFields []string
 	// resultFields lists the fields of a group that the query uses, if it can see whole groups. An
 	// auto-index also has the aggregates of other queries.
 	resultFields []string
@@ -40,7 +48,6 @@ type Plan struct {
 	loads                []loadItem
 	filter               *filter
 	selection            *selection             // nil if rows are returned unchanged
-	totals               []total                // the aggregates of a query without group by
 	series               map[string]*seriesPlan // declared time series that scripts may call
 	readsCompareExchange bool                   // the query reads compare-exchange values
 	readsOtherData       bool                   // the result depends on more than the source
@@ -56,8 +63,7 @@ type Plan struct {
 	documentLoads []loadItem // the load clause for documents; differs from loads if the rows are groups
 	lostCondition bool       // all conditions of the query are optional, and have dropped out
 
-	// conditionMentions is the number of leading mentions that precede the select clause.
-	conditionMentions int
+	conditionMentions [2]int // the range of the mentions that are from conditions
 
 	// These fields are for scanPlan.
 	query       *rql.Query
@@ -93,6 +99,8 @@ type PlanEnv struct {
 	Now        time.Time // for now() and today()
 	Text       string    // the source of the query, if known; saves printing it for the etag
 	Database   string    // the name of the database
+	// SearchAnalyzer names the language of search() outside of named indexes; see text.FindLanguage.
+	SearchAnalyzer string
 	// Embeddings returns the embeddings tasks of a database; nil means there are none.
 	Embeddings func(database string) embedding.Generator
 	// IsStored reports whether a document of the source has a value at a path, or whether the index that
@@ -117,21 +125,21 @@ func (pl *planner) plan(written *rql.Query) (*Plan, error) {
 	p := &Plan{params: pl.params.doc, query: written, env: pl.env}
 	p.lostCondition = q.Where == nil && q.Filter == nil && (written.Where != nil || written.Filter != nil)
 	pl.planFrom(&q.From, p)
+	pl.checkJoins(q)
 	p.documentLoads = pl.planLoad(q.Load)
 	switch {
+	case pl.err != nil:
+		return nil, pl.err
+	case selectsTotals(q):
+		pl.checkTotals(q)
+		pl.planGroups(p, q)
 	case len(q.GroupBy) == 0:
 		pl.planDocuments(p, q)
-	case pl.namesIndex:
-		pl.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
-			"group in the reduce of the index, or query the collection: from Orders group by Company")
 	default:
 		pl.planGroups(p, q)
 	}
-	switch {
-	case hasSummaries(q.Select):
-	case pl.selectsTotals(q):
-		p.totals, p.selection = pl.planTotals(q)
-	default:
+	p.scansWithScripts = pl.hasPrograms || slices.ContainsFunc(p.sort, func(k sortKey) bool { return k.column != "" })
+	if !hasSummaries(q.Select) {
 		p.selection = pl.planSelect(q.Select)
 	}
 	p.includes = pl.planIncludes(q.Include, p.selection)
@@ -153,7 +161,7 @@ func (pl *planner) planDocuments(p *Plan, q *rql.Query) {
 	order := pl.resolveOrder(q)
 	pl.planMatches(p, q, q.Where, order)
 	p.filter = pl.planFilter(q.Filter, binding.Filter, q.FilterLimit)
-	p.conditionMentions = len(pl.mentions)
+	pl.conditionMentions[1] = len(pl.mentions)
 	pl.lint(q.Where, binding.Search)
 	pl.lint(q.Filter, binding.Filter)
 	pl.lintOrder(order)
@@ -168,7 +176,12 @@ func (pl *planner) finish(p *Plan) {
 	pl.readsScore = pl.readsScore || pl.scriptsContain("@index-score")
 	p.linter, p.storedPaths = pl.linter, pl.storedPaths
 	p.mentions = Mentions{collection: p.collection, requirements: p.Requirements(), fields: pl.mentions}
-	p.hash = queryHash(p.query, pl.env.Text, p.params, pl.externalValues)
+	p.hash = queryHash(p.query, pl.env.Text, p.params, append(pl.externalValues, pl.env.SearchAnalyzer...))
+	p.conditionMentions, p.projectedFields = pl.conditionMentions, pl.projectedFields
+	if p.isTotals() { // The input runs on its own for Page.ReturnIndexEntries.
+		in := p.grouping.input
+		in.query, in.linter, in.mentions, in.hash = p.query, p.linter, p.mentions, p.hash
+	}
 }
 
 // planner holds the state shared by all steps of planning. It keeps only the first error.
@@ -195,7 +208,10 @@ type planner struct {
 	series               map[string]*seriesPlan // declared time series that have been planned, by name
 	tagConditionCount    int                    // number of conditions on time series tags so far
 	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
-	readsScore           bool                   // set by any clause that reads the score of a row
+	hasPrograms          bool                   // set by any clause that runs a script
+	conditionMentions    [2]int
+	projectedFields      []string
+	readsScore           bool // set by any clause that reads the score of a row
 	extras               *searchExtras
 	lookupTranslator     *translator  // set for a query that needs an index
 	volatile             bool         // set by any clause whose result differs between runs
@@ -275,8 +291,13 @@ func (p *Plan) Requirements() *index.Requirements {
 // NeedsIndex reports whether Run must be given an index, unless CanScan is true.
 func (p *Plan) NeedsIndex() bool { return p.indexLookup() != nil }
 
+// IsReport reports whether the query has groups, totals or joins.
+func (p *Plan) IsReport() bool {
+	return p.grouping != nil || p.stages != nil || len(p.query.GroupBy) > 0
+}
+
 // HasIndexEntries reports whether each row is an entry of an index; see Page.ReturnIndexEntries.
-func (p *Plan) HasIndexEntries() bool { return p.lookup != nil }
+func (p *Plan) HasIndexEntries() bool { return p.lookup != nil || p.isTotals() && p.NeedsIndex() }
 
 // IndexName returns the index name that is reported to clients for a query without an index:
 // "AllDocs", or "collection/Orders" with the collection as written in the query.
@@ -294,6 +315,8 @@ func (r *Result) HasIncludes() bool { return r.plan.includes != nil }
 func (p *Plan) String() string {
 	var s strings.Builder
 	switch {
+	case p.isTotals():
+		s.WriteString(p.grouping.input.String())
 	case p.grouping != nil:
 		s.WriteString(p.grouping.input.String() + ", grouped")
 	case p.lookup == nil:
@@ -304,7 +327,12 @@ func (p *Plan) String() string {
 	default:
 		s.WriteString("index " + p.index + ": " + p.lookup.String())
 	}
-	if p.residual != nil {
+	for i := range p.stages {
+		if item := &p.loads[i]; item.kind != rql.Load {
+			s.WriteString(", " + item.kind.String() + " " + item.alias)
+		}
+	}
+	if p.residual != nil || slices.ContainsFunc(p.stages, func(f *filter) bool { return f != nil }) {
 		s.WriteString(", testing each row")
 	}
 	if p.sort != nil {

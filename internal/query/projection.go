@@ -28,6 +28,9 @@ type projector struct {
 	distinct     *distinctSet // the rows seen by select distinct; nil before the first
 
 	storedInScript []string // see Result.findStoredInScript
+	// projected is the value of binding.Row.Projected while an expression reads Plan.projectedFields.
+	projected func(*binding.Field) (jsondoc.Value, bool)
+	compiled  map[*program]*script.Program // for scriptCall
 }
 
 // AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
@@ -96,10 +99,23 @@ func (p *projector) returnedDocument(columns []byte) (doc *docstore.Document, er
 
 // moveTo makes row the current row and runs the load clause for it.
 func (p *projector) moveTo(r *Result, row *Row) error {
+	p.setSource(r, row)
+	for i := 0; i < len(r.plan.loads) && !row.isExpanded; i++ {
+		if err := p.load(i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setSource is like moveTo, but leaves the other slots alone.
+func (p *projector) setSource(r *Result, row *Row) {
+	if p.r == nil {
+		p.slots.Host, p.slots.Loaded = p, newSlots(r.plan.loads)
+	}
 	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	p.slots.Source, p.slots.Search = &row.Document, row
 	r.beginRow()
-	return p.load()
 }
 
 // appendColumns appends the columns as JSON properties, each followed by a comma. A column without
@@ -190,10 +206,8 @@ func (slot wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error)
 // loadedBytes returns the size of the documents that the load clause has found for the current row.
 func (p *projector) loadedBytes() int {
 	var n int64
-	for _, l := range p.slots.Loaded {
-		for i := range l.Documents {
-			n += int64(len(l.Documents[i].Data))
-		}
+	for i := range p.slots.Loaded {
+		n += int64(p.slots.Loaded[i].Bytes())
 	}
 	return int(min(n, math.MaxInt/2))
 }

@@ -102,6 +102,10 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 // scriptArgument returns the loaded document as a program argument. For an alias with [], it
 // returns the IDs, and the program loads the documents itself.
 func scriptArgument(l *binding.Loaded) script.Value {
+	if l.IsItem {
+		doc, _ := jsondoc.Parse(l.Item.Raw()) // It is undefined while the slot is empty.
+		return script.Value{Doc: doc}
+	}
 	if l.IsArray {
 		ids := []byte{'['}
 		for i := range l.Documents {

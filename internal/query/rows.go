@@ -79,6 +79,9 @@ func (r *Result) allMatches() iter.Seq2[Row, error] {
 	if r.isSorted {
 		return r.sortedMatches(0)
 	}
+	if r.plan.stages != nil {
+		return r.joinedRows()
+	}
 	return r.candidates()
 }
 

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/aggregation"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -41,23 +41,30 @@ type Result struct {
 	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
 	// extraTexts holds the JSON properties of the rows for each highlight of the query, and then those
 	// for the explanations.
-	extraTexts     []spool.Buffer
-	extraProperty  []byte        // buffer for one of these properties
-	clauses        []scoreClause // the scoring clauses of the condition, if explanations are requested
-	storedRowNames []string      // cached result of storedRowFields
-	summaries      []Row         // the rows of a query for facets, suggestions or totals
-	summaryText    *spool.Buffer // holds the long ones
-	plan           *Plan
-	ctx            context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
-	tx             storage.Tx
-	db             Database
-	store          *docstore.Store
-	page           Page
-	docsByID       []docstore.Document // the documents for accessIDs, in result order; Data may be nil
-	source         sourceState
-	groups         []jsondoc.Doc // the results of Plan.grouping
-	sorted         *spool.Sorter // the matches in order, if isSorted is set
-	isSorted       bool
+	extraTexts      []spool.Buffer
+	extraProperty   []byte        // buffer for one of these properties
+	clauses         []scoreClause // the scoring clauses of the condition, if explanations are requested
+	storedRowNames  []string      // cached result of storedRowFields
+	summaries       []Row         // the rows of a query for facets or suggestions
+	summaryText     *spool.Buffer // holds the long ones
+	plan            *Plan
+	ctx             context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
+	tx              storage.Tx
+	db              Database
+	store           *docstore.Store
+	page            Page
+	docsByID        []docstore.Document // the documents for accessIDs, in result order; Data may be nil
+	source          sourceState
+	groups          *aggregation.Table // the results of Plan.grouping
+	joinTables      []*joinTable       // parallel to Plan.loads; nil if there are none
+	report          *reportMemory      // for both; nil until it is needed
+	block           uint32             // the part of the candidates that this worker is reading
+	projectedFields []string           // the elements of Plan.projectedFields that are not simply read from documents
+	profile         *profile           // set while a query with timings is being prepared
+	steps           []Step
+	preparedAt      time.Time
+	sorted          *spool.Sorter // the matches in order, if isSorted is set
+	isSorted        bool
 	// candidateCount is the number of documents that a vector search may take, and hasAllCandidates
 	// reports that it has taken that many.
 	candidateCount   int
@@ -97,7 +104,13 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	if db.Index == nil && p.NeedsIndex() && p.CanScan() {
 		return p.scan.Run(ctx, tx, db, page)
 	}
+	if page.ReturnIndexEntries && p.isTotals() {
+		return p.grouping.input.Run(ctx, tx, db, p.limit.apply(page))
+	}
 	r := newResult(ctx, p, tx, db, page)
+	if (p.WantsTimings() || page.RecordsSteps) && db.Clock != nil {
+		r.profile = newProfile(db.Clock)
+	}
 	if err := r.prepare(); err != nil {
 		r.Close()
 		return nil, err
@@ -122,6 +135,8 @@ func (r *Result) prepare() (err error) {
 	if r.Total, err = r.count(r.source.documentCount); err != nil {
 		return err
 	}
+	r.profile.lap(sourceStep, false)
+	defer r.endProfile(r.Total)
 	r.Etag ^= p.etag(r.source, r.page, r.db.Index)
 	r.addHints(p.linter.Hints()...)
 	if p.lookup != nil && p.lookup.summaries != nil {
@@ -130,7 +145,10 @@ func (r *Result) prepare() (err error) {
 	if err := r.compileSelection(); err != nil {
 		return err
 	}
-	if p.sort != nil {
+	if err := r.buildJoinTables(); err != nil {
+		return err
+	}
+	if r.collectsMatches() {
 		if err := r.sortMatches(); err != nil {
 			return err
 		}
@@ -138,10 +156,8 @@ func (r *Result) prepare() (err error) {
 	if err := r.applyFilter(); err != nil {
 		return err
 	}
-	if r.addCandidatesHint(); p.totals == nil || r.page.ReturnIndexEntries {
-		return nil
-	}
-	return r.computeTotals()
+	r.addCandidatesHint()
+	return nil
 }
 
 // checkAgainstIndex rejects what the rows cannot provide, and adapts r to the fields of the index.
@@ -161,7 +177,7 @@ func (r *Result) checkAgainstIndex() error {
 		return err
 	}
 	r.addHints(hints...)
-	return r.keepDuplicatesIfStored()
+	return cmp.Or(r.keepDuplicatesIfStored(), r.prepareProjectedFields())
 }
 
 // MatchesOnPage returns the number of matches on the requested page.

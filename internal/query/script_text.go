@@ -132,6 +132,15 @@ func isIdentifier(s string) bool {
 // scriptExpression returns an RQL operand as a JavaScript expression. In a program, `this` is the
 // row's document, args holds the parameters, and arguments[n] is the value of the nth load item.
 func (pl *planner) scriptExpression(v rql.Value) string {
+	if isExpressionColumn(v) && !rql.DependsOnRow(v) && !pl.isSubscription {
+		return string(pl.evalValue(v).Raw())
+	}
+	if isExpressionColumn(v) {
+		pl.reject(v.Position(), "an expression cannot be the argument of a declared function", "pass the fields, and compute in the function")
+	}
+	if pl.groups != nil && rql.IsAggregate(v) {
+		return "this[" + string(jsondoc.AppendString(nil, pl.groups.mustBind(v, binding.Output).Label)) + "]"
+	}
 	switch v := v.(type) {
 	case *rql.Path:
 		return pl.pathExpression(v)
@@ -165,6 +174,9 @@ func (pl *planner) pathExpression(p *rql.Path) string {
 		w.WriteString("arguments[" + strconv.Itoa(f.Slot) + "]")
 	}
 	for _, s := range f.Written {
+		if position, ok := s.Position(); ok {
+			s.Name = strconv.Itoa(position)
+		}
 		w.WriteString("?.[" + string(jsondoc.AppendString(nil, s.Name)) + "]")
 	}
 	return w.String()

@@ -77,7 +77,7 @@ func (r *Result) search() (*inverted.Result, error) {
 	}
 	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
 		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits(),
-		SkipTotal: r.page.SkipTotal && r.page.Size > 0 && l.summaries == nil && r.plan.totals == nil && r.plan.filter == nil,
+		SkipTotal: r.page.SkipTotal && r.page.Size > 0 && l.summaries == nil && r.plan.filter == nil,
 		Memory:    &r.memory,
 	})
 	if err != nil {

@@ -125,6 +125,9 @@ func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name str
 	if pl.groups != nil {
 		return pl.groups.column(item.Value)
 	}
+	if v, _ := item.Value.(rql.Value); isExpressionColumn(v) {
+		return computedColumn{pl.compileExpression(v, pl.projectingBinder())}, rql.FormatValue(v)
+	}
 	switch v := item.Value.(type) {
 	case *rql.Path:
 		value, name = pl.fieldColumn(v)

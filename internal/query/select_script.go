@@ -35,6 +35,7 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 		}
 		addBody(t, tolerant)
 	}
+	pl.hasPrograms = true
 	pl.readsRelated = true // a script may read anything
 	pl.readsCompareExchange = pl.readsCompareExchange || pl.scriptsContain("cmpxchg")
 	return p

@@ -13,14 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spool"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/expr"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// sortKey is one key by which rows are sorted in memory. It is a field, a column or the score.
+// sortKey is one key by which rows are sorted in memory. It is a field, an expression, a column or
+// the score.
 type sortKey struct {
 	order   inverted.Order
 	field   *binding.Field
+	expr    *expr.Expr
 	column  string
 	isScore bool
 }
@@ -30,7 +33,9 @@ func (pl *planner) needsSort(order []orderTerm) bool {
 	if pl.scans {
 		return len(order) > 0 && (order[0].column != "" || !pl.isStoreOrder(orderItems(order)))
 	}
-	return slices.ContainsFunc(order, func(term orderTerm) bool { return term.column != "" || !pl.isIndexable(term.By) })
+	return slices.ContainsFunc(order, func(term orderTerm) bool {
+		return term.isComputed || term.column != "" || !pl.isIndexable(term.By)
+	})
 }
 
 func (pl *planner) planSort(order []orderTerm) []sortKey {
@@ -42,6 +47,8 @@ func (pl *planner) planSort(order []orderTerm) []sortKey {
 		switch {
 		case term.column != "":
 			k.column = term.column
+		case term.isComputed:
+			k.expr = pl.compileExpression(term.By, pl.projectingBinder())
 		case isCall && pl.isDeclared(call):
 			pl.rejectDeclaredOrder(call)
 		case isCall && call.Name == "score":
@@ -66,10 +73,10 @@ func (pl *planner) planSortField(term orderTerm) *binding.Field {
 		pl.fail(err)
 	case f.IsID:
 		pl.checkIDOrder(term.Pos, term.As)
-	case f.IsWholeDocument():
+	case pl.isWholeDocument(f):
 		name := rql.FormatValue(term.By)
 		pl.reject(term.Pos, name+" is the whole document", "name one of its fields: "+name+".Name")
-	case pl.namesIndex && pl.isIndexable(term.By):
+	case pl.namesIndex && pl.groups == nil && pl.isIndexable(term.By):
 		pl.reject(term.Pos, "the index field "+f.Label+" cannot be sorted together with a column or a loaded document",
 			"select it under another name, and order by that name")
 	}
@@ -82,9 +89,11 @@ type sortedMatch struct {
 	result   jsondoc.Doc // of a group
 	score    float64
 	indexRow uint64
+	slots    []byte // see projector.appendSlots
 }
 
-func appendSortedMatch(dst []byte, row *Row) []byte {
+func appendSortedMatch(dst []byte, row *Row, slots []byte) []byte {
+	dst = append(binary.AppendUvarint(dst, uint64(len(slots))), slots...)
 	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(row.Score))
 	dst = binary.AppendUvarint(dst, row.indexRow)
 	if row.IsDocument() {
@@ -94,8 +103,11 @@ func appendSortedMatch(dst []byte, row *Row) []byte {
 }
 
 func decodeSortedMatch(src []byte) sortedMatch {
+	size, n := binary.Uvarint(src)
+	slots := src[n:][:size]
+	src = src[n+len(slots):]
 	indexRow, n := binary.Uvarint(src[8:])
-	m := sortedMatch{score: math.Float64frombits(binary.BigEndian.Uint64(src)), indexRow: indexRow}
+	m := sortedMatch{score: math.Float64frombits(binary.BigEndian.Uint64(src)), indexRow: indexRow, slots: slots}
 	if rest := src[8+n:]; rest[0] == 0 {
 		m.id = string(rest[1:])
 	} else {
@@ -104,69 +116,97 @@ func decodeSortedMatch(src []byte) sortedMatch {
 	return m
 }
 
-// matchSorter collects the matches of one result.
+// matchSorter collects the matches of one worker.
 type matchSorter struct {
-	r          *Result
-	encoders   []*inverted.SortKeyEncoder
-	columns    argumentReader
-	key, value []byte
+	r                 *Result
+	sorted            *spool.Sorter
+	count             int64
+	encoders          []*inverted.SortKeyEncoder
+	key, value, slots []byte
 }
 
-// sortMatches reads the matches that pass the residual condition, and sorts them. Ties keep their
-// order. If the page is known to end early, it keeps only the matches up to there.
+// collectsMatches reports whether sortMatches must find the matches. It also finds those of a large scan
+// without an order, because it can use several workers, and the page then needs no second scan.
+func (r *Result) collectsMatches() bool {
+	p := r.plan
+	return p.sort != nil ||
+		p.lookup == nil && p.testsRows() && !p.testsSortedMatches() && (p.stages == nil || r.IsPaged()) && r.scansInBlocks()
+}
+
+// sortMatches reads the matches that pass the residual condition and, if possible, the filter clause, and
+// sorts them. Ties keep their order. If the page is known to end early, it keeps only the matches up to there.
 func (r *Result) sortMatches() error {
-	s := matchSorter{r: r}
-	r.sorted = &spool.Sorter{}
+	clause, limit := r.plan.filter, 0
+	if !clause.precedesSort() {
+		clause = nil
+	}
 	if !r.plan.testsSortedMatches() {
-		r.sorted.Limit = max(r.expectedHits(), 1)
+		limit = max(r.expectedHits(), 1)
 	}
-	for _, k := range r.plan.sort {
-		s.encoders = append(s.encoders, inverted.NewSortKeyEncoder(k.order))
-	}
-	residual, err := r.newFilterRun(r.plan.residual)
-	if err != nil {
-		return err
-	}
-	var current Row // declared here because the projector retains its address
+	var sorters []*matchSorter
+	err := r.scanMatches(clause, func(w *Result) (func(*Row) error, error) {
+		s := &matchSorter{r: w, sorted: &spool.Sorter{Limit: limit}}
+		for _, k := range r.plan.sort {
+			s.encoders = append(s.encoders, inverted.NewSortKeyEncoder(k.order))
+		}
+		sorters = append(sorters, s)
+		return s.add, nil
+	})
 	r.Total = 0
-	for row, err := range r.candidates() {
-		if err != nil {
-			return err
+	for _, s := range sorters {
+		r.Total += s.count
+		if r.sorted == nil {
+			r.sorted = s.sorted
+			continue
 		}
-		current = row
-		ok, err := residual.test(&current)
-		if ok {
-			r.Total++
-			err = s.add(&current)
+		if err == nil {
+			err = r.mergeSorted(s.sorted)
 		}
-		if err != nil {
-			return err
-		}
+		s.sorted.Close()
 	}
+	r.profile.lap(sinkStep, false)
 	r.resetIncludes(memory.FromContext(r.ctx)) // Scripts have added the includes of rows outside the page.
 	r.isSorted = true
+	return err
+}
+
+func (r *Result) mergeSorted(other *spool.Sorter) error {
+	for record, err := range other.Sorted(r.ctx) {
+		if err == nil {
+			err = r.sorted.Add(r.ctx, record.Key, record.Value)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
 // testsSortedMatches reports whether a later step reads all matches in their order.
 func (p *Plan) testsSortedMatches() bool {
-	return p.filter != nil || p.selection != nil && p.selection.distinct
+	return !p.filter.precedesSort() || p.selection != nil && p.selection.distinct
 }
 
+// add adds the current row of the projector.
 func (s *matchSorter) add(row *Row) error {
-	if err := s.encodeKey(row); err != nil {
+	if s.count++; len(s.encoders) == 0 && s.count > int64(s.sorted.Limit) {
+		return nil
+	}
+	p := &s.r.projector
+	mark := p.slots.Mark()
+	s.encodeKey(row)
+	if err := p.slots.Finish(mark); err != nil {
 		return fmt.Errorf("sort %s: %w", row.Document.ID, err)
 	}
-	s.value = appendSortedMatch(s.value[:0], row)
-	return s.r.sorted.Add(s.r.ctx, s.key, s.value)
+	s.key = binary.BigEndian.AppendUint32(s.key, s.r.block) // orders the ties of different workers
+	s.slots = p.appendSlots(s.slots[:0])
+	s.value = appendSortedMatch(s.value[:0], row, s.slots)
+	return s.sorted.Add(s.r.ctx, s.key, s.value)
 }
 
-// encodeKey sets s.key to the key of a row.
-func (s *matchSorter) encodeKey(row *Row) (err error) {
+// encodeKey sets s.key to the key of the current row, and records any error there.
+func (s *matchSorter) encodeKey(row *Row) {
 	p := &s.r.projector
-	if err := p.moveTo(s.r, row); err != nil {
-		return err
-	}
 	var columns jsondoc.Value
 	s.key = s.key[:0]
 	for i, encoder := range s.encoders {
@@ -174,12 +214,14 @@ func (s *matchSorter) encodeKey(row *Row) (err error) {
 		switch {
 		case k.column != "":
 			if columns.IsNull() {
-				if columns, err = s.columns.read(projectedRow{s.r.plan.selection}, p); err != nil {
-					return err
-				}
+				columns = p.readColumn(projectedRow{s.r.plan.selection})
 			}
 			value, _ := columns.Field(k.column)
 			value.Flatten(func(v jsondoc.Value) bool { return !encoder.Offer(v) })
+		case k.expr != nil:
+			p.slots.Projected = p.projected
+			k.expr.Any(&p.slots, encoder.Offer)
+			p.slots.Projected = nil
 		case k.isScore:
 		case k.field.IsID:
 			id = p.referencedID(&field{binding.Field{Slot: k.field.Slot}})
@@ -188,7 +230,6 @@ func (s *matchSorter) encodeKey(row *Row) (err error) {
 		}
 		s.key = encoder.Append(s.key, id, row.Score)
 	}
-	return nil
 }
 
 // projectedRow is an object with all columns of a selection.
@@ -215,6 +256,10 @@ func (r *Result) sortedMatches(skip int) iter.Seq2[Row, error] {
 			m := decodeSortedMatch(record.Value)
 			pins.ReleaseIfFull()
 			row, err := r.readSortedMatch(&m)
+			if r.plan.stages != nil && err == nil {
+				row.isExpanded = true
+				err = r.projector.restoreSlots(r, new(row), m.slots)
+			}
 			if !yield(row, err) || err != nil {
 				return
 			}

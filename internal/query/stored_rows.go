@@ -19,7 +19,8 @@ func (r *Result) keepsDuplicates() bool {
 
 // returnsStoredRows reports whether rows are built from the stored fields of the index.
 func (r *Result) returnsStoredRows() bool {
-	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.IndexesExtensions && !r.page.ForceDocuments
+	return r.plan.selection == nil && r.plan.grouping == nil &&
+		r.db.Index != nil && r.db.Index.IndexesExtensions && !r.page.ForceDocuments
 }
 
 // appendStoredRow appends the stored fields of a row as a JSON object.

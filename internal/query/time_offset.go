@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/query/expr"
 )
 
 // The units of an offset of now(), from the largest to the smallest.
@@ -71,17 +73,12 @@ func cutRun(text string, inClass func(rune) bool) (run, rest string) {
 // apply adds the offset to t in UTC, and rounds down to the smallest unit. A day beyond the end of the
 // new month becomes its last. ok is false if the year is not from 1 to 9999.
 func (o timeOffset) apply(t time.Time) (_ time.Time, ok bool) {
-	const monthsMax, yearMax = 120_000, 9999
+	const yearMax = 9999
 	a := &o.amounts
-	months := 12*a[unitYear] + a[unitMonth]
-	if months < -monthsMax || months > monthsMax {
+	if t, ok = expr.AddMonths(t.UTC(), 12*a[unitYear]+a[unitMonth]); !ok {
 		return t, false
 	}
-	t = t.UTC()
-	month := time.Date(t.Year(), t.Month()+time.Month(months), 1, t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
-	days := int64(min(t.Day(), month.AddDate(0, 1, -1).Day())-1) + a[unitDay]
-	t = time.Unix(month.Unix()+((days*24+a[unitHour])*60+a[unitMinute])*60+a[unitSecond], 0).UTC()
-
+	t = time.Unix(t.Unix()+((a[unitDay]*24+a[unitHour])*60+a[unitMinute])*60+a[unitSecond], 0).UTC()
 	parts := [unitCount]int{t.Year(), int(t.Month()), t.Day(), t.Hour(), t.Minute(), t.Second()}
 	start := [unitCount]int{unitMonth: 1, unitDay: 1}
 	copy(parts[o.smallest+1:], start[o.smallest+1:])

@@ -15,6 +15,13 @@ import (
 
 // evalValue evaluates the right side of an operator. After an error it returns null.
 func (pl *planner) evalValue(v rql.Value) jsondoc.Value {
+	if rql.IsComputed(v) {
+		value, err := condition.Fold(v, pl.conditionScope(nil))
+		if err != nil {
+			pl.fail(err)
+		}
+		return value
+	}
 	switch v := v.(type) {
 	case *rql.Path:
 		pl.reject(v.Pos, fmt.Sprintf("found the field %s, expected a value", v.Text()),

@@ -232,7 +232,7 @@ func (q *vectorQuery) dimensionsError(dimensions int, f *inverted.Field) error {
 
 // addCandidatesHint adds a hint if the page is short only because a vector search has too few candidates.
 func (r *Result) addCandidatesHint() {
-	if r.hasAllCandidates && r.IsPaged() && r.plan.totals == nil && r.Total < int64(r.expectedHits()) {
+	if r.hasAllCandidates && r.IsPaged() && r.Total < int64(r.expectedHits()) {
 		r.addHints(schema.NewHint(schema.FewCandidates, "vector.search", "", fmt.Sprintf(
 			"vector.search() has taken only the %d nearest documents, which do not fill the page. Pass more candidates as its fourth argument.",
 			r.candidateCount)))

@@ -41,6 +41,9 @@ func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 		return t.translateIn(c)
 	case *rql.Exists:
 		return inverted.Exists{Field: t.indexField(c.Field, t.comparisonKind())}
+	case *rql.IsNull:
+		field := t.operandField(c.Operand)
+		return inverted.Or{Terms: []inverted.Query{t.equalQuery(field, mustParse("null")), inverted.Not{Term: existsQuery(field)}}}
 	case *rql.Match:
 		return t.translateMatch(c)
 	case *rql.Search:
@@ -175,10 +178,17 @@ func filterStrings(values []jsondoc.Value) []string {
 
 func (t *translator) translateMatch(c *rql.Match) inverted.Query {
 	m := inverted.Match{Field: t.operandField(c.Field), Pattern: inverted.Prefix, Text: t.matchText(c)}
-	switch c.Func {
+	function := c.Func
+	if function == rql.Like {
+		var err error
+		if function, m.Text, err = condition.TranslateLike(m.Text, c.Text.Position()); err != nil {
+			t.fail(err)
+		}
+	}
+	switch function {
 	case rql.Lucene:
 		return t.translateLucene(m.Field, c)
-	case rql.StartsWith:
+	case rql.StartsWith, rql.Like:
 	case rql.EndsWith:
 		m.Pattern = inverted.Suffix
 	case rql.Regex:

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docpolicy"
 	"github.com/rookerydb/rookery/internal/documents/validation"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -98,6 +99,9 @@ func (r *localReplica) applyRecord(s *Server) {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)
 	}
 	settings, _ := s.config.ForDatabase(record.Settings) // databaseOptions logs the error.
+	r.DB.SetQueryOptions(database.QueryOptions{
+		SearchAnalyzer: settings.Queries.SearchAnalyzer, MemoryBytesMax: settings.Queries.MemoryBytesMax,
+	})
 	r.DB.Indexes().SetIntegerDivision(settings.Indexing.IntegerDivision)
 	r.DB.Indexes().SetPending(s.cluster.State().PendingIndexes(record, s.cluster.Tag()))
 	if err := r.DB.Indexes().ApplyDefinitions(record.Field("Indexes"), record.Field("AutoIndexes")); err != nil {

@@ -197,9 +197,9 @@ backups: $(BUILT) ## back up and restore random databases, with power cuts and f
 	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 20m ./internal/tasks/backup/... ./test/backup
 
 .PHONY: oracles
-oracles: ## compare C# expressions with .NET and full-text functions with Lucene 3, for the seed FIRST
+oracles: ## compare C# expressions with .NET, full-text functions with Lucene 3 and reports with PostgreSQL, for the seed FIRST
 	tools/oracles.sh
-	$(LONG_TEST) -v ./test/oracles -sdk $(CURDIR)/bin/oracles -seed $(FIRST) $(UPDATE) | $(QUIET)
+	$(LONG_TEST) -v ./test/oracles -sdk $(CURDIR)/bin/oracles -postgres "$$(ls -d /usr/lib/postgresql/*/bin | tail -n 1)" -seed $(FIRST) $(UPDATE) | $(QUIET)
 
 .PHONY: targets
 targets: $(BUILT) ## back up to MinIO, Azurite and OpenSSH, with object lock, minimal permissions and cut connections

@@ -64,7 +64,7 @@ var parts = []part{
 	},
 	{
 		name:         "oracles",
-		description:  "C# expressions have the values that .NET computes, and full-text functions find what Lucene 3 finds",
+		description:  "C# expressions agree with .NET, full-text functions with Lucene 3, and reports with PostgreSQL",
 		packages:     []string{"./test/oracles"},
 		targets:      []string{"oracles"},
 		duration:     60 * time.Second,

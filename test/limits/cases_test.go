@@ -109,7 +109,19 @@ func queryCases() []testCase {
 	query := func(name, database, rql string) testCase {
 		return testCase{name: "query " + name, database: database, target: "GET queries?query=" + url.QueryEscape(rql)}
 	}
+	report := func(name, database, rql string) testCase {
+		c := query("report with "+name, database, rql)
+		c.mayBeRefused = true
+		return c
+	}
 	return []testCase{
+		report("groups", "many", "from Items group by concat(Name, Next, Name, Next) order by count() select sum(N * 2) limit 10"),
+		report("distinct values", "many", "from Items select count(distinct Name) as A, count(distinct concat(Name, Next)) as B"),
+		report("percentiles", "many", "from Items group by N % 100000 select median(N) as A, percentile(N * 2, 90) as B limit 1"),
+		report("a join", "many", "from Items as a join Items as b on b.Name = a.Name select sum(a.N + b.N)"),
+		report("sorted rows", "many", "from Items as a join Items as b on id(b) = a.Next order by b.Name select a.N limit 400000, 10"),
+		report("large documents", "large", "from Logs as d unnest d.Lines as l select count()"),
+		report("large joined documents", "large", "from Links as a join Logs as b on id(b) = a.Log select sum(length(b.Lines))"),
 		query("large", "large", "from Logs"),
 		query("projection", "large", "from Logs select Lines"),
 		query("script", "large", "from Logs as l select { Id: id(l) }"),

@@ -107,3 +107,6 @@ const (
 // recordUpdateAttemptsMax limits RetryOnRecordConflict. Each conflict means that another change has
 // succeeded, so this many concurrent changes of one record all succeed.
 const recordUpdateAttemptsMax = 256
+
+// uniqueWhereBytesMax limits the condition of a unique constraint, which every write of its collection tests.
+const uniqueWhereBytesMax = 2048

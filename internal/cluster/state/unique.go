@@ -23,6 +23,8 @@ type UniqueDefinition struct {
 	Collection    string
 	Fields        []string
 	CaseSensitive bool
+	// Where is a condition in RQL. If it is not empty, only the documents that satisfy it must be unique.
+	Where string `json:",omitempty"`
 }
 
 // A UniqueConstraint is a declared UniqueDefinition; see docs/internals/adr/0156.
@@ -76,7 +78,12 @@ func (AdvanceUniqueConstraint) Type() string { return "AdvanceUniqueConstraint" 
 func (DeleteUniqueConstraint) Type() string { return "DeleteUniqueConstraint" }
 
 // ClusterVersion returns the lowest cluster version that supports the command.
-func (AddUniqueConstraint) ClusterVersion() int { return UniqueVersion }
+func (c AddUniqueConstraint) ClusterVersion() int {
+	if c.Definition.Where != "" {
+		return WritePathVersion
+	}
+	return UniqueVersion
+}
 
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (AdvanceUniqueConstraint) ClusterVersion() int { return UniqueVersion }
@@ -117,6 +124,9 @@ func (u UniqueDefinition) Check() error {
 		}
 		return &InvalidCommandError{Field: "Fields", Reason: fmt.Sprintf("%q %s", field, problem)}
 	}
+	if len(u.Where) > uniqueWhereBytesMax {
+		return &InvalidCommandError{Field: "Where", Reason: fmt.Sprintf("must have at most %d bytes", uniqueWhereBytesMax)}
+	}
 	return checkUniqueText("Name", u.Name)
 }
 
@@ -134,7 +144,7 @@ func checkUniqueText(property, text string) error {
 // Equal reports whether both definitions have the same name and meaning.
 func (u UniqueDefinition) Equal(other UniqueDefinition) bool {
 	return Key(u.Name) == Key(other.Name) && Key(u.Collection) == Key(other.Collection) &&
-		slices.Equal(u.Fields, other.Fields) && u.CaseSensitive == other.CaseSensitive
+		slices.Equal(u.Fields, other.Fields) && u.CaseSensitive == other.CaseSensitive && u.Where == other.Where
 }
 
 // UniqueConstraint returns the constraint with the given case-insensitive name.

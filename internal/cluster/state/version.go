@@ -20,7 +20,7 @@ const (
 	StrictVersion        = 7  // strict databases
 	UniqueVersion        = 8  // unique constraints, and compressed write sets
 	VectorVersion        = 9  // vector indexes, embeddings tasks, schema validation and data archival
-	WritePathVersion     = 10 // cluster-wide writes as complete versions or write sets; order keys of revisions
+	WritePathVersion     = 10 // cluster-wide writes as complete versions or write sets; order keys of revisions; partial unique constraints
 	NewestVersion        = WritePathVersion
 )
 

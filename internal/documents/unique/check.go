@@ -65,10 +65,13 @@ func (x *Index) checkDocuments(tx storage.Tx, store *docstore.Store, lastEtag in
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range entries {
+		for i, e := range entries {
 			value, exists, err := get(tx, entriesTree, e.treeKey)
 			if err != nil {
 				return nil, err
+			}
+			if !exists && i == 0 && x.Where != "" { // This layer cannot evaluate it: a document has all entries or none.
+				break
 			}
 			if !exists || !bytes.Equal(value, e.value) {
 				return nil, corruptf("%s does not match document %q", x.encoded, d.ID)

@@ -19,6 +19,8 @@ type Definition struct {
 	Collection    string
 	Fields        []string // paths, as for fieldpath.Parse
 	CaseSensitive bool
+	// Where is a condition in RQL. If it is not empty, only the documents that satisfy it must be unique.
+	Where string `json:",omitempty"`
 }
 
 // An Index gives access to the stored entries of a Definition. It is immutable. Definitions that
@@ -28,6 +30,8 @@ type Index struct {
 	paths   []fieldpath.Path // of Fields
 	encoded []byte           // the definition as JSON, from which id is derived
 	id      [idBytes]byte
+	// selects evaluates Where. It is nil without one, and in the results of List, which must not be updated.
+	selects func(*docstore.Document) bool
 }
 
 // NewIndex returns the index of d. The first Update creates it in storage.
@@ -41,6 +45,13 @@ func NewIndex(d Definition) *Index {
 	x.encoded, _ = json.Marshal(d) // Strings and booleans always encode.
 	hash := sha256.Sum256(x.encoded)
 	copy(x.id[:], hash[:])
+	return x
+}
+
+// NewPartialIndex is like NewIndex for a definition with Where, which selects must evaluate.
+func NewPartialIndex(d Definition, selects func(*docstore.Document) bool) *Index {
+	x := NewIndex(d)
+	x.selects = selects
 	return x
 }
 

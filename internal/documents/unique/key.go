@@ -51,6 +51,9 @@ func (x *Index) tuples(d *docstore.Document) (tuples []tuple, isOversized bool) 
 
 // keys returns the distinct keys of d, sorted.
 func (x *Index) keys(d *docstore.Document) (keys [][]byte, isOversized bool) {
+	if x.selects != nil && !x.selects(d) {
+		return nil, false
+	}
 	tuples, isOversized := x.tuples(d)
 	for _, t := range tuples {
 		keys = append(keys, x.key(t))

@@ -15,7 +15,7 @@ const MetadataName = "@metadata"
 
 // Field names values in the documents of one slot of a Row.
 type Field struct {
-	Slot int
+	Slot int            // negative for a result of Variable
 	Path fieldpath.Path // empty for the whole documents
 	IsID bool           // the field is the IDs of the documents, and has no path
 
@@ -91,6 +91,11 @@ func (f *Field) Locate(root jsondoc.Value) (jsondoc.Value, fieldpath.Path) {
 
 // locate is like Locate for a document of r, and also sees the metadata that the server adds.
 func (f *Field) locate(r *Row, doc *docstore.Document) (jsondoc.Value, fieldpath.Path) {
+	if r.Projected != nil && f.Slot == 0 && len(f.Path) > 0 {
+		if v, ok := r.Projected(f); ok {
+			return v, nil
+		}
+	}
 	root := doc.Data.Root()
 	switch {
 	case f.IsID:
@@ -118,6 +123,9 @@ func (f *Field) eachRoot(r *Row, fn func(jsondoc.Value, fieldpath.Path) bool) bo
 	if f.Slot == 0 {
 		return fn(f.locate(r, r.Source))
 	}
+	if item, ok := r.item(f.Slot); ok {
+		return f.IsID || fn(f.Locate(item))
+	}
 	if count, ok := f.documentCount(r); ok {
 		return fn(count, nil)
 	}
@@ -130,11 +138,51 @@ func (f *Field) eachRoot(r *Row, fn func(jsondoc.Value, fieldpath.Path) bool) bo
 	return true
 }
 
+// Lookup is like fieldpath.Path.Lookup for f in r. It also returns false for an ID.
+func (f *Field) Lookup(r *Row) (_ jsondoc.Value, isSingle bool) {
+	if len(f.Path) > 0 && f.size == nil && f.literalName == "" && r.Projected == nil && !f.IsMetadata() { // the common case
+		if f.Slot == 0 {
+			return f.Path.Lookup(r.Source.Data.Root())
+		}
+		if item, ok := r.item(f.Slot); ok {
+			return f.Path.Lookup(item)
+		}
+	}
+	if f.IsID || f.Slot > 0 && r.Loaded[f.Slot-1].IsArray {
+		return jsondoc.Value{}, false
+	}
+	root, isItem := r.item(f.Slot)
+	var path fieldpath.Path
+	if isItem {
+		root, path = f.Locate(root)
+	} else if doc := r.Document(f.Slot); doc != nil {
+		root, path = f.locate(r, doc)
+	}
+	return path.Lookup(root)
+}
+
+// Value returns the value of f in r as AppendJSON shows it, or null if there is none.
+func (f *Field) Value(r *Row) jsondoc.Value {
+	if v, isSingle := f.Lookup(r); isSingle {
+		return v
+	}
+	if f.IsID && (f.Slot == 0 || !r.Loaded[f.Slot-1].IsArray) {
+		if doc := r.Document(f.Slot); doc != nil && doc.ID != "" {
+			return r.NewString(doc.ID)
+		}
+	}
+	if f.Slot > 0 && !r.Expect(r.Loaded[f.Slot-1].Bytes()) {
+		return jsondoc.Value{}
+	}
+	text, _ := f.AppendJSON(nil, r)
+	return r.Parse(text)
+}
+
 // Any reports whether fn returns true for some value of f in r. Arrays are flattened. The alias of a
 // document that does not exist has the value null.
 func (f *Field) Any(r *Row, fn func(jsondoc.Value) bool) bool {
-	if f.IsWholeDocument() && r.Document(f.Slot) == nil && !r.Loaded[f.Slot-1].IsArray {
-		return fn(jsondoc.Value{})
+	if v, isSingle := f.Lookup(r); isSingle && v.Kind() != jsondoc.Array {
+		return (len(v.Raw()) > 0 || f.IsWholeDocument()) && fn(v)
 	}
 	return !f.eachRoot(r, func(root jsondoc.Value, path fieldpath.Path) bool {
 		return path.Walk(root, func(v jsondoc.Value) bool { return !fn(v) })
@@ -160,6 +208,10 @@ func (f *Field) AppendJSON(dst []byte, r *Row) (_ []byte, found bool) {
 			return f.Path.AppendJSON(dst, r.Source.Data.Root())
 		}
 		return f.appendFrom(dst, r, r.Source)
+	}
+	if item, ok := r.item(f.Slot); ok && !f.IsID {
+		root, path := f.Locate(item)
+		return path.AppendJSON(dst, root)
 	}
 	if count, ok := f.documentCount(r); ok {
 		return count.AppendJSON(dst), true

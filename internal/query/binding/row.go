@@ -2,6 +2,7 @@ package binding
 
 import (
 	"bytes"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -16,6 +17,10 @@ type Row struct {
 	Search SearchMetadata
 	// Items is set while a grouping tests the items that its keys make of the documents.
 	Items Items
+	// Projected, if not nil, can replace the value of a field of Source, as a stored field of an index does.
+	Projected func(*Field) (_ jsondoc.Value, ok bool)
+
+	Evaluation
 }
 
 // Items provides numbered fields in which an array has only its current item.
@@ -34,6 +39,9 @@ type SearchMetadata interface {
 type Loaded struct {
 	Documents []docstore.Document
 	IsArray   bool // the alias has []; otherwise there is at most one document
+	// IsItem is set for the slot of an unnest clause, which has Item instead of documents.
+	IsItem bool
+	Item   jsondoc.Value
 }
 
 // Document returns the first document in a slot, or nil if there is none.
@@ -45,6 +53,17 @@ func (r *Row) Document(slot int) *docstore.Document {
 		return &documents[0]
 	}
 	return nil
+}
+
+// item returns the value of a slot that holds no documents.
+func (r *Row) item(slot int) (_ jsondoc.Value, ok bool) {
+	if slot < 0 {
+		return r.Variables[-1-slot], true
+	}
+	if slot > 0 && r.Loaded[slot-1].IsItem {
+		return r.Loaded[slot-1].Item, true
+	}
+	return jsondoc.Value{}, false
 }
 
 // Metadata returns an object whose only field is the complete metadata of doc, as clients read it.
@@ -77,4 +96,13 @@ func (l *Loaded) AppendJSON(dst []byte, appendValue func([]byte, *docstore.Docum
 		}
 	}
 	return append(bytes.TrimSuffix(dst, []byte{','}), ']'), true
+}
+
+// Bytes returns the total size of the documents.
+func (l *Loaded) Bytes() int {
+	var n int64
+	for i := range l.Documents {
+		n += int64(len(l.Documents[i].Data))
+	}
+	return int(min(n, math.MaxInt/2))
 }

@@ -12,6 +12,8 @@ import (
 type Scope struct {
 	Alias string   // the alias of the from clause; empty if there is none
 	Loads []string // the aliases of the load clause; Loads[i] names slot i+1
+	// JoinSlots lists the slots of join and unnest clauses, whose aliases win over stored paths.
+	JoinSlots []int
 	// IsStored reports whether any document of the source has a value at a path. It is called only for
 	// a name that has a second meaning. If it is nil, no such name counts as stored.
 	IsStored func(fieldpath.Path) bool
@@ -38,7 +40,8 @@ const (
 func (s *Scope) Bind(p *rql.Path, clause Clause) Field {
 	path := Steps(p)
 	var f Field
-	if first := &p.Segments[0]; clause == Output && first.Quoted && len(p.Segments) == 1 && strings.ContainsAny(first.Name, ".[") {
+	if first := &p.Segments[0]; clause == Output && first.Quoted && !first.Indexed &&
+		len(p.Segments) == 1 && strings.ContainsAny(first.Name, ".[") {
 		f.literalName = first.Name
 	}
 	slot := s.slotNamed(path[0].Name)
@@ -46,7 +49,7 @@ func (s *Scope) Bind(p *rql.Path, clause Clause) Field {
 	isQuotedName := p.Segments[0].Quoted && len(path) == len(p.Segments)
 	switch {
 	case slot < 0, isQuotedName && len(path) == 1:
-	case (isQuotedName || slot > 0 && clause == Search) && s.stores(path):
+	case (isQuotedName || slot > 0 && clause == Search && !slices.Contains(s.JoinSlots, slot)) && s.stores(path):
 		f.HidesAlias = slot > 0
 	default:
 		f.Slot, path = slot, path[1:]
@@ -59,17 +62,27 @@ func (s *Scope) Bind(p *rql.Path, clause Clause) Field {
 // Steps returns the names of p, including any alias. There is at least one. Clients put quotes around
 // a whole path if it contains characters other than letters, so a lone quoted name is parsed as a path.
 func Steps(p *rql.Path) fieldpath.Path {
-	if first := &p.Segments[0]; len(p.Segments) == 1 && first.Quoted {
+	if first := &p.Segments[0]; len(p.Segments) == 1 && first.Quoted && !first.Indexed {
 		if path := fieldpath.Parse(first.Name); len(path) > 0 {
 			path[len(path)-1].EachItem = path[len(path)-1].EachItem || first.Array
 			return path
 		}
 	}
-	path := make(fieldpath.Path, len(p.Segments))
-	for i, segment := range p.Segments {
-		path[i] = fieldpath.Step{Name: segment.Name, EachItem: segment.Array}
+	path := make(fieldpath.Path, 0, len(p.Segments))
+	for _, segment := range p.Segments {
+		if segment.Name != "" {
+			path = append(path, fieldpath.Step{Name: segment.Name, EachItem: segment.Array})
+		}
+		if segment.Indexed {
+			path = append(path, fieldpath.ItemAt(segment.Index))
+		}
 	}
 	return path
+}
+
+// Variable returns the field for a path in an element of Row.Variables.
+func Variable(index int, path fieldpath.Path) *Field {
+	return &Field{Slot: -1 - index, Path: path, size: path.AsSize()}
 }
 
 // BindAlias returns the field for the whole documents of an alias, or false if there is no such alias.

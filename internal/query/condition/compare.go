@@ -1,25 +1,32 @@
 package condition
 
 import (
+	"slices"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/expr"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
 // compare returns the predicate for "Left Op Right", where Left is a field. The operator != holds
 // if the field exists and none of its values is equal, so it never matches a missing field.
 func (b *builder) compare(c *rql.Compare) predicate {
-	f := b.operand(c.Left)
-	if rql.IsField(c.Right) {
-		return b.compareFields(f, c.Op, b.operand(c.Right))
+	return b.compareWith(b.operand(c.Left), c.Op, c.Right)
+}
+
+func (b *builder) compareWith(f field, op rql.CompareOp, right rql.Value) predicate {
+	if !b.isLiteral(right) {
+		return b.compareFields(f, op, b.operand(right))
 	}
-	v := b.value(c.Right)
-	switch c.Op {
+	v := b.value(right)
+	switch op {
 	case rql.Equal:
 		return f.equal(v)
 	case rql.NotEqual:
-		return allOf([]predicate{f.exists, not(f.equal(v))})
+		return b.evaluatedOnce(f, func(f field) predicate { return allOf([]predicate{f.exists, not(f.equal(v))}) })
 	default:
-		return f.within(b.comparisonRange(f, c.Op, v, c.Right))
+		return f.within(b.comparisonRange(f, op, v, right))
 	}
 }
 
@@ -67,11 +74,14 @@ func (b *builder) bound(v jsondoc.Value, at rql.Value, noBoundMarker string, inc
 		}
 	default: // a number or a boolean
 	}
-	return &bound{v, inclusive}
+	return b.newBound(v, inclusive)
 }
 
 func (b *builder) between(c *rql.Between) predicate {
 	f := b.operand(c.Operand)
+	if !b.isLiteral(c.Low) || !b.isLiteral(c.High) {
+		return b.betweenOperands(f, c)
+	}
 	rng := &valueRange{
 		mode: f.mode,
 		low:  b.bound(b.value(c.Low), c.Low, "*", true),
@@ -83,6 +93,24 @@ func (b *builder) between(c *rql.Between) predicate {
 			"use the same type for both bounds")
 	}
 	return f.within(rng)
+}
+
+// betweenOperands is like between for bounds that depend on the row. One value of f must meet both.
+func (b *builder) betweenOperands(f field, c *rql.Between) predicate {
+	variable := len(b.variables)
+	b.variables = append(b.variables, nil)
+	defer func() { b.variables = b.variables[:variable] }()
+	item := field{binding.Variable(variable, nil), f.mode}
+	isInside := allOf([]predicate{b.compareWith(item, rql.GreaterOrEqual, c.Low), b.compareWith(item, rql.LessOrEqual, c.High)})
+	return func(r *binding.Row) bool { return expr.AnyItem(r, f.Operand, variable, isInside) }
+}
+
+func (b *builder) isNull(c *rql.IsNull) predicate {
+	f := b.operand(c.Operand)
+	if f.isComputed() {
+		return f.equal(jsondoc.Value{})
+	}
+	return anyOf([]predicate{f.equal(jsondoc.Value{}), not(f.exists)})
 }
 
 func kindName(v jsondoc.Value) string {
@@ -97,9 +125,20 @@ func kindName(v jsondoc.Value) string {
 // as its items.
 func (b *builder) in(c *rql.In) predicate {
 	f := b.operand(c.Operand)
+	if !c.All && !slices.ContainsFunc(c.List, func(v rql.Value) bool { return !b.isLiteral(v) }) {
+		return b.inList(f, c)
+	}
+	return b.evaluatedOnce(f, func(f field) predicate { return b.inList(f, c) })
+}
+
+func (b *builder) inList(f field, c *rql.In) predicate {
 	var predicates []predicate
 	set := valueSet{mode: f.mode}
 	for _, list := range c.List {
+		if !b.isLiteral(list) {
+			predicates = append(predicates, b.compareFields(f, rql.Equal, b.operand(list)))
+			continue
+		}
 		b.value(list).Flatten(func(v jsondoc.Value) bool {
 			if c.All {
 				predicates = append(predicates, f.equal(v))
@@ -112,7 +151,7 @@ func (b *builder) in(c *rql.In) predicate {
 	if c.All {
 		return allOf(predicates)
 	}
-	return f.matching(set.has)
+	return anyOf(append(predicates, f.matching(set.has)))
 }
 
 // appendFlattened appends v or, if v is an array, its items at any depth.
@@ -126,30 +165,33 @@ func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 
 // compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
 // The operator != follows the same rule as in builder.compare, and an object in g is neither less
-// nor greater than anything.
+// nor greater than anything. A computed null satisfies no operator.
 func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
-	anyPair := func(matches func(v, other jsondoc.Value) bool) predicate {
-		return func(ec *evalContext) bool {
-			return g.Any(ec.row, func(other jsondoc.Value) bool {
-				return f.Any(ec.row, func(v jsondoc.Value) bool { return matches(v, other) })
-			})
-		}
-	}
-	equal := anyPair(func(v, other jsondoc.Value) bool {
+	matches := func(v, other jsondoc.Value) bool {
 		c, ok := compare(v, other, f.mode)
-		return v.IsNull() && other.IsNull() || ok && c == 0
-	})
-	switch op {
-	case rql.Equal:
-		return equal
-	case rql.NotEqual:
-		return allOf([]predicate{f.exists, not(equal)})
-	default:
-		return anyPair(func(v, other jsondoc.Value) bool {
-			c, ok := compare(v, other, f.mode)
-			return ok && other.Kind() != jsondoc.Object && satisfiesOp(c, op)
-		})
+		if op == rql.Equal || op == rql.NotEqual {
+			return v.IsNull() && other.IsNull() || ok && c == 0
+		}
+		return ok && other.Kind() != jsondoc.Object && satisfiesOp(c, op)
 	}
+	return func(r *binding.Row) bool {
+		left, right := f.Value(r), g.Value(r)
+		if f.isComputed() && left.IsNull() || g.isComputed() && right.IsNull() {
+			return false
+		}
+		hasPair := f.hasValue(r, left) && g.hasValue(r, right) && !right.Flatten(func(other jsondoc.Value) bool {
+			return left.Flatten(func(v jsondoc.Value) bool { return !matches(v, other) && r.Step() })
+		})
+		if op == rql.NotEqual {
+			return !hasPair && (f.isComputed() || f.Exists(r))
+		}
+		return hasPair
+	}
+}
+
+// hasValue reports whether v, the result of f.Value, is more than the null for a missing field.
+func (f field) hasValue(r *binding.Row, v jsondoc.Value) bool {
+	return !v.IsNull() || f.Any(r, jsondoc.Value.IsNull)
 }
 
 // satisfiesOp reports whether the comparison result c satisfies op.

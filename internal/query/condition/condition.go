@@ -3,10 +3,12 @@ package condition
 import (
 	"math"
 
+	"github.com/rookerydb/rookery/internal/base/fieldpath"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // Condition is a compiled condition with its parameters bound.
@@ -14,22 +16,24 @@ type Condition struct{ predicate predicate }
 
 // Scope holds everything other than the row that a condition can refer to.
 type Scope struct {
-	Alias  string      // the document's alias in the from clause; used only if Bind is nil
-	Params jsondoc.Doc // an object with the values of the query parameters, or nil
+	Alias    string         // the document's alias in the from clause
+	Params   jsondoc.Doc    // an object with the values of the query parameters, or nil
+	Analyzer *text.Analyzer // for search() and proximity(); nil means the default
 	// Bind returns the operand that a field of the condition names. If it is nil, the condition can
 	// refer only to one document.
 	Bind func(rql.Value) (Operand, error)
+	// Substitute, if not nil, is called with each computed operand. It may
+	// return a value that the row already has for it, such as the key of a group.
+	Substitute func(rql.Value) Operand
+	// Column, if not nil, returns the expression of the computed column that a value names, or nil.
+	Column func(rql.Value) rql.Value
+	// Observe, if not nil, is called with each argument of an operator or a scalar function that is a path.
+	Observe func(c *rql.Call, argument *rql.Path)
 	// Evaluate returns the value of a function such as now(). If it is nil, such calls are rejected.
 	Evaluate func(*rql.Call) jsondoc.Value
 	// AllowsCalls admits conditions that call a declared function, which is a JavaScript function that
 	// the query defines with "declare function". Condition.Matches then needs a Caller.
 	AllowsCalls bool
-}
-
-// Caller runs declared functions.
-type Caller interface {
-	// Call reports whether the function returns true for the row that is being tested.
-	Call(*rql.CallCondition) (bool, error)
 }
 
 // New compiles c. A nil c matches every document.
@@ -44,11 +48,14 @@ func New(c rql.Condition, scope Scope) (*Condition, error) {
 	return &Condition{pred}, nil
 }
 
-// Matches reports whether a row satisfies the condition. Only declared functions can cause an error.
-func (c *Condition) Matches(row *binding.Row, caller Caller) (bool, error) {
-	ec := evalContext{row: row, caller: caller}
-	holds := c.predicate(&ec)
-	return holds && ec.err == nil, ec.err
+// Matches reports whether a row satisfies the condition. Only declared functions and the host of the row
+// can cause an error.
+func (c *Condition) Matches(row *binding.Row, caller binding.Caller) (bool, error) {
+	row.Caller = caller
+	mark := row.Mark()
+	holds := c.predicate(row)
+	err := row.Finish(mark)
+	return holds && err == nil, err
 }
 
 // Holds is like Matches for a row that has only a document with the given ID.
@@ -56,28 +63,25 @@ func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
 	return c.Matches(&binding.Row{Source: &docstore.Document{ID: id, Data: doc}}, nil)
 }
 
-// evalContext holds the row being tested.
-type evalContext struct {
-	row    *binding.Row
-	caller Caller
-	err    error // the first error of a declared function
-}
-
 // predicate reports whether a document satisfies a part of the condition.
-type predicate func(*evalContext) bool
+type predicate func(*binding.Row) bool
 
-func always(*evalContext) bool { return true }
-func never(*evalContext) bool  { return false }
+func always(*binding.Row) bool { return true }
+func never(*binding.Row) bool  { return false }
 
 // builder compiles a syntax tree into predicates. It keeps only the first error.
 type builder struct {
 	scope Scope
 	exact bool // inside exact(…)
-	err   error
+	depth int  // the number of enclosing case expressions and calls of any()
+	// variables holds the paths that stand for the current item of an array; see binding.Variable.
+	variables []fieldpath.Path
+	folded    map[rql.Value]jsondoc.Value // the values of constant expressions
+	err       error
 }
 
 func (b *builder) condition(c rql.Condition) predicate {
-	switch c := c.(type) {
+	switch c := b.localizeDates(c).(type) {
 	case nil:
 		return always
 	case *rql.Constant:
@@ -102,6 +106,10 @@ func (b *builder) condition(c rql.Condition) predicate {
 		return b.condition(c.Term)
 	case *rql.Exists:
 		return b.operand(c.Field).exists
+	case *rql.IsNull:
+		return b.isNull(c)
+	case *rql.AnyItem:
+		return b.anyItem(c)
 	case *rql.Compare:
 		return b.compare(c)
 	case *rql.Between:
@@ -142,23 +150,26 @@ func (b *builder) exactCondition(c *rql.Exact) predicate {
 // call returns the predicate for a condition that consists of a call of a declared function, as in
 // "filter isLate(o)". Once a call has failed for a document, no further function is called for it.
 func (b *builder) call(c *rql.CallCondition) predicate {
+	if b.depth > 0 {
+		return b.isTruthy(c.Call)
+	}
 	if !b.scope.AllowsCalls {
 		return b.reject(c.Pos, "a declared function cannot be a condition here", "")
 	}
-	return func(ec *evalContext) bool {
-		if ec.err != nil {
+	return func(r *binding.Row) bool {
+		if !r.Step() {
 			return false
 		}
-		holds, err := ec.caller.Call(c)
-		ec.err = err
+		holds, err := r.Caller.Call(c)
+		r.Fail(err)
 		return holds
 	}
 }
 
 func allOf(predicates []predicate) predicate {
-	return func(ec *evalContext) bool {
+	return func(r *binding.Row) bool {
 		for _, pred := range predicates {
-			if !pred(ec) {
+			if !pred(r) {
 				return false
 			}
 		}
@@ -167,9 +178,9 @@ func allOf(predicates []predicate) predicate {
 }
 
 func anyOf(predicates []predicate) predicate {
-	return func(ec *evalContext) bool {
+	return func(r *binding.Row) bool {
 		for _, pred := range predicates {
-			if pred(ec) {
+			if pred(r) {
 				return true
 			}
 		}
@@ -178,7 +189,7 @@ func anyOf(predicates []predicate) predicate {
 }
 
 func not(pred predicate) predicate {
-	return func(ec *evalContext) bool { return !pred(ec) }
+	return func(r *binding.Row) bool { return !pred(r) }
 }
 
 // fail records err, which may be nil, unless an error has been recorded already.

@@ -1,4 +1,4 @@
-// Package condition evaluates an RQL condition directly on one row.
+// Package condition evaluates an RQL condition or expression directly on one row.
 //
 // Start at New (condition.go), which binds the query parameters and rejects conditions that cannot
 // be evaluated on a single document, and at Condition.Matches. value.go and number.go define how

@@ -5,16 +5,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/expr"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Operand provides the values that a condition tests. It is usually a *binding.Field.
-type Operand interface {
-	// Any reports whether fn returns true for some value in the row. No value is an array.
-	Any(r *binding.Row, fn func(jsondoc.Value) bool) bool
-	// Exists reports whether the row has the operand. Null and an empty array count as present.
-	Exists(r *binding.Row) bool
-}
+// Operand provides the values that a condition tests.
+type Operand = expr.Operand
 
 // field is the subject of a condition, with the way in which its values are compared.
 type field struct {
@@ -25,22 +21,39 @@ type field struct {
 // operand returns the field that v names.
 func (b *builder) operand(v rql.Value) field {
 	var f field
-	var err error
-	if b.scope.Bind != nil {
-		f.Operand, err = b.scope.Bind(v)
+	if rql.IsComputed(v) || b.depth > 0 && !rql.IsField(v) {
+		f.Operand = b.expression(v)
 	} else {
-		f.Operand, err = BindOperand(&binding.Scope{Alias: b.scope.Alias}, v, binding.Filter)
+		f.Operand = b.bind(v)
 	}
 	if b.exact {
 		f.mode = matchCase
 	}
-	if err != nil {
-		b.fail(err)
-		f.Operand = &binding.Field{}
-	} else if bound, ok := f.Operand.(*binding.Field); ok && bound.IsID {
+	if bound, ok := f.Operand.(*binding.Field); ok && bound.IsID {
 		f.mode = asID
 	}
 	return f
+}
+
+// bind returns the operand for a value that the row provides.
+func (b *builder) bind(v rql.Value) (operand Operand) {
+	if f := b.bindVariable(v); f != nil {
+		return f
+	}
+	if c, ok := v.(*rql.Call); ok && b.readsVariable(c) {
+		b.reject(c.Pos, c.Name+"() cannot be applied to the item of an array here", "use unnest")
+	}
+	var err error
+	if b.scope.Bind != nil {
+		operand, err = b.scope.Bind(v)
+	} else {
+		operand, err = BindOperand(&binding.Scope{Alias: b.scope.Alias}, v, binding.Filter)
+	}
+	if err != nil {
+		b.fail(err)
+		return &binding.Field{}
+	}
+	return operand
 }
 
 // BindOperand returns the field that the operand of a condition on documents names. The error is an
@@ -65,9 +78,9 @@ func BindOperand(scope *binding.Scope, v rql.Value, clause binding.Clause) (*bin
 	}
 }
 
-func (f field) exists(ec *evalContext) bool { return f.Exists(ec.row) }
+func (f field) exists(r *binding.Row) bool { return f.Exists(r) }
 
 // matching returns a predicate that holds if fn holds for some value of f.
 func (f field) matching(fn func(jsondoc.Value) bool) predicate {
-	return func(ec *evalContext) bool { return f.Any(ec.row, fn) }
+	return func(r *binding.Row) bool { return f.Any(r, fn) }
 }

@@ -24,7 +24,13 @@ func (b *builder) match(c *rql.Match) predicate {
 		return never
 	}
 	var matches func(text string) bool
-	switch c.Func {
+	function := c.Func
+	if function == rql.Like {
+		var err error
+		function, arg, err = TranslateLike(arg, c.Text.Position())
+		b.check(err)
+	}
+	switch function {
 	case rql.StartsWith:
 		arg = foldCase(arg, f.mode)
 		matches = func(text string) bool { return strings.HasPrefix(text, arg) }
@@ -64,4 +70,31 @@ func (b *builder) pattern(pattern string, mode compareMode, at rql.Pos) func(str
 		return nil
 	}
 	return re.MatchString
+}
+
+// TranslateLike returns a function and its argument that match what a pattern of like does. The error
+// is an *InvalidError.
+func TranslateLike(pattern string, at rql.Pos) (_ rql.MatchFunc, argument string, _ error) {
+	if prefix, ok := strings.CutSuffix(pattern, "%"); ok && prefix != "" && !strings.ContainsAny(prefix, `%_\`) {
+		return rql.StartsWith, prefix, nil
+	}
+	var regex strings.Builder
+	isEscaped := false
+	for _, c := range pattern {
+		switch {
+		case isEscaped || !strings.ContainsRune(`%_\`, c):
+			regex.WriteString(regexp.QuoteMeta(string(c)))
+			isEscaped = false
+		case c == '%':
+			regex.WriteString(".*")
+		case c == '_':
+			regex.WriteString(".")
+		default:
+			isEscaped = true
+		}
+	}
+	if isEscaped {
+		return rql.Regex, "", &InvalidError{at, "the pattern ends with a backslash", "escape it with another one"}
+	}
+	return rql.Regex, "(?s)^" + regex.String() + "$", nil
 }

@@ -18,6 +18,9 @@ func Constant(v rql.Value, params jsondoc.Doc) (jsondoc.Value, error) {
 
 // value evaluates a literal, a parameter, or a call with the same value for all rows.
 func (b *builder) value(v rql.Value) jsondoc.Value {
+	if rql.IsComputed(v) && !rql.DependsOnRow(v) {
+		return b.fold(v)
+	}
 	switch v := v.(type) {
 	case *rql.NullLit:
 		return mustParse([]byte("null"))
@@ -30,7 +33,7 @@ func (b *builder) value(v rql.Value) jsondoc.Value {
 	case *rql.Param:
 		return b.parameter(v)
 	case *rql.Call:
-		if b.scope.Evaluate != nil && !rql.IsField(v) {
+		if b.scope.Evaluate != nil && !rql.DependsOnRow(v) {
 			return b.scope.Evaluate(v)
 		}
 	}

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -13,17 +14,19 @@ import (
 // search returns the predicate for search(field, words). It holds if the field contains any of the
 // words or, with the operator "and", all of them.
 func (b *builder) search(c *rql.Search) predicate {
-	f := b.operand(c.Field)
-	words := text.Default().Search(SearchText(b.value(c.Terms)))
+	f, analyzer := b.operand(c.Field), b.analyzer()
+	words := analyzer.Search(SearchText(b.value(c.Terms)))
 	predicates := make([]predicate, len(words))
 	for i, w := range words {
-		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(v), &w) })
+		predicates[i] = f.matching(func(v jsondoc.Value) bool { return hasWord(tokenize(analyzer, v), &w) })
 	}
 	if c.Operator == rql.SearchAnd && len(predicates) > 0 {
 		return allOf(predicates)
 	}
 	return anyOf(predicates)
 }
+
+func (b *builder) analyzer() *text.Analyzer { return cmp.Or(b.scope.Analyzer, text.Default()) }
 
 // token is a term and its position in the text.
 type token struct {
@@ -32,13 +35,13 @@ type token struct {
 }
 
 // tokenize analyzes the text of v and returns its tokens in order.
-func tokenize(v jsondoc.Value) []token {
+func tokenize(analyzer *text.Analyzer, v jsondoc.Value) []token {
 	s, _ := comparisonText(v, matchCase)
 	if v.Kind() == jsondoc.String {
 		s = v.Str() // use a date as written, not in canonical form
 	}
 	var tokens []token
-	for t := range text.Default().Terms([]byte(s)) {
+	for t := range analyzer.Terms([]byte(s)) {
 		tokens = append(tokens, token{t.Position, slices.Clone(t.Text)})
 	}
 	return tokens
@@ -68,15 +71,15 @@ func hasPhrase(tokens []token, phrase *text.SearchClause, slop int) bool {
 // proximity returns a predicate that holds if one value of the field contains the search terms as a
 // phrase with a slop of c.Distance; see text.PhraseMatcher.
 func (b *builder) proximity(c *rql.Proximity) predicate {
-	f := b.operand(c.Term.Field)
+	f, analyzer := b.operand(c.Term.Field), b.analyzer()
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
 	words := SearchText(b.value(c.Term.Terms))
 	if strings.Contains(words, "*") {
 		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
 	b.check(CheckLength(c.Term.Terms, words, "proximity", ProximityBytesMax))
-	phrase := text.Default().Phrase(words)
-	return f.matching(func(v jsondoc.Value) bool { return hasPhrase(tokenize(v), &phrase, int(distance)) })
+	phrase := analyzer.Phrase(words)
+	return f.matching(func(v jsondoc.Value) bool { return hasPhrase(tokenize(analyzer, v), &phrase, int(distance)) })
 }
 
 // fuzzy returns a predicate that holds if the text of some value of the field is spelled similarly

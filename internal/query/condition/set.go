@@ -231,11 +231,10 @@ func (s *Set) Match(doc *docstore.Document) []int {
 	s.document = *doc
 	s.row.Source = &s.document
 	defer func() { s.document = docstore.Document{} }() // The document points into a page.
-	ec := evalContext{row: &s.row}
 	for _, index := range s.fields {
 		index.field.Any(&s.row, index.lookUp)
 	}
-	return slices.DeleteFunc(s.candidates, func(i int) bool { return !s.members[i].condition.predicate(&ec) })
+	return slices.DeleteFunc(s.candidates, func(i int) bool { return !s.members[i].condition.predicate(&s.row) })
 }
 
 // lookUp marks the clauses that v, a value from the document, satisfies. It must find at least the

@@ -1,6 +1,7 @@
 package condition
 
 import (
+	"bytes"
 	"strings"
 	"time"
 
@@ -30,11 +31,7 @@ func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	}
 	switch v.Kind() {
 	case jsondoc.String:
-		content := v.Bytes(nil)
-		if at, ok := timestamp.AppendCanonical(nil, content); ok {
-			content = at
-		}
-		text = string(content)
+		return string(appendStringText(make([]byte, 0, 64), v, mode)), true
 	case jsondoc.Number:
 		n, _ := toNumber(v)
 		text = n.String()
@@ -125,6 +122,9 @@ func (s *valueSet) has(v jsondoc.Value) bool {
 	if len(s.texts) == 0 {
 		return false
 	}
+	if v.Kind() == jsondoc.String && s.mode != asID {
+		return s.texts[string(appendStringText(make([]byte, 0, 64), v, s.mode))]
+	}
 	text, ok := comparisonText(v, s.mode)
 	return ok && s.texts[text]
 }
@@ -138,6 +138,56 @@ type valueRange struct {
 type bound struct {
 	value     jsondoc.Value // a number, a string or a boolean
 	inclusive bool
+
+	// These fields spare the common comparisons a conversion of value.
+	number number
+	isText bool // value is a string other than a time span
+	text   []byte
+	mode   compareMode // of text
+}
+
+func (b *builder) newBound(v jsondoc.Value, inclusive bool) *bound {
+	prepared := &bound{value: v, inclusive: inclusive}
+	if b.exact {
+		prepared.mode = matchCase
+	}
+	prepared.number, _ = toNumber(v)
+	if _, isSpan := spanTicks(v); !isSpan && v.Kind() == jsondoc.String {
+		prepared.isText, prepared.text = true, appendStringText(nil, v, prepared.mode)
+	}
+	return prepared
+}
+
+// compare is like the function of this name, with the bound as the right operand.
+func (b *bound) compare(v jsondoc.Value, mode compareMode) (c int, ok bool) {
+	if b.value.Kind() == jsondoc.Number {
+		got, ok := numberOrTicks(v)
+		return got.compare(b.number), ok
+	}
+	if b.isText && v.Kind() == jsondoc.String && mode == b.mode {
+		got := appendStringText(make([]byte, 0, 64), v, mode)
+		// A date may equal a longer text that starts with it.
+		if n := len(time.DateOnly); min(len(got), len(b.text)) != n || !bytes.Equal(got[:n], b.text[:n]) {
+			return bytes.Compare(got, b.text), true
+		}
+	}
+	return compare(v, b.value, mode)
+}
+
+// appendStringText appends the comparisonText of a string. mode must not be asID.
+func appendStringText(dst []byte, v jsondoc.Value, mode compareMode) []byte {
+	content, start := v.Bytes(nil), len(dst)
+	dst, isInstant := timestamp.AppendCanonical(dst, content)
+	switch {
+	case isInstant && mode == ignoreCase:
+		dst[start+len(time.DateOnly)], dst[len(dst)-1] = 't', 'z'
+	case isInstant:
+	case mode == ignoreCase:
+		dst = scalar.AppendFolded(dst, content)
+	default:
+		dst = append(dst, content...)
+	}
+	return dst
 }
 
 // has reports whether v, a value from a document, is in the range.
@@ -148,7 +198,7 @@ func (r *valueRange) has(v jsondoc.Value) bool {
 // admits reports whether v satisfies the bound. sign is 1 for a lower bound and -1 for an upper
 // bound.
 func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
-	c, ok := compare(v, b.value, mode)
+	c, ok := b.compare(v, mode)
 	return ok && (c == sign || c == 0 && b.inclusive)
 }
 

@@ -172,7 +172,7 @@ func (s spec) resolveAnalyzer(name string) (string, bool) {
 	}
 	// Custom analyzers take precedence, because a name such as MyCollationAnalyzer is also the name
 	// of a culture's analyzer.
-	if _, ok := text.FindCollation(name); ok {
+	if _, ok := text.FindLocalized(name); ok {
 		return name, true
 	}
 	return "", false

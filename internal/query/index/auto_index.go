@@ -43,6 +43,9 @@ func newAutoDefinition(req Requirements) *AutoDefinition {
 // costs nothing and may serve a later query.
 func (r Requirements) canonical() Requirements {
 	c := Requirements{Collection: r.Collection, GroupBy: slices.Clone(r.GroupBy)}
+	if r.Analyzer != "" && r.hasSearch() {
+		c.Analyzer = r.Analyzer
+	}
 	if len(r.GroupBy) > 0 {
 		c.add(RequiredField{Kind: Count})
 	}
@@ -115,6 +118,9 @@ func (r Requirements) indexName() string {
 	if len(keys) > 0 {
 		name += "ReducedBy" + strings.Join(keys, "And")
 	}
+	if r.Analyzer != "" {
+		name += "/" + r.Analyzer
+	}
 	return shortenName(name)
 }
 
@@ -145,6 +151,8 @@ func (a *AutoDefinition) MismatchReason(req Requirements) (reason string) {
 		return "it is a map-reduce index"
 	case !slices.Equal(a.Requirements.GroupBy, req.GroupBy):
 		return "it groups by other fields"
+	case !a.Requirements.sameAnalyzer(req):
+		return "it has another analyzer"
 	}
 	for _, f := range req.Fields {
 		if !a.Requirements.has(f) {
@@ -175,11 +183,13 @@ func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefin
 	narrowFirst := slices.SortedStableFunc(slices.Values(others),
 		func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
 	for _, other := range narrowFirst {
-		if !req.sameGranularity(other.Requirements) || !req.sameVectors(other.Requirements) {
+		if !req.sameGranularity(other.Requirements) || !req.sameVectors(other.Requirements) ||
+			!req.sameAnalyzer(other.Requirements) {
 			continue
 		}
 		req.Collection = other.Requirements.Collection // keep the casing that the existing index uses
 		wider := req
+		wider.Analyzer = cmp.Or(req.Analyzer, other.Requirements.Analyzer)
 		wider.Fields = slices.Clone(req.Fields)
 		for _, f := range other.Requirements.Fields {
 			wider.add(f)

@@ -11,15 +11,16 @@ import (
 // autoDefinitionJSON is an auto-index definition in the database record, in the format that clients
 // use.
 type autoDefinitionJSON struct {
-	Type          Type
-	Name          string
-	Collection    string
-	Priority      Priority
-	State         State
-	LockMode      LockMode
-	MapFields     map[string]*autoFieldJSON
-	GroupByFields map[string]*autoFieldJSON
-	Archived      docstore.ArchivedBehavior `json:"ArchivedDataProcessingBehavior,omitempty"`
+	Type           Type
+	Name           string
+	Collection     string
+	Priority       Priority
+	State          State
+	LockMode       LockMode
+	MapFields      map[string]*autoFieldJSON
+	GroupByFields  map[string]*autoFieldJSON
+	Archived       docstore.ArchivedBehavior `json:"ArchivedDataProcessingBehavior,omitempty"`
+	SearchAnalyzer string                    `json:",omitempty"`
 }
 
 // autoFieldJSON is a field or a group by key of an auto-index. Indexing lists all the ways in which
@@ -54,7 +55,7 @@ const (
 func (a *AutoDefinition) JSON() []byte {
 	out := autoDefinitionJSON{
 		Type: AutoIndexType(a.Requirements), Name: a.Name, Collection: a.Requirements.Collection, Priority: a.Priority,
-		State: a.State, LockMode: a.LockMode, Archived: a.Archived,
+		State: a.State, LockMode: a.LockMode, Archived: a.Archived, SearchAnalyzer: a.Requirements.Analyzer,
 		MapFields: map[string]*autoFieldJSON{}, GroupByFields: map[string]*autoFieldJSON{},
 	}
 	for _, f := range a.Requirements.Fields {
@@ -137,7 +138,7 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	if err := json.Unmarshal(text, &in); err != nil {
 		return nil, &DefinitionError{Name: in.Name, Reason: "invalid definition: " + err.Error()}
 	}
-	req := Requirements{Collection: in.Collection}
+	req := Requirements{Collection: in.Collection, Analyzer: in.SearchAnalyzer}
 	for path, f := range in.MapFields {
 		if f == nil {
 			continue

@@ -88,7 +88,7 @@ func autoFieldOptions(req Requirements) map[string]entry.Options {
 		case Exact:
 			options[f.Name()] = entry.Options{Indexing: entry.Exact}
 		case Search:
-			options[f.Name()] = entry.Options{Indexing: entry.Search, Positions: f.Positions}
+			options[f.Name()] = entry.Options{Indexing: entry.Search, Positions: f.Positions, Analyzer: req.Analyzer}
 		case Plain:
 			options[f.Name()] = entry.Options{Suggestions: f.Suggestions}
 		case Point, WKT:

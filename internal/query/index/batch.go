@@ -278,6 +278,7 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 		b.isLarge() && b.x.spec.Load().priority() != PriorityHigh && !b.x.account.TryAcquireSlot():
 		end = EndMemoryLimit
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
+		b.x.yieldToScans(ctx)
 		// Check the clock every clockCheckInterval items, and at powers of two before that, because
 		// a map may take a second per document. This also starts timing the next read; see
 		// stepTimer.

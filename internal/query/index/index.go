@@ -69,8 +69,10 @@ type Index struct {
 	urgent              bool          // the index is counted in Set.urgentCount; see setUrgent
 	backoff             time.Duration // the latest wait after a temporary error; 0 after a successful batch
 
-	isReplacement atomic.Bool // the index is waiting to replace the one with the same name
-	pending       atomic.Bool // the index is waiting for its turn in a rolling deployment
+	isReplacement atomic.Bool  // the index is waiting to replace the one with the same name
+	pending       atomic.Bool  // the index is waiting for its turn in a rolling deployment
+	probation     atomic.Int32 // see probation.go
+	isAwaited     atomic.Bool  // a caller has waited for the index
 	// every write wakes the loop: the maps read all collections, or load other documents
 	wakeOnAnyWrite    atomic.Bool
 	queriedAt         atomic.Int64 // Unix nanoseconds; 0 means never
@@ -152,6 +154,7 @@ func (x *Index) run(ctx context.Context) {
 	defer x.account.Close()
 	defer x.tuner.DropColumns()
 	for ctx.Err() == nil {
+		x.yieldToScans(ctx)
 		x.waitForMemory(ctx)
 		x.pacer.BeginBatch()
 		more, err := x.runBatch(ctx)

@@ -134,3 +134,10 @@ const (
 	deleteUnusedAfter = 72 * time.Hour
 	supersededGrace   = 15 * time.Second
 )
+
+// probationTime is how long after its build an index on probation waits for a second query. A build that
+// yields looks for the end of the scans every scanPollInterval.
+const (
+	probationTime    = 5 * time.Minute
+	scanPollInterval = 5 * time.Millisecond
+)

@@ -15,6 +15,8 @@ type Requirements struct {
 	Fields     []RequiredField // no duplicate names; in query order
 	// if not empty, the index has one entry per group, and the fields are keys and aggregates
 	GroupBy []GroupKey
+	// Analyzer names the language of the Search fields. It is empty for the default analyzer.
+	Analyzer string
 }
 
 // fingerprint identifies the contents of an auto-index. Changing its format rebuilds all of them.
@@ -27,7 +29,16 @@ func (r Requirements) fingerprint() string {
 		fields[i] = fmt.Sprintf("{Kind:%d Path:%s Longitude:%s Positions:%t Suggestions:%t}",
 			f.Kind, f.Path, f.Longitude, f.Positions, f.Suggestions)
 	}
-	return fmt.Sprintf("{Collection:%s Fields:%s GroupBy:%+v}", r.Collection, fields, r.GroupBy)
+	return fmt.Sprintf("{Collection:%s Fields:%s GroupBy:%+v}", r.Collection, fields, r.GroupBy) + r.Analyzer
+}
+
+func (r Requirements) hasSearch() bool {
+	return slices.ContainsFunc(r.Fields, func(f RequiredField) bool { return f.Kind == Search })
+}
+
+// sameAnalyzer reports whether one index can have the Search fields of r and of other.
+func (r Requirements) sameAnalyzer(other Requirements) bool {
+	return r.Analyzer == other.Analyzer || !r.hasSearch() || !other.hasSearch()
 }
 
 // FieldKind is the way in which a query uses a field.
@@ -83,9 +94,11 @@ func (r Requirements) anyPath(fn func(fieldpath.Path) bool) (found bool) {
 	return found
 }
 
-// hasSizes reports whether any path selects a size. Release 0.3.0 finds no values at such a path.
+// hasSizes reports whether any path selects a size or a position. Release 0.3.0 finds no values there.
 func (r Requirements) hasSizes() bool {
-	return r.anyPath(func(p fieldpath.Path) bool { return len(p) > 0 && p[len(p)-1].Name == fieldpath.Size })
+	return r.anyPath(func(p fieldpath.Path) bool {
+		return p.HasPosition() || len(p) > 0 && p[len(p)-1].Name == fieldpath.Size
+	})
 }
 
 // revision extends entry.Version for the auto-indexes whose entries can differ from those that release

@@ -102,11 +102,13 @@ type Set struct {
 	list   atomic.Pointer[indexList]
 	budget *pacing.Budget
 
-	paused        atomic.Bool   // all indexes were paused with Set.Pause
-	mappedCount   atomic.Int64  // documents mapped by all indexes
-	urgentCount   atomic.Int32  // number of high-priority indexes that have work
-	queriedAt     atomic.Int64  // time of the last query on any index, in Unix nanoseconds
-	maintenanceCh chan struct{} // capacity 1; wakes the maintenance goroutine
+	paused          atomic.Bool   // all indexes were paused with Set.Pause
+	mappedCount     atomic.Int64  // documents mapped by all indexes
+	urgentCount     atomic.Int32  // number of high-priority indexes that have work
+	queriedAt       atomic.Int64  // time of the last query on any index, in Unix nanoseconds
+	scans           atomic.Int32  // see BeginScan
+	failedProbation sync.Map      // has the names of the auto-indexes that were dropped after their probation
+	maintenanceCh   chan struct{} // capacity 1; wakes the maintenance goroutine
 
 	fieldPresence *schema.Presence
 	watchesMu     sync.Mutex // serializes changes to the watches field

@@ -178,6 +178,7 @@ func (x *Index) currentExchangeIndex() uint64 {
 // waitFor blocks until the index has processed the writes up to etag and the compare-exchange
 // changes up to exchangeIndex.
 func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
+	x.isAwaited.Store(true)
 	x.wake() // Writes to other collections do not wake the loop, so wake it here to advance indexedEtag past them.
 	for {
 		status, changed := x.currentStatus()

@@ -54,7 +54,7 @@ func isSizeOf(path fieldpath.Path, n int) bool {
 
 func isLoadedCount(f *binding.Field) bool { return len(f.Path) == 1 && f.BindsSizeLate() }
 
-const itemFunction = "use a function in filter, with %s.some(item => …)"
+const itemFunction = "write any(%s as item where …)"
 
 // checkSameItem finds two conditions that must both hold, and look as if they test the same item.
 func (l *Linter) checkSameItem(a, b *test, sample *schema.Description) (_ schema.Hint, ok bool) {
@@ -99,6 +99,11 @@ func (l *Linter) checkAggregatedItems(u *use, selector *binding.Field, sample *s
 		return schema.Hint{}, false
 	}
 	return schema.NewHint(schema.SeparateItems, array, "", fmt.Sprintf(
-		"%s selects whole documents, so the aggregate of %s covers all of their items in %s. To select items, group by a field of them.",
+		"%s selects whole documents, so the aggregate of %s covers all of their items in %s. To select items, use unnest.",
 		selector.Label, u.field.Label, array)), true
+}
+
+// hasKeyLike reports whether a key starts with the same name as f, and so may expand an array on its path.
+func (l *Linter) hasKeyLike(f *binding.Field) bool {
+	return slices.ContainsFunc(l.uses, func(u use) bool { return u.kind == GroupKey && u.field.Path.CommonSteps(f.Path) > 0 })
 }

@@ -78,6 +78,11 @@ const (
 	GroupKey
 	FacetKey
 	SizeName // any use of a stored field with a name such as Count
+	Percentile
+	JoinID     // the side of a join that is compared with IDs
+	Arithmetic // an operand of an expression that needs a number
+	Time       // likewise for a time
+	Text       // likewise for a string
 )
 
 // OperandKind is the kind of the left side of a condition.
@@ -230,8 +235,11 @@ func formatIfDate(operand rql.Value, value jsondoc.Value) string {
 }
 
 func (l *Linter) checkBetween(t *test, c *rql.Between, r Resolver) {
-	low, _ := r.Value(c.Low)
-	high, _ := r.Value(c.High)
+	low, hasLow := r.Value(c.Low)
+	high, hasHigh := r.Value(c.High)
+	if !hasLow || !hasHigh {
+		return
+	}
 	if isOpen(low, "*") && isOpen(high, "NULL") {
 		l.addOpenRange(c, c.Operand)
 	}
@@ -362,9 +370,12 @@ func (l *Linter) ArchivedHint(collection string) schema.Hint {
 	if collection != "" {
 		in = " in " + collection
 	}
+	q, cure := l.Query, "with filter instead of where"
+	if q.GroupBy != nil || q.OrderBy != nil {
+		cure = "without where, order by and group by"
+	}
 	hint := schema.NewHint(schema.ArchivedDocuments, collection, "", fmt.Sprintf(
-		"The archived documents%s were not searched. A query on the collection with filter instead of where includes them.", in))
-	q := l.Query
+		"The archived documents%s were not searched. A query on the collection %s includes them.", in, cure))
 	isSearch := false
 	rql.Inspect(q.Where, func(c rql.Condition) {
 		switch c.(type) {

@@ -107,6 +107,18 @@ func (l *Linter) checkUse(u *use, values *schema.Values) (_ schema.Hint, ok bool
 		problem = "min() and max() ignore everything but numbers and strings"
 	case u.kind == NumericOrder && isNotNumber:
 		problem = "as long and as double ignore everything but numbers"
+	case u.kind == Percentile && isNotNumber:
+		problem = "median() and percentile() ignore everything but numbers and time spans"
+	case u.kind == JoinID && values.AreAll(jsondoc.Number):
+		problem = "IDs are strings. Build them, as in concat('companies/', " + name + ")"
+	case u.kind >= Arithmetic && values.IsInArray && !l.hasKeyLike(&u.field):
+		return mismatch(name, "%s has several values, so computing with it gives null. Use unnest or any().", name), true
+	case u.kind == Arithmetic && (isNotNumber || values.AreAll(jsondoc.String)):
+		problem = "arithmetic on anything but numbers gives null. For strings and times, use concat(), date_diff() or + 7d"
+	case u.kind == Time && (isObject || values.AreAll(jsondoc.Number) || values.AreAll(jsondoc.Bool)):
+		problem = "a time must be a string such as '2024-03-01T12:00:00Z'"
+	case u.kind == Text && (isObject || values.AreAll(jsondoc.Number) || values.AreAll(jsondoc.Bool)):
+		problem = "lower() and upper() give null for anything but strings"
 	case isOrder && isObject:
 		problem = "those are sorted by their JSON text"
 	case isLoad && values.AreAll(jsondoc.Number):

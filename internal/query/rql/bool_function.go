@@ -4,7 +4,7 @@ package rql
 var boolFunctions = [...]string{
 	"exact", "boost", "search", "startsWith", "endsWith", "lucene", "regex", "exists", "fuzzy", "proximity", "intersect",
 	"moreLikeThis", "spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint", "vector.search",
-	"when",
+	"when", "any",
 }
 
 // boolFunction parses a boolean function if one begins at the current token. A function's name that
@@ -44,6 +44,8 @@ func (p *parser) boolFunction() (Condition, bool) {
 		parse = (*parser).moreLikeThis
 	case p.isWord("when") && !p.subscription && p.findDeclaration(p.tok.text) == nil:
 		parse = (*parser).when
+	case p.isWord("any") && p.allowsExpressions() && p.findDeclaration(p.tok.text) == nil:
+		parse = (*parser).anyItem
 	default:
 		return nil, false
 	}
@@ -115,6 +117,17 @@ func (p *parser) when(pos Pos) Condition {
 	return &When{pos, test, p.condition()}
 }
 
+func (p *parser) anyItem(pos Pos) Condition {
+	const example = "any(Lines as l where l.Quantity > 9)"
+	c := &AnyItem{Pos: pos, Array: p.path()}
+	c.Alias = p.requiredAlias(example)
+	if !p.acceptWord("where") {
+		p.failExpectedWithHint("'where'", "write "+example)
+	}
+	c.Where = p.condition()
+	return c
+}
+
 func (p *parser) search(pos Pos) *Search {
 	s := &Search{Pos: pos, Field: p.path()}
 	p.comma()
@@ -153,14 +166,14 @@ func matchParser(f MatchFunc) func(*parser, Pos) Condition {
 	}
 }
 
-// matchField parses a path or id().
+// matchField parses a path, id() or an expression.
 func (p *parser) matchField() Value {
 	pos := p.tok.pos
 	switch v := p.operand(fieldOperand).(type) {
-	case *Path:
+	case *Path, *Case:
 		return v
 	case *Call:
-		if v.Name == "id" {
+		if v.Name == "id" || IsComputed(v) {
 			return v
 		}
 	}

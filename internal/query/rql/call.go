@@ -3,18 +3,21 @@ package rql
 import (
 	"cmp"
 	"fmt"
-	"strings"
+	"slices"
 )
 
 // signature describes the argument list of a function that returns a value.
 type signature uint8
 
 const (
-	noArgs       signature = iota
-	optionalStar           // count(*) is the same as count()
+	noArgs    signature = iota
+	countArgs           // nothing, *, or an expression with or without distinct
 	optionalAlias
 	optionalValue
 	onePath
+	aggregateArg
+	percentileArgs
+	expressions // as many as valueFunction.argsMin and argsMax allow
 	oneValue
 	twoPaths
 	twoValues
@@ -28,83 +31,14 @@ const (
 	valueAndTask // value, optional ai.task(…)
 )
 
-// valueFunction is a function that returns a value. name is its canonical spelling.
-type valueFunction struct {
-	name string
-	args signature
-}
-
-// functionSet lists the value functions that are allowed in one part of a query.
-//
-// The other fields provide the hint in the error for an unknown function. otherNames lists
-// functions that are also allowed in that part but are parsed elsewhere; they are candidates for
-// spelling corrections. foreignHints says what to write in place of functions that users know from
-// SQL or from the clients, such as lower or average. defaultHint is used when no other hint
-// applies.
-type functionSet struct {
-	functions    []valueFunction
-	otherNames   []string
-	foreignHints hintTable
-	defaultHint  string
-}
-
 var (
-	// conditionFunctions are allowed as operands in conditions, orderFunctions in the order by
-	// clause, and selectFunctions in the select clause.
-	conditionFunctions = functionSet{
-		[]valueFunction{
-			{"id", optionalAlias},
-			{"key", noArgs},
-			{"count", optionalStar},
-			{"sum", onePath},
-			{"avg", onePath},
-			{"min", onePath},
-			{"max", onePath},
-			{"cmpxchg", oneValue},
-			{"now", optionalValue},
-			{"today", noArgs},
-		},
-		boolFunctions[:],
-		conditionFunctionHints,
-		"conditions compare stored field values; compute other values in an index",
-	}
-	orderFunctions = functionSet{functions: []valueFunction{
-		{"id", optionalAlias},
-		{"score", noArgs},
-		{"random", optionalValue},
-		{"custom", pathAndValue},
-		{"count", optionalStar},
-		{"sum", onePath},
-		{"avg", onePath},
-		{"min", onePath},
-		{"max", onePath},
-		{"key", noArgs},
-		{"spatial.distance", distanceArgs},
-	}, defaultHint: "order by uses stored field values; compute other values in an index"}
-	selectFunctions = functionSet{
-		[]valueFunction{
-			{"id", optionalAlias},
-			{"key", noArgs},
-			{"count", optionalStar},
-			{"sum", onePath},
-			{"avg", onePath},
-			{"min", onePath},
-			{"max", onePath},
-			{"counter", counterArgs},
-			{"cmpxchg", oneValue},
-			{"suggest", suggestArgs},
-		},
-		[]string{"facet", "timeseries"},
-		selectFunctionHints,
-		"declare your own functions before from: declare function name(doc) { … }",
-	}
 	// shapeFunctions build, from values, the shape that a spatial function compares with.
-	shapeFunctions = functionSet{functions: []valueFunction{
-		{"spatial.circle", circleArgs}, {"spatial.wkt", wktArgs}, {"spatial.point", twoValues},
-	}}
+	shapeFunctions = functionSet{
+		{name: "spatial.circle", args: circleArgs}, {name: "spatial.wkt", args: wktArgs}, {name: "spatial.point", args: twoValues},
+	}
 	// spatialFieldFunctions name the fields of a document that hold its location, and so take
 	// paths.
-	spatialFieldFunctions = functionSet{functions: []valueFunction{{"spatial.point", twoPaths}, {"spatial.wkt", onePath}}}
+	spatialFieldFunctions = functionSet{{name: "spatial.point", args: twoPaths}, {name: "spatial.wkt", args: onePath}}
 )
 
 // call parses a call of the function named by word. The current token is the opening parenthesis.
@@ -117,15 +51,18 @@ func (p *parser) call(word token, set *functionSet) Value {
 	}
 	defer p.leave()
 	f, declared := set.find(word.text), p.findDeclaration(word.text)
-	if f == nil && declared == nil {
+	if (f == nil || !f.isAllowed(p.place)) && declared == nil {
 		p.failUnknownFunction(word, set)
 		return c
 	}
 	p.openParen()
 	if declared != nil {
 		c.Name, c.Args = declared.Name, p.declaredArgs()
+		c.IsDeclared = true
 	} else {
+		c.IsDistinct = f.kind == aggregateFunction && p.acceptDistinct(f)
 		c.Name, c.Args = f.name, p.callArgs(f.args)
+		p.checkArgs(c, f)
 	}
 	p.closeParen()
 	if hasMembers := c.Name == "cmpxchg" || c.Name == "now" || c.Name == "today"; hasMembers && p.tok.kind == tokenDot {
@@ -134,34 +71,26 @@ func (p *parser) call(word token, set *functionSet) Value {
 	return c
 }
 
-func (s *functionSet) find(name string) *valueFunction {
-	for i := range s.functions {
-		if foldEqual(name, strings.ToLower(s.functions[i].name)) {
-			return &s.functions[i]
-		}
-	}
-	return nil
-}
-
-// hasNamespace reports whether the set consists of functions whose names begin with word and a dot.
-func (s *functionSet) hasNamespace(word string) bool {
-	namespace, _, ok := strings.Cut(s.functions[0].name, ".")
-	return ok && foldEqual(word, namespace)
-}
-
 func (p *parser) failUnknownFunction(word token, set *functionSet) {
 	if p.err != nil {
 		return
 	}
 	var names []string
-	for _, f := range set.functions {
-		names = append(names, f.name)
+	for _, f := range *set {
+		if f.isAllowed(p.place) {
+			names = append(names, f.name)
+		}
 	}
-	names = append(names, set.otherNames...)
+	var foreignHint, defaultHint string
+	if set == &valueFunctions {
+		names = append(append(names, boolFunctions[:]...), "facet", "timeseries")
+		foreignHint = functionHints.lookup(word.text)
+		defaultHint = "declare your own functions before from: declare function name(doc) { … }"
+	}
 	for _, d := range p.declarations {
 		names = append(names, d.Name)
 	}
-	hint := cmp.Or(misplacedFunctionHint(word.text), set.foreignHints.lookup(word.text), didYouMean(word.text, names...), set.defaultHint)
+	hint := cmp.Or(misplacedFunctionHint(word.text), foreignHint, didYouMean(word.text, names...), defaultHint)
 	p.fail(word.pos, fmt.Sprintf("unknown function '%s'", word.text), hint)
 }
 
@@ -178,7 +107,7 @@ func misplacedFunctionHint(name string) string {
 			return "inside a select this is JavaScript: select { … } or a declared function"
 		}
 	}
-	for _, f := range [...]string{"score", "random", "custom", "spatial.distance"} {
+	for _, f := range [...]string{"random", "custom", "spatial.distance"} {
 		if foldEqual(name, f) {
 			return "use this function in order by"
 		}
@@ -194,21 +123,48 @@ func misplacedFunctionHint(name string) string {
 // declaredArgs parses the arguments of a declared function: aliases, paths, literals, parameters
 // and other calls.
 func (p *parser) declaredArgs() []Value {
-	if p.tok.kind == tokenCloseParen {
-		return nil
+	defer p.setPlace(p.setPlace(p.place | inArgument))
+	return p.callArgs(expressions)
+}
+
+// acceptDistinct consumes the word distinct if an operand follows it. Otherwise it is a field.
+func (p *parser) acceptDistinct(f *valueFunction) bool {
+	if !p.isWord("distinct") || !p.allowsExpressions() {
+		return false
 	}
-	args := []Value{p.value(valueOperand, &selectFunctions)}
-	for p.accept(tokenComma) {
-		args = append(args, p.value(valueOperand, &selectFunctions))
+	starts := []tokenKind{tokenIdent, tokenString, tokenOpenParen, tokenNumber, tokenParam}
+	if t := p.peek(); !slices.Contains(starts, t.kind) && t.text != "-" {
+		return false
 	}
-	return args
+	if f.name != "count" {
+		p.fail(p.tok.pos, f.name+"() does not support distinct", "only count() does")
+	}
+	p.next()
+	return true
+}
+
+func (p *parser) checkArgs(c *Call, f *valueFunction) {
+	if f.args == expressions && p.tok.kind == tokenCloseParen && (len(c.Args) < f.argsMin || len(c.Args) > f.argsMax) {
+		p.fail(c.Pos, "wrong number of arguments for "+f.name+"()", "write "+f.name+"("+f.example+")")
+	}
+	if f.isNumeric && len(c.Args) > 0 {
+		p.checkNumeric(c.Args[0])
+	}
 }
 
 // callArgs parses the arguments that sig describes, up to the closing parenthesis.
 func (p *parser) callArgs(sig signature) []Value {
 	switch sig {
-	case optionalStar:
-		p.accept(tokenStar)
+	case countArgs:
+		if !p.accept(tokenStar) && p.tok.kind != tokenCloseParen && p.allowsExpressions() {
+			return []Value{p.fieldOrExpression()}
+		}
+	case aggregateArg:
+		return []Value{p.fieldOrExpression()}
+	case percentileArgs:
+		return p.requiredArg([]Value{p.fieldOrExpression()}, valueOperand)
+	case expressions:
+		return p.expressionList()
 	case optionalAlias:
 		if p.tok.kind == tokenIdent {
 			return []Value{p.path()}
@@ -271,7 +227,9 @@ func (p *parser) members() []Segment {
 		pos := p.tok.pos
 		s := p.segment()
 		p.checkSegment(pos, s)
-		p.subscript(&s)
+		if p.subscript(&s); s.Indexed {
+			p.fail(pos, "the result of a function has no positions", "")
+		}
 		segs = append(segs, s)
 	}
 	return segs

@@ -3,7 +3,7 @@
 // Start at Parse (parser.go). It parses the declarations, the from clause, and then the other
 // clauses in any order, each at most once (query.go). Most clauses have a file of the same name;
 // limit and offset are in paging.go. Conditions are in where.go and bool_function.go, operands in
-// value.go and call.go, and the language inside timeseries(…) in timeseries.go. The types of the
+// expression.go, value.go and call.go, and the language inside timeseries(…) in timeseries.go. The types of the
 // syntax tree are in the files tree*.go. Query.String (print.go) prints canonical RQL, which parses
 // to an equal tree except for positions. Query.AppendShape (print_shape.go) omits the values.
 //

@@ -45,6 +45,14 @@ func (p *parser) fromAlias() string {
 	if p.tok.kind != tokenIdent || clauseStartedBy(&p.tok) != noClause {
 		return ""
 	}
+	if hint := unsupportedJoins.lookup(p.tok.text); hint != "" && new(p.peek()).isWord("join") {
+		p.fail(p.tok.pos, "there is no "+p.tok.text+" join", hint)
+	}
+	if startsUnreservedClause(&p.tok) {
+		if t := p.peek(); t.kind != tokenEnd && t.kind != tokenSemicolon && clauseStartedBy(&t) == noClause {
+			return ""
+		}
+	}
 	return p.ident("an alias")
 }
 

@@ -1,6 +1,6 @@
 package rql
 
-// groupKeys parses the keys of group by. Each is a path or array(path).
+// groupKeys parses the keys of group by. Each is an expression or array(path).
 func (p *parser) groupKeys() []GroupKey {
 	keys := []GroupKey{p.groupKey()}
 	for p.accept(tokenComma) {
@@ -11,18 +11,20 @@ func (p *parser) groupKeys() []GroupKey {
 
 func (p *parser) groupKey() GroupKey {
 	k := GroupKey{Pos: p.tok.pos}
-	if p.tok.kind == tokenIdent && p.peekIs(tokenOpenParen) {
-		if !p.isWord("array") {
-			p.fail(p.tok.pos, "unknown function '"+p.tok.text+"'", "a key is a path or array(path); compute other keys in an index")
-			return k
-		}
+	if p.isWord("array") && p.peekIs(tokenOpenParen) {
 		p.next()
 		p.openParen()
 		k.Array, k.Path = true, p.path()
 		p.closeParen()
 		return k
 	}
-	k.Path = p.path()
+	v := p.fieldOrExpression()
+	if isConstant(v) {
+		p.fail(k.Pos, "expected a field to group by", "write a field, an expression or the name of a column")
+	}
+	if k.Path, _ = v.(*Path); k.Path == nil {
+		k.Computed = v
+	}
 	return k
 }
 

@@ -19,25 +19,27 @@ var (
 		{"is", "compare null like any other value: Name = null, Name != null"},
 		{"contains", "arrays are compared item by item: Tags = 'red'; search(Name, 'word') finds words in a string"},
 		{"not", "put not before the condition: not Name in ('a', 'b')"},
+		{"ilike", "write like, which ignores case"},
 		{"exists", "put the field in parentheses: exists(Name)"},
 	}
+	// unsupportedJoins applies to a word that precedes join.
+	unsupportedJoins = hintTable{{"right full cross outer natural anti semi", "the joins are join and left join"}}
 	// afterClauseHints applies to a word that follows the last clause.
 	afterClauseHints = hintTable{
-		{"having", "write having once, after group by: group by Company having count() > 5"},
-		{"join left inner", "RQL has no joins: use load o.Company as c, or include o.Company"},
+		{"having", "write having once, and join its conditions with and"},
+		unsupportedJoins[0],
+		{"union over", "RQL has no unions, subqueries or window functions"},
 		{"skip take", "write limit 20, 10 to skip 20 and take 10"},
 	}
-	// conditionFunctionHints applies to an unknown function in a condition. Its first entry reuses
-	// the hint for the keyword "contains".
-	conditionFunctionHints = hintTable{
-		{"contains any", afterFieldHints[2].hint},
-		{"length len size", "write Name.Length or Lines.Count"},
-		{"lower upper", "comparisons ignore case; for a case-sensitive match, use exact(Name = 'Ann')"},
-	}
-	// selectFunctionHints applies to an unknown function in the select clause.
-	selectFunctionHints = hintTable{
+	// functionHints applies to an unknown function.
+	functionHints = hintTable{
+		{"contains", afterFieldHints[2].hint},
+		{"len size char_length", "write length(Name)"},
 		{"average mean", "write avg(field)"},
-		{"median stddev", "the aggregates are count, sum, avg, min and max"},
+		{"stddev variance", "the aggregates are count, sum, avg, min, max, median and percentile"},
+		{"year month day extract", "write date_part('year', OrderedAt)"},
+		{"ifnull isnull nvl", "write coalesce(Discount, 0)"},
+		{"if iif", "write case when Total > 100 then 'large' else 'small' end"},
 	}
 )
 

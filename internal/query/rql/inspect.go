@@ -1,9 +1,13 @@
 package rql
 
-import "strings"
+import (
+	"iter"
+	"slices"
+)
 
 // Inspect calls fn with c and then with the conditions inside it, depth first. c may be nil. The
-// test of a When is not a condition on documents, and is skipped.
+// test of a When is not a condition on documents, and is skipped, as are the conditions inside
+// of an AnyItem or of an operand.
 func Inspect(c Condition, fn func(Condition)) {
 	if c == nil {
 		return
@@ -37,50 +41,116 @@ func Inspect(c Condition, fn func(Condition)) {
 	}
 }
 
-// InspectOperands calls fn with each operand of the conditions in c that IsField accepts. For a call
-// of a declared, spatial or vector function, it passes such arguments instead of the call.
-func InspectOperands(c Condition, isDeclared func(*Call) bool, fn func(Value)) {
-	Inspect(c, func(c Condition) {
-		var operands [2]Value
-		switch c := c.(type) {
-		case *Compare:
-			operands = [2]Value{c.Left, c.Right}
-		case *CallCondition:
-			operands[0] = c.Call
-		case *Spatial:
-			operands[0] = c.Field
-		case *VectorSearch:
-			operands[0] = c.Field
-		default:
-			operands[0] = Subject(c)
+// Walk calls fn with v and, if that returns true, with the operands inside v, depth first. It skips
+// the paths that start with the alias of an AnyItem. v may be nil.
+func Walk(v Value, fn func(Value) bool) { walk(v, nil, fn) }
+
+// WalkOperands calls Walk for each operand of the conditions in c, apart from options.
+func WalkOperands(c Condition, fn func(Value) bool) { walkOperands(c, nil, fn) }
+
+func walk(v Value, itemAliases []string, fn func(Value) bool) {
+	if p, ok := v.(*Path); v == nil || ok && slices.Contains(itemAliases, p.Segments[0].Name) || !fn(v) {
+		return
+	}
+	switch v := v.(type) {
+	case *Call:
+		for _, arg := range v.Args {
+			walk(arg, itemAliases, fn)
 		}
-		inspectFields(operands[:], isDeclared, fn)
+	case *Case:
+		for _, b := range v.Branches {
+			walkOperands(b.When, itemAliases, fn)
+			walk(b.Then, itemAliases, fn)
+		}
+		walk(v.Else, itemAliases, fn)
+	}
+}
+
+func walkOperands(c Condition, itemAliases []string, fn func(Value) bool) {
+	Inspect(c, func(c Condition) {
+		walk(Subject(c), itemAliases, fn)
+		for v := range Comparands(c) {
+			walk(v, itemAliases, fn)
+		}
+		switch c := c.(type) {
+		case *CallCondition:
+			if c.Call != nil {
+				walk(c.Call, itemAliases, fn)
+			}
+		case *Spatial:
+			walk(c.Field, itemAliases, fn)
+		case *VectorSearch:
+			walk(c.Field, itemAliases, fn)
+		case *AnyItem:
+			walk(c.Array, itemAliases, fn)
+			walkOperands(c.Where, append(slices.Clip(itemAliases), c.Alias), fn)
+		}
 	})
 }
 
-func inspectFields(values []Value, isDeclared func(*Call) bool, fn func(Value)) {
-	for _, v := range values {
-		if call, ok := v.(*Call); ok && (isDeclared(call) || strings.Contains(call.Name, ".")) {
-			inspectFields(call.Args, isDeclared, fn)
-		} else if IsField(v) {
-			fn(v)
+// Comparands yields the values that a Compare, a Between or an In compares its subject with.
+func Comparands(c Condition) iter.Seq[Value] {
+	return func(yield func(Value) bool) {
+		switch c := c.(type) {
+		case *Compare:
+			yield(c.Right)
+		case *Between:
+			_ = yield(c.Low) && yield(c.High)
+		case *In:
+			for _, v := range c.List {
+				if !yield(v) {
+					return
+				}
+			}
 		}
 	}
 }
 
-// IsField reports whether v is a path, id(), key() or an aggregate. Other operands of conditions have
-// the same value for all rows.
+// InspectFields calls fn with each operand in v that IsField accepts, and does not enter those.
+func InspectFields(v Value, fn func(Value)) {
+	Walk(v, func(v Value) bool { return visitField(v, fn) })
+}
+
+// InspectOperands calls InspectFields for each operand of the conditions in c.
+func InspectOperands(c Condition, fn func(Value)) {
+	WalkOperands(c, func(v Value) bool { return visitField(v, fn) })
+}
+
+func visitField(v Value, fn func(Value)) (enter bool) {
+	if IsField(v) {
+		fn(v)
+		return false
+	}
+	return true
+}
+
+// IsField reports whether v is a path, id(), key() or an aggregate.
 func IsField(v Value) bool {
 	switch v := v.(type) {
 	case *Path:
 		return true
 	case *Call:
-		switch v.Name {
-		case "id", "key", "count", "sum", "avg", "min", "max":
-			return true
-		}
+		return IsCall(v, "id") || IsCall(v, "key") || IsAggregate(v)
 	}
 	return false
+}
+
+// ContainsValue reports whether test returns true for v or for an operand inside it.
+func ContainsValue(v SelectExpr, test func(SelectExpr) bool) (found bool) {
+	value, _ := v.(Value)
+	Walk(value, func(v Value) bool {
+		found = found || test(v)
+		return !found
+	})
+	return found
+}
+
+// DependsOnRow reports whether v is a field, or is computed from anything that can differ between rows.
+func DependsOnRow(v Value) bool {
+	return IsField(v) || IsComputed(v) && ContainsValue(v, func(v SelectExpr) bool {
+		c, isCall := v.(*Call)
+		return IsField(v.(Value)) || isCall && (c.IsDeclared || c.Name == "score" || c.Name == "counter")
+	})
 }
 
 // Subject returns the operand that a comparison or a function of one field tests. It returns nil for
@@ -97,6 +167,8 @@ func Subject(c Condition) Value {
 		return c.Field
 	case *Search:
 		return c.Field
+	case *IsNull:
+		return c.Operand
 	case *Exists:
 		return c.Field
 	}

@@ -211,6 +211,11 @@ func (l *lexer) punctuation(t *token, c byte) {
 		t.kind = tokenSemicolon
 	case '*':
 		t.kind = tokenStar
+	case '+', '-', '/', '%':
+		t.kind = tokenOperator
+		if c == '-' && l.peekByte(1) == '-' { // a comment of SQL
+			n = 0
+		}
 	case '=', '!', '<', '>':
 		t.kind = tokenCompare
 		t.op, n = compareOperator(c, l.peekByte(1))
@@ -263,7 +268,7 @@ func unexpectedCharHint(c, next byte) string {
 	case '&':
 		return "write and"
 	case '|':
-		return "write or"
+		return "write or; to join strings, write concat(a, b)"
 	case '!':
 		return "write not"
 	case '#':
@@ -273,12 +278,12 @@ func unexpectedCharHint(c, next byte) string {
 	case '`':
 		return "put names in quotes: 'Any name'"
 	case '/':
-		return "put names with a slash in quotes: 'Orders/ByTotal'; compute values in JavaScript, or in an index"
+		return "put names with a slash in quotes: 'Orders/ByTotal'"
 	case '+', '-', '%':
 		if c == '-' && next == '-' {
 			return "comments start with //"
 		}
-		return "compute values in JavaScript, select { Name: o.First + ' ' + o.Last }, or in an index"
+		return "an expression is not allowed here"
 	}
 	return ""
 }

@@ -14,8 +14,8 @@ const SubscriptionBytesMax = 256 << 10
 // by && or || count as one condition.
 const ScriptConditionsMax = 64
 
-// DepthMax is the maximum nesting depth of parentheses and function calls. It bounds the recursion
-// of parsing, printing and planning.
+// DepthMax is the maximum nesting depth of parentheses, operators and function calls. It bounds the
+// recursion of parsing, printing and planning.
 const DepthMax = 128
 
 // excerptCharsMax is the maximum number of characters that Excerpt shows on each side of the
@@ -24,3 +24,9 @@ const excerptCharsMax = 60
 
 // tokenCharsMax is the maximum number of characters of a token that an error message quotes.
 const tokenCharsMax = 32
+
+// JoinsMax is the maximum number of join and unnest clauses together. Each multiplies the rows.
+const JoinsMax = 8
+
+// durationAmountMax keeps the amount of a duration far from overflowing in any unit.
+const durationAmountMax = 999_999_999_999

@@ -26,3 +26,51 @@ func (p *parser) loadItem() LoadItem {
 	}
 	return item
 }
+
+// joinItem parses "unnest path as alias" or "[left] join Collection as alias on condition".
+func (p *parser) joinItem(earlier []LoadItem) LoadItem {
+	item := LoadItem{Pos: p.tok.pos, Kind: Join}
+	joins := 0
+	for i := range earlier {
+		if earlier[i].Kind != Load {
+			joins++
+		}
+	}
+	if joins == JoinsMax {
+		p.stop(&LimitError{item.Pos, "the number of join and unnest clauses", JoinsMax})
+	}
+	switch {
+	case p.acceptWord("unnest"):
+		item.Kind, item.Path = Unnest, p.path()
+		item.Alias = p.requiredAlias("unnest Lines as l")
+		return item
+	case p.acceptWord("left"):
+		item.Kind = LeftJoin
+		p.acceptWord("outer")
+	default:
+		p.acceptWord("inner")
+	}
+	p.expectWord("join")
+	const example = "join Companies as c on id(c) = o.Company"
+	if p.isWord("@all_docs") || p.isWord("index") && p.peekIs(tokenString) {
+		p.fail(p.tok.pos, "only a collection can be joined", "write "+example)
+	}
+	item.Collection = p.name("the name of a collection")
+	item.Alias = p.requiredAlias(example)
+	if !p.acceptWord("on") {
+		p.failExpectedWithHint("'on'", "write "+example)
+	}
+	item.On = p.condition()
+	return item
+}
+
+// requiredAlias parses an alias, with or without "as".
+func (p *parser) requiredAlias(example string) string {
+	if p.acceptWord("as") {
+		return p.name("an alias")
+	}
+	if p.tok.kind != tokenIdent || p.isWord("on") || clauseStartedBy(&p.tok) != noClause || startsUnreservedClause(&p.tok) {
+		p.failExpectedWithHint("'as'", "write "+example)
+	}
+	return p.ident("an alias")
+}

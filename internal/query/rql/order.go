@@ -19,9 +19,9 @@ func (p *parser) orderItems() []OrderItem {
 
 func (p *parser) orderItem() OrderItem {
 	item := OrderItem{Pos: p.tok.pos}
-	item.By = p.value(fieldOperand, &orderFunctions)
+	item.By = p.valueOrCondition(fieldOperand)
 	switch item.By.(type) {
-	case nil, *Path, *Call:
+	case nil, *Path, *Call, *Case:
 	default:
 		p.fail(item.Pos, "expected a field to order by", "")
 	}

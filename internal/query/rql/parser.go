@@ -45,6 +45,21 @@ func ParsePath(text string) (*Path, error) {
 	return path, nil
 }
 
+// ParseCondition parses a text that consists of one condition. The errors are the same as for ParsePath.
+func ParseCondition(text string) (Condition, error) {
+	p, err := newParser(text, SubscriptionBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	p.place, p.parenthesizedOff = inCondition, -1
+	p.next()
+	c := p.condition()
+	if p.tok.kind != tokenEnd {
+		p.failExpected("the end of the condition")
+	}
+	return c, p.err
+}
+
 func newParser(text string, bytesMax int) (parser, error) {
 	if len(text) > bytesMax {
 		return parser{}, &LimitError{Pos{0, 1, 1}, "query text in bytes", bytesMax}
@@ -52,7 +67,7 @@ func newParser(text string, bytesMax int) (parser, error) {
 	if !utf8.ValidString(text) {
 		return parser{}, invalidUTF8(text)
 	}
-	return parser{lex: newLexer(text)}, nil
+	return parser{lex: newLexer(text), place: inSimple}, nil
 }
 
 func invalidUTF8(text string) error {
@@ -75,6 +90,10 @@ type parser struct {
 	// depth is the current nesting depth; see enter.
 	depth    int
 	inSeries bool // inside a time series query, where Values[n] is a valid path
+	// place is the part of the query that is being parsed. It determines the functions that may be called.
+	place places
+	// parenthesizedOff is the offset of the first token after the last parenthesis that parenthesized opened.
+	parenthesizedOff int
 	// declarations holds the functions that the query has declared so far.
 	declarations []Declaration
 	err          error
@@ -139,6 +158,9 @@ func (p *parser) failExpectedWithHint(what, hint string) {
 	if p.tok.kind == tokenNonRQL {
 		p.stop(p.lexErr)
 		return
+	}
+	if p.tok.kind == tokenOperator && hint == "" {
+		hint = unexpectedCharHint(p.tok.text[0], 0)
 	}
 	after := ""
 	if p.last.end > p.last.pos.Off {

@@ -18,6 +18,10 @@ func (p *printer) query(q *Query) {
 		p.declaration(&q.Declarations[i])
 	}
 	p.from(&q.From)
+	hasJoins := q.FirstJoin() != nil
+	if hasJoins {
+		p.load(q.Load)
+	}
 	p.groupBy(q.GroupBy)
 	if q.Where != nil {
 		p.text(" where ")
@@ -28,7 +32,9 @@ func (p *printer) query(q *Query) {
 		p.condition(q.Having)
 	}
 	p.orderBy(q.OrderBy)
-	p.load(q.Load)
+	if !hasJoins {
+		p.load(q.Load)
+	}
 	if q.Filter != nil {
 		p.text(" filter ")
 		p.condition(q.Filter)
@@ -62,7 +68,8 @@ func FormatValue(v Value) string {
 
 type printer struct {
 	b          []byte
-	hideValues bool // print a shape; see Query.AppendShape
+	hideValues bool               // print a shape; see Query.AppendShape
+	formatPath func(*Path) string // see FormatValueWith; usually nil
 }
 
 func (p *printer) text(s string)   { p.b = append(p.b, s...) }
@@ -139,9 +146,11 @@ func (p *printer) groupBy(keys []GroupKey) {
 			p.text("array(")
 			p.path(k.Path)
 			p.text(")")
-			continue
+		} else if k.Path == nil {
+			p.leadingValue(k.Computed)
+		} else {
+			p.path(k.Path)
 		}
-		p.path(k.Path)
 	}
 }
 
@@ -171,15 +180,26 @@ func (p *printer) orderBy(items []OrderItem) {
 
 func (p *printer) load(items []LoadItem) {
 	for i, item := range items {
-		p.clauseItem(i, " load ")
-		if item.ID != nil {
-			p.value(item.ID)
+		if i > 0 && item.Kind == Load && items[i-1].Kind == Load {
+			p.text(", ")
 		} else {
+			p.text(" " + item.Kind.String() + " ")
+		}
+		switch {
+		case item.ID != nil:
+			p.value(item.ID)
+		case item.On != nil:
+			p.name(item.Collection)
+		default:
 			p.ambiguousPath(item.Path)
 		}
 		p.alias(item.Alias)
 		if item.Array {
 			p.text("[]")
+		}
+		if item.On != nil {
+			p.text(" on ")
+			p.condition(item.On)
 		}
 	}
 }
@@ -221,6 +241,10 @@ func (p *printer) value(v Value) {
 		p.path(v)
 	case *Call:
 		p.call(v)
+	case *DurationLit:
+		p.text(strconv.FormatInt(v.Amount, 10) + v.Unit)
+	case *Case:
+		p.caseExpression(v)
 	}
 }
 
@@ -232,8 +256,16 @@ func (p *printer) values(list []Value) {
 }
 
 func (p *printer) call(c *Call) {
+	if c.precedence() != notOperator {
+		p.operator(c)
+		return
+	}
 	p.text(c.Name + "(")
-	p.values(c.Args)
+	if len(c.Args) > 0 && IsAggregate(c) {
+		p.aggregateArgs(c)
+	} else {
+		p.values(c.Args)
+	}
 	p.text(")")
 	for i := range c.Member {
 		p.text(".")
@@ -242,8 +274,12 @@ func (p *printer) call(c *Call) {
 }
 
 func (p *printer) path(path *Path) {
+	if p.formatPath != nil {
+		p.text(p.formatPath(path))
+		return
+	}
 	for i := range path.Segments {
-		if i > 0 {
+		if i > 0 && path.Segments[i].Name != "" {
 			p.text(".")
 		}
 		p.segment(&path.Segments[i])

@@ -17,13 +17,18 @@ func (p *printer) condition(c Condition) {
 	case *Compare:
 		p.compare(c)
 	case *Between:
-		p.value(c.Operand)
+		p.leadingValue(c.Operand)
 		p.text(" between ")
 		p.value(c.Low)
 		p.text(" and ")
 		p.value(c.High)
 	case *In:
 		p.in(c)
+	case *IsNull:
+		p.leadingValue(c.Operand)
+		p.text(" is null")
+	case *Match:
+		p.match(c)
 	case *CallCondition:
 		p.call(c.Call)
 	case *ScriptCondition:
@@ -33,8 +38,18 @@ func (p *printer) condition(c Condition) {
 	}
 }
 
+func (p *printer) match(c *Match) {
+	if c.Func != Like {
+		p.function(c)
+		return
+	}
+	p.leadingValue(c.Field)
+	p.text(" like ")
+	p.value(c.Text)
+}
+
 func (p *printer) in(c *In) {
-	p.value(c.Operand)
+	p.leadingValue(c.Operand)
 	if c.All {
 		p.text(" all")
 	}
@@ -99,6 +114,12 @@ func (p *printer) function(c Condition) {
 	case *Exists:
 		p.text("exists(")
 		p.path(c.Field)
+	case *AnyItem:
+		p.text("any(")
+		p.path(c.Array)
+		p.alias(c.Alias)
+		p.text(" where ")
+		p.condition(c.Where)
 	case *Exact:
 		p.text("exact(")
 		p.condition(c.Term)

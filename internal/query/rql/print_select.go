@@ -43,7 +43,7 @@ func (p *printer) selected(v SelectExpr) {
 		p.timeSeries(v)
 		p.text(")")
 	case Value:
-		p.value(v)
+		p.leadingValue(v)
 	}
 }
 

@@ -27,7 +27,7 @@ func (q *Query) AppendShape(dst []byte) []byte {
 // isConstant reports whether v is a literal or a parameter.
 func isConstant(v Value) bool {
 	switch v.(type) {
-	case nil, *Path, *Call:
+	case nil, *Path, *Call, *Case:
 		return false
 	}
 	return true
@@ -46,7 +46,7 @@ func (p *printer) compare(c *Compare) {
 			right = hidden
 		}
 	}
-	p.value(left)
+	p.leadingValue(left)
 	p.text(" " + c.Op.String() + " ")
 	p.value(right)
 }

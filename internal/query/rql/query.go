@@ -57,6 +57,12 @@ var clauseWords = [clauseCount]string{
 	"", "group", "where", "order", "load", "filter", "select", "include", "limit", "offset", "filter_limit", "update",
 }
 
+// clausePlaces lists the clauses that have expressions.
+var clausePlaces = [clauseCount]places{
+	clauseGroupBy: inCondition, clauseWhere: inCondition, clauseFilter: inCondition,
+	clauseOrderBy: inOrder, clauseSelect: inSelect,
+}
+
 // clauseStartedBy returns the clause that t begins, or noClause.
 func clauseStartedBy(t *token) clauseKind {
 	if t.kind != tokenIdent {
@@ -76,8 +82,7 @@ func (p *parser) clauses(q *Query) {
 	var seen [clauseCount]Pos
 	for p.err == nil {
 		c := clauseStartedBy(&p.tok)
-		if c == noClause && q.GroupBy != nil && q.Having == nil && p.acceptWord("having") {
-			q.Having = p.condition() // The word is not a keyword anywhere else, so that it can be an alias.
+		if c == noClause && p.unreservedClause(q) {
 			continue
 		}
 		if c == noClause {
@@ -90,6 +95,28 @@ func (p *parser) clauses(q *Query) {
 		seen[c] = p.tok.pos
 		p.clause(c, q)
 	}
+}
+
+// unreservedClause parses having, unnest or a join if one begins at the current token. Their words are
+// not keywords anywhere else, so that they can be names.
+func (p *parser) unreservedClause(q *Query) bool {
+	if !startsUnreservedClause(&p.tok) || p.isWord("having") && q.Having != nil {
+		return false
+	}
+	if p.subscription {
+		p.reject(p.tok.pos, "having, join or unnest", "it sends documents one by one; use load for related documents")
+	}
+	p.place = inCondition
+	if p.acceptWord("having") {
+		q.Having = p.condition()
+	} else {
+		q.Load = append(q.Load, p.joinItem(q.Load))
+	}
+	return true
+}
+
+func startsUnreservedClause(t *token) bool {
+	return t.isWord("having") || t.isWord("unnest") || t.isWord("join") || t.isWord("left") || t.isWord("inner")
 }
 
 // checkClause fails if clause c is a duplicate or conflicts with an earlier clause. seen holds the
@@ -115,6 +142,10 @@ func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 func (p *parser) clause(c clauseKind, q *Query) {
 	pos := p.tok.pos
 	p.allowScript = p.subscription && c == clauseWhere
+	p.place = cmp.Or(clausePlaces[c], inSimple)
+	if p.allowScript {
+		p.place = inSimple
+	}
 	p.next()
 	switch c {
 	case clauseGroupBy:
@@ -126,7 +157,7 @@ func (p *parser) clause(c clauseKind, q *Query) {
 		p.expectWord("by")
 		q.OrderBy = p.orderItems()
 	case clauseLoad:
-		q.Load = p.loadItems()
+		q.Load = append(q.Load, p.loadItems()...)
 	case clauseFilter:
 		q.Filter = p.condition()
 	case clauseSelect:

@@ -31,7 +31,7 @@ func (p *parser) selectItem() SelectItem {
 		item.Alias = p.name("an alias")
 	}
 	if path, ok := item.Value.(*Path); ok && isDoubleQuoted && item.Alias != "" {
-		item.IsDoubleQuoted = len(path.Segments) == 1 && !path.Segments[0].Array
+		item.IsDoubleQuoted = len(path.Segments) == 1 && path.Segments[0].subscript() == ""
 	}
 	return item
 }
@@ -42,12 +42,14 @@ func (p *parser) selected() SelectExpr {
 	if p.tok.kind == tokenIdent && p.peekIs(tokenOpenParen) {
 		switch {
 		case p.isWord("facet"):
+			defer p.setPlace(p.setPlace(inSimple))
 			return p.facet()
 		case p.isWord("timeseries"):
+			defer p.setPlace(p.setPlace(inSimple))
 			return p.selectTimeSeries()
 		}
 	}
-	v := p.value(fieldOperand, &selectFunctions)
+	v := p.valueOrCondition(fieldOperand)
 	if v == nil {
 		return nil
 	}

@@ -1,7 +1,5 @@
 package rql
 
-import "slices"
-
 // Subscription is the parsed query of a subscription. Only Declarations, From, Where, Load, Select
 // and Include are set in its Query, and Where may contain ScriptCondition nodes.
 type Subscription struct {
@@ -129,10 +127,13 @@ func (p *parser) checkSubscriptionSelect(s *Select) {
 		switch v := item.Value.(type) {
 		case *Facet:
 			p.reject(v.Pos, "facet()", aggregateHint)
-		case *Call:
-			if p.findDeclaration(v.Name) == nil && slices.Contains([]string{"suggest", "key", "count", "sum", "avg", "min", "max"}, v.Name) {
-				p.reject(v.Pos, v.Name+"()", aggregateHint)
-			}
+		case Value:
+			Walk(v, func(v Value) bool {
+				if c, ok := v.(*Call); ok && (IsAggregate(c) || IsCall(c, "suggest") || IsCall(c, "key")) {
+					p.reject(c.Pos, c.Name+"()", aggregateHint)
+				}
+				return IsComputed(v)
+			})
 		}
 	}
 }

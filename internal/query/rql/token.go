@@ -21,7 +21,8 @@ const (
 	tokenCloseBrace
 	tokenSemicolon
 	tokenStar
-	tokenNonRQL // not an RQL token; produced only where JavaScript is allowed
+	tokenOperator // an arithmetic operator other than *
+	tokenNonRQL   // not an RQL token; produced only where JavaScript is allowed
 )
 
 // token is a lexical token, which spans the offsets from token.pos.Off up to token.end.

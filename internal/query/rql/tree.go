@@ -9,7 +9,7 @@ type Query struct {
 	From         From
 	GroupBy      []GroupKey
 	Where        Condition
-	Having       Condition // only with GroupBy
+	Having       Condition
 	OrderBy      []OrderItem
 	Load         []LoadItem
 	Filter       Condition
@@ -53,8 +53,9 @@ type From struct {
 // GroupKey is one key of the group by clause. If Array is true, the whole array at Path is the key.
 type GroupKey struct {
 	Pos
-	Path  *Path
-	Array bool
+	Path     *Path
+	Array    bool
+	Computed Value // set instead of Path for any other expression
 }
 
 // OrderType is the sort type of an ordering, given by "as …".
@@ -81,8 +82,7 @@ const (
 	NullsLast
 )
 
-// OrderItem is one ordering. By is a *Path or a *Call of id, score, random, custom, count, sum, key
-// or spatial.distance.
+// OrderItem is one ordering. By is not a literal or a parameter.
 type OrderItem struct {
 	Pos
 	By    Value
@@ -94,12 +94,43 @@ type OrderItem struct {
 // LoadItem is one item of the load clause, which makes the document whose ID is stored at Path
 // available under Alias. It is written "path as alias", or "path as alias[]" if Array is true. For
 // "$id as alias", Path is nil and ID is the parameter that holds the document ID.
+//
+// The clauses unnest and join also define one alias each, and are items of the same list.
 type LoadItem struct {
 	Pos
+	Kind  LoadKind
 	Path  *Path
 	ID    *Param
 	Alias string
 	Array bool
+
+	// These fields are set for a join, which has no Path.
+	Collection string
+	On         Condition
+}
+
+// LoadKind is the clause that a LoadItem comes from.
+type LoadKind uint8
+
+// The clauses that define aliases.
+const (
+	Load LoadKind = iota
+	Unnest
+	Join
+	LeftJoin
+)
+
+// String returns the keywords of the clause.
+func (k LoadKind) String() string { return [...]string{"load", "unnest", "join", "left join"}[k] }
+
+// FirstJoin returns the first join or unnest clause, or nil if there is none.
+func (q *Query) FirstJoin() *LoadItem {
+	for i := range q.Load {
+		if q.Load[i].Kind != Load {
+			return &q.Load[i]
+		}
+	}
+	return nil
 }
 
 // Select is the select clause: exactly one of All, Object and Items is set.

@@ -85,14 +85,15 @@ const (
 	EndsWith
 	Lucene
 	Regex
+	Like // written as an operator
 )
 
-var matchNames = [...]string{"startsWith", "endsWith", "lucene", "regex"}
+var matchNames = [...]string{"startsWith", "endsWith", "lucene", "regex", "like"}
 
 // String returns the function's name in RQL.
 func (f MatchFunc) String() string { return matchNames[f] }
 
-// Match is startsWith(field, text), endsWith, lucene or regex. Field is a *Path or a *Call of id.
+// Match is startsWith(field, text), endsWith, lucene or regex, or "field like text".
 type Match struct {
 	Pos
 	Func  MatchFunc
@@ -129,6 +130,20 @@ type Search struct {
 type Exists struct {
 	Pos
 	Field *Path
+}
+
+// IsNull is "Operand is null", which also matches if Operand is missing.
+type IsNull struct {
+	Pos
+	Operand Value
+}
+
+// AnyItem is "any(Array as Alias where Where)". It matches if one item satisfies the whole condition.
+type AnyItem struct {
+	Pos
+	Array *Path
+	Alias string
+	Where Condition
 }
 
 // Exact is exact(condition), which makes all comparisons inside it case-sensitive.
@@ -240,3 +255,5 @@ func (*Intersect) condition()     {}
 func (*MoreLikeThis) condition()  {}
 func (*Spatial) condition()       {}
 func (*CallCondition) condition() {}
+func (*IsNull) condition()        {}
+func (*AnyItem) condition()       {}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Value is an operand: *StringLit, *NumberLit, *BoolLit, *NullLit, *Param, *Path or *Call.
+// Value is an operand: a literal, a *Param, a *Path, a *Call or a *Case.
 type Value interface {
 	SelectExpr
 	value()
@@ -50,19 +50,50 @@ type Segment struct {
 	Name    string
 	Quoted  bool // written in quotes; the name may then contain dots and []
 	Array   bool // followed by [], which selects every item of the array
-	Indexed bool // followed by [Index]; only for Values[n] in time series conditions
+	Indexed bool // followed by [Index]; a second position is a segment without a name
 	Index   int
 }
 
 // Call is a function call that returns a value. Name is the canonical spelling of a built-in
 // function, or the name of a declared function as it was declared. Member is the path after the
 // call, as in cmpxchg('k').name.
+//
+// An arithmetic operator is a call whose Name is its sign.
 type Call struct {
 	Pos
-	Name   string
-	Args   []Value
-	Member []Segment
+	Name       string
+	Args       []Value
+	Member     []Segment
+	IsDeclared bool // the query declares the function, which hides a built-in one
+	IsDistinct bool // as in count(distinct x)
 }
+
+// DurationLit is an amount of time, such as 7d. It occurs only on the right of + and -.
+type DurationLit struct {
+	Pos
+	Amount int64
+	Unit   string // an element of durationUnits
+}
+
+// Case is "case when … then … else … end". Else may be nil.
+type Case struct {
+	Pos
+	Branches []Branch
+	Else     Value
+	// IsCondition reports that the query has just a condition here, whose value is true or false.
+	IsCondition bool
+}
+
+// Branch is one "when … then …" of a Case.
+type Branch struct {
+	When Condition
+	Then Value
+}
+
+func (*DurationLit) value()    {}
+func (*DurationLit) selected() {}
+func (*Case) value()           {}
+func (*Case) selected()        {}
 
 func (*StringLit) value() {}
 func (*NumberLit) value() {}
@@ -102,7 +133,7 @@ func (p *Path) Text() string {
 	}
 	var b strings.Builder
 	for i, s := range p.Segments {
-		if i > 0 {
+		if i > 0 && s.Name != "" {
 			b.WriteByte('.')
 		}
 		b.WriteString(s.Name)

@@ -11,10 +11,12 @@ const (
 	valueOperand operandKind = true
 )
 
-// operand parses a path, a literal, a parameter, or a call of one of the functions that conditions
-// allow.
+// operand parses an expression or, where none is allowed, a path, a literal, a parameter or a call.
 func (p *parser) operand(kind operandKind) Value {
-	return p.value(kind, &conditionFunctions)
+	if !p.allowsExpressions() {
+		return p.value(kind, &valueFunctions)
+	}
+	return p.operators(p.unary(kind), additive)
 }
 
 // value parses an operand that may call the given functions and any declared function. Whatever the
@@ -106,15 +108,25 @@ func (p *parser) pathRest(pos Pos, first Segment) *Path {
 	}{path: Path{Pos: pos}}
 	p.subscript(&first)
 	node.firstSegment[0] = first
-	node.path.Segments = node.firstSegment[:]
+	node.path.Segments = p.appendPositions(node.firstSegment[:])
 	for p.accept(tokenDot) {
 		segmentPos := p.tok.pos
 		s := p.segment()
 		p.checkSegment(segmentPos, s)
 		p.subscript(&s)
-		node.path.Segments = append(node.path.Segments, s)
+		node.path.Segments = p.appendPositions(append(node.path.Segments, s))
 	}
 	return &node.path
+}
+
+// appendPositions parses the positions that follow another one, as in Matrix[0][1].
+func (p *parser) appendPositions(segments []Segment) []Segment {
+	for p.tok.kind == tokenOpenBracket && segments[len(segments)-1].Indexed && !p.inSeries && p.peekIs(tokenNumber) {
+		var s Segment
+		p.subscript(&s)
+		segments = append(segments, s)
+	}
+	return segments
 }
 
 func (p *parser) checkSegment(pos Pos, s Segment) {
@@ -133,15 +145,15 @@ func (p *parser) segment() Segment {
 	return s
 }
 
-// subscript parses an optional [] after a segment. In time series queries it also accepts [n].
+// subscript parses an optional [] or [n] after a segment.
 func (p *parser) subscript(s *Segment) {
 	if !p.accept(tokenOpenBracket) {
 		return
 	}
-	if p.inSeries && p.tok.kind == tokenNumber {
+	if !p.allowScript && p.tok.kind == tokenNumber {
 		n, err := strconv.Atoi(p.tok.text)
 		if err != nil || n < 0 {
-			p.fail(p.tok.pos, "positions in Values start at 0", "")
+			p.fail(p.tok.pos, "positions are integers that start at 0", "")
 		}
 		s.Indexed, s.Index = true, n
 		p.next()
@@ -155,7 +167,7 @@ func (p *parser) expectCloseBracket() {
 	if p.accept(tokenCloseBracket) {
 		return
 	}
-	hint := "write [] for all items of an array; a single item cannot be addressed"
+	hint := "write [] for all items of an array, or [0] for the first"
 	if p.inSeries {
 		hint = "write Values[0] for the first value"
 	}

@@ -15,18 +15,18 @@ type VectorSearch struct {
 func (*VectorSearch) condition() {}
 
 var (
-	vectorFieldFunctions = functionSet{functions: []valueFunction{
-		{"embedding.f32", onePath},
-		{"embedding.f32_i8", onePath},
-		{"embedding.f32_i1", onePath},
-		{"embedding.i8", onePath},
-		{"embedding.i1", onePath},
-		{"embedding.text", pathAndTask},
-		{"embedding.text_i8", pathAndTask},
-		{"embedding.text_i1", pathAndTask},
-	}}
-	vectorValueFunctions = functionSet{functions: []valueFunction{{"embedding.forDoc", oneValue}, {"embedding.text", valueAndTask}}}
-	taskFunctions        = functionSet{functions: []valueFunction{{"ai.task", oneValue}}}
+	vectorFieldFunctions = functionSet{
+		{name: "embedding.f32", args: onePath},
+		{name: "embedding.f32_i8", args: onePath},
+		{name: "embedding.f32_i1", args: onePath},
+		{name: "embedding.i8", args: onePath},
+		{name: "embedding.i1", args: onePath},
+		{name: "embedding.text", args: pathAndTask},
+		{name: "embedding.text_i8", args: pathAndTask},
+		{name: "embedding.text_i1", args: pathAndTask},
+	}
+	vectorValueFunctions = functionSet{{name: "embedding.forDoc", args: oneValue}, {name: "embedding.text", args: valueAndTask}}
+	taskFunctions        = functionSet{{name: "ai.task", args: oneValue}}
 )
 
 // vectorSearch parses the arguments of vector.search.

@@ -10,21 +10,24 @@ func (p *parser) condition() Condition {
 	}
 	defer p.leave()
 	pos := p.tok.pos
-	first := p.conjunction()
+	return p.disjunction(pos, p.conjunction(pos, p.negation()))
+}
+
+// disjunction parses the terms that "or" joins to first, which begins at pos.
+func (p *parser) disjunction(pos Pos, first Condition) Condition {
 	if !p.isWord("or") {
 		return first
 	}
 	or := &Or{Pos: pos, Terms: []Condition{first}}
 	for p.acceptWord("or") {
-		or.Terms = append(or.Terms, p.conjunction())
+		termPos := p.tok.pos
+		or.Terms = append(or.Terms, p.conjunction(termPos, p.negation()))
 	}
 	return or
 }
 
-// conjunction parses terms joined by "and".
-func (p *parser) conjunction() Condition {
-	pos := p.tok.pos
-	first := p.negation()
+// conjunction is like disjunction for "and".
+func (p *parser) conjunction(pos Pos, first Condition) Condition {
 	if !p.isWord("and") {
 		return first
 	}
@@ -62,31 +65,39 @@ func (p *parser) primary() Condition {
 	return p.rqlPrimary()
 }
 
-// rqlPrimary parses a parenthesized condition or a predicate.
+// rqlPrimary parses a parenthesized condition or a predicate. An expression that is all that its
+// parentheses contain needs no comparison, and is returned as a *bareValue.
 func (p *parser) rqlPrimary() Condition {
-	if p.accept(tokenOpenParen) {
-		c := p.condition()
-		p.closeParen()
-		return c
+	pos := p.tok.pos
+	mayBeValue := pos.Off == p.parenthesizedOff && p.allowsExpressions()
+	var left Value
+	if p.tok.kind == tokenOpenParen {
+		c := p.parenthesized()
+		if _, isValue := c.(*bareValue); !isValue && !p.continuesOperand() {
+			return c
+		}
+		left = p.operators(asValue(pos, c), additive)
+	} else {
+		p.checkStartOfCondition()
+		if c, ok := p.boolFunction(); ok {
+			return c
+		}
+		left = p.operand(fieldOperand)
 	}
-	return p.predicate()
+	if mayBeValue && p.tok.kind == tokenCloseParen {
+		return &bareValue{quotedAsString(left)}
+	}
+	return p.relation(pos, left)
 }
 
-// predicate parses a boolean function, or an operand and its comparison.
-func (p *parser) predicate() Condition {
+// checkStartOfCondition fails if the current token cannot begin a predicate.
+func (p *parser) checkStartOfCondition() {
 	switch {
 	case p.tok.kind == tokenEnd, p.isReserved(), (p.isWord("and") || p.isWord("or")) && !p.operatorFollows():
 		p.failExpected("a condition")
-		return nil
 	case p.isWord("not") && !p.operatorFollows():
 		p.failExpectedWithHint("a condition", "put the inner not in parentheses: not (not …)")
-		return nil
 	}
-	pos := p.tok.pos
-	if c, ok := p.boolFunction(); ok {
-		return c
-	}
-	return p.relation(pos, p.operand(fieldOperand))
 }
 
 // relation parses the operator and the operands that follow the left operand.
@@ -108,6 +119,21 @@ func (p *parser) relation(pos Pos, left Value) Condition {
 	case p.acceptWord("all"):
 		p.expectWord("in")
 		return &In{Pos: pos, Operand: left, All: true, List: p.list()}
+	case !p.allowsExpressions():
+	case p.acceptWord("like"):
+		return &Match{Pos: pos, Func: Like, Field: left, Text: p.operand(valueOperand)}
+	case p.acceptWord("is"):
+		var c Condition = &IsNull{pos, left}
+		if p.acceptWord("not") {
+			c = &Not{pos, c}
+		}
+		p.expectWord("null")
+		return c
+	case p.acceptWord("not"):
+		if !p.isWord("in") && !p.isWord("like") && !p.isWord("between") {
+			p.failExpected("'in', 'like' or 'between'")
+		}
+		return &Not{pos, p.relation(pos, left)}
 	}
 	return p.bareOperand(pos, left)
 }
@@ -128,7 +154,7 @@ func (p *parser) bareOperand(pos Pos, left Value) Condition {
 	case tokenOpenParen:
 		hint = "put the field inside the parentheses: startsWith(Name, 'a')"
 		if foldEqual(p.last.text, "count") || foldEqual(p.last.text, "any") {
-			hint = "write Lines.Count without parentheses; a condition on Lines[].Price matches if any item does"
+			hint = "write Lines.Count without parentheses; to test an item, write any(Lines as l where l.Price > 5)"
 		}
 	case tokenIdent:
 		hint = cmp.Or(afterFieldHints.lookup(p.tok.text), didYouMean(p.tok.text, "between", "in", "and", "or"))

@@ -116,10 +116,7 @@ func canExtendWhere(q *rql.Query) bool {
 			return false
 		}
 	}
-	isAggregate := func(item rql.SelectItem) bool {
-		call, ok := item.Value.(*rql.Call)
-		return ok && slices.Contains([]string{"count", "sum", "avg", "min", "max"}, call.Name)
-	}
+	isAggregate := func(item rql.SelectItem) bool { return rql.ContainsValue(item.Value, rql.IsAggregate) }
 	return len(q.GroupBy) == 0 && (q.Select == nil || !q.Select.Distinct && !slices.ContainsFunc(q.Select.Items, isAggregate))
 }
 
@@ -185,7 +182,7 @@ func isOwnField(q *rql.Query, v rql.Value) bool {
 func areConstants(values ...rql.Value) bool {
 	for _, v := range values {
 		switch v.(type) {
-		case *rql.Path, *rql.Call:
+		case *rql.Path, *rql.Call, *rql.Case:
 			return false
 		}
 	}

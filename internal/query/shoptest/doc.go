@@ -8,6 +8,8 @@
 // the code for conditions, orderings and paging (clauses.go). Query.Check compares a database's
 // results with the expected ones (want.go).
 //
+// DrawReport (reports.go) instead returns a query in both RQL and SQL, for a comparison with PostgreSQL.
+//
 // The same few lines generate both the text of a query and its results, from the same drawn parts.
 // The package has no parser, planner or index, and imports nothing else from this module, so it is
 // an independent oracle. Values and their comparison are specified in

@@ -24,7 +24,7 @@ func sharedTypes() []openapi.Type {
 			ConcurrencyViolations?: {Id: string, Type: 'Document' | 'CompareExchange', Expected: int, Actual: int}[],
 			Collection?: string, Violations?: {Path: string, Pointer: string, Keyword: string, Message: string}[], HasMoreViolations?: bool,
 			Hints?: Hint[], TotalDuplicates?: int, Duplicates?: {Values: any[], Ids: string[], HasMoreIds: bool}[]}`},
-		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool}`},
+		{Name: "UniqueConstraint", Definition: `{Name?: string, Collection: string, Fields: string[], CaseSensitive?: bool, Where?: string}`},
 		{
 			Name: "Alert", Description: "A raised alert or hint. `CausedBy` is the Id of the alert that explains it.",
 			Definition: `{Id: string, Name: string, Severity: 'hint' | 'warning' | 'critical', Node: string, Database: string,
@@ -86,6 +86,7 @@ func sharedTypes() []openapi.Type {
 		{Name: "Rows", Definition: `{Results: Document[], TotalResults: int, LongTotalResults: int, CappedMaxResults?: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
 			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
+			Steps?: {Name: string, Detail: string, Rows: int, DurationInMs: number}[],
 			ScannedResults?: int, Warnings?: string[], Hints?: Hint[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]}, TimeSeriesIncludes?: {[id]: {[name]: Range[]}},
 			CompareExchangeValueIncludes?: {[key]: {Key: string, Index: int, ChangeVector: string | null, Value: any}}}`},

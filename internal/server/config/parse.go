@@ -220,7 +220,11 @@ func (s *Setting) refusalReason(c *Config, raw rawSetting) string {
 }
 
 func (p *parser) warnNoEffect(key string, origin Origin) {
-	p.warnings = append(p.warnings, Warning{Key: key, Origin: origin, Text: "is accepted and has no effect in this version"})
+	text := "is accepted and has no effect in this version"
+	if strings.HasPrefix(strings.ToLower(key), "integrations.postgresql.") {
+		text += ": there is no PostgreSQL port; to connect BI tools, see docs/develop/bi-tools.md"
+	}
+	p.warnings = append(p.warnings, Warning{Key: key, Origin: origin, Text: text})
 }
 
 func (p *parser) addEntry(c *Config, e Entry) {

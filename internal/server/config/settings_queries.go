@@ -6,15 +6,26 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/query/text"
 )
 
 // FailOnHintsKey is the key of the setting that turns hints into errors.
 const FailOnHintsKey = "Query.FailOnHints"
 
+// The keys of the other settings of queries that apply without a reload.
+const (
+	QueryMemoryKey    = "Query.MemoryLimitInMb"
+	SearchAnalyzerKey = "Indexing.Auto.SearchAnalyzer"
+)
+
+const defaultSearchAnalyzer = "Standard"
+
 // Queries holds the settings of queries and their statistics.
 type Queries struct {
-	SlowAfter   time.Duration // a query that takes at least this long is logged; 0 logs all queries
-	FailOnHints []string      // the kinds of hints for which a query is refused
+	SlowAfter      time.Duration // a query that takes at least this long is logged; 0 logs all queries
+	FailOnHints    []string      // the kinds of hints for which a query is refused
+	MemoryBytesMax int64         // 0 means no limit
+	SearchAnalyzer string        // a language, or "" for the default
 }
 
 func querySettings() []Setting {
@@ -35,6 +46,17 @@ func querySettings() []Setting {
 			return "true, false, or kinds of hints separated by commas: " + strings.Join(schema.HintKinds(), ", ")
 		},
 		store: func(c *Config, v value) { c.Queries.FailOnHints, _ = parseHintKinds(v.text) },
+	}, {
+		Key: QueryMemoryKey, IfMisconfigured: Loud, Type: Int, Unit: Mebibytes, PerDatabase: true, Min: 1, Max: 1 << 24,
+		Doc: "Limits the groups and join tables of one [report](../develop/reports.md). If it is not set, a report can use " +
+			"as much memory as any request. Changing it for a database needs no reload.",
+		store: func(c *Config, v value) { c.Queries.MemoryBytesMax = v.scaled },
+	}, {
+		Key: SearchAnalyzerKey, IfMisconfigured: Silent, Type: Choice, PerDatabase: true,
+		Default: defaultSearchAnalyzer, Choices: append([]string{defaultSearchAnalyzer}, text.Languages()...),
+		Doc: "The language in which `search()` [finds word forms](../develop/search.md#find-word-forms) in queries that name " +
+			"no index. Changing it for a database needs no reload.",
+		store: func(c *Config, v value) { c.Queries.SearchAnalyzer = strings.TrimPrefix(v.text, defaultSearchAnalyzer) },
 	}}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/unique"
+	"github.com/rookerydb/rookery/internal/query"
 )
 
 // DuplicatesError reports that existing documents violate a constraint. Its message quotes no
@@ -46,12 +47,28 @@ func ParseDefinition(text []byte) (d state.UniqueDefinition, err error) {
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(&d) != nil {
 		return d, fault.Errorf(fault.Invalid, "a unique constraint has only these properties: Collection (a string), "+
-			"Fields (an array of strings), and optionally Name (a string) and CaseSensitive (a boolean)")
+			"Fields (an array of strings), and optionally Name and Where (strings) and CaseSensitive (a boolean)")
 	}
 	if d.Name == "" {
 		d.Name = d.Collection + "/" + strings.Join(d.Fields, "+")
 	}
-	return d, d.Check()
+	if err := d.Check(); err != nil {
+		return d, err
+	}
+	_, err = compileWhere(d)
+	return d, err
+}
+
+// compileWhere returns the condition of d, or nil if it has none.
+func compileWhere(d state.UniqueDefinition) (*query.DocumentCondition, error) {
+	if d.Where == "" {
+		return nil, nil
+	}
+	c, err := query.NewDocumentCondition(d.Where)
+	if err != nil {
+		return nil, fault.Errorf(fault.Invalid, "invalid Where of unique constraint %q: %s", d.Name, err.Error())
+	}
+	return c, nil
 }
 
 // Declare adds a constraint, and returns once it is active. If documents violate it, Declare removes
@@ -64,6 +81,9 @@ func (r *Replica) Declare(ctx context.Context, d state.UniqueDefinition) error {
 		return err
 	}
 	if err := record.CheckNewUniqueConstraint(d); err != nil {
+		return err
+	}
+	if _, err := compileWhere(d); err != nil {
 		return err
 	}
 	x := newIndex(d)

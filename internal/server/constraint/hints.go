@@ -20,6 +20,30 @@ func (r *Replica) Hints(ctx context.Context, d state.UniqueDefinition) (hints []
 		}
 		hints = schema.AppendHints(hints, found...)
 	}
+	found, err := r.whereHints(ctx, d)
+	return schema.AppendHints(hints, found...), err
+}
+
+// whereHints returns a hint for each field of the condition of d that no document has.
+func (r *Replica) whereHints(ctx context.Context, d state.UniqueDefinition) (hints []schema.Hint, _ error) {
+	c, err := compileWhere(d)
+	if c == nil {
+		return nil, err
+	}
+	presence, source := r.db.Indexes().FieldPresence(), schema.Source{Collection: d.Collection}
+	if isEmpty, err := presence.IsEmpty(source); isEmpty || err != nil {
+		return nil, err
+	}
+	for _, path := range c.Paths {
+		isAbsent, err := presence.IsAbsent(ctx, source, path.String())
+		if err != nil {
+			return nil, err
+		}
+		if isAbsent && path.AsSize() == nil {
+			hints = append(hints, schema.NewHint(schema.UnknownField, path.Label(), "",
+				fmt.Sprintf("No document in %s has the field %q yet, so the condition reads it as null.", d.Collection, path.Label())))
+		}
+	}
 	return hints, nil
 }
 

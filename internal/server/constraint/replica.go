@@ -84,7 +84,13 @@ func (r *Replica) record() *state.Database {
 	return r.replica.LatestRecord()
 }
 
-func newIndex(d state.UniqueDefinition) *unique.Index { return unique.NewIndex(unique.Definition(d)) }
+func newIndex(d state.UniqueDefinition) *unique.Index {
+	// Declare has checked the condition. If a restore brings an invalid one, all documents must be unique.
+	if c, _ := compileWhere(d); c != nil {
+		return unique.NewPartialIndex(unique.Definition(d), c.Holds)
+	}
+	return unique.NewIndex(unique.Definition(d))
+}
 
 func (r *Replica) enforcedConstraints() database.UniqueConstraints {
 	if d := r.record(); d.UniqueEtag != r.enforced.Etag {

@@ -49,6 +49,10 @@ func (e *Executor) Delete(ctx context.Context, source Source, req Request) (*Bul
 	if err != nil {
 		return nil, err
 	}
+	if err := query.CheckChangesDocuments(q.parsed); err != nil {
+		q.Release()
+		return nil, rql.WithExcerpt(err, req.Text)
+	}
 	q.changesDocuments = true
 	return &BulkOperation{
 		StaleTimeout: WaitMax, query: q, kind: shape.Delete,

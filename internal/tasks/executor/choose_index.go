@@ -57,6 +57,9 @@ func (q *Query) readIndex(ctx context.Context, opened *IndexSnapshot, past *stor
 			return
 		}
 		if opened.err == nil {
+			if idx != q.createdIndex {
+				idx.EndProbation()
+			}
 			opened.archived = idx.Archived()
 			opened.scans, opened.err = q.waitForBuild(ctx, idx)
 		}
@@ -100,12 +103,18 @@ func (q *Query) waitForBuild(ctx context.Context, idx *index.Index) (mustScan bo
 	if err != nil {
 		return false, err
 	}
+	isLarge := progress.Documents >= largeDocumentsMin
+	if isLarge && idx == q.createdIndex {
+		idx.StartProbation()
+	}
 	mayScan := !q.requiresIndex && !q.Page.ReturnIndexEntries
 	wait := Freshness{Wait: true, Timeout: WaitDefault}
 	switch {
 	case q.requiresIndex:
 	case !mayScan || !q.Plan.CanScan():
 		mayScan, wait.Timeout = false, max(WaitDefault, q.Freshness.timeout())
+	case isLarge && !q.Freshness.Wait && !progress.IsUsable, isLarge && idx == q.createdIndex && q.Plan.IsReport():
+		return true, nil // A scan is never stale, and many times faster than the build.
 	case q.Freshness.Wait:
 		wait.Timeout = q.Freshness.Timeout
 	case progress.IsStopped:
@@ -179,6 +188,7 @@ func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, 
 	if idx, missingDefinition = set.Find(need); idx == nil {
 		return nil, &index.RemovedError{Name: missingDefinition.Name}
 	}
+	q.createdIndex = idx
 	return idx, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -47,6 +48,7 @@ type Executor struct {
 	now         func() time.Time
 	embeddings  func(database string) embedding.Generator
 	failOnHints func(settings map[string]string) []string
+	workers     *query.Workers
 	queries     running.Registry
 	parsed      parseCache
 	separators  separatorCache
@@ -55,7 +57,10 @@ type Executor struct {
 
 // New returns an executor. It starts no goroutines.
 func New(o Options) *Executor {
-	return &Executor{node: o.Node, now: o.Now, embeddings: o.Embeddings, failOnHints: o.FailOnHints}
+	return &Executor{
+		node: o.Node, now: o.Now, embeddings: o.Embeddings, failOnHints: o.FailOnHints,
+		workers: query.NewWorkers(runtime.GOMAXPROCS(0) - 1),
+	}
 }
 
 // Running returns the registry of running queries, for listing and killing them.
@@ -112,5 +117,8 @@ func (e *Executor) sorterLookup(database string) func(name string) (text string,
 // its limits, the compare-exchange values and the current time. The result has no index yet.
 func (e *Executor) queryDatabase(db *database.DB, now time.Time) query.Database {
 	engine, limits := db.Scripts()
-	return query.Database{Store: db.Store(), Scripts: engine, ScriptLimits: limits, CompareExchange: e.Values(db), Now: now}
+	return query.Database{
+		Store: db.Store(), Scripts: engine, ScriptLimits: limits, CompareExchange: e.Values(db), Now: now,
+		Workers: e.workers, MemoryBytesMax: db.QueryOptions().MemoryBytesMax, Clock: e.now,
+	}
 }

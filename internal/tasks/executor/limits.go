@@ -12,6 +12,8 @@ const (
 	// end, up to WaitDefault.
 	buildWaitMax     = time.Second
 	scanDocumentsMin = 10_000
+	// From largeDocumentsMin documents, queries scan at once, and a new auto-index starts on probation.
+	largeDocumentsMin = 50_000
 	// A parseCache keeps up to parsedQueriesMax texts of up to parsedQueryBytesMax. Their trees typically
 	// take 1 KiB each, and at most about 50.
 	parsedQueriesMax    = 256

@@ -93,6 +93,7 @@ type Query struct {
 	// changesDocuments is set for the query of a BulkOperation. If that must not use stale results,
 	// requiresIndex is set too, and the query waits for a new auto-index instead of scanning.
 	changesDocuments, requiresIndex bool
+	createdIndex                    *index.Index // the auto-index that this query has created, or nil
 
 	executor   *Executor
 	parsed     *rql.Query
@@ -178,7 +179,7 @@ func (q *Query) planEnv(ctx context.Context) query.PlanEnv {
 	return query.PlanEnv{
 		Text: q.Text, Now: q.receivedAt, CompareExchange: e.Values(source.DB),
 		FindSorter: e.sorterLookup(source.DB.Name()), LoadDocument: loadDocument,
-		Database: source.DB.Name(), Embeddings: e.embeddings,
+		Database: source.DB.Name(), Embeddings: e.embeddings, SearchAnalyzer: source.DB.QueryOptions().SearchAnalyzer,
 		IsStored: func(path fieldpath.Path) (bool, error) { return q.isStored(ctx, path) },
 	}
 }
@@ -243,6 +244,10 @@ func (v View) Run() (*query.Result, error) {
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	q.result.Close()
 	q.result = nil
+	if db.Index == nil {
+		q.Source.DB.Indexes().BeginScan()
+		defer q.Source.DB.Indexes().EndScan()
+	}
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	q.result = result
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 // because a strict database can hold data that it would not accept, such as a large attachment from
 // before its switch.
 type fileGuarantees struct {
-	settings    map[string]string // as state.Guarantees returns them
+	settings    map[string]string // as carriedSettings returns them
 	constraints []state.UniqueDefinition
 	// hasOwnDocuments is set if the database had documents that are not from the file.
 	hasOwnDocuments bool
@@ -30,6 +30,20 @@ type fileGuarantees struct {
 
 var errOwnDocuments = fault.Errorf(fault.Invalid,
 	"an import does not change the guarantees of a database that already has documents: change them yourself if you need it")
+
+// languageSetting is handled like a guarantee, because the results of queries depend on it.
+const languageSetting = "Indexing.Auto.SearchAnalyzer"
+
+// carriedSettings returns the settings that belong in a dump, with canonical keys.
+func carriedSettings(settings map[string]string) map[string]string {
+	carried := state.Guarantees(settings)
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		if strings.EqualFold(key, languageSetting) && settings[key] != "" {
+			carried[languageSetting] = settings[key]
+		}
+	}
+	return carried
+}
 
 // promisesNothing reports whether value is the weakest consistency mode or write concern.
 func promisesNothing(value string) bool {
@@ -39,7 +53,7 @@ func promisesNothing(value string) bool {
 // appendGuarantees appends the guarantees of d as JSON properties, each preceded by a comma. Other
 // settings are not exported, because they describe a deployment and may be secret.
 func appendGuarantees(text []byte, d *state.Database) []byte {
-	settings := state.Guarantees(d.Settings)
+	settings := carriedSettings(d.Settings)
 	maps.DeleteFunc(settings, func(_, value string) bool { return promisesNothing(value) })
 	if len(settings) > 0 {
 		text = append(append(text, `,"`+settingsPart+`":`...), state.MustMarshal(settings)...)
@@ -87,7 +101,7 @@ func (imp *importer) importGuarantees(ctx context.Context, log *messageLog) erro
 	if err != nil {
 		return err
 	}
-	current := state.Guarantees(record.Settings)
+	current := carriedSettings(record.Settings)
 	if imp.db.RequiresMajority() { // It may be a setting of the server.
 		current[state.WriteConcernSetting] = state.MajorityWriteConcern
 	}
@@ -110,6 +124,9 @@ func (imp *importer) importGuarantees(ctx context.Context, log *messageLog) erro
 			continue
 		}
 		subject := fmt.Sprintf("unique constraint %.200q on %.200s (%.200s)", u.Name, u.Collection, strings.Join(u.Fields, ", "))
+		if u.Where != "" {
+			subject += fmt.Sprintf(" where %.200s", u.Where)
+		}
 		if err := log.addOutcome(subject, imp.importConstraint(ctx, u)); err != nil {
 			return err
 		}

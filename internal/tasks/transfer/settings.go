@@ -23,9 +23,11 @@ func (imp *importer) importSettings(ctx context.Context, value jsondoc.Value, lo
 	if err != nil {
 		return err
 	}
-	imp.guarantees.settings = state.Guarantees(settings)
+	imp.guarantees.settings = carriedSettings(settings)
 	// An empty value sets nothing.
-	maps.DeleteFunc(settings, func(key, value string) bool { return value == "" || state.IsGuaranteeSetting(key) })
+	maps.DeleteFunc(settings, func(key, value string) bool {
+		return value == "" || state.IsGuaranteeSetting(key) || strings.EqualFold(key, languageSetting)
+	})
 	if len(settings) == 0 {
 		return nil
 	}

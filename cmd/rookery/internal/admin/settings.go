@@ -149,7 +149,7 @@ func changeSetting(cmd *cobra.Command, target cli.Remote, args []string) error {
 	}
 	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
 		if strings.HasPrefix(setting.Key, "Consistency.") || setting.Key == config.FailOnHintsKey ||
-			setting.Key == config.IntegerDivisionKey {
+			setting.Key == config.IntegerDivisionKey || setting.Key == config.QueryMemoryKey || setting.Key == config.SearchAnalyzerKey {
 			return cli.PrintIfOK(cmd, nil, "Setting %s saved. It needs no reload.", setting.Key)
 		}
 		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", setting.Key)

@@ -19,6 +19,7 @@ type uniqueConstraint struct {
 	Name, Collection string
 	Fields           []string
 	CaseSensitive    bool
+	Where            string                     `json:",omitempty"`
 	State            string                     `json:",omitempty"`
 	TotalDuplicates  int64                      `json:",omitempty"`
 	Hints            []struct{ Message string } `json:",omitempty"`
@@ -55,6 +56,9 @@ func newUniqueAddCommand() *cobra.Command {
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			c.Collection = args[0]
 			c.Fields = args[1:]
+			if c.Where == "" && cmd.Flags().Changed("where") {
+				return errors.New("--where is empty: leave it out to cover all documents")
+			}
 			put := func(dryRun bool) error {
 				params := cli.Params("dryRun", strconv.FormatBool(dryRun))
 				return db.SendJSON(cmd.Context(), http.MethodPut, "/admin/unique-constraints", params, c, &added)
@@ -83,6 +87,7 @@ func newUniqueAddCommand() *cobra.Command {
 			return cli.PrintIfOK(cmd, err, "Unique constraint %q added.", added.Name)
 		})
 	cmd.Flags().StringVar(&c.Name, "name", "", "name of the constraint (default: COLLECTION/FIELD+FIELD)")
+	cmd.Flags().StringVar(&c.Where, "where", "", "a condition in RQL that selects the documents that must be unique")
 	cmd.Flags().BoolVar(&c.CaseSensitive, "case-sensitive", false, "treat strings that differ only in case as different")
 	cmd.Flags().BoolVar(&makeStrict, "make-strict", false, "first switch the database to strict consistency, which constraints need")
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "only look for duplicates")
@@ -116,11 +121,15 @@ func listUniqueConstraints(cmd *cobra.Command, db cli.Remote, _ []string) error 
 	}
 	results := cli.NoteIfEmpty(cmd, resp.Results, "No unique constraints. Add one with 'rookery unique add'.")
 	return cli.ShowResults(cmd, results, func(c *uniqueConstraint) any {
+		fields := strings.Join(c.Fields, ", ")
+		if c.Where != "" {
+			fields += " where " + c.Where
+		}
 		return struct {
 			Name, Collection, Fields string
 			CaseSensitive            bool
 			State                    string
 			Duplicates               int64
-		}{c.Name, c.Collection, strings.Join(c.Fields, ", "), c.CaseSensitive, c.State, c.TotalDuplicates}
+		}{c.Name, c.Collection, fields, c.CaseSensitive, c.State, c.TotalDuplicates}
 	}, cli.FullTable)
 }

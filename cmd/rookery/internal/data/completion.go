@@ -30,12 +30,14 @@ var (
 		"from index", "group by", "having", "in (", "include", "limit", "load", "not", "null", "nulls first", "nulls last",
 		"offset", "or", "order by", "select",
 		"true", "where",
+		"case when", "is null", "is not null", "join", "left join", "like", "unnest",
 	}
 	functions = []string{
 		"boost(", "count()", "exact(", "exists(", "facet(", "fuzzy(", "id()", "intersect(", "key()", "moreLikeThis(",
 		"now()", "now('-7d')", "regex(", "score()", "search(",
 		"spatial.circle(", "spatial.distance(", "spatial.within(", "startsWith(", "endsWith(", "suggest(", "sum(", "today()",
 		"when(",
+		"any(", "avg(", "coalesce(", "concat(", "date_diff(", "date_part(", "date_trunc(", "median(", "percentile(", "round(",
 	}
 )
 

@@ -60,6 +60,8 @@ var demoQueries = []string{
 	"from Employees limit 3",
 	"from Orders where ShipTo.Country = 'Spain' and Freight > 100 order by Freight as double desc select Freight, ShipTo.City as City limit 3",
 	"from Orders group by Company order by count() as long desc select key() as Company, count() as Orders limit 3",
+	"from Orders as o join Companies as c on id(c) = o.Company unnest o.Lines as l group by c.Name " +
+		"order by Revenue desc select c.Name, sum(l.Quantity * l.PricePerUnit) as Revenue limit 3",
 	"from Employees where search(Notes, 'crate order') select FirstName, Notes",
 	"from Orders as o where o.Lines.Discount > 0.1 select { company: o.Company, total: o.Lines.reduce((sum, l) " +
 		"=> sum + l.Quantity * l.PricePerUnit, 0) } limit 3",

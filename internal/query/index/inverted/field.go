@@ -75,7 +75,7 @@ func (f *Field) prepare() error {
 	if name := f.Options.Analyzer; name != "" {
 		var ok bool
 		if f.analyzer, ok = text.Find(name); !ok {
-			f.analyzer, ok = text.FindCollation(name)
+			f.analyzer, ok = text.FindLocalized(name)
 		}
 		if !ok {
 			return &QueryError{Field: f.Name, Reason: fmt.Sprintf("unknown analyzer %q", name)}

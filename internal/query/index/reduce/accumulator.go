@@ -3,13 +3,12 @@ package reduce
 import (
 	"bytes"
 	"cmp"
-	"math/big"
-	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/ticks"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // Operator is an aggregate function over the values of a field.
@@ -31,11 +30,11 @@ type Accumulator struct {
 	// compared case-insensitively.
 	StringKey func(s []byte) []byte
 
-	count    int64   // the values that were used
-	number   decimal // their sum, or the extreme value unless isString is set
-	isString bool    // the extreme value is a string other than a time span
-	text     []byte  // the extreme string or time span; empty for a number
-	sortKey  []byte  // the form in which text is compared if isString is set
+	count    int64           // the values that were used
+	number   numeric.Decimal // their sum, or the extreme value unless isString is set
+	isString bool            // the extreme value is a string other than a time span
+	text     []byte          // the extreme string or time span; empty for a number
+	sortKey  []byte          // the form in which text is compared if isString is set
 }
 
 // Add adds v, or all its items if it is an array. It does not retain v.
@@ -47,43 +46,65 @@ func (a *Accumulator) Add(v jsondoc.Value) {
 			a.Add(item)
 		}
 	case kind == jsondoc.Number && isExtreme:
-		a.offerNumber(parseDecimal(v.Raw()), nil)
+		a.offerNumber(numeric.Parse(v.Raw()), nil)
 	case kind == jsondoc.String && isExtreme:
 		a.offerString(v.Bytes(nil))
 	case !isExtreme:
-		if n, ok := summand(v); ok {
-			a.number = a.number.add(n)
+		if n, ok := Summand(v); ok {
+			a.number = a.number.Add(n)
 			a.count++
 		}
 	}
 }
 
-// summand returns the value of a number, or the ticks of a time span.
-func summand(v jsondoc.Value) (n decimal, ok bool) {
+// MergeExtreme takes over the minimum or maximum of another accumulator with the same operator, if that
+// is more extreme. The other one must not be used afterwards.
+func (a *Accumulator) MergeExtreme(other *Accumulator) {
+	var order int
+	switch {
+	case a.isString && other.isString:
+		order = bytes.Compare(other.sortKey, a.sortKey)
+	case a.isString:
+		order = -1
+	case other.isString:
+		order = 1
+	default:
+		order = other.number.Compare(a.number)
+	}
+	if other.count > 0 && a.isNewExtreme(cmp.Or(order, bytes.Compare(other.text, a.text))) {
+		*a = *other
+	}
+}
+
+// HeapBytes returns the size of what a refers to.
+func (a *Accumulator) HeapBytes() int { return cap(a.text) + cap(a.sortKey) + a.number.HeapBytes() }
+
+// Summand returns the value of a number, or the ticks of a time span.
+func Summand(v jsondoc.Value) (n numeric.Decimal, ok bool) {
 	switch v.Kind() {
 	case jsondoc.Number:
-		return parseDecimal(v.Raw()), true
+		return numeric.Parse(v.Raw()), true
 	case jsondoc.String:
 		var buf [64]byte
 		if length, ok := ticks.Parse(v.Bytes(buf[:0])); ok {
-			return parseDecimal(strconv.AppendInt(buf[:0], length, 10)), true
+			return numeric.New(length, 0), true
 		}
 	default:
 	}
 	return n, false
 }
 
-// addPartialSum adds the sum of count numbers.
-func (a *Accumulator) addPartialSum(sum jsondoc.Value, count int64) {
-	a.number = a.number.add(parseDecimal(sum.Raw()))
+// AddPartialSum adds the sum of count numbers.
+func (a *Accumulator) AddPartialSum(sum numeric.Decimal, count int64) {
+	a.number = a.number.Add(sum)
 	a.count += count
 }
 
 // offerNumber compares a number, or the ticks of the time span spanText. The text breaks ties.
-func (a *Accumulator) offerNumber(n decimal, spanText []byte) {
+func (a *Accumulator) offerNumber(n numeric.Decimal, spanText []byte) {
 	order := -1
 	if !a.isString {
-		order = cmp.Or(n.compare(a.number), bytes.Compare(spanText, a.text))
+		order = cmp.Or(n.Compare(a.number), bytes.Compare(spanText, a.text))
 	}
 	if a.isNewExtreme(order) {
 		a.number, a.isString = n, false
@@ -97,7 +118,7 @@ func (a *Accumulator) offerNumber(n decimal, spanText []byte) {
 func (a *Accumulator) offerString(s []byte) {
 	var buf [timestamp.TextBytes]byte
 	if length, ok := ticks.Parse(s); ok {
-		a.offerNumber(parseDecimal(strconv.AppendInt(buf[:0], length, 10)), s)
+		a.offerNumber(numeric.New(length, 0), s)
 		return
 	}
 	sortKey, isTime := timestamp.AppendCanonical(buf[:0], s)
@@ -107,7 +128,7 @@ func (a *Accumulator) offerString(s []byte) {
 	if a.StringKey != nil {
 		sortKey = a.StringKey(s)
 	} else {
-		sortKey = bytes.Map(scalar.FoldRune, sortKey)
+		sortKey = scalar.AppendFolded(make([]byte, 0, 64), sortKey)
 	}
 	order := 1
 	if a.isString {
@@ -115,7 +136,7 @@ func (a *Accumulator) offerString(s []byte) {
 	}
 	if a.isNewExtreme(order) {
 		a.text = append(a.text[:0], s...)
-		a.sortKey, a.isString = sortKey, true
+		a.sortKey, a.isString = append(a.sortKey[:0], sortKey...), true
 	}
 	a.count++
 }
@@ -135,30 +156,8 @@ func (a *Accumulator) AppendJSON(dst []byte) []byte {
 	case a.isString || len(a.text) > 0:
 		return jsondoc.AppendString(dst, string(a.text))
 	case a.Op == OpAvg:
-		var buf [numberBytes]byte
-		return parseDecimal(strconv.AppendFloat(buf[:0], a.number.divide(a.count), 'e', -1, 64)).appendText(dst)
+		average, _ := a.number.Div(numeric.New(a.count, 0)) // It lies between two of the values.
+		return average.Append(dst)
 	}
-	return a.number.appendText(dst)
-}
-
-// compare returns -1, 0 or 1 as d is less than, equal to or greater than other.
-func (d decimal) compare(other decimal) int {
-	difference := d.add(other.negate())
-	if difference.wide != nil {
-		return difference.wide.Sign()
-	}
-	return cmp.Compare(difference.digits, 0)
-}
-
-// divide returns the float64 nearest to d / n. n must be positive.
-func (d decimal) divide(n int64) float64 {
-	// A floating-point division rounds correctly if both operands are exact.
-	const exactMax = 1 << 53
-	if scale := int(-d.exponent); d.wide == nil && scale >= 0 && scale < len(powersOfTen) &&
-		magnitude(d.digits) <= exactMax && n <= exactMax/powersOfTen[scale] {
-		return float64(d.digits) / float64(n*powersOfTen[scale])
-	}
-	exact, _ := new(big.Rat).SetString(d.bigDigits().String() + "e" + strconv.Itoa(int(d.exponent)))
-	quotient, _ := exact.Quo(exact, big.NewRat(n, 1)).Float64()
-	return quotient
+	return a.number.Append(dst)
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // Aggregates is like Totals, but supports every Operator.
@@ -119,7 +120,7 @@ func (f *aggregatesFunction) accumulate(row jsondoc.Value) {
 			continue
 		}
 		count, _ := averages.At(next + 1).Int64()
-		a.addPartialSum(averages.At(next), count)
+		a.AddPartialSum(numeric.Parse(averages.At(next).Raw()), count)
 		next += 2
 	}
 }
@@ -128,7 +129,7 @@ func (f *aggregatesFunction) accumulate(row jsondoc.Value) {
 func (f *aggregatesFunction) appendResult(dst, key []byte, count int64) (result []byte, err error) {
 	text := append(f.text[:0], '{')
 	for _, k := range f.def.Keys {
-		if text, key, err = appendKeyText(appendFieldName(text, k.Name), key); err != nil {
+		if text, key, err = AppendKeyText(appendFieldName(text, k.Name), key); err != nil {
 			return dst, err
 		}
 	}
@@ -151,7 +152,7 @@ func (f *aggregatesFunction) appendAverages(text []byte) []byte {
 		if len(text) == start {
 			text = append(appendFieldName(text, averagesName), '[')
 		}
-		text = append(a.number.appendText(text), ',')
+		text = append(a.number.Append(text), ',')
 		text = append(strconv.AppendInt(text, a.count, 10), ',')
 	}
 	if len(text) > start {

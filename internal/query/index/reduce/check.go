@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
+
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // Check reads all data and yields every inconsistency. It verifies that each row of a document is
@@ -40,7 +42,7 @@ type contributions struct {
 	// number of documents that contribute to the group
 	documents int
 	digest    uint64 // order-independent hash of the document numbers
-	totals    []decimal
+	totals    []numeric.Decimal
 	// rows summed into totals; 0 if the group stores its rows (RowWriter)
 	totaledRows int64
 }
@@ -99,9 +101,9 @@ func (c *contributions) add(document uint64, data []byte) {
 	c.totaledRows += int64(d.uint())
 	for i := 0; d.hasMore(); i++ {
 		if i == len(c.totals) {
-			c.totals = append(c.totals, decimal{})
+			c.totals = append(c.totals, numeric.Decimal{})
 		}
-		c.totals[i] = c.totals[i].add(d.decimal())
+		c.totals[i] = c.totals[i].Add(d.decimal())
 	}
 }
 
@@ -139,7 +141,7 @@ func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	d := decoder{src: r.state}
 	equal := int64(d.uint()) == want.totaledRows
 	for _, total := range want.totals {
-		equal = equal && bytes.Equal(d.decimal().appendText(nil), total.appendText(nil))
+		equal = equal && bytes.Equal(d.decimal().Append(nil), total.Append(nil))
 	}
 	if !equal || d.truncated || d.hasMore() {
 		c.report(groupsTree, r.group, "its totals do not match its documents")

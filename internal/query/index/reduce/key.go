@@ -1,12 +1,14 @@
 package reduce
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/scalar"
 	"github.com/rookerydb/rookery/internal/base/sortkey"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // Markers for values that only group keys can have, in addition to the markers in package sortkey.
@@ -48,12 +50,16 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 		b, _ := v.Bool()
 		return sortkey.AppendBool(dst, b)
 	case jsondoc.Number:
-		var text [numberBytes]byte
-		n := parseDecimal(v.Raw())
-		return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.Number), n.appendText(text[:0]))
+		var text [numeric.TextBytes]byte
+		n := numeric.Parse(v.Raw())
+		return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.Number), n.Append(text[:0]))
 	case jsondoc.String:
+		dst = sortkey.AppendKind(dst, sortkey.String)
+		if raw := v.Raw(); bytes.IndexByte(raw, '\\') < 0 { // Without escapes, it has no control characters.
+			return sortkey.AppendString(append(dst, raw[1:len(raw)-1]...), "")
+		}
 		var buf [64]byte
-		return sortkey.AppendString(sortkey.AppendKind(dst, sortkey.String), v.Bytes(buf[:0]))
+		return sortkey.AppendString(dst, v.Bytes(buf[:0]))
 	case jsondoc.Array:
 		dst = appendArrayHeader(dst, v.Len())
 		for item := range v.Items() {
@@ -72,8 +78,8 @@ func appendArrayHeader(dst []byte, n int) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, arrayMark), uint32(n))
 }
 
-// appendKeyText appends the first component of key as JSON, and returns the rest of the key.
-func appendKeyText(dst, key []byte) (text, rest []byte, err error) {
+// AppendKeyText appends the first component of key as JSON, and returns the rest of the key.
+func AppendKeyText(dst, key []byte) (text, rest []byte, err error) {
 	if len(key) > 0 && key[0] == arrayMark {
 		return appendArrayText(dst, key[1:])
 	}
@@ -109,7 +115,7 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		if dst, rest, err = appendKeyText(dst, rest); err != nil {
+		if dst, rest, err = AppendKeyText(dst, rest); err != nil {
 			return dst, nil, err
 		}
 	}

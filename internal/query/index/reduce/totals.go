@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // Totals defines a reduce that counts and sums by key. Each result is an object with one field for
@@ -36,8 +37,8 @@ type Sum struct{ Name, Path string }
 // totalsAggregator is the aggregator for groups that store only totals.
 type totalsAggregator struct {
 	def    Totals
-	counts []int64   // pending change of the row count, by index in Writer.groups
-	sums   []decimal // pending changes of the sums: len(def.Sums) for each group, in the same order
+	counts []int64           // pending change of the row count, by index in Writer.groups
+	sums   []numeric.Decimal // pending changes of the sums: len(def.Sums) for each group, in the same order
 	parser jsondoc.Parser
 	text   []byte
 	result []byte
@@ -55,7 +56,7 @@ func (t *totalsAggregator) reset() {
 func (t *totalsAggregator) replace(group int, _ uint64, old, data []byte) error {
 	for group >= len(t.counts) {
 		t.counts = append(t.counts, 0)
-		t.sums = append(t.sums, make([]decimal, len(t.def.Sums))...)
+		t.sums = append(t.sums, make([]numeric.Decimal, len(t.def.Sums))...)
 	}
 	for i, contribution := range [...][]byte{old, data} {
 		if len(contribution) == 0 {
@@ -81,9 +82,9 @@ func (t *totalsAggregator) add(group int, d *decoder, subtract bool) {
 	for i := range sums {
 		amount := d.decimal()
 		if subtract {
-			amount = amount.negate()
+			amount = amount.Neg()
 		}
-		sums[i] = sums[i].add(amount)
+		sums[i] = sums[i].Add(amount)
 	}
 }
 
@@ -109,7 +110,7 @@ func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ Grou
 	return true, nil, err
 }
 
-func appendTotals(dst []byte, count int64, sums []decimal) []byte {
+func appendTotals(dst []byte, count int64, sums []numeric.Decimal) []byte {
 	dst = appendUint(dst, uint64(count))
 	for _, sum := range sums {
 		dst = appendEncodedDecimal(dst, sum)
@@ -118,12 +119,12 @@ func appendTotals(dst []byte, count int64, sums []decimal) []byte {
 }
 
 // render builds the result of a group. The result is valid until the next call.
-func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (jsondoc.Doc, error) {
+func (t *totalsAggregator) render(key []byte, count int64, sums []numeric.Decimal) (jsondoc.Doc, error) {
 	text := append(t.text[:0], '{')
 	for _, k := range t.def.Keys {
 		text = appendFieldName(text, k.Name)
 		var err error
-		if text, key, err = appendKeyText(text, key); err != nil {
+		if text, key, err = AppendKeyText(text, key); err != nil {
 			return nil, err
 		}
 	}
@@ -133,7 +134,7 @@ func (t *totalsAggregator) render(key []byte, count int64, sums []decimal) (json
 	}
 	for i, s := range t.def.Sums {
 		text = appendFieldName(text, s.Name)
-		text = sums[i].appendText(text)
+		text = sums[i].Append(text)
 	}
 	t.text = append(text, '}')
 	result, err := t.parser.Append(t.result[:0], t.text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // TotalsWriter maintains Totals over documents.
@@ -61,10 +62,10 @@ func (w *TotalsWriter) emitRow(key []byte) error {
 	return nil
 }
 
-func (w *TotalsWriter) sumField(i int) (total decimal) {
+func (w *TotalsWriter) sumField(i int) (total numeric.Decimal) {
 	w.expander.walk(w.expander.fieldSources[i], func(v jsondoc.Value) {
-		if n, ok := summand(v); ok {
-			total = total.add(n)
+		if n, ok := Summand(v); ok {
+			total = total.Add(n)
 		}
 	})
 	return total
@@ -84,7 +85,7 @@ func (w *TotalsWriter) combineRows(firstRow int) {
 		a, b := decoder{src: last.data}, decoder{src: r.data}
 		data := appendUint(w.data.reserve(16*(len(w.totals.def.Sums)+1)), a.uint()+b.uint())
 		for range w.totals.def.Sums {
-			data = appendEncodedDecimal(data, a.decimal().add(b.decimal()))
+			data = appendEncodedDecimal(data, a.decimal().Add(b.decimal()))
 		}
 		last.data = w.data.commit(data)
 	}

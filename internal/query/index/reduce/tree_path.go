@@ -6,6 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
+	"github.com/rookerydb/rookery/internal/query/numeric"
 )
 
 // TreePath shows how the result of a group derives from its rows, for debugging. Its data points
@@ -165,7 +166,7 @@ func keyText(key []byte) (text []byte, err error) {
 		if len(text) > 1 {
 			text = append(text, ',')
 		}
-		if text, key, err = appendKeyText(text, key); err != nil {
+		if text, key, err = AppendKeyText(text, key); err != nil {
 			return nil, err
 		}
 	}
@@ -289,7 +290,7 @@ func (in *Inspector) resolveDocumentIDs() error {
 // key. The JSON has the same fields as a result of t.
 func (t *Totals) contributionJSON(key, data []byte) ([]byte, error) {
 	d := decoder{src: data}
-	count, sums := int64(d.uint()), make([]decimal, len(t.Sums))
+	count, sums := int64(d.uint()), make([]numeric.Decimal, len(t.Sums))
 	for i := range sums {
 		sums[i] = d.decimal()
 	}

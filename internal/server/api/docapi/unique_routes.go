@@ -12,7 +12,7 @@ func (h *handler) uniqueRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/unique-constraints", Permission: access.ReadDatabase,
 			Handler: h.getUniqueConstraints,
 			Summary: "Lists the unique constraints.",
-			Responses: []string{"200 {Results: {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, " +
+			Responses: []string{"200 {Results: {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, Where?: string, " +
 				"State: 'Building' | 'Validating' | 'Active', TotalDuplicates: int}[]}"},
 		},
 		{
@@ -21,7 +21,7 @@ func (h *handler) uniqueRoutes() []web.Route {
 			Summary:   "Adds a unique constraint to a strict database, unless documents violate it.",
 			Query:     []openapi.Param{{"dryRun", "bool", "only look for duplicates"}},
 			Bodies:    []string{"UniqueConstraint"},
-			Responses: []string{"200 {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, Hints?: Hint[]}"},
+			Responses: []string{"200 {Name: string, Collection: string, Fields: string[], CaseSensitive: bool, Where?: string, Hints?: Hint[]}"},
 		},
 		{
 			Method: "DELETE", Path: "/databases/{db}/admin/unique-constraints", Permission: access.AdminDatabase,

@@ -100,3 +100,33 @@ func TestUnique_RefusesWhatWouldBeIgnoredOrBypassIt(t *testing.T) {
 	n.Want(201, "PUT", "/admin/databases?name=db1", record.Body, "ETag", etag)
 	n.Want(409, "PUT", "/databases/db1/docs?id=y", emailDoc("a"))
 }
+
+func TestUnique_AppliesOnlyWhereItsConditionHolds(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(204, "PUT", "/databases/db1/admin/configuration/settings", `{"Consistency.Mode":"Strict"}`)
+	put := func(status int, id, fields string) {
+		t.Helper()
+		n.Want(status, "PUT", "/databases/db1/docs?collection=Users&id="+id, `{"Email":"a"`+fields+"}")
+	}
+	declare := func(status int, where string) {
+		t.Helper()
+		n.Want(status, "PUT", constraintsPath, fmt.Sprintf(`{"Collection":"Users","Fields":["Email"],"Where":%q}`, where))
+	}
+	put(201, "1", `,"Deleted":true`)
+	put(201, "2", "")
+	for _, where := range []string{
+		"search(A, 'b')", "Deleted", "A = $a", "At > now() - 1d", "@metadata.@last-modified > '2020'", "State = active", " ",
+	} {
+		declare(400, where)
+	}
+	declare(409, "Email like '_'")
+	declare(200, "Deleted != true")
+	declare(400, "Deleted = false")
+	put(409, "3", `,"Deleted":false`)
+	put(409, "1", "")
+	put(201, "2", `,"Deleted":true`)
+	put(201, "1", "")
+	put(409, "3", "")
+	n.CheckStorage()
+}

@@ -160,6 +160,8 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	case "":
 	case "explain":
 		return writeExplanation(r, q)
+	case "steps":
+		q.Page.RecordsSteps = true
 	case "entries":
 		if !q.Plan.HasIndexEntries() {
 			return &web.InvalidError{
@@ -202,6 +204,7 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 			times.ended = h.now()
 			writeTimings(r, &times)
 		}
+		writeSteps(r, result.Steps())
 		r.Str(`}`)
 		return nil
 	})
@@ -366,4 +369,24 @@ func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
 		}
 	}
 	return nil
+}
+
+// writeSteps appends the property Steps, with the rows and the time of each clause.
+func writeSteps(r *web.Request, steps []query.Step) {
+	if steps == nil {
+		return
+	}
+	r.Str(`,"Steps":[`)
+	for i, s := range steps {
+		if i > 0 {
+			r.Str(",")
+		}
+		r.Str(`{"Name":`)
+		r.Quote(s.Name)
+		r.Str(`,"Detail":`)
+		r.Quote(s.Detail)
+		r.IntField(`,"Rows":`, s.Rows)
+		r.Str(`,"DurationInMs":` + strconv.FormatFloat(s.Duration.Seconds()*1000, 'f', 3, 64) + "}")
+	}
+	r.Str("]")
 }

@@ -109,8 +109,9 @@ func (h *handler) queryRoutes() []web.Route {
 		"200 application/x-ndjson", "200 text/csv",
 	}
 	debug := openapi.Param{
-		"debug", "'explain' | 'entries'",
-		"explain: show which index would be used, and why; entries: return index entries instead of documents",
+		"debug", "'explain' | 'entries' | 'steps'",
+		"explain: show which index would be used, and why; entries: return index entries instead of documents; " +
+			"steps: run the query, and return the rows and the time of each step",
 	}
 	byQueryParams := []openapi.Param{
 		{"allowStale", "bool", "accept stale results"},

@@ -43,7 +43,7 @@ func (h *handler) getExport(r *web.Request) error {
 var readableRecordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters",
 	state.SchemaValidationProperty, state.DataArchivalProperty,
-	"Settings", // A dump has only the consistency settings and the unique constraints.
+	"Settings", // A dump has only the consistency settings, the language and the unique constraints.
 }
 
 // export streams the database as a file in the response.

@@ -1,0 +1,128 @@
+package query_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/shoptest"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+func newReportDatabase(t rapid.TB, r *rand.Rand) *testDatabase {
+	d := newDatabase(t)
+	oddValues := []any{true, "3", "2024-03-31", "01:00:00", []any{2, "ann", nil}, map[string]any{"Units": 1}, 1e308}
+	d.update(t, func(tx *storage.WriteTx) error {
+		for _, doc := range shoptest.DrawReportDocuments(r, oddValues...) {
+			data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + doc.Collection + `"},` + doc.Body[1:]))
+			if err == nil {
+				_, err = d.store.Put(tx, docstore.Put{ID: doc.ID, Data: data})
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return d
+}
+
+// scanRows returns the rows of a query, followed by its total and the number of filtered rows.
+func (d *testDatabase) scanRows(ctx context.Context, p *query.Plan, workers *query.Workers) (rows []string, err error) {
+	db := d.queryDatabase()
+	db.Workers = workers
+	err = d.env.View(func(tx *storage.ReadTx) error {
+		r, err := p.Run(ctx, tx, db, query.Page{Size: 1000})
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		for row, err := range r.Rows() {
+			if err != nil {
+				return err
+			}
+			text, err := r.AppendRow(nil, &row)
+			if rows = append(rows, string(text)); err != nil {
+				return err
+			}
+		}
+		rows = append(rows, fmt.Sprint(r.Total, r.Scanned))
+		return nil
+	})
+	return rows, err
+}
+
+func TestSameAnswer_OneWorkerAndFour(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
+		d := newReportDatabase(t, r)
+		defer d.close(t)
+		run := func(text string, workers *query.Workers) []string {
+			p, err := planQuery(t, text, "")
+			if err != nil {
+				t.Fatalf("%s: %v", text, err)
+			}
+			rows, err := d.scanRows(t.Context(), p, workers)
+			if err != nil || len(rows) == 0 {
+				t.Fatalf("%s: got %d lines and %v", text, len(rows), err)
+			}
+			return rows
+		}
+		for range 10 {
+			text := shoptest.DrawReport(r).RQL
+			want := run(text, nil)
+			parsed, _ := rql.Parse(text) // The printed query must mean the same.
+			if diff := cmp.Diff(want, run(parsed.String(), query.NewEagerWorkers(3))); diff != "" {
+				t.Fatalf("%s (-one +four):\n%s", text, diff)
+			}
+		}
+	})
+}
+
+// countdownContext is canceled after a number of calls of Err.
+type countdownContext struct {
+	context.Context //nolint:containedctx // It is a context.
+	left            atomic.Int32
+}
+
+func (c *countdownContext) Err() error {
+	if c.left.Add(-1) < 0 {
+		return context.Canceled
+	}
+	return nil
+}
+
+// Each query would take years for its first document.
+func TestRun_StopsInsideJoinsAndArrays(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t)
+	defer d.close(t)
+	d.put(t, modelDoc{id: "a", collection: "A", refs: make([]string, 2000)})
+	for _, text := range []string{
+		"from A unnest refs as a unnest refs as b unnest refs as c unnest refs as d unnest refs as e select count()",
+		"from A where " + strings.Repeat("any(refs as r where ", 5) + "r.n < 0)))))",
+		"from A as a join A as b on " + strings.Repeat("a.refs[].to = b.refs[].to and ", 5) + "true select id()",
+	} {
+		p, err := planQuery(t, text, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		ctx := &countdownContext{Context: t.Context()}
+		ctx.left.Store(20)
+		if _, err := d.scanRows(ctx, p, nil); !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: got %v, want the error of the context", text, err)
+		}
+	}
+}
