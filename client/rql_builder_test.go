@@ -112,6 +112,15 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 	checkWhere(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))",
 		country.Equal("india"),
 		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
+	checkWhere(1, "Price * 2 - 1 = 11", price.Mul(2).Sub(1).Equal(11), price.Less(price.Add(1)), name.Like("%"))
+	checkWhere(2, "Tags = 't1'", rql.Any("Tags", "t", rql.Field("t").Upper().Equal("T1")))
+	checkQuery(2, `from Teas as a left join Teas as b on id(b) = id(a) unnest b.Tags as t where t = 'tea' group by Kind
+		having count() > 0 order by Kind select case when a.Price > 3 then 'dear' else 'cheap' end as Kind,
+		count(distinct b.Origin.Country) as N, sum(b.Price) as S, percentile(date_part('year', Picked), 25) as P`,
+		all.LeftJoin("Teas", "b", rql.IDOf("b").Equal(rql.ID())).Unnest("b.Tags", "t").Where(rql.Field("t").Equal("tea")).
+			GroupBy("Kind").Having(rql.Count().Greater(0)).OrderBy(rql.Field("Kind")).
+			Select(rql.If(price.Greater(3), "dear", "cheap").As("Kind"), rql.Field("b.Origin.Country").CountDistinct().As("N"),
+				rql.Sum("b.Price").As("S"), rql.Field("Picked").DatePart("year", "UTC").Percentile(25).As("P")))
 	checkWhere(4, "Price != 2", price.NotEqual(2))
 	checkWhere(1, "Price > 2 and Price < 6", price.Greater(2), price.Less(6))
 	checkWhere(3, "Price >= 2 and Price <= 6", price.GreaterOrEqual(2), price.LessOrEqual(6))

@@ -11,6 +11,8 @@ import (
 // [Builder.Limit] and [Builder.Offset] replace the previous value.
 type Builder struct {
 	source        fragment
+	joins         []fragment
+	having        []Condition
 	groupBy       []Expression
 	where         []Condition
 	orderBy       []Order
@@ -33,6 +35,7 @@ func FromAll() Builder { return Builder{source: literal("@all_docs")} }
 
 // GroupBy groups the documents that have equal values in the given fields, producing one result for
 // each group. The other clauses can then refer to those fields, and to [Key], [Count] and [Sum].
+// To group by a computed value, select it under a name, and pass that name.
 func (b Builder) GroupBy(paths ...string) Builder {
 	b.groupBy = slices.Clip(b.groupBy)
 	for _, path := range paths {
@@ -92,10 +95,14 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	w := &writer{parameters: map[string]any{}}
 	w.write(join(literal("from "), b.source))
 	aliasOffset := w.text.Len()
+	w.write(join(b.joins...))
 	writeList(w, " group by ", b.groupBy, func(e Expression) fragment { return e.fragment })
 	if len(b.where) > 0 {
 		w.text.WriteString(" where ")
 		And(b.where...).write(w, "")
+	}
+	if len(b.having) > 0 {
+		w.write(join(literal(" having "), And(b.having...).writeStandalone))
 	}
 	writeList(w, " order by ", b.orderBy, Order.order)
 	selection := " select "

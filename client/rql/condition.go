@@ -7,7 +7,7 @@ import (
 
 // A Condition is a predicate for [Builder.Where]. The methods of [Expression] create conditions,
 // and [And], [Or] and [Not] combine them. The values in a condition are encoded as JSON when the
-// query runs.
+// query runs. A comparison also accepts an [Expression] as its value.
 type Condition struct {
 	predicate fragment
 	operator  string // "and" or "or" to combine the operands; empty if predicate is set
@@ -70,7 +70,7 @@ func (c Condition) write(w *writer, outer string) {
 }
 
 func (e Expression) compare(operator string, value any) Condition {
-	return Condition{predicate: join(e.fragment, literal(operator), parameter(value))}
+	return Condition{predicate: join(e.fragment, literal(operator), operand(value))}
 }
 
 // Equal returns the condition e = value. Strings are compared case-insensitively, except inside
@@ -94,7 +94,7 @@ func (e Expression) GreaterOrEqual(value any) Condition { return e.compare(" >= 
 
 // Between returns a condition that holds if e is between low and high, inclusive.
 func (e Expression) Between(low, high any) Condition {
-	return Condition{predicate: join(e.fragment, literal(" between "), parameter(low), literal(" and "), parameter(high))}
+	return Condition{predicate: join(e.fragment, literal(" between "), operand(low), literal(" and "), operand(high))}
 }
 
 // In returns a condition that holds if e equals any of the values. With no values, it never holds.
@@ -115,7 +115,7 @@ func (e Expression) membership(operator string, values []any) Condition {
 			if v := reflect.ValueOf(value); v.Kind() == reflect.Slice && v.IsNil() {
 				value = []any{} // a nil slice would be encoded as null, and match null
 			}
-			return parameter(value)
+			return operand(value)
 		})
 		w.text.WriteString(")")
 	}}

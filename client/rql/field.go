@@ -11,8 +11,8 @@ type Expression struct{ fragment fragment }
 
 // Field returns the field at the given path, such as "Name", "ShipTo.City" or "Lines[].Product".
 // The names are spelled as in the JSON document, and are case-sensitive. For a name that contains a
-// dot, use [Property].
-func Field(path string) Expression { return Expression{join(rejectIDField(path), quotedName(path))} }
+// dot, use [Property]. The path may start with the alias of a join, [Builder.Unnest] or [Any].
+func Field(path string) Expression { return Expression{join(rejectIDField(path), fieldPath(path))} }
 
 // Property is like [Field] but takes the path as a list of names, each of which is used literally:
 //
@@ -63,16 +63,16 @@ func Key() Expression { return Expression{literal("key()")} }
 func Count() Expression { return Expression{literal("count()")} }
 
 // Sum returns an expression for the sum of the field at path over a group.
-func Sum(path string) Expression { return Expression{functionCall("sum", quotedName(path))} }
+func Sum(path string) Expression { return Expression{functionCall("sum", fieldPath(path))} }
 
 // Avg returns an expression for the average of the numbers at path over a group.
-func Avg(path string) Expression { return Expression{functionCall("avg", quotedName(path))} }
+func Avg(path string) Expression { return Expression{functionCall("avg", fieldPath(path))} }
 
 // Min returns an expression for the lowest value at path in a group.
-func Min(path string) Expression { return Expression{functionCall("min", quotedName(path))} }
+func Min(path string) Expression { return Expression{functionCall("min", fieldPath(path))} }
 
 // Max returns an expression for the highest value at path in a group.
-func Max(path string) Expression { return Expression{functionCall("max", quotedName(path))} }
+func Max(path string) Expression { return Expression{functionCall("max", fieldPath(path))} }
 
 // functionCall returns a fragment that writes function, followed by its arguments in parentheses.
 func functionCall(function string, arguments ...fragment) fragment {

@@ -15,7 +15,10 @@ type writer struct {
 	// needsAlias is set when a Property is written. Build then declares the alias in the from
 	// clause.
 	needsAlias bool
-	err        error
+	aliases    []string // of the joins, the unnest clauses and the enclosing calls of Any
+	// inExpression is set inside a computation, where a lone quoted name would be a string.
+	inExpression bool
+	err          error
 }
 
 // A fragment writes a part of a query. Writing is deferred until Build, because parameters are
