@@ -42,6 +42,40 @@ suite("the grammar of RQL", () => {
 });
 
 suite("queries", () => {
+  test("with reports are completed, drawn and explained", async (t) => {
+    const studio = await Studio.open(t, { sample: true });
+    const source = "from Orders as o join Shippers as s on id(s) = o.ShipVia unnest o.Lines as l";
+    const report = `${source}\nwhere o.OrderedAt.Year = 1997 group by Month, s.Name
+select date_trunc('month', o.OrderedAt) as Month, s.Name, sum(l.Quantity * l.PricePerUnit) as Revenue`;
+    const page = await studio.page("#/db/Northwind/query?tab=chart&q=" + encodeURIComponent(report));
+    const lines = page.getByRole("img", { name: "Line chart of Revenue for each Month" });
+    await lines.waitFor();
+    assert.equal(await lines.locator("polyline").count(), 3);
+    await assertAccessible(page);
+    await saveScreenshot(page, "report");
+    await page.getByLabel("Type").selectOption("Bar");
+    assert.equal(
+      await page
+        .getByRole("img", { name: /^Bar chart/ })
+        .locator("rect")
+        .count(),
+      36,
+    );
+
+    await page.getByRole("button", { name: "Explain" }).click();
+    await page.getByRole("row", { name: /^join Shippers as s 451 / }).waitFor();
+
+    for (const [typed, offered] of [
+      ["l.Quan", "l.Quantity"],
+      ["s.Pho", "s.Phone"],
+      ["date_t", "date_trunc"],
+    ]) {
+      await setEditorText(page, "Query", `${source} select `);
+      await page.keyboard.type(typed);
+      await page.getByRole("option", { name: offered }).first().waitFor();
+    }
+  });
+
   test("are run, corrected, explained, saved and linked to", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page(

@@ -16,10 +16,24 @@ const SAMPLE_SIZE = 20;
 const keywordCompletion = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
 const functionCompletion = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
 
-const clauses = ["where", "order by", "group by", "having", "select", "include", "load", "filter", "limit", "update"].map((word) =>
-  keywordCompletion(word),
-);
+const clauses = [
+  "where",
+  "order by",
+  "group by",
+  "having",
+  "select",
+  "include",
+  "load",
+  "join",
+  "left join",
+  "unnest",
+  "filter",
+  "limit",
+  "update",
+].map((word) => keywordCompletion(word));
+const EXPRESSION_KEYWORDS = ["is null", "is not null", "like", "on", "case when", "then", "else", "end"];
 const operators = [
+  ...EXPRESSION_KEYWORDS,
   "and",
   "or",
   "not",
@@ -34,10 +48,26 @@ const operators = [
   "as alphaNumeric",
   "distinct",
 ].map((word) => keywordCompletion(word));
-const aggregates = [functionCompletion("count", ""), ...["sum", "avg", "min", "max"].map((name) => functionCompletion(name, "field"))];
+const aggregates = [
+  functionCompletion("count", ""),
+  ...["sum", "avg", "min", "max", "median"].map((name) => functionCompletion(name, "field")),
+  functionCompletion("percentile", "field, 95"),
+];
+
+const scalars = [
+  ...["abs", "floor", "ceil", "lower", "upper", "length"].map((name) => functionCompletion(name, "value")),
+  functionCompletion("round", "value, digits"),
+  functionCompletion("coalesce", "value, fallback"),
+  functionCompletion("concat", "values"),
+  functionCompletion("date_trunc", "'month', time, 'zone'"),
+  functionCompletion("date_part", "'year', time, 'zone'"),
+  functionCompletion("date_diff", "'day', from, to"),
+];
 // functions holds the functions to offer in each clause, by the keyword of the clause.
 const functions: Record<string, Completion[]> = {
   where: [
+    ...scalars,
+    functionCompletion("any", "array as item where condition"),
     functionCompletion("search", "field, 'words'"),
     functionCompletion("startsWith", "field, 'text'"),
     functionCompletion("endsWith", "field, 'text'"),
@@ -63,6 +93,7 @@ const functions: Record<string, Completion[]> = {
   ],
   select: [
     ...aggregates,
+    ...scalars,
     functionCompletion("key", ""),
     functionCompletion("id", ""),
     functionCompletion("facet", "field, sum(field)"),
@@ -84,8 +115,11 @@ const functions: Record<string, Completion[]> = {
     functionCompletion("random", ""),
     functionCompletion("spatial.distance", "place, point"),
     ...aggregates,
+    ...scalars,
   ],
-  having: aggregates,
+  having: [...aggregates, ...scalars],
+  "group by": scalars,
+  join: [functionCompletion("id", "alias"), ...scalars],
 };
 functions.filter = functions.where!;
 // A vector search needs an index, so the filter clause does not offer it.
@@ -141,18 +175,37 @@ function loadFields(source: string, isIndex: boolean): Promise<string[]> {
   return fieldCache.get(key)!;
 }
 
+// ALIAS_DEFINITION matches a join, an unnest clause or the start of any(). Group 1 is the collection of a
+// join, group 2 the path of an array, and group 3 the alias.
+const ALIAS_DEFINITION = /\b(?:join\s+['"]?([^'"\s]+)['"]?|(?:unnest\s|any\s*\()\s*([\w.[\]]+))\s+(?:as\s+)?(\w+)/gi;
+
+// loadAliasFields returns the fields of the aliases that a query defines, each with its alias. `prefix`
+// is the alias of the source with a dot, or empty.
+async function loadAliasFields(query: string, prefix: string, sourceFields: string[]): Promise<string[]> {
+  const found: string[] = [];
+  for (const [, collection, array, alias] of query.matchAll(ALIAS_DEFINITION)) {
+    const items = `${array?.replace(/\[\]$/, "")}[].`;
+    const known = [...sourceFields, ...sourceFields.map((path) => prefix + path), ...found];
+    const fields = collection
+      ? await loadFields(collection, false)
+      : known.filter((path) => path.startsWith(items)).map((path) => path.slice(items.length));
+    found.push(...fields.map((path) => `${alias}.${path}`));
+  }
+  return [...new Set(found)];
+}
+
 // LAST_CLAUSE matches the keyword of the last clause in a text.
 const LAST_CLAUSE =
-  /\b(from|where|order\s+by|group\s+by|having|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|having|select|include|load|filter|limit|update)\b)/is;
+  /\b(from|where|order\s+by|group\s+by|having|select|include|load|join|unnest|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|having|select|include|load|join|unnest|filter|limit|update)\b)/is;
 
 // STRING_LITERAL matches a string literal, terminated or not. Group 1 or 2 holds the closing single
 // or double quote; neither has any text if the literal is unterminated.
 const STRING_LITERAL = /'(?:\\.|[^'\\])*('|$)|"(?:\\.|[^"\\])*("|$)/gs;
 
 // completeSources returns the collection or index names if the text before the cursor ends with
-// "from" or "from index". Otherwise it returns null.
+// "from", "from index" or "join". Otherwise it returns null.
 async function completeSources(before: string): Promise<Completion[] | null> {
-  const [match, index] = /\bfrom\s+(index\s+)?$/i.exec(before) ?? [];
+  const [match, index] = /\b(?:from|join)\s+(index\s+)?$/i.exec(before) ?? [];
   if (match === undefined) return null;
   if (!index) return Object.entries(currentDatabase.collections).map(([label, n]) => ({ label, detail: String(n), type: "class" }));
   const { Results } = await get<{ Results: string[] }>(databasePath(currentDatabase.name, "indexes"), {
@@ -180,7 +233,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
 
   const word = context.matchBefore(/[\w@.[\]]*/)!;
   const before = text.slice(0, word.from).replace(STRING_LITERAL, "''");
-  const followsKeyword = /\b(from|index|where|and|or|not|order|group|by|having|select|include)\s+$/i.test(before);
+  const followsKeyword = /\b(from|join|on|unnest|index|where|and|or|not|order|group|by|having|select|include)\s+$/i.test(before);
   if (!context.explicit && word.from === word.to && !followsKeyword) return null;
 
   const result = (options: Completion[]): CompletionResult => ({ from: word.from, options, validFor: /^[\w@.[\]]*$/ });
@@ -189,7 +242,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   if (sources) {
     const isIndex = /index\s+$/i.test(before);
     const names = sources.map((c) => ({ ...c, apply: (isIndex ? quoteRql(c.label) : quoteName(c.label)) + " " }));
-    return result(isIndex ? names : [...names, keywordCompletion("index"), keywordCompletion("@all_docs")]);
+    return result(isIndex || /join\s+$/i.test(before) ? names : [...names, keywordCompletion("index"), keywordCompletion("@all_docs")]);
   }
 
   // The groups are: 1, the keyword "index"; 2 to 4, the name of the source in single quotes, in
@@ -204,9 +257,12 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   // The list shows its sections in ascending rank, regardless of how well their options match.
   // Keywords come last where a field is expected, and otherwise first, as after a value or a
   // complete field name.
-  const wantsField = /(\b(where|and|or|not|by|having|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
+  const wantsField = /(\b(where|and|or|not|by|having|select|distinct|include|load|filter|on|unnest|when|then|else)\s|[-+*/%,(])\s*$/i.test(
+    before,
+  );
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
+  for (const label of await loadAliasFields(context.state.doc.toString(), alias, fields)) names.push({ label, type: "property" });
   const literals = currentClause === "from" ? [] : [keywordCompletion("null"), keywordCompletion("true"), keywordCompletion("false")];
   return result([
     ...section("Fields", 1, currentClause === "from" ? [] : names),
@@ -219,6 +275,7 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
 // which the documents changed, without an index.
 const UNSUPPORTED_SUBSCRIPTION_KEYWORDS = new Set([
   ...["order by", "group by", "having", "filter", "limit", "update", "index", "from index"],
+  ...["join", "left join", "unnest", ...EXPRESSION_KEYWORDS],
   ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],
 ]);
 const SUBSCRIPTION_FUNCTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);

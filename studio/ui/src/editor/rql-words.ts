@@ -5,7 +5,8 @@ import { Keyword, Literal } from "./rql.grammar.terms";
 const keywords = new Set(
   (
     "all alphanumeric and as asc between by custom declare desc distinct double edges exact false filter filter_limit from function group having in include index " +
-    "intersect interpolation last limit load long match not offset or order scale select string timeseries update where with"
+    "intersect interpolation last limit load long match not offset or order scale select string timeseries update where with " +
+    "case else end inner is join left like on then unnest"
   ).split(" "),
 );
 const literals = new Set(["true", "false", "null"]);

@@ -23,10 +23,12 @@
   import { applyHint, refusedHints, type Hint } from "./hints";
   import Hints from "./Hints.svelte";
   import { findLocations } from "./locations";
+  import { numericColumns } from "./report-chart";
   import ResultTable from "./ResultTable.svelte";
   import { isIndex, QueryRun, shortIndexName } from "./run.svelte";
   import Samples from "./Samples.svelte";
   import { findGraphs } from "./series";
+  import Steps from "./Steps.svelte";
   import Timings from "./Timings.svelte";
 
   // Without a query in the URL, the editor starts with the most recent query.
@@ -103,6 +105,9 @@
   const facets = $derived(response?.Results[0]?.Values !== undefined && /\bfacet\s*\(/i.test(run!.text) ? response.Results : null);
   const locations = $derived(response && !facets ? findLocations(response.Results) : []);
   const graphs = $derived(response && !facets ? findGraphs(response.Results) : []);
+  const CHART_RESULTS_MAX = 2000;
+  // Only the results of a grouping or of a map-reduce index have no ID.
+  const hasChart = $derived(!!response && response.rows.length > 1 && !response.rows[0]!.id && numericColumns(response.Results).length > 0);
   const included = $derived(Object.entries(response?.Includes ?? {}));
 
   const tabs = $derived(
@@ -111,6 +116,7 @@
       : response
         ? [
             facets ? { key: "facets", title: "Facets" } : { key: "rows", title: "Table" },
+            ...(hasChart ? [{ key: "chart", title: "Chart" }] : []),
             { key: "json", title: "JSON" },
             ...(included.length ? [{ key: "includes", title: `Includes (${included.length})` }] : []),
             ...(response.Highlightings ? [{ key: "highlights", title: "Highlights" }] : []),
@@ -237,7 +243,15 @@
           {/each}
         </div>
       {:else if tab!.key === "timings"}
+        {#if response!.Steps}<Steps steps={response!.Steps} />{/if}
         <Timings timing={response!.Timings!} />
+      {:else if tab!.key === "chart"}
+        {#await Promise.all([import("./ReportChart.svelte"), run.fetchResults(CHART_RESULTS_MAX)]) then [{ default: ReportChart }, results]}
+          <ReportChart {results} />
+          {#if results.length === CHART_RESULTS_MAX}<p class="empty-state muted">
+              The chart shows the first {pluralize(CHART_RESULTS_MAX, "result")}.
+            </p>{/if}
+        {:catch e}<ErrorMessage error={e} />{/await}
       {:else if tab!.key === "map"}
         {#await import("./ResultMap.svelte") then { default: ResultMap }}<ResultMap
             {locations}
@@ -250,13 +264,14 @@
         {@const candidates = run!.plan!.Results.filter((p) => isIndex(p.Index))}
         <p class="empty-state">
           {#if !name}
-            No index covers this query yet. Running it creates an auto-index.
+            No index covered this query, so measuring its steps creates an auto-index.
           {:else if isIndex(name)}
             <a href={link("index", { name })}>{name}</a> answers this query.
           {:else}
             This query needs no index. It reads the documents directly.
           {/if}
         </p>
+        {#if run.steps}<Steps steps={run.steps} />{/if}
         {#if candidates.length}
           <table class="data-table">
             <thead><tr><th>Auto-index</th><th>Reason</th></tr></thead>

@@ -27,8 +27,16 @@ export interface QueryResponse {
   Highlightings?: Record<string, Record<string, string[]>>;
   Explanations?: Record<string, string[]>;
   Timings?: Timing;
+  Steps?: Step[];
   Hints?: Hint[];
   [property: string]: any;
+}
+
+export interface Step {
+  Name: string;
+  Detail: string;
+  Rows: number;
+  DurationInMs: number;
 }
 
 export interface Timing {
@@ -61,11 +69,12 @@ export interface Plan {
   Results: { Index: string; Reason: string }[];
 }
 
-// QueryRun is one execution of a query, which starts in the constructor. With explain, it only asks
-// the server for the plan.
+// QueryRun is one execution of a query, which starts in the constructor. With explain, it asks
+// the server for the plan, and then runs the query to measure its steps.
 export class QueryRun {
   response = $state.raw<QueryResponse | null>(null); // the first page
   plan = $state.raw<Plan | null>(null); // set instead of response if the query is explained
+  steps = $state.raw<Step[] | null>(null); // follows the plan
   failure = $state.raw<ApiError | null>(null);
   busy = $state(true); // the first page, or the plan, is still loading
   count = $state(0); // the number of rows that can be scrolled to
@@ -82,10 +91,10 @@ export class QueryRun {
     void this.execute(explain);
   }
 
-  private async send(start: number, debug = ""): Promise<Response> {
+  private async send(start: number, debug = "", size = PAGE_SIZE): Promise<Response> {
     return send("POST", databasePath(this.database, "queries"), {
       query: { debug },
-      body: queryRequestBody(this.text, this.parameters, { Start: start, PageSize: PAGE_SIZE }),
+      body: queryRequestBody(this.text, this.parameters, { Start: start, PageSize: size }),
       signal: this.controller.signal,
     });
   }
@@ -98,8 +107,10 @@ export class QueryRun {
 
   private async execute(explain: boolean) {
     try {
-      if (explain) this.plan = await (await this.send(0, "explain")).json();
-      else {
+      if (explain) {
+        this.plan = await (await this.send(0, "explain")).json();
+        this.steps = (await (await this.send(0, "steps")).json()).Steps;
+      } else {
         const response = await this.fetchPage(0);
         this.pages = { 0: response.rows };
         // TotalResults may exceed the number of rows, because of a limit clause. A page that is not
@@ -131,6 +142,11 @@ export class QueryRun {
       }
     }
   };
+
+  // fetchResults returns up to `limit` results from the start, in one request.
+  async fetchResults(limit: number): Promise<any[]> {
+    return this.count < PAGE_SIZE ? this.response!.Results : (await (await this.send(0, "", limit)).json()).Results;
+  }
 
   cancel() {
     this.controller.abort();

@@ -50,6 +50,9 @@
     }
   }
   void load();
+
+  // These settings take effect without a reload, like those of consistency.
+  const LIVE_SETTINGS = ["Query.FailOnHints", "Query.MemoryLimitInMb", "Indexing.Auto.SearchAnalyzer", "Indexing.IntegerDivision"];
 </script>
 
 <div class="view">
@@ -137,7 +140,7 @@
     setting={changing}
     close={() => (changing = null)}
     onChange={() => {
-      if (changing?.Key.startsWith("Consistency.") || changing?.Key === "Query.FailOnHints")
+      if (changing?.Key.startsWith("Consistency.") || LIVE_SETTINGS.includes(changing?.Key ?? ""))
         notifySuccess("Setting saved. It needs no reload.");
       else if (may("operator")) confirmingReload = true;
       else notifySuccess("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");

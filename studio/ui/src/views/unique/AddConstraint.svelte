@@ -10,7 +10,7 @@
 
   let { onAdded, close }: { onAdded: (response: any) => Promise<unknown>; close: () => void } = $props();
 
-  const definition = $state({ Name: "", Collection: "", Fields: [] as string[], CaseSensitive: false });
+  const definition = $state({ Name: "", Collection: "", Fields: [] as string[], CaseSensitive: false, Where: "" });
   let duplicates = $state<{ Values: unknown[]; Ids: string[]; HasMoreIds: boolean }[]>([]);
   const needsSwitch = $derived(findDatabase(currentRoute.database)?.ConsistencyMode === "Available");
   let agreesToSwitch = $state(false);
@@ -49,6 +49,10 @@
   </label>
   <label class="field">
     <span>Fields, separated by commas</span><ListInput bind:value={definition.Fields} placeholder="Tenant, Email" />
+  </label>
+  <label class="field">
+    <span>Only documents where (optional)</span>
+    <input class="input" bind:value={definition.Where} placeholder="DeletedAt is null" autocomplete="off" />
   </label>
   <label class="field"><span>Name (optional)</span><input class="input" bind:value={definition.Name} autocomplete="off" /></label>
   <label class="checkbox-label"><input type="checkbox" bind:checked={definition.CaseSensitive} /> Case-sensitive</label>

@@ -19,6 +19,7 @@
     Collection: string;
     Fields: string[];
     CaseSensitive: boolean;
+    Where?: string;
     State: string;
   }
 
@@ -63,7 +64,7 @@
               <tr>
                 <td><b>{c.Name}</b></td>
                 <td>{c.Collection}</td>
-                <td>{c.Fields.join(", ")}</td>
+                <td>{c.Fields.join(", ")}{c.Where ? ` where ${c.Where}` : ""}</td>
                 <td>{c.CaseSensitive ? "Yes" : "No"}</td>
                 <td>{c.State}</td>
                 <td class="row-actions">

@@ -1,1 +1,0 @@
-import{Gn as e,Qt as t,Wn as n,bn as r,jn as i,vn as a}from"./index-DN-1R-3y.js";var o=r(`<span class="tag warning">One replica</span>`);function s(r,s){e(s,!0);var c=o();i(e=>t(c,`title`,`Only node ${e??``} has all the data. The database won't survive the loss of that node.`),[()=>s.members.join(`, `)]),a(r,c),n()}export{s as t};
