@@ -59,6 +59,10 @@ bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare se
 bench-application: build peers ## compare sorted pages, updates and large documents with PostgreSQL and MongoDB, ROUNDS times; see CONTRIBUTING.md
 	$(COMPARE) -kind application $(SHORT) $(BENCHFLAGS)
 
+.PHONY: bench-first-answers
+bench-first-answers: build peers ## compare the first answers of reports with PostgreSQL, MongoDB and DuckDB in PEERS; three minutes
+	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers reports -dir bin -rounds $(ROUNDS) $(BENCHFLAGS)
+
 .PHONY: bench-vectors
 bench-vectors: build peers ## compare vector search with pgvector, whose programs are in the folder PGVECTOR
 	bin/peers vectors -dir bin -pgvector '$(PGVECTOR)' -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)

@@ -5,6 +5,7 @@
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers pg-dump|bleve|etcd|mongodb|mongodb-standalone|change-stream [same flags]
 //	peers application -subject postgres|mongodb [same flags] [-orders N] [-time 3s] [-cgroup DIR]
+//	peers reports -bin bin/rookery [same flags] [-orders N] [-subjects names]
 //	peers etl     -bin bin/rookery [same flags]
 //	peers vectors -pgvector DIR [same flags] [-subjects names] [-data NAME] [-vectors N] [-cgroup DIR]
 //	peers serve   [--durable]
@@ -21,6 +22,7 @@
 //     engine could be on this machine.
 //   - postgres: requests to a PostgreSQL server.
 //   - application: sorted pages, updates, and many databases and indexes, on PostgreSQL or MongoDB.
+//   - reports: the first answers of reports in Rookery, PostgreSQL, MongoDB and DuckDB.
 //   - pg-dump: backups and restores of PostgreSQL.
 //   - bleve: full-text indexing and search.
 //   - etcd and mongodb: writes to a cluster of three nodes.
@@ -84,7 +86,7 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("missing subcommand: engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare or report")
+		return fmt.Errorf("missing subcommand: engine, postgres, application, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare or report")
 	}
 	switch args[0] {
 	case "engine":
@@ -93,6 +95,8 @@ func run(args []string) error {
 		return runPostgres(args[1:])
 	case "application":
 		return runApplication(args[1:])
+	case "reports":
+		return runReports(args[1:])
 	case "pg-dump":
 		return runPgDump(args[1:])
 	case "etl":
@@ -118,7 +122,7 @@ func run(args []string) error {
 	case "report":
 		return runReport(args[1:])
 	}
-	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare and report",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare and report",
 		args[0])
 }
 

@@ -263,10 +263,10 @@ func (d *httpDatabase) WaitForIndexes() error {
 // groupQuery counts the orders of each company.
 const groupQuery = "from Orders group by Company select key() as Company, count() as Count"
 
-// queryNonStale runs a query that waits for non-stale results.
+// queryNonStale waits for the index of a query. It asks twice, because a new report scans instead.
 func (d *httpDatabase) queryNonStale(query string) error {
-	return d.doOnNewConn("POST", d.base+"/queries",
-		fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
+	body := fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query)
+	return errors.Join(d.doOnNewConn("POST", d.base+"/queries", body), d.doOnNewConn("POST", d.base+"/queries", body))
 }
 
 // localHTTPDatabase is a database on a server that was started for it.
