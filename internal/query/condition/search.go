@@ -2,6 +2,7 @@ package condition
 
 import (
 	"cmp"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"math"
 	"slices"
 	"strings"
@@ -68,8 +69,9 @@ func hasPhrase(tokens []token, phrase *text.SearchClause, slop int) bool {
 	return m.Matches()
 }
 
-// proximity returns a predicate that holds if one value of the field contains the search terms as a
-// phrase with a slop of c.Distance; see text.PhraseMatcher.
+// proximity returns a predicate that holds if the field contains the search terms as a phrase with a slop
+// of c.Distance; see text.PhraseMatcher. As in an index, the values of an array follow each other, and the
+// stop words of the default analyzer have no position.
 func (b *builder) proximity(c *rql.Proximity) predicate {
 	f, analyzer := b.operand(c.Term.Field), b.analyzer()
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
@@ -78,8 +80,25 @@ func (b *builder) proximity(c *rql.Proximity) predicate {
 		return b.reject(c.Term.Terms.Position(), "proximity() takes whole words", "remove the *")
 	}
 	b.check(CheckLength(c.Term.Terms, words, "proximity", ProximityBytesMax))
-	phrase := analyzer.Phrase(words)
-	return f.matching(func(v jsondoc.Value) bool { return hasPhrase(tokenize(analyzer, v), &phrase, int(distance)) })
+	phrase, ignoresGaps := analyzer.Phrase(words), analyzer == text.Default()
+	for i := 0; ignoresGaps && i < len(phrase.Terms); i++ {
+		phrase.Terms[i].Position = i
+	}
+	return func(r *binding.Row) bool {
+		m, next := text.NewPhraseMatcher(&phrase, int(distance)), 0
+		f.Any(r, func(v jsondoc.Value) bool {
+			start := next
+			for _, t := range tokenize(analyzer, v) {
+				if !ignoresGaps {
+					next = start + t.position
+				}
+				m.Add(t.term, next)
+				next++
+			}
+			return false
+		})
+		return m.Matches()
+	}
 }
 
 // fuzzy returns a predicate that holds if the text of some value of the field is spelled similarly

@@ -25,10 +25,11 @@ func TestHolds_Search(t *testing.T) {
 	check(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
 }
 
-// The last argument of proximity(…) is the slop of a phrase. Stop words count as words.
+// The last argument of proximity(…) is the slop of a phrase. As in an index, stop words do not count,
+// and the strings of an array follow each other.
 func TestHolds_Proximity(t *testing.T) {
-	check := newChecker(t, `{"Notes":"fox of red, hen, one two three hen fox"}`)
-	for words, slop := range map[string]int{"fox red": 1, "red fox": 3, "fox red hen": 1, "fox hen": 2, "fox fox": 7} {
+	check := newChecker(t, `{"Notes":["fox of red, hen, one","two three hen fox"]}`)
+	for words, slop := range map[string]int{"red fox": 2, "fox red one": 1, "fox hen": 1, "fox fox": 6} {
 		check(yes, fmt.Sprintf("proximity(search(Notes, '%s'), %d)", words, slop))
 		check(no, fmt.Sprintf("proximity(search(Notes, '%s'), %d)", words, slop-1))
 	}
