@@ -58,7 +58,7 @@ func (r *Result) reportMemory() *reportMemory {
 
 // reserve is an aggregation.ReserveFunc.
 func (m *reportMemory) reserve(n int64) error {
-	const problem = "the groups, distinct values, percentiles and join tables of the query do not fit into "
+	const problem = "the groups, distinct counts, percentiles and join tables of the query do not fit into "
 	const cure = "narrow the query with where, or define a map-reduce index"
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -20,10 +20,9 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-	"github.com/rookerydb/rookery/test/thirdparty"
-
 	"github.com/rookerydb/rookery/internal/query/shoptest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/test/thirdparty"
 )
 
 var postgresFlag = flag.String("postgres", "", "the folder with initdb and postgres; if empty, the tests use recorded results")

@@ -70,7 +70,7 @@ func Parse(text string) Path {
 
 // String returns the text that Parse turns into p. It quotes only the names that require it.
 func (p Path) String() string {
-	return p.format(func(name string) string {
+	return p.format(false, func(name string) string {
 		if name != "" && name[0] != '\'' && !strings.ContainsAny(name, ".[]") {
 			return name
 		}
@@ -79,23 +79,18 @@ func (p Path) String() string {
 }
 
 // Label returns p without any quotes, as the name of a column or of a field of a static index.
-func (p Path) Label() string {
-	label := p.format(func(name string) string { return name })
-	for _, s := range p {
-		if position, ok := s.Position(); ok {
-			label = strings.TrimPrefix(strings.Replace("."+label, "."+s.Name, "["+strconv.Itoa(position)+"]", 1), ".")
-		}
-	}
-	return label
-}
+func (p Path) Label() string { return p.format(true, func(name string) string { return name }) }
 
-func (p Path) format(quote func(name string) string) string {
-	if len(p) == 1 && !p[0].EachItem {
+// format joins the steps of p. With usesSubscripts, it writes positions as in Lines[0].
+func (p Path) format(usesSubscripts bool, quote func(name string) string) string {
+	if len(p) == 1 && !p[0].EachItem && !p.HasPosition() {
 		return quote(p[0].Name)
 	}
 	var text strings.Builder
 	for i, s := range p {
-		if i > 0 {
+		if position, ok := s.Position(); ok && usesSubscripts {
+			s.Name = "[" + strconv.Itoa(position) + "]"
+		} else if i > 0 {
 			text.WriteByte('.')
 		}
 		text.WriteString(quote(s.Name))

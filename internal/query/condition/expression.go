@@ -113,9 +113,14 @@ func (b *builder) computation(v rql.Value) *expr.Expr {
 		}
 		args[i] = b.expression(arg)
 	}
+	if (c.Name == "date_trunc" || c.Name == "date_part") && len(args) == 2 {
+		if zone := b.zoneOf(c.Args[1]); zone != "" && b.err == nil {
+			args = append(args, b.expression(&rql.StringLit{Text: zone}))
+		}
+	}
 	e, problem := expr.Call(c.Name, args)
 	if problem != nil {
-		arg := c.Args[problem.Index]
+		arg := c.Args[min(problem.Index, len(c.Args)-1)]
 		b.reject(arg.Position(), rql.FormatValue(arg)+" "+problem.What, problem.Hint)
 		return args[0]
 	}

@@ -2,12 +2,12 @@ package condition
 
 import (
 	"cmp"
-	"github.com/rookerydb/rookery/internal/query/binding"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/text"
 )

@@ -8,23 +8,36 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// zoneOf returns the time zone of a call of date_trunc, also after durations are added to it, or "".
-func (b *builder) zoneOf(v rql.Value) string {
-	v = withoutDurations(v)
-	if b.scope.Column != nil {
-		v = withoutDurations(cmp.Or(b.scope.Column(v), v))
-	}
-	if c, _ := v.(*rql.Call); rql.IsCall(v, "date_trunc") && len(c.Args) > 2 && !rql.DependsOnRow(c.Args[2]) {
-		return b.value(c.Args[2]).Str()
-	}
-	return ""
-}
+// zoneOf returns the time zone of the first call of date_trunc that v takes its value from, or "".
+func (b *builder) zoneOf(v rql.Value) string { return b.findZone(v, b.scope.Column) }
 
-func withoutDurations(v rql.Value) rql.Value {
-	if c, ok := v.(*rql.Call); ok && c.AddsDuration() {
-		return withoutDurations(c.Args[0])
+// findZone implements zoneOf. column is nil where names cannot refer to columns.
+func (b *builder) findZone(v rql.Value, column func(rql.Value) rql.Value) (zone string) {
+	var sources []rql.Value
+	switch c := v.(type) {
+	case *rql.Path:
+		if column != nil {
+			return b.findZone(column(v), nil)
+		}
+	case *rql.Case:
+		for _, branch := range c.Branches {
+			sources = append(sources, branch.Then)
+		}
+		sources = append(sources, c.Else)
+	case *rql.Call:
+		switch {
+		case rql.IsCall(c, "date_trunc") && len(c.Args) > 2 && !rql.DependsOnRow(c.Args[2]):
+			return b.value(c.Args[2]).Str()
+		case rql.IsCall(c, "min"), rql.IsCall(c, "max"):
+			return b.findZone(c.Args[0], nil)
+		case rql.IsCall(c, "date_trunc"), rql.IsCall(c, "coalesce"), c.AddsDuration():
+			sources = c.Args
+		}
 	}
-	return v
+	for i := 0; i < len(sources) && zone == ""; i++ {
+		zone = b.findZone(sources[i], column)
+	}
+	return zone
 }
 
 // localizeDates returns c with the constant dates that it compares replaced by their midnights in the time
@@ -42,18 +55,28 @@ func (b *builder) localizeDates(c rql.Condition) rql.Condition {
 	case *rql.In:
 		in := &rql.In{Pos: c.Pos, Operand: c.Operand, All: c.All}
 		for _, v := range c.List {
-			if in.List = append(in.List, b.localize(v, zone)); !b.isLiteral(v) {
-				continue
-			}
-			for item := range b.value(v).Items() {
-				if start := midnight(item, zone, c.Pos); start != nil {
-					in.List = append(in.List, start)
-				}
-			}
+			in.List = append(in.List, b.localizeItems(v, zone)...)
 		}
 		return in
 	}
 	return c
+}
+
+// localizeItems is like localize for a value that may be a list.
+func (b *builder) localizeItems(v rql.Value, zone string) (items []rql.Value) {
+	if !b.isLiteral(v) || b.value(v).Kind() != jsondoc.Array {
+		return []rql.Value{b.localize(v, zone)}
+	}
+	list := b.value(v)
+	for item := range list.Items() {
+		if start := midnight(item, zone, v.Position()); start != nil {
+			items = append(items, start)
+		}
+	}
+	if len(items) < max(list.Len(), 1) {
+		items = append(items, v)
+	}
+	return items
 }
 
 func (b *builder) localize(v rql.Value, zone string) rql.Value {

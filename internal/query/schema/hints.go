@@ -248,7 +248,7 @@ func (h *hintBuilder) fieldHint(ctx context.Context, path, name string, indexed 
 			}
 			message = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", name, inCollection)
 		}
-		if strings.Contains(name, "-") && !strings.Contains(field.suggestion.path, "-") {
+		if strings.Contains(strings.TrimLeft(name, "0123456789-"), "-") && !strings.Contains(field.suggestion.path, "-") {
 			message += " To subtract, put spaces around the minus sign."
 		}
 		hint = new(NewHint(UnknownField, name, field.suggestion.path, message))

@@ -132,13 +132,9 @@ func (l *stemmedLanguage) prepare(w []byte) []byte {
 	case "English":
 		return foldToASCII(lowerCase(w))
 	case "Portuguese": // The stemmer does not join nasal plurals with their singulars.
-		w = lowerCase(w)
-		for _, ending := range [][2]string{{"ões", "ão"}, {"oes", "ao"}, {"ãs", "ã"}} {
-			if start, ok := bytes.CutSuffix(w, []byte(ending[0])); ok {
-				return slices.Concat(start, []byte(ending[1]))
-			}
-		}
-		return w
+		return replaceSuffix(lowerCase(w), "ões", "ão", "oes", "ao", "ãs", "ã")
+	case "Spanish": // The stemmer knows these suffixes only with their accents.
+		return replaceSuffix(lowerCase(w), "acion", "ación", "ucion", "ución")
 	case "Russian":
 		return bytes.ReplaceAll(lowerCase(w), []byte("ё"), []byte("е"))
 	case "Romanian": // The stemmer knows only the older spelling with cedillas.
@@ -147,6 +143,16 @@ func (l *stemmedLanguage) prepare(w []byte) []byte {
 	w = lowerCase(w)
 	if first, rest, ok := bytes.Cut(w, []byte("'")); ok && slices.Contains(strings.Fields(l.elided), string(first)) {
 		return rest
+	}
+	return w
+}
+
+// replaceSuffix applies the first of the pairs of an old and a new suffix that matches w.
+func replaceSuffix(w []byte, pairs ...string) []byte {
+	for pair := range slices.Chunk(pairs, 2) {
+		if start, ok := bytes.CutSuffix(w, []byte(pair[0])); ok {
+			return slices.Concat(start, []byte(pair[1]))
+		}
 	}
 	return w
 }

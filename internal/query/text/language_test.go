@@ -51,7 +51,7 @@ func TestFindLanguage_FindsWordForms(t *testing.T) {
 	f("Romanian", "orașele", "oraș", true)
 	f("Russian", "Ёлки", "елка", true)
 	f("Spanish", "información", "informaciones", true)
-	f("Spanish", "habitación", "habitacion", true)
+	f("Spanish", "habitaciones", "habitacion", true)
 	f("Swedish", "bilarna", "bil", true)
 	f("Tamil", "வீடுகள்", "வீடு", true)
 	f("Turkish", "KİTAPLARI", "kitap", true)

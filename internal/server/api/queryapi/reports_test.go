@@ -126,6 +126,12 @@ func TestReports(t *testing.T) {
 	f(`from Orders group by M having M between '2024-03-01' and '2024-03-01'
 		select count(), date_trunc('month', coalesce(At, '2024-03-15'), 'Asia/Tokyo') as M`,
 		`3,"2024-03-01T00:00:00.0000000+09:00"`)
+	const march = "date_trunc('month', coalesce(At, '2024-03-15'), 'Europe/Berlin')"
+	f("from Orders having min("+march+") = '2024-03-01' select max("+march+") + 1mo", `"2024-04-01T00:00:00.0000000+02:00"`)
+	f("from Orders select date_part('month', case when Total > 0 then "+march+" end)", "3 3 null")
+	n.Want(200, "POST", reportDatabase+"queries", `{"Query":"from Orders where `+march+` all in ($days)",
+		"QueryParameters":{"days":["2024-03-01"]}}`).WantField(t, 3.0, "TotalResults")
+	f("from Orders select Grid"+strings.Repeat("[0]", 100_000)+" as X limit 1", "null")
 	f("from Orders join where join.Total = 10 select id(join)", `"o/1"`)
 
 	n.Want(201, "PUT", reportDatabase+"admin/indexes", `{"Indexes":[{"Name":"Lines","Fields":{"__all_fields":{"Storage":"Yes"}},
@@ -156,6 +162,7 @@ func TestReports_Refusals(t *testing.T) {
 	f("where At > now() - 7", "a time is not a number")
 	f("select sum(Total > 1)", "a condition is not a number")
 	n.Want(400, "POST", reportDatabase+"queries", reportRequest("from Orders right join Orders b on b.A = A select A"))
+	f("select date_part('day', min(date_trunc('day', At, 'Mars/Base')))", "is not a time zone")
 	f("select now() - 5m", "invalid duration")
 	f("where At > 2024-01-01", "must be in quotes")
 	f("where Company = companies/1-A", "put it in quotes")
