@@ -43,6 +43,7 @@ func (r Repairer) Supersede(tx *storage.WriteTx, etag int64, vectors []string) e
 		return err
 	}
 	item.DropOrigin()
+	item.isLocal = true
 	if item.ChangeVector, err = r.nextVector(tx, append(slices.Clip(vectors), item.ChangeVector)...); err != nil {
 		return err
 	}

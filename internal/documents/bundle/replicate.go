@@ -49,6 +49,7 @@ type Item struct {
 	// write (receipt.ID.Number) and the response.
 	Row []byte
 
+	isLocal  bool // the item is a new write of this replica; see Repairer
 	external bool // the item comes from outside the group; see Receive
 	// sender describes the group that an external item comes from. It is not encoded.
 	sender version.Sender
@@ -311,7 +312,7 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 	in := docstore.IncomingVersion{
 		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks), Flags: item.Flags,
 		Collection: item.Collection, Data: item.Data, External: item.external, Sender: item.sender,
-		Origin: item.Origin,
+		Origin: item.Origin, IsLocal: item.isLocal,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
 		// If there is no concurrent local version, this version is stored as the document until

@@ -24,6 +24,9 @@ type IncomingVersion struct {
 	// InConflict is true if the version is in conflict on the sender. A concurrent local version
 	// then causes a conflict here too.
 	InConflict bool
+	// IsLocal is true if this replica has just made the version. It is new, although the known vector
+	// already includes its writes.
+	IsLocal bool
 	// External is true if the version comes from outside the group. The caller has then added a new
 	// entry of this replica to ChangeVector.
 	External bool
@@ -87,6 +90,7 @@ func (s *Store) resolve(tx *storage.WriteTx, in *IncomingVersion, settled change
 	case err != nil:
 	case w.old.State == version.Live:
 		err = w.readHasHistory(s, tx)
+	case in.IsLocal:
 	case w.old.State != version.Tombstone || !in.External:
 		incoming.Known, err = s.KnownVector(tx)
 	}
