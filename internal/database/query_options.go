@@ -2,7 +2,7 @@ package database
 
 // QueryOptions holds the settings of queries that can change while the database is open.
 type QueryOptions struct {
-	SearchAnalyzer string // the language of search() without a named index; "" means the default analyzer
+	SearchAnalyzer string // the language of search() in auto-indexes and on documents; "" means the default
 	MemoryBytesMax int64  // for the groups and join tables of one query; 0 means no limit
 }
 

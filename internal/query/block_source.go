@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// blockSource hands out the candidates of a result in numbered blocks: ranges of etags, or lists of hits.
+// blockSource hands out the candidates of a result in numbered blocks: ranges of etags or groups, or lists of hits.
 type blockSource struct {
 	size int
 
@@ -67,6 +67,9 @@ func (s *blockSource) take(w *Result) (b block, ok bool, err error) {
 		b.hits, err, ok = s.nextHits()
 		return b, ok && err == nil, err
 	}
+	if w.groups != nil {
+		return b, int(w.block)*s.size < w.groups.Len(), nil
+	}
 	if s.isDone {
 		return b, false, nil
 	}
@@ -94,6 +97,8 @@ func (s *blockSource) drain(j *joiner) error {
 			return err
 		case s.nextHits != nil:
 			err = w.visitHits(b.hits, pins, &row, expand)
+		case w.groups != nil:
+			err = forEachRow(w.groupRows(int(w.block)*s.size, s.size), j.expand)
 		default:
 			part := docstore.Block{Collection: w.plan.collection, AfterEtag: b.afterEtag, Documents: s.size, Pins: pins}
 			err = w.store.VisitBlock(w.tx, part, &row.Document, expand)

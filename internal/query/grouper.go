@@ -95,10 +95,10 @@ func (r *Result) withCollations(spec aggregation.Spec) (aggregation.Spec, error)
 	return spec, nil
 }
 
-// groupRows yields the results of computeGroups.
-func (r *Result) groupRows() iter.Seq2[Row, error] {
+// groupRows yields up to n results of computeGroups, after skipping some.
+func (r *Result) groupRows(skip, n int) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
-		for result, err := range r.groups.Results() {
+		for result, err := range r.groups.Results(skip, n) {
 			err = cmp.Or(err, r.ctx.Err())
 			if !yield(Row{Document: docstore.Document{Data: result}, officialClient: r.page.OfficialClient}, err) || err != nil {
 				return

@@ -146,7 +146,8 @@ func (pl *planner) checkAliasOrder(items []rql.LoadItem) {
 		if ok && len(p.Segments) > 1 && slices.ContainsFunc(items[1:], func(later rql.LoadItem) bool {
 			return later.Alias == p.Segments[0].Name && (later.Kind != rql.Load || items[0].Kind != rql.Load)
 		}) {
-			pl.reject(p.Pos, "the alias "+p.Segments[0].Name+" is defined later", "load, unnest and join run in the order in which they are written")
+			pl.reject(p.Pos, "the alias "+p.Segments[0].Name+" is defined later",
+				"load, unnest and join run in the order in which they are written")
 		}
 		return true
 	}

@@ -181,7 +181,7 @@ func (r *Result) joinedRows() iter.Seq2[Row, error] {
 			return nil
 		})
 		if err == nil {
-			err = r.forEachCandidate(j.expand)
+			err = forEachRow(r.candidates(), j.expand)
 		}
 		if err != nil {
 			yield(Row{}, err)

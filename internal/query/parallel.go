@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"runtime/debug"
 	"sync"
 
@@ -62,7 +63,7 @@ func (r *Result) scanMatches(clause *filter, newSink sinkFunc) error {
 	if err != nil {
 		return err
 	}
-	return r.forEachCandidate(j.expand)
+	return forEachRow(r.candidates(), j.expand)
 }
 
 // newPipeline returns a joiner that tests its rows, and passes the matches to a sink.
@@ -93,10 +94,10 @@ func (r *Result) newPipeline(clause *filter, newSink sinkFunc) (*joiner, error) 
 	})
 }
 
-// forEachCandidate calls fn with each candidate, until fn returns an error. It drops errStopScan.
-func (r *Result) forEachCandidate(fn func(*Row) error) (err error) {
-	var row Row // escapes, so all candidates share it
-	for row, err = range r.candidates() {
+// forEachRow calls fn with each row, until fn returns an error. It drops errStopScan.
+func forEachRow(rows iter.Seq2[Row, error], fn func(*Row) error) (err error) {
+	var row Row // escapes, so all rows share it
+	for row, err = range rows {
 		if err == nil {
 			err = fn(&row)
 		}
@@ -117,8 +118,10 @@ func (r *Result) scansInBlocks() bool {
 		return false
 	}
 	switch {
-	case p.scansWithScripts, !p.filter.precedesSort(), p.grouping != nil, p.index != "", r.page.ReturnIndexEntries:
+	case p.scansWithScripts, !p.filter.precedesSort(), p.index != "", r.page.ReturnIndexEntries:
 		return false
+	case p.grouping != nil:
+		return true
 	case p.lookup != nil:
 		return r.db.Index.FindReduceResult == nil
 	}
@@ -180,7 +183,7 @@ func runAll(n int, fail func(error), work func(int) error) {
 func (r *Result) newWorker(ctx context.Context) (w *Result, closeWorker func()) {
 	tx := r.tx.(*storage.ReadTx).Clone()
 	w = newResult(ctx, r.plan, tx, r.db, r.page)
-	w.joinTables, w.profile = r.joinTables, r.profile.fork()
+	w.groups, w.joinTables, w.profile = r.groups, r.joinTables, r.profile.fork()
 	tx.SetReserver(&workerReads{r: w})
 	return w, func() {
 		w.Close()

@@ -91,7 +91,7 @@ func (r *Result) candidates() iter.Seq2[Row, error] {
 	case r.plan.lookup != nil:
 		return r.hits()
 	case r.plan.grouping != nil:
-		return r.groupRows()
+		return r.groupRows(0, r.groups.Len())
 	}
 	return func(yield func(Row, error) bool) {
 		for doc, err := range r.storeMatches() {

@@ -116,6 +116,7 @@ func queryCases() []testCase {
 	}
 	return []testCase{
 		report("groups", "many", "from Items group by concat(Name, Next, Name, Next) order by count() select sum(N * 2) limit 10"),
+		report("oversized groups", "many", "from Items group by concat(Name, '"+strings.Repeat("x", 4000)+"') select count() limit 1"),
 		report("distinct values", "many", "from Items select count(distinct Name) as A, count(distinct concat(Name, Next)) as B"),
 		report("percentiles", "many", "from Items group by N % 100000 select median(N) as A, percentile(N * 2, 90) as B limit 1"),
 		report("a join", "many", "from Items as a join Items as b on b.Name = a.Name select sum(a.N + b.N)"),

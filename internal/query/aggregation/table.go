@@ -169,16 +169,17 @@ func (t *Table) merge(ctx context.Context, other *Table) error {
 	return nil
 }
 
-// Results yields the result of each group, in order of first appearance. A result is valid until the next
-// one is requested.
-func (t *Table) Results() iter.Seq2[jsondoc.Doc, error] {
+// Results yields the results of up to n groups in order of first appearance, after skipping some. A result is
+// valid until the next one is requested. Goroutines may read different groups concurrently.
+func (t *Table) Results(skip, n int) iter.Seq2[jsondoc.Doc, error] {
 	return func(yield func(jsondoc.Doc, error) bool) {
 		var parser jsondoc.Parser
 		var text, result []byte
 		var err error
-		for g := range t.groups {
+		for i := skip; i < min(skip+n, len(t.groups)); i++ {
+			g := i
 			if t.order != nil {
-				g = int(t.order[g])
+				g = int(t.order[i])
 			}
 			if text, err = t.appendResult(text[:0], g); err == nil {
 				result, err = parser.Append(result[:0], text)

@@ -41,7 +41,8 @@ func (s *Set) BeginScan() { s.scans.Add(1) }
 // EndScan ends what BeginScan has announced.
 func (s *Set) EndScan() { s.scans.Add(-1) }
 
-// yieldToScans pauses a build that nobody waits for while scans run, for up to batchTimeMax.
+// yieldToScans pauses the initial build for up to batchTimeMax while collection scans are running, unless a
+// caller has waited for the index.
 func (x *Index) yieldToScans(ctx context.Context) {
 	for range batchTimeMax / scanPollInterval {
 		mayYield := x.isOnProbation() && !x.isAwaited.Load() && x.set.scans.Load() > 0

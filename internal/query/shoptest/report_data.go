@@ -18,7 +18,10 @@ type ReportDocument struct {
 var (
 	reportWords = []string{"Ann", "ann", "ANNA", "bob", "Bo_b", "50%", "cy", ""}
 	// reportDays are the ends of months and years, and the days on which the clocks change in reportZones.
-	reportDays  = []string{"2023-12-31", "2024-01-31", "2024-02-29", "2024-03-10", "2024-03-31", "2024-10-05", "2024-10-27", "2024-11-03", "2024-12-30"}
+	reportDays = []string{
+		"2023-12-31", "2024-01-31", "2024-02-29", "2024-03-10", "2024-03-31", "2024-10-05", "2024-10-27",
+		"2024-11-03", "2024-12-30",
+	}
 	reportZones = []string{"UTC", "Europe/Berlin", "America/New_York", "Asia/Kathmandu", "Australia/Sydney"}
 )
 

@@ -84,7 +84,8 @@ func (d *reportDrawer) number(depth int) fragment {
 		return compose("date_part('%s', %s, '%s')", "extract(%s from %s at time zone '%s')",
 			d.oneOf(d.unit(), d.unit(), "isodow"), d.time(depth-1), d.oneOf(reportZones...))
 	case 8:
-		return compose("date_diff('%s', %s, %s)", sqlQuotient("extract(epoch from %[3]s - %[2]s)", "extract(epoch from interval '1 %[1]s')"),
+		return compose("date_diff('%s', %s, %s)",
+			sqlQuotient("extract(epoch from %[3]s - %[2]s)", "extract(epoch from interval '1 %[1]s')"),
 			d.oneOf("second", "minute", "hour", "day"), d.time(depth-1), d.time(0))
 	}
 	return d.choice(depth, a, b)
@@ -186,7 +187,8 @@ func (d *reportDrawer) condition(depth int) fragment {
 	case 9:
 		alias := fmt.Sprint("i", len(d.aliases))
 		inner := reportDrawer{d.Rand, append(slices.Clone(d.aliases), alias, alias)}
-		return compose("any(o.Lines as %s where %s)", "exists(select from "+sqlItems("o")+" %s(d) where %s)", alias, inner.condition(depth-1))
+		return compose("any(o.Lines as %s where %s)", "exists(select from "+sqlItems("o")+" %s(d) where %s)",
+			alias, inner.condition(depth-1))
 	case 10:
 		return same("(not (%s))", d.condition(depth-1))
 	}

@@ -55,7 +55,7 @@ func querySettings() []Setting {
 		Key: SearchAnalyzerKey, IfMisconfigured: Silent, Type: Choice, PerDatabase: true,
 		Default: defaultSearchAnalyzer, Choices: append([]string{defaultSearchAnalyzer}, text.Languages()...),
 		Doc: "The language in which `search()` [finds word forms](../develop/search.md#find-word-forms) in queries that name " +
-			"no index. Changing it for a database needs no reload.",
+			"no index, and in every `filter` clause. Changing it for a database needs no reload.",
 		store: func(c *Config, v value) { c.Queries.SearchAnalyzer = strings.TrimPrefix(v.text, defaultSearchAnalyzer) },
 	}}
 }
