@@ -59,6 +59,18 @@ bench-http: build peers ## compare Rookery over HTTP with PostgreSQL and bare se
 bench-application: build peers ## compare sorted pages, updates and large documents with PostgreSQL and MongoDB, ROUNDS times; see CONTRIBUTING.md
 	$(COMPARE) -kind application $(SHORT) $(BENCHFLAGS)
 
+.PHONY: bench-pages
+bench-pages: build peers ## compare 200 generated pages and a CSV export with PostgreSQL and MongoDB in PEERS; fifteen minutes
+	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers rates -dir bin -only pages,csv -rounds 1 -time 250ms $(BENCHFLAGS)
+
+.PHONY: bench-transactions
+bench-transactions: build peers ## compare contended transactions with PostgreSQL in PEERS; two minutes
+	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers rates -dir bin -only transactions -subjects rookery,postgres -rounds $(ROUNDS) $(BENCHFLAGS)
+
+.PHONY: bench-scripts
+bench-scripts: ## compare a JavaScript filter and map-reduce builds with PostgreSQL and MongoDB in PEERS; two minutes
+	$(MAKE) bench-first-answers BENCHFLAGS='-orders 300000 -subjects rookery,postgres,mongodb -only script-filter,script-build,csharp-build'
+
 .PHONY: bench-first-answers
 bench-first-answers: build peers ## compare the first answers of reports with PostgreSQL, MongoDB and DuckDB in PEERS; three minutes
 	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers reports -dir bin -rounds $(ROUNDS) $(BENCHFLAGS)

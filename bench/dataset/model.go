@@ -26,11 +26,12 @@ type Row struct {
 	Sum         float64
 }
 
-// Model tracks the orders that a database should contain. It stores only their revisions, and
-// generates the orders again when it needs them. Its methods may be called concurrently.
+// Model tracks the orders that a database should contain. A write records only a revision, and
+// Check generates the orders. Its methods may be called concurrently.
 type Model struct {
 	mu        sync.Mutex
-	revisions []int // by order number
+	revisions []int   // by order number
+	orders    []Order // as of the last Check
 }
 
 // NewModel returns a model that contains the first revision of count orders.
@@ -62,7 +63,12 @@ func (m *Model) Check(q Query, got Answer) error {
 	defer m.mu.Unlock()
 	var matches []singleValues
 	for number, revision := range m.revisions {
-		if o := NewOrder(number, revision); q.matches(&o) {
+		if number == len(m.orders) {
+			m.orders = append(m.orders, NewOrder(number, revision))
+		} else if m.orders[number].Revision != revision {
+			m.orders[number] = NewOrder(number, revision)
+		}
+		if o := &m.orders[number]; q.matches(o) {
 			matches = append(matches, o.Values)
 		}
 	}
@@ -74,9 +80,21 @@ func (m *Model) Check(q Query, got Answer) error {
 	case q.Output == Facet:
 		return checkFacet(got.Rows, matches)
 	}
-	slices.SortFunc(matches, q.compare)
+	matches = q.sortLeading(matches)
 	matches = matches[min(q.Skip, len(matches)):]
 	return m.checkPageLocked(q, got.Rows, matches[:min(q.Limit(), len(matches))])
+}
+
+// sortLeading returns the matches up to the end of the page, and possibly more, in order. It modifies matches.
+func (q Query) sortLeading(matches []singleValues) []singleValues {
+	const samplePages = 100
+	if end := q.Skip + q.Limit(); end > 0 && len(matches) > samplePages*end {
+		slices.SortFunc(matches[:samplePages*end], q.compare)
+		bound := matches[end]
+		matches = slices.DeleteFunc(matches, func(v singleValues) bool { return q.compare(v, bound) > 0 })
+	}
+	slices.SortFunc(matches, q.compare)
+	return matches
 }
 
 func (m *Model) checkPageLocked(q Query, got []Row, want []singleValues) error {
@@ -127,6 +145,12 @@ func (q Query) matches(o *Order) bool {
 		if slices.ContainsFunc(o.values(c.Field), func(v int) bool { return c.accepts(v, q.Args[i]) }) {
 			met++
 		}
+		if i+1 == q.Alternatives && met > 0 {
+			met = q.Alternatives
+		}
+	}
+	if q.IsKeyset && q.compare(o.Values, q.After) <= 0 {
+		return false
 	}
 	return met == len(q.Where) || q.Or && met > 0
 }
@@ -137,6 +161,8 @@ func (c Condition) accepts(v int, args []int) bool {
 		return v != args[0]
 	case Less:
 		return v < args[0]
+	case Greater:
+		return v > args[0]
 	case Between, StartsWith:
 		return args[0] <= v && v <= args[1]
 	default:

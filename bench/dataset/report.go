@@ -5,7 +5,8 @@ package dataset
 type Report struct {
 	Name                    string
 	RQL, PostgreSQL, DuckDB string
-	MongoDB                 string // the stages of a pipeline as extended JSON, with _id for K
+	MongoDB                 string         // the stages of a pipeline as extended JSON, with _id for K
+	Index                   map[string]any // the definition of the index that RQL names, or nil
 }
 
 // ReportRow is one row of a Report.

@@ -13,6 +13,12 @@ type Shape struct {
 	OrderBy []Key
 	Skip    int
 	Output  Output
+	// Alternatives is the number of leading conditions of which an order must meet only one.
+	Alternatives int
+	// HasFilter means that no index has the field of the last condition.
+	HasFilter bool
+	// IsKeyset means that the page follows the last order of another one. All sort keys have one direction.
+	IsKeyset bool
 	// Index is the best compound index for the shape. It is needed only if that index differs from
 	// the default of Indexes.
 	Index Index
@@ -73,6 +79,7 @@ const (
 	Between
 	StartsWith
 	In
+	Greater
 )
 
 // Prefix returns the string that a StartsWith condition with the given arguments looks for.
@@ -172,8 +179,9 @@ func AllIndexes() []Index {
 // Query is a shape with the values of its parameters.
 type Query struct {
 	*Shape
-	Args     [][]int // for each condition
-	NonStale bool    // the result must include all completed writes
+	Args     [][]int      // for each condition
+	After    singleValues // for IsKeyset
+	NonStale bool         // the result must include all completed writes
 }
 
 // NewQuery returns a query with random parameters.
@@ -182,13 +190,16 @@ func (s *Shape) NewQuery(rng *rand.Rand) Query {
 	for _, c := range s.Where {
 		q.Args = append(q.Args, c.newArgs(rng))
 	}
+	if s.IsKeyset {
+		q.After = NewOrder(int(rng.Int32()), 0).Values
+	}
 	return q
 }
 
 func (c Condition) newArgs(rng *rand.Rand) []int {
 	n := c.Field.Cardinality()
 	switch c.Operator {
-	case Less: // the value of a random order, so that half of the orders match on average
+	case Less, Greater: // the value of a random order, so that half of the orders match on average
 		return []int{NewOrder(int(rng.Int32()), 0).Values[c.Field]}
 	case Between:
 		first := rng.IntN(n - c.Width + 1)
@@ -207,11 +218,11 @@ func (c Condition) newArgs(rng *rand.Rand) []int {
 	}
 }
 
-// Values returns the arguments of condition i as documents hold them.
-func (q Query) Values(i int) []any {
-	values := make([]any, len(q.Args[i]))
-	for k, v := range q.Args[i] {
-		values[k] = q.Where[i].Field.Value(v)
+// Values returns arguments of c as documents hold them.
+func (c Condition) Values(args []int) []any {
+	values := make([]any, len(args))
+	for k, v := range args {
+		values[k] = c.Field.Value(v)
 	}
 	return values
 }

@@ -27,6 +27,8 @@ type mongoApplication struct {
 	cgroup workload.Cgroup
 	cmd    *exec.Cmd
 	client *mongo.Client
+
+	hasPageIndex bool // the best index for a generated page is not known, so the planner must choose
 }
 
 func startMongoApplication(dir string, cgroup workload.Cgroup) (workload.ApplicationServer, error) {
@@ -196,7 +198,7 @@ func (c *mongoApplicationConn) Answer(q dataset.Query) (dataset.Answer, error) {
 // the others. A text search allows no hint, and "or" uses several indexes.
 func (c *mongoApplicationConn) openCursor(ctx context.Context, q dataset.Query) (*mongo.Cursor, error) {
 	var hint any
-	if indexes := q.Indexes(); len(indexes) == 1 && !indexes[0].Has(dataset.Comment) {
+	if indexes := q.Indexes(); len(indexes) == 1 && !indexes[0].Has(dataset.Comment) && !c.server.hasPageIndex {
 		hint = mongoKeys(indexes[0])
 	}
 	filter := mongoFilter(q)
@@ -254,9 +256,18 @@ func (c *mongoApplicationConn) GetAndPut(order int, encoded []byte) (bool, error
 func orderFilter(order int) bson.M { return bson.M{"_id": dataset.OrderID(order)} }
 
 func mongoFilter(q dataset.Query) bson.M {
-	conditions := make([]bson.M, len(q.Where))
-	for i, c := range q.Where {
-		conditions[i] = mongoCondition(c, q.Values(i))
+	dialect := dataset.Dialect[bson.M]{
+		Condition: func(c dataset.Condition, args []int) bson.M { return mongoCondition(c, c.Values(args)) },
+		And:       func(operands []bson.M) bson.M { return bson.M{"$and": operands} },
+		Or:        func(operands []bson.M) bson.M { return bson.M{"$or": operands} },
+	}
+	conditions := dialect.Conditions(q)
+	if q.IsKeyset { // The redundant bound tells the planner where to start in the index.
+		first, operator := q.OrderBy[0].Field, "$gte"
+		if q.OrderBy[0].Descending {
+			operator = "$lte"
+		}
+		conditions = append(conditions, dialect.Keyset(q), bson.M{mongoField(first): bson.M{operator: first.Value(q.After[first])}})
 	}
 	switch {
 	case len(conditions) == 0:
@@ -275,6 +286,8 @@ func mongoCondition(c dataset.Condition, values []any) bson.M {
 	switch c.Operator {
 	case dataset.NotEqual:
 		return bson.M{field: bson.M{"$ne": values[0]}}
+	case dataset.Greater:
+		return bson.M{field: bson.M{"$gt": values[0]}}
 	case dataset.Less:
 		return bson.M{field: bson.M{"$lt": values[0]}}
 	case dataset.Between, dataset.StartsWith:

@@ -62,14 +62,9 @@ func (c *postgresApplicationConn) Use(database int) {
 // run executes a statement, which it prepares on first use, and returns the number of its rows. If
 // visit is not nil, it receives the first column of each row, which is valid during the call.
 func (c *postgresApplicationConn) run(sql string, visit func(column []byte), params ...[]byte) (int64, error) {
-	name, ok := c.prepared[sql]
-	if !ok {
-		c.preparedCount++
-		name = strconv.Itoa(c.preparedCount)
-		if _, err := c.conn.Prepare(context.Background(), name, strings.ReplaceAll(sql, "{db}", c.schema), nil); err != nil {
-			return 0, fmt.Errorf("prepare %s: %w", sql, err)
-		}
-		c.prepared[sql] = name
+	name, err := c.prepare(sql)
+	if err != nil {
+		return 0, err
 	}
 	rows := c.conn.ExecPrepared(context.Background(), name, params, nil, nil)
 	for visit != nil && rows.NextRow() {
@@ -77,6 +72,20 @@ func (c *postgresApplicationConn) run(sql string, visit func(column []byte), par
 	}
 	tag, err := rows.Close()
 	return tag.RowsAffected(), err
+}
+
+// prepare returns the name of a prepared statement.
+func (c *postgresApplicationConn) prepare(sql string) (string, error) {
+	if name, ok := c.prepared[sql]; ok {
+		return name, nil
+	}
+	c.preparedCount++
+	name := strconv.Itoa(c.preparedCount)
+	if _, err := c.conn.Prepare(context.Background(), name, strings.ReplaceAll(sql, "{db}", c.schema), nil); err != nil {
+		return "", fmt.Errorf("prepare %s: %w", sql, err)
+	}
+	c.prepared[sql] = name
+	return name, nil
 }
 
 // runOnOrder runs a statement whose first parameter is the ID of an order, and which must find or
@@ -191,9 +200,10 @@ func sqlQuery(q dataset.Query) (string, [][]byte) {
 		params = append(params, []byte(value))
 		return "$" + strconv.Itoa(len(params))
 	}
-	conditions := make([]string, len(q.Where))
-	for i, c := range q.Where {
-		conditions[i] = sqlCondition(c, q.Args[i], bind)
+	dialect := dataset.NewTextDialect(func(c dataset.Condition, args []int) string { return sqlCondition(c, args, bind) })
+	conditions := dialect.Conditions(q)
+	if q.IsKeyset {
+		conditions = append(conditions, sqlKeyset(q, bind))
 	}
 	orderBy := ""
 	if len(q.OrderBy) > 0 {
@@ -243,6 +253,8 @@ func sqlCondition(c dataset.Condition, args []int, bind func(string) string) str
 	switch c.Operator {
 	case dataset.NotEqual:
 		return field + " <> " + bind(values[0])
+	case dataset.Greater:
+		return field + " > " + bind(values[0])
 	case dataset.Less:
 		return field + " < " + bind(values[0])
 	case dataset.Between, dataset.StartsWith: // unlike a pattern, a range allows a generic plan

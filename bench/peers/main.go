@@ -5,6 +5,7 @@
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers pg-dump|bleve|etcd|mongodb|mongodb-standalone|change-stream [same flags]
 //	peers application -subject postgres|mongodb [same flags] [-orders N] [-time 3s] [-cgroup DIR]
+//	peers rates -bin bin/rookery [flags of application] [-subjects names]
 //	peers reports -bin bin/rookery [same flags] [-orders N] [-subjects names]
 //	peers etl     -bin bin/rookery [same flags]
 //	peers vectors -pgvector DIR [same flags] [-subjects names] [-data NAME] [-vectors N] [-cgroup DIR]
@@ -22,6 +23,7 @@
 //     engine could be on this machine.
 //   - postgres: requests to a PostgreSQL server.
 //   - application: sorted pages, updates, and many databases and indexes, on PostgreSQL or MongoDB.
+//   - rates: application workloads on Rookery and its peers, with the ratios of their rates.
 //   - reports: the first answers of reports in Rookery, PostgreSQL, MongoDB and DuckDB.
 //   - pg-dump: backups and restores of PostgreSQL.
 //   - bleve: full-text indexing and search.
@@ -86,7 +88,7 @@ func (e *notInstalledError) Error() string { return strings.TrimSpace(e.message)
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("missing subcommand: engine, postgres, application, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare or report")
+		return fmt.Errorf("missing subcommand: engine, postgres, application, rates, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare or report")
 	}
 	switch args[0] {
 	case "engine":
@@ -95,6 +97,8 @@ func run(args []string) error {
 		return runPostgres(args[1:])
 	case "application":
 		return runApplication(args[1:])
+	case "rates":
+		return runRates(args[1:])
 	case "reports":
 		return runReports(args[1:])
 	case "pg-dump":
@@ -122,7 +126,7 @@ func run(args []string) error {
 	case "report":
 		return runReport(args[1:])
 	}
-	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare and report",
+	return fmt.Errorf("unknown subcommand %q; the subcommands are engine, postgres, application, rates, reports, pg-dump, etl, bleve, etcd, mongodb, mongodb-standalone, change-stream, vectors, serve, compare and report",
 		args[0])
 }
 

@@ -50,9 +50,7 @@ func runReports(args []string) error {
 }
 
 func reportRatios(list []workload.Result) (ratios []workload.Result) {
-	add := func(name string, ratio float64) {
-		ratios = append(ratios, workload.Result{Subject: "ratio", Name: name, Value: ratio, Unit: "x", Rounds: []float64{ratio}})
-	}
+	add := func(name string, ratio float64) { ratios = append(ratios, newRatio(name, ratio)) }
 	best := map[string]float64{}
 	for _, r := range list {
 		if r.Subject == "postgres" || r.Subject == "mongodb" {

@@ -69,8 +69,10 @@ type ApplicationStarter func(dir string, cgroup Cgroup) (ApplicationServer, erro
 type ApplicationOptions struct {
 	Orders    int           // orders in the database; 0 means the default of each scenario
 	Duration  time.Duration // of each measurement; 0 means the default of Config
-	PerfDir   string        // directory for CPU profiles of the server; empty means no profiles
-	CgroupDir string        // an existing cgroup with a memory limit, for the group "beyond"
+	Pages     int           // the number of generated shapes
+	PageSeed  uint64
+	PerfDir   string // directory for CPU profiles of the server; empty means no profiles
+	CgroupDir string // an existing cgroup with a memory limit, for the group "beyond"
 }
 
 // ApplicationFlags defines the flags of the application workloads. The returned options are filled
@@ -79,6 +81,8 @@ func ApplicationFlags(set *flag.FlagSet) *ApplicationOptions {
 	o := &ApplicationOptions{}
 	set.IntVar(&o.Orders, "orders", 0, "orders in the application workloads (0: 500,000 for queries, or 2,000 with -short)")
 	set.DurationVar(&o.Duration, "time", 0, "duration of each application workload (0: 3s, or 200ms with -short)")
+	set.IntVar(&o.Pages, "pages", 200, "generated shapes, for -only pages")
+	set.Uint64Var(&o.PageSeed, "page-seed", 1, "seed of the generated shapes")
 	set.StringVar(&o.PerfDir, "perf", "", "folder in which perf records the server during each application workload")
 	set.StringVar(&o.CgroupDir, "cgroup", "", "folder of a cgroup with a memory limit, for -only beyond")
 	return o
@@ -86,7 +90,10 @@ func ApplicationFlags(set *flag.FlagSet) *ApplicationOptions {
 
 // Args returns the flags that pass the options on to another process.
 func (o *ApplicationOptions) Args() []string {
-	return []string{fmt.Sprint("-orders=", o.Orders), "-time=" + o.Duration.String(), "-perf=" + o.PerfDir, "-cgroup=" + o.CgroupDir}
+	return []string{
+		fmt.Sprint("-orders=", o.Orders), "-time=" + o.Duration.String(), "-perf=" + o.PerfDir, "-cgroup=" + o.CgroupDir,
+		fmt.Sprint("-pages=", o.Pages), fmt.Sprint("-page-seed=", o.PageSeed),
+	}
 }
 
 const (
@@ -109,6 +116,8 @@ func scenarios() []scenario {
 		{workloads: queryWorkloads(), run: (*applicationRound).measureQueries, orders: 500_000},
 		{workloads: []string{MixA, MixF}, run: (*applicationRound).measureMixes, orders: 200_000},
 		{workloads: []string{LargePut, LargeGet, LargePatch}, run: (*applicationRound).measureLargeDocuments},
+		{workloads: []string{Pages, ExportCSV}, run: (*applicationRound).measurePages, orders: 500_000, optional: true},
+		{workloads: transactionWorkloads(), run: (*applicationRound).measureTransactions, optional: true},
 		{
 			workloads: []string{DatabasesCPU, DatabasesMemory, DatabasesFiles, DatabasesStart},
 			run:       (*applicationRound).measureManyDatabases,
@@ -159,8 +168,8 @@ func RunApplication(c *Config, o ApplicationOptions, subject string, start Appli
 	if o.Orders != 0 && o.Orders < applicationOrdersMin {
 		return nil, fmt.Errorf("-orders must be at least %d", applicationOrdersMin)
 	}
-	if o.Duration < 0 {
-		return nil, errors.New("-time must not be negative")
+	if o.Duration < 0 || o.Pages < 0 {
+		return nil, errors.New("-time and -pages must not be negative")
 	}
 	if c.Short {
 		o.Orders = cmp.Or(o.Orders, shortOrders)

@@ -28,21 +28,29 @@ func newQueryRequest(q dataset.Query, dynamic bool) queryRequest {
 	if dynamic {
 		r.Query = "from Orders as o"
 	}
-	keyword := " where "
-	for i, c := range q.Where {
-		field := "o." + c.Field.String()
-		if dynamic && c.Field == dataset.Product {
-			field = "o.Lines[].Product"
+	dialect := dataset.NewTextDialect(func(c dataset.Condition, args []int) string {
+		if c.Field == dataset.Product && (dynamic || q.HasFilter) {
+			return r.bindCondition(c, args, "o.Lines[].Product")
 		}
-		r.Query += keyword + r.bindCondition(q, i, field)
-		keyword = " and "
-		if q.Or {
-			keyword = " or "
-		}
+		return r.bindCondition(c, args, "o."+c.Field.String())
+	})
+	where, filter := dialect.Conditions(q), ""
+	if last := len(where) - 1; q.HasFilter {
+		where, filter = where[:last], " filter "+where[last]
+	}
+	if q.IsKeyset {
+		where = append(where, dialect.Keyset(q))
+	}
+	if q.Or {
+		where = []string{dialect.Or(where)}
+	}
+	if len(where) > 0 {
+		r.Query += " where " + strings.Join(where, " and ")
 	}
 	if len(q.OrderBy) > 0 {
 		r.Query += " order by " + rqlSortKeys(q.OrderBy)
 	}
+	r.Query += filter
 	if q.Output == dataset.Facet {
 		r.Query += " select facet(Country, sum(Total))"
 		return r
@@ -54,27 +62,28 @@ func newQueryRequest(q dataset.Query, dynamic bool) queryRequest {
 	return r
 }
 
-// bindCondition adds the parameters of condition i, and returns the condition in RQL.
-func (r *queryRequest) bindCondition(q dataset.Query, i int, field string) string {
+// bindCondition adds the parameters of a condition, and returns the condition in RQL.
+func (r *queryRequest) bindCondition(c dataset.Condition, args []int, field string) string {
 	bind := func(value any) string {
 		name := "p" + strconv.Itoa(len(r.QueryParameters))
 		r.QueryParameters[name] = value
 		return "$" + name
 	}
-	c := q.Where[i]
-	values := q.Values(i)
+	values := c.Values(args)
 	if c.Field == dataset.Comment {
 		return "search(" + field + ", " + bind(values[0]) + ")"
 	}
 	switch c.Operator {
 	case dataset.NotEqual:
 		return field + " != " + bind(values[0])
+	case dataset.Greater:
+		return field + " > " + bind(values[0])
 	case dataset.Less:
 		return field + " < " + bind(values[0])
 	case dataset.Between:
 		return field + " between " + bind(values[0]) + " and " + bind(values[1])
 	case dataset.StartsWith:
-		return "startsWith(" + field + ", " + bind(c.Prefix(q.Args[i])) + ")"
+		return "startsWith(" + field + ", " + bind(c.Prefix(args)) + ")"
 	case dataset.In:
 		return field + " in (" + bind(values) + ")"
 	default:

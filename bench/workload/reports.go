@@ -43,7 +43,7 @@ func NewReportSubject(name string, start ApplicationStarter) ReportSubject {
 // all give the same rows.
 func RunReports(c *Config, orders int, subjects []ReportSubject) (list []Result, err error) {
 	var names []string
-	for _, report := range dataset.Reports() {
+	for _, report := range selectableReports(c) {
 		names = append(names, report.Name)
 	}
 	dir, err := c.prepare(names)
@@ -65,6 +65,14 @@ func RunReports(c *Config, orders int, subjects []ReportSubject) (list []Result,
 	return list, nil
 }
 
+// selectableReports includes those with scripts only if c names its workloads.
+func selectableReports(c *Config) []dataset.Report {
+	if len(c.Only) == 0 {
+		return dataset.Reports()
+	}
+	return append(dataset.Reports(), dataset.ScriptReports()...)
+}
+
 type reportRun struct {
 	config  *Config
 	orders  int
@@ -80,7 +88,7 @@ func (r *reportRun) measure(system Reporter) error {
 		return err
 	}
 	for range r.config.Rounds {
-		for _, report := range dataset.Reports() {
+		for _, report := range selectableReports(r.config) {
 			if !r.config.wants(report.Name) {
 				continue
 			}
@@ -111,13 +119,20 @@ func (r *reportRun) check(name string, rows []dataset.ReportRow) error {
 	return nil
 }
 
-// Report deletes any auto-index that the report has created.
+// Report deletes any index that the report has created.
 func (c *httpApplicationConn) Report(r dataset.Report) ([]dataset.ReportRow, time.Duration, error) {
 	var response struct {
 		Results []dataset.ReportRow
 	}
 	began := time.Now()
-	err := c.sendJSON("POST", "/queries", queryRequest{Query: r.RQL}, &response)
+	request := queryRequest{Query: r.RQL}
+	if r.Index != nil {
+		request.waitForNonStaleResults()
+		if err := c.sendJSON("PUT", "/admin/indexes", map[string]any{"Indexes": []any{r.Index}}, &struct{}{}); err != nil {
+			return nil, 0, err
+		}
+	}
+	err := c.sendJSON("POST", "/queries", request, &response)
 	took := time.Since(began)
 	var stats struct{ Indexes []struct{ Name string } }
 	err = cmp.Or(err, c.sendJSON("GET", "/stats", nil, &stats))
