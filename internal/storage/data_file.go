@@ -87,8 +87,8 @@ func (d *dataFile) refreshView() error {
 	return nil
 }
 
-// allocate allocates disk blocks for at least the given number of pages. It doubles the file, but
-// by no more than growPagesMax pages. If the disk is too full for that, it allocates only what is
+// allocate allocates disk blocks for at least the given number of pages. It grows the file by an
+// eighth, or a small one by more. If the disk is too full for that, it allocates only what is
 // needed. It may be called concurrently with a flush.
 func (d *dataFile) allocate(need int64) error {
 	d.allocMu.Lock()
@@ -97,7 +97,8 @@ func (d *dataFile) allocate(need int64) error {
 	if need <= allocated {
 		return nil
 	}
-	want := max(need, allocated+min(allocated, growPagesMax), growPagesMin)
+	step := max(min(allocated, doublingPagesMax), min(allocated/growDivisor, growPagesMax))
+	want := max(need, allocated+step, growPagesMin)
 	err := d.extend(allocated, want)
 	if errors.Is(err, vfs.ErrNoSpace) && want > need {
 		err = d.extend(allocated, need)

@@ -46,7 +46,7 @@ func grow(t *testing.T, pages, needPages, pagesMax int64) (int64, error) {
 	return d.pages, err
 }
 
-func TestDataFile_DoublesUpTo1GiBThenGrowsLinearly(t *testing.T) {
+func TestDataFile_GrowsByAnEighthWithinLimits(t *testing.T) {
 	const gibPages, unlimited = growPagesMax, 1 << 40
 	if gibPages*pageBytes != 1<<30 {
 		t.Errorf("growPagesMax is %d bytes, want 1 GiB", gibPages*pageBytes)
@@ -62,11 +62,9 @@ func TestDataFile_DoublesUpTo1GiBThenGrowsLinearly(t *testing.T) {
 	checkGrowth(growPagesMin, growPagesMin, growPagesMin) // already large enough
 	checkGrowth(growPagesMin, growPagesMin+1, 2*growPagesMin)
 	checkGrowth(growPagesMin, 1000, 1000) // more than double
-	checkGrowth(gibPages/2, gibPages/2+1, gibPages)
-	checkGrowth(gibPages-1, gibPages, 2*gibPages-2) // the last doubling
-	checkGrowth(gibPages, gibPages+1, 2*gibPages)   // the first fixed step, which equals a doubling
-	checkGrowth(gibPages+1, gibPages+2, 2*gibPages+1)
-	checkGrowth(2*gibPages, 2*gibPages+1, 3*gibPages) // no doubling any more
+	checkGrowth(doublingPagesMax, doublingPagesMax+1, 2*doublingPagesMax)
+	checkGrowth(2*doublingPagesMax, 2*doublingPagesMax+1, 3*doublingPagesMax)
+	checkGrowth(gibPages, gibPages+1, gibPages*9/8)
 	checkGrowth(1000*gibPages, 1000*gibPages+1, 1001*gibPages)
 	checkGrowth(2*gibPages, 5*gibPages, 5*gibPages) // one huge value
 }

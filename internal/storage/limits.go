@@ -33,9 +33,11 @@ const (
 	// growPagesMin is the size of a new data file in pages: 256 KiB, so that small environments
 	// stay small.
 	growPagesMin = 32
-	// growPagesMax is 1 GiB in pages. The data file doubles up to this size, and then grows in
-	// steps of it.
-	growPagesMax = 1 << 30 / pageBytes
+	// The data file doubles up to doublingPagesMax, because each step needs a new mapping. It then grows by at
+	// least that much, or by its size divided by growDivisor, but by at most growPagesMax.
+	doublingPagesMax = 32 << 20 / pageBytes
+	growDivisor      = 8
+	growPagesMax     = 1 << 30 / pageBytes
 	// Deleting data can need new pages, such as for tombstones. The space reserved for that is the
 	// data file size divided by deleteReserveDivisor, but at least deleteReservePagesMin (256 KiB).
 	// Options.DeleteReserveBytesMax caps the result.
