@@ -91,7 +91,8 @@ func TestDotNet_IntegerDivision(t *testing.T) {
 
 	n.send("DELETE indexes?name=I", "")
 	n.send("PUT admin/configuration/settings", `{"Indexing.IntegerDivision":"false"}`)
-	n.send("POST smuggler/import?from=ravendb", `{"BuildVersion":54,"Indexes":[{"Type":"Map","IndexDefinition":{"Name":"I","Maps":["`+divide+`"]}}]}`)
+	n.send("POST smuggler/import?from=ravendb", `{"BuildVersion":54,"Indexes":[{"Type":"Map","IndexDefinition":{"Name":"I","Maps":["`+divide+`"],
+		"Fields":{"V":{"Storage":"Yes"}}}}]}`)
 	n.putIndex(divide, "") // The application deploys its definitions at each start.
 	n.wantValues("from index I select V", "[3,3.7]")
 }
