@@ -2,8 +2,10 @@ package index
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
@@ -11,10 +13,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// CompoundFields lists the compounds that an index keeps whatever its queries are. Each has the fields of the
+// equalities, and then the sort field.
+type CompoundFields [][]string
+
+// UnmarshalJSON also takes a flat list as one compound. Earlier releases accept any value here, so every other
+// form means that there are no compounds.
+func (c *CompoundFields) UnmarshalJSON(text []byte) error {
+	var lists [][]string
+	var flat []string
+	switch {
+	case json.Unmarshal(text, &lists) == nil:
+		*c = slices.DeleteFunc(lists, func(fields []string) bool { return len(fields) == 0 })
+	case json.Unmarshal(text, &flat) == nil:
+		*c = CompoundFields{flat}
+	}
+	return nil
+}
+
 // tuneCompounds runs one step of building or dropping a compound, if the searches call for it (see
 // inverted.Tuner), and wakes the loop for the next step. The index works without these steps, so a
 // lack of memory or disk space only postpones them.
 func (x *Index) tuneCompounds() error {
+	if d := x.spec.Load().static; d != nil && x.InitialBuildDone() {
+		x.tuner.Declare(d.CompoundFields)
+	}
 	var hasWork bool
 	err := x.env.View(func(tx *storage.ReadTx) (err error) {
 		hasWork, err = x.tuner.HasWork(tx)

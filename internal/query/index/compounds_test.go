@@ -178,3 +178,35 @@ func TestIndex_BuildsColumnsForFrequentQuery(t *testing.T) {
 		wantCheapCount("after the values have grown", 11_999, 11_001)
 	})
 }
+
+func TestIndex_KeepsDeclaredCompounds(t *testing.T) {
+	tiertest.Medium(t)
+	synctest.Test(t, func(t *testing.T) {
+		db := openDatabaseOn(t, memfs.New())
+		defer db.close()
+		putAll := func(version int) {
+			orders := map[string]string{}
+			for i := range 10_000 {
+				orders[fmt.Sprint("o/", i)] = fmt.Sprintf(`{"K":%d,"N":%d}`, i%7, i+version)
+			}
+			db.put("Orders", orders)
+		}
+		check := func(declared, want string) {
+			t.Helper()
+			const definition = `{"Name":"A","Maps":["from o in docs.Orders select new { o.K, o.N }"],"CompoundFields":%s}`
+			x := db.define("A", fmt.Sprintf(definition, declared))
+			<-time.After(time.Minute)
+			snapshot, err := x.OpenSnapshot()
+			must(t, err)
+			defer snapshot.Close()
+			if got, err := snapshot.Reader.Compounds(); fmt.Sprint(got) != want || err != nil {
+				t.Errorf("with %s: got %v, %v, want %s", declared, got, err, want)
+			}
+		}
+		putAll(0)
+		check(`[["K","N"],["K","Missing"]]`, "[{[K N] true}]")
+		check(`["N","K"]`, "[{[K N] true} {[N K] true}]")
+		putAll(1)
+		check(`["N","K"]`, "[{[N K] true}]")
+	})
+}

@@ -40,6 +40,7 @@ type Definition struct {
 	Priority       Priority       `json:",omitempty"`
 	State          State          `json:",omitempty"`
 	DeploymentMode DeploymentMode `json:",omitempty"`
+	CompoundFields CompoundFields `json:",omitempty"`
 
 	// Type and SourceType are derived from the maps and the reduce, because the values that clients
 	// send are unreliable.
@@ -174,7 +175,8 @@ func DefinitionsJSON(list []*Definition) json.RawMessage {
 // Equal reports whether two definitions are equivalent.
 func (d *Definition) Equal(other *Definition) bool {
 	return d.SameEntries(other) && d.LockMode == other.LockMode && d.Priority == other.Priority && d.State == other.State &&
-		d.DeploymentMode == other.DeploymentMode && maps.Equal(d.Configuration, other.Configuration)
+		d.DeploymentMode == other.DeploymentMode && maps.Equal(d.Configuration, other.Configuration) &&
+		slices.EqualFunc(d.CompoundFields, other.CompoundFields, slices.Equal)
 }
 
 // SameEntries reports whether both definitions produce the same entries from the same documents, so

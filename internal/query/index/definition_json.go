@@ -23,7 +23,7 @@ func mustMarshal(v any) []byte {
 }
 
 // clientDefinition is a Definition in the form that clients expect. Unset strings are null, and
-// unset maps and lists are empty. CompoundFields has no counterpart in Definition.
+// unset maps and lists are empty.
 type clientDefinition struct {
 	Name                 string
 	Maps                 []string
@@ -32,7 +32,7 @@ type clientDefinition struct {
 	Configuration        map[string]string
 	AdditionalSources    map[string]string
 	AdditionalAssemblies []json.RawMessage
-	CompoundFields       []string
+	CompoundFields       [][]string
 
 	OutputReduceToCollection                     *string
 	ReduceOutputIndex                            *int64
@@ -63,7 +63,7 @@ func (d *Definition) toClientDefinition() *clientDefinition {
 	out := &clientDefinition{
 		Name: d.Name, Maps: emptyIfNil(d.Maps), Reduce: stringOrNull(d.Reduce), Fields: map[string]clientFieldOptions{},
 		Configuration: emptyMapIfNil(d.Configuration), AdditionalSources: emptyMapIfNil(d.AdditionalSources),
-		AdditionalAssemblies: emptyIfNil(d.AdditionalAssemblies), CompoundFields: []string{},
+		AdditionalAssemblies: emptyIfNil(d.AdditionalAssemblies), CompoundFields: emptyIfNil(d.CompoundFields),
 		OutputReduceToCollection: stringOrNull(d.OutputReduceToCollection), ReduceOutputIndex: d.ReduceOutputIndex,
 		PatternForOutputReduceToCollectionReferences: stringOrNull(d.PatternForOutputReduceToCollectionReferences),
 		PatternReferencesCollectionName:              stringOrNull(d.PatternReferencesCollectionName),

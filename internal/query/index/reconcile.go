@@ -270,6 +270,9 @@ func (x *Index) updateSpec(sp spec) {
 	if !before.disabled() && sp.disabled() {
 		x.publishEvent(changes.IndexDisabled)
 	}
+	if sp.static != nil && len(sp.static.CompoundFields) > 0 {
+		x.wake()
+	}
 	if before.priority() != sp.priority() {
 		x.publishEvent(changes.PriorityChanged)
 	}

@@ -1,7 +1,6 @@
 package inverted
 
 import (
-	"bytes"
 	"iter"
 	"slices"
 
@@ -14,34 +13,18 @@ const (
 	probedRowsPerTerm   = 4  // for Column.Get
 )
 
-// A fieldRange is the condition that the only term of a field is in [from, to).
-type fieldRange struct {
-	query    Query
-	field    *Field
-	from, to []byte
-}
-
-func (r *fieldRange) contains(term []byte) bool {
-	return bytes.Compare(term, r.from) >= 0 && bytes.Compare(term, r.to) < 0
-}
-
-// newFieldRange converts a Range or a Match. It returns nil if a column cannot serve q.
-func (s *searcher) newFieldRange(q Query) (*fieldRange, error) {
-	p := s.newPlanner(q)
-	if s.tuner == nil || !p.addCondition(q) || p.isMultiValued(p.plan.sortField) || p.err != nil {
-		return nil, p.err
-	}
-	return &fieldRange{query: q, field: p.plan.sortField, from: p.plan.from, to: p.plan.to}, nil
-}
-
 // evalMatcher returns those of the candidates that match q, which is a Range, a Match or a Fuzzy. It
 // uses a column if there is one, and otherwise reports the cost of the search to the Tuner.
 func (s *searcher) evalMatcher(candidates rowSet, q Query) (rowSet, error) {
-	r, err := s.newFieldRange(q)
-	if err != nil {
-		return rowSet{}, err
+	if s.tuner == nil {
+		return s.scanMatcher(candidates, q)
 	}
-	if r == nil {
+	p := planner{searcher: s}
+	r := p.newCondition(q)
+	if p.err != nil {
+		return rowSet{}, p.err
+	}
+	if r == nil || r.kind != termInterval {
 		return s.scanMatcher(candidates, q)
 	}
 	switch c := s.column(r.field); {
@@ -61,7 +44,7 @@ func (s *searcher) evalMatcher(candidates rowSet, q Query) (rowSet, error) {
 
 // prefersProbes reports whether probeColumn costs less than selectFromColumn, which reads only the
 // terms of a narrow range.
-func (s *searcher) prefersProbes(candidates int, c *column.Column, r *fieldRange) bool {
+func (s *searcher) prefersProbes(candidates int, c *column.Column, r *condition) bool {
 	if s.tuner.eager { // Tests have few rows.
 		return candidates%2 == 0
 	}
@@ -72,7 +55,7 @@ func (s *searcher) prefersProbes(candidates int, c *column.Column, r *fieldRange
 
 // selectFromColumn returns the rows in r. It takes the buckets that r covers from the column, and
 // the rest of r from the posting lists.
-func (s *searcher) selectFromColumn(c *column.Column, r *fieldRange) (rowSet, error) {
+func (s *searcher) selectFromColumn(c *column.Column, r *condition) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	rest := [][2][]byte{{r.from, r.to}}
 	if first, end := c.CoveredBuckets(r.from, r.to); end-first >= column.BucketsMax/selectedRowsPerTerm {
@@ -85,7 +68,7 @@ func (s *searcher) selectFromColumn(c *column.Column, r *fieldRange) (rowSet, er
 	}
 	for _, part := range rest {
 		from, to := fieldKey(r.field.number, part[0]), fieldKey(r.field.number, part[1])
-		if err := s.collectKeyRange(builder, r.field, from, to, r.contains); err != nil {
+		if err := s.collectKeyRange(builder, r.field, from, to, r.matches); err != nil {
 			return rowSet{}, err
 		}
 	}
@@ -94,7 +77,7 @@ func (s *searcher) selectFromColumn(c *column.Column, r *fieldRange) (rowSet, er
 
 // probeColumn returns the candidates that are in r. It reads terms or records only for the
 // candidates that share a bucket with a bound of r.
-func (s *searcher) probeColumn(candidates rowSet, c *column.Column, r *fieldRange) (rowSet, error) {
+func (s *searcher) probeColumn(candidates rowSet, c *column.Column, r *condition) (rowSet, error) {
 	if err := s.chargeBudget(candidates.count / probedRowsPerTerm); err != nil {
 		return rowSet{}, err
 	}
@@ -126,8 +109,8 @@ func (s *searcher) sortMatches(rows rowSet, o ordering, hits int) iter.Seq2[uint
 	}
 	termScanCost := int64(hits) * int64(s.RowCount()) / int64(rows.count)
 	saving := int(min(termScanCost, int64(rows.count)*lookupCost)) - rows.count/probedRowsPerTerm - hits*lookupCost
-	p := s.newPlanner(nil)
-	if saving <= 0 && !s.tuner.eager || !p.followsTerms(&o[0]) || p.isMultiValued(o[0].field) || p.err != nil {
+	p := planner{searcher: s}
+	if saving <= 0 && !s.tuner.eager || !p.followsTerms(&o[0]) || !o[0].sortsNullsLowest() || p.err != nil {
 		return s.sortRows(rows, o) // This also reports a failed read.
 	}
 	c := s.column(o[0].field)

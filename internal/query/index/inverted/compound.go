@@ -40,6 +40,15 @@ func (id compoundID) field(i int) uint16 {
 	return binary.BigEndian.Uint16([]byte(id[i*fieldNumberBytes:]))
 }
 
+func (id compoundID) hasEquality(f *Field) bool {
+	for i := range id.fieldCount() - 1 {
+		if id.field(i) == f.number {
+			return true
+		}
+	}
+	return false
+}
+
 func (id compoundID) treeName() string { return compoundsName + "/" + hex.EncodeToString([]byte(id)) }
 
 func (id compoundID) open(tx storage.Tx) rankedset.Set {

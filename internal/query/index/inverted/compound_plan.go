@@ -1,238 +1,103 @@
 package inverted
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/query/index/rankedset"
 )
 
-// A compoundPlan describes the matches of a query as ranges of a compound's keys. A query has one
-// if it is a conjunction of equalities, of lists of values, and of ranges or prefixes on one field.
+// A compoundPlan describes ranges of a compound's keys. They hold the rows that satisfy some operands of a
+// conjunction: its equalities, and its intervals on the sort field.
 type compoundPlan struct {
-	query      Query
 	id         compoundID
-	equalities []equality
-	// sortField is the field of the ranges or, if there are none, of the first Order.
-	sortField *Field
-	hasRange  bool
-	isSorted  bool     // the keys are in the first Order, or in its reverse
-	prefixes  [][]byte // each combination of the equalities' terms
-	from, to  []byte   // after a prefix, the key of a match continues within [from, to)
+	equalities []*condition
+	rest       []*condition // the operands that the ranges do not ensure
+	hasRange   bool
 
-	keys  rankedset.Set // set by openCompound
-	total int           // set by countUnion
+	prefixes [][]byte // each combination of the equalities' terms
+	from, to []byte   // after a prefix, the key of a match continues within [from, to)
+
+	keys   rankedset.Set
+	isOpen bool // the compound can be used, and keys is set
 }
 
-// An equality requires that a field has one of several terms.
-type equality struct {
-	query Query
-	field *Field
-	terms [][]byte // sorted and distinct
-}
-
-// A planner builds a compoundPlan. Its methods report whether they support their argument.
-type planner struct {
-	*searcher
-	plan compoundPlan
-	err  error // the first failed read
-}
-
-func (s *searcher) newPlanner(q Query) planner {
-	return planner{searcher: s, plan: compoundPlan{query: q, from: []byte{markNull}, to: []byte{markText + 1}}}
-}
-
-// planCompound returns the plan for a search, or nil if no compound can serve it.
-func (s *searcher) planCompound(q Query, order ordering) (*compoundPlan, error) {
-	p := s.newPlanner(q)
-	if !p.addCondition(q) || !p.addOrder(order) || !p.addPrefixes() || p.err != nil {
-		return nil, p.err
-	}
-	return &p.plan, nil
-}
-
-func (p *planner) addCondition(q Query) bool {
-	switch q := q.(type) {
-	case nil, All:
-		return true
-	case And:
-		if e, ok := p.complement(q); ok {
-			return p.addEquality(e)
-		}
-		return !slices.ContainsFunc(q.Terms, func(q Query) bool { return !p.addCondition(q) })
-	case hasTerm:
-		return p.addEquality(equality{query: q, field: q.field, terms: [][]byte{q.term}})
-	case Equal, Or:
-		e, ok := p.newEquality(q)
-		return ok && p.addEquality(e)
-	case Range:
-		f := p.plainField(q.Field)
-		if f == nil {
-			return false
-		}
-		r := newTermRange(f, &q)
-		return newSpanRange(r) == nil && p.addRange(r)
-	case Match:
-		f := p.plainField(q.Field)
-		return f != nil && q.Pattern == Prefix && p.addRange(newPrefixRange(f, q.Text))
-	}
-	return false
-}
-
-// plainField returns the named field if a compound can include it, and otherwise nil. The general
-// search reports why a field cannot be read.
-func (p *planner) plainField(name string) *Field {
-	f, err := p.field(name)
-	if err != nil || f == nil || name == FieldID || f.isFullText() || f.Options.Spatial != nil || f.Vector != nil {
-		return nil
-	}
-	return f
-}
-
-// newEquality converts an Equal, or an Or of Equals on one field.
-func (p *planner) newEquality(q Query) (e equality, ok bool) {
-	alternatives := []Query{q}
-	if or, ok := q.(Or); ok && len(or.Terms) <= compoundRangesMax {
-		alternatives = or.Terms
-	}
-	if last, _ := p.lastEquality.query.(Or); len(last.Terms) == len(alternatives) && len(last.Terms) > 0 && &last.Terms[0] == &alternatives[0] {
-		return p.lastEquality, true
-	}
-	e.query = q
-	e.terms = make([][]byte, 0, len(alternatives))
-	for _, alternative := range alternatives {
-		equal, ok := alternative.(Equal)
-		if !ok || e.field != nil && e.field.Name != equal.Field {
-			return e, false
-		}
-		if e.field == nil {
-			e.field = p.plainField(equal.Field)
-		}
-		if e.field == nil {
-			return e, false
-		}
-		e.terms = e.field.appendEqualTerms(e.terms, equal.Value)
-	}
-	e.terms = sortDistinct(e.terms)
-	p.lastEquality = e
-	return e, e.field != nil
-}
-
-// complement converts the condition that a field exists and differs from some values into the list
-// of its other terms, if they are few.
-func (p *planner) complement(q And) (e equality, ok bool) {
-	if len(q.Terms) != 2 {
-		return e, false
-	}
-	exists, _ := q.Terms[0].(Exists)
-	not, _ := q.Terms[1].(Not)
-	excluded, ok := p.newEquality(not.Term)
-	if !ok || exists.Field != excluded.field.Name || p.isMultiValued(excluded.field) {
-		return e, false
-	}
-	e = equality{query: q, field: excluded.field}
-	prefix := fieldKey(e.field.number, nil)
-	cursor := p.terms.Cursor()
-	for next := prefix; cursor.Seek(next) && bytes.HasPrefix(cursor.Key(), prefix); {
-		term, _, err := cutTerm(cursor.Key()[fieldNumberBytes:])
-		if err != nil || isLongTerm(term) || len(e.terms) == compoundListMax {
-			return e, false
-		}
-		if !slices.ContainsFunc(excluded.terms, func(other []byte) bool { return bytes.Equal(other, term) }) {
-			e.terms = append(e.terms, term)
-		}
-		next = prefixEnd(fieldKey(e.field.number, term))
-	}
-	return e, cursor.Err() == nil
-}
-
-func (p *planner) addEquality(e equality) bool {
-	// An array that is in a compound twice would give a row a key for each pair of its values.
-	if slices.ContainsFunc(p.plan.equalities, func(other equality) bool { return other.field == e.field }) && p.isMultiValued(e.field) {
-		return false
-	}
-	p.plan.equalities = append(p.plan.equalities, e)
-	// A row with two of the terms would be counted twice.
-	return len(p.plan.equalities) < compoundFieldsMax && (len(e.terms) == 1 || !p.isMultiValued(e.field))
-}
-
-func (p *planner) addRange(r *termRange) bool {
-	plan := &p.plan
-	if r.isUnbounded() || isLongTerm(r.low) || isLongTerm(r.high) || plan.hasRange && plan.sortField != r.field {
-		return false
-	}
-	mark := markText
-	if r.isNumeric() {
-		mark = markNumber
-	}
-	from, to := r.keyRange(mark)
-	plan.sortField, plan.hasRange = r.field, true
-	plan.from = maxKey(plan.from, from[fieldNumberBytes:])
-	plan.to = minKey(plan.to, to[fieldNumberBytes:])
-	// Bounds that are strings also match the texts of numbers, which are not contiguous.
-	return r.isNumeric() || !p.hasKind(r.field, markNumber)
-}
-
-func (p *planner) addOrder(order ordering) bool {
-	if slices.ContainsFunc(order, func(o preparedOrder) bool { return o.By == ByScore || o.By == ByDistance }) {
-		return false
-	}
-	switch {
-	case len(order) == 0:
-		// Boosted rows are sorted by score.
-		return p.plan.hasRange && !p.hasPrefix(fieldKey(metaField, metaTerm(markBoosted, metaField)))
-	case p.followsTerms(&order[0]) && (!p.plan.hasRange || p.plan.sortField == order[0].field):
-		p.plan.sortField, p.plan.isSorted = order[0].field, true
-	}
-	return p.plan.sortField != nil
-}
-
-// followsTerms reports whether o is the order of its field's terms, or its reverse.
-func (p *planner) followsTerms(o *preparedOrder) bool {
-	switch {
-	case o.field == nil || !o.canScan() || p.plainField(o.Field) == nil:
-		return false
-	case o.Nulls != NullsDefault && (o.Nulls == NullsFirst) == o.Descending && !p.plan.hasRange:
-		return false
-	case o.By == ByText:
-		return !p.hasKind(o.field, markNumber)
-	}
-	return o.By == ByValue || !p.hasKind(o.field, markText)
-}
-
-// addPrefixes completes the plan.
-func (p *planner) addPrefixes() bool {
-	plan := &p.plan
+// planCompound returns the plan that ensures as many conjuncts as possible. No row may have several terms in
+// sortField. Unless existing is empty, the plan has only equalities on its fields.
+func (p *planner) planCompound(conjuncts []*condition, sortField *Field, existing compoundID) *compoundPlan {
+	plan := &compoundPlan{from: []byte{markNull}, to: []byte{markText + 1}, prefixes: [][]byte{nil}}
 	rangesMax := compoundRangesMax
-	if !plan.hasRange && p.RowCount() < longListRowsMin {
+	hasInterval := slices.ContainsFunc(conjuncts, func(c *condition) bool { return c.kind == termInterval })
+	if !hasInterval && p.RowCount() < longListRowsMin {
 		rangesMax = compoundListMax
 	}
-	slices.SortStableFunc(plan.equalities, func(a, b equality) int { return cmp.Compare(a.field.number, b.field.number) })
-	plan.prefixes = [][]byte{nil}
-	for _, e := range plan.equalities {
-		if len(plan.prefixes)*len(e.terms) > rangesMax {
-			return false
+	for _, c := range conjuncts {
+		switch {
+		case c.kind == termInterval && c.field == sortField:
+			plan.restrict(c.from, c.to)
+		case plan.canAdd(c) && len(c.terms) <= rangesMax && (existing == "" || existing.hasEquality(c.field)):
+			plan.equalities = append(plan.equalities, c)
+			rangesMax /= max(len(c.terms), 1)
+		default:
+			plan.rest = append(plan.rest, c)
 		}
+	}
+	slices.SortFunc(plan.equalities, func(a, b *condition) int { return cmp.Compare(a.field.number, b.field.number) })
+	for _, e := range plan.equalities {
 		plan.id = plan.id.with(e.field)
 		plan.prefixes = crossProduct(plan.prefixes, e.terms)
 	}
-	plan.id = plan.id.with(plan.sortField)
-	return !p.isMultiValued(plan.sortField)
+	plan.id = plan.id.with(sortField)
+	return plan
 }
 
-func (p *planner) isMultiValued(f *Field) bool {
-	return p.hasPrefix(fieldKey(metaField, metaTerm(markMultiValued, f.number)))
+func (plan *compoundPlan) restrict(from, to []byte) {
+	plan.from, plan.to, plan.hasRange = maxKey(plan.from, from), minKey(plan.to, to), true
 }
 
-// hasKind reports whether f has any term with the given marker.
-func (p *planner) hasKind(f *Field, mark byte) bool {
-	return p.hasPrefix(fieldKey(f.number, []byte{mark}))
+// canAdd reports whether c can be another equality of the plan.
+func (plan *compoundPlan) canAdd(c *condition) bool {
+	// A row with two of the terms would be counted twice.
+	return c.kind == equality && !c.isMultiValued && len(plan.equalities) < compoundFieldsMax-1 &&
+		!slices.ContainsFunc(plan.equalities, func(other *condition) bool { return other.field == c.field })
 }
 
-func (p *planner) hasPrefix(key []byte) bool {
-	cursor := p.terms.Cursor()
-	found := cursor.Seek(key) && bytes.HasPrefix(cursor.Key(), key)
-	p.err = cmp.Or(p.err, cursor.Err())
-	return found
+// open reports whether the compound of plan can be used, and prepares plan for that.
+func (p *planner) open(plan *compoundPlan) bool {
+	compounds, _ := p.tx.Tree(compoundsName)
+	resumeAt, exists, err := compounds.Get([]byte(plan.id))
+	if p.fail(err); !exists || len(resumeAt) > 0 {
+		return false
+	}
+	plan.keys = plan.id.open(p.tx)
+	p.tuner.recordUse(plan.id) // even if it is unusable now, so that it is not built again and again
+	key, err := plan.keys.Iterate(nil, []byte{markUnsupported + 1}, false).Next()
+	p.fail(err)
+	plan.isOpen = key == nil
+	return plan.isOpen
+}
+
+// openSubstitute returns the open plan with the fewest rows whose compound has only some of the equalities, or
+// nil if there is none.
+func (p *planner) openSubstitute(conjuncts []*condition, sortField *Field) (best *compoundPlan) {
+	compounds, err := loadCompounds(p.tx)
+	p.fail(err)
+	for _, c := range compounds {
+		if last := c.id.fieldCount() - 1; last == 0 || c.id.field(last) != sortField.number || !c.isComplete() {
+			continue
+		}
+		plan := p.planCompound(conjuncts, sortField, c.id)
+		if plan.id == c.id && (best == nil || p.shareOf(plan) < p.shareOf(best)) {
+			best = plan
+		}
+	}
+	if best == nil || !p.open(best) {
+		return nil
+	}
+	return best
+}
+
+// shareOf estimates the share of the rows that satisfy the equalities of plan.
+func (p *planner) shareOf(plan *compoundPlan) float64 {
+	return p.shareWithin(&condition{kind: allOf, operands: plan.equalities}, nil)
 }

@@ -39,10 +39,26 @@ func drawFieldValues(t *rapid.T) fieldValues {
 func (v fieldValues) drawRequest(t *rapid.T) inverted.Request {
 	operands := rapid.SliceOfN(rapid.Custom(v.drawConjunction), 3, 3).Draw(t, "operands")
 	q := rapid.SampledFrom([]inverted.Query{
-		operands[0], inverted.Or{Terms: operands[:2]}, operands[1], inverted.Or{Terms: operands}, inverted.Not{Term: operands[0]},
+		operands[0],
+		inverted.Or{Terms: operands[:2]},
+		operands[1],
+		inverted.Or{Terms: operands},
+		inverted.Not{Term: operands[0]},
+		inverted.And{Terms: operands[:2]},
+		inverted.And{Terms: []inverted.Query{operands[2], inverted.Or{Terms: operands[:2]}}},
 	}).Draw(t, "query")
+	order := drawOrders(t)
+	if len(order) > 0 && v[order[0].Field] != nil && rapid.IntRange(0, 2).Draw(t, "keyset") == 0 {
+		field := order[0].Field
+		if last := toDoc(t, v[field].Draw(t, "last")).Root(); last.Kind() == jsondoc.Number || last.Kind() == jsondoc.String {
+			q = inverted.And{Terms: []inverted.Query{operands[0], inverted.Or{Terms: []inverted.Query{
+				inverted.Range{Field: field, High: &last, HighExclusive: true},
+				inverted.And{Terms: []inverted.Query{inverted.Equal{Field: field, Value: last}, operands[1]}},
+			}}}}
+		}
+	}
 	return inverted.Request{
-		Query: q, Order: drawOrders(t), ExpectedHits: rapid.IntRange(0, 6).Draw(t, "expected hits"),
+		Query: q, Order: order, ExpectedHits: rapid.IntRange(0, 6).Draw(t, "expected hits"),
 		SkipTotal: rapid.Bool().Draw(t, "skip total"),
 	}
 }
@@ -67,6 +83,9 @@ func (v fieldValues) drawConjunction(t *rapid.T) inverted.Query {
 				inverted.Range{Field: field, Low: &bound, LowExclusive: exclusive},
 				inverted.Range{Field: field, High: &bound, HighExclusive: exclusive},
 				inverted.Match{Field: field, Text: "a"},
+				inverted.Match{Field: field, Text: "b", Pattern: inverted.Suffix},
+				inverted.Exists{Field: field},
+				inverted.Range{Field: inverted.FieldID, Low: new(toDoc(t, "D/2").Root()), LowExclusive: exclusive},
 			}).Draw(t, "range"))
 		}
 	}
@@ -136,7 +155,7 @@ func checkTunedSearches(t *testing.T, drawValues func(*rapid.T) fieldValues, tun
 				m[id] = nil
 				for range rowCounts.Draw(t, "rows") {
 					lastRowTag++
-					row := map[string]any{"row": lastRowTag}
+					row := map[string]any{"row": lastRowTag, inverted.FieldID: id} // for the model
 					for _, field := range fieldNames {
 						if hasAllFields || rapid.IntRange(0, 5).Draw(t, "has") < 5 {
 							row[field] = values[field].Draw(t, field)

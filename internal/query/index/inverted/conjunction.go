@@ -86,6 +86,9 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 			return s.filterByPostings(rows.list, f, f.appendEqualTerms(nil, equal.Value))
 		})
 	}
+	if matches := newIDPredicate(q); matches != nil && rows.count <= s.probedRowsMax() {
+		return s.filterByRecords(rows, func(r *record) (bool, error) { return matches(trimItemSuffix(r.id)), nil })
+	}
 	if matches, ok, err := s.searchID(q); ok {
 		return rows.and(matches), err
 	}
@@ -113,7 +116,7 @@ func (s *searcher) scanMatcher(rows rowSet, q Query) (rowSet, error) {
 	err = matcher.collect(s, builder)
 	s.scanAllowance = 0
 	if errors.Is(err, errRecordsCheaper) {
-		return s.filterByRecords(rows, f, matcher)
+		return s.filterByRecords(rows, func(r *record) (bool, error) { return r.hasTerm(f, matcher.matches) })
 	}
 	return builder.build().and(rows), err
 }
@@ -148,11 +151,9 @@ func (s *searcher) filterByPostings(rows []uint32, f *Field, terms [][]byte) (ro
 // the remaining rows.
 var errRecordsCheaper = errors.New("scanning terms costs more than reading the rows")
 
-// filterByRecords returns the subset of rows that have a matching term, by reading the record of
-// each row.
-func (s *searcher) filterByRecords(rows rowSet, f *Field, matcher termMatcher) (rowSet, error) {
+// filterByRecords returns the subset of rows whose records satisfy accept.
+func (s *searcher) filterByRecords(rows rowSet, accept func(*record) (bool, error)) (rowSet, error) {
 	var matching []uint32
-	accept := anyTerm(f, matcher.matches)
 	err := s.loadRecords(rows, func(row uint32, r *record) error {
 		ok, err := accept(r)
 		if ok {

@@ -25,11 +25,10 @@
 // conditions (score.go). A boost is a factor on scores, which a row, one field of a row, or a part
 // of the query can have.
 //
-// A search normally builds the set of all matches, and then sorts as much of it as the caller takes.
-// For frequent kinds of searches, a Tuner (tuner.go) adds compounds (compound.go), with which the
-// cost depends only on the page. So does the cost of a filter scan (filter_scan.go), which serves
-// conditions that many rows match. For all other searches, columns in memory (column_cache.go) make
-// ranges and sorting cheap. A negation (negation.go) is split into searches that compounds can serve.
+// A search either builds the set of all matches and sorts as much of it as the caller takes, or walks through
+// the rows in order and tests each until the page is full (page_search.go). For frequent kinds of searches, a
+// Tuner (tuner.go) adds compounds (compound.go), which shorten the walk and count its matches, and columns in
+// memory (column_cache.go), which make ranges and sorting cheap.
 //
 // Package vector stores and searches the vectors of rows; see vector_field.go and nearest.go.
 //

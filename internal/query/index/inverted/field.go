@@ -149,9 +149,9 @@ func decodeSpatial(src []byte) *entry.Spatial {
 }
 
 func decodeField(name, src []byte) (*Field, error) {
-	errFormat := &FormatError{What: "field " + string(name), Reason: "its options cannot be read"}
+	formatError := func() error { return &FormatError{What: "field " + string(name), Reason: "its options cannot be read"} }
 	if len(src) < 4 || src[2] > byte(entry.NotIndexed) {
-		return nil, errFormat
+		return nil, formatError()
 	}
 	f := &Field{Name: string(name), number: binary.BigEndian.Uint16(src), HasArrays: src[3]&optionArrays != 0, Options: entry.Options{
 		Indexing:    entry.Indexing(src[2]),
@@ -163,14 +163,14 @@ func decodeField(name, src []byte) (*Field, error) {
 	rest := src[4:]
 	if src[3]&optionSpatial != 0 {
 		if len(rest) < spatialBytes {
-			return nil, errFormat
+			return nil, formatError()
 		}
 		f.Options.Spatial, rest = decodeSpatial(rest), rest[spatialBytes:]
 	}
 	if src[3]&optionVector != 0 {
 		var ok bool
 		if f.Vector, rest, ok = decodeVectorField(rest); !ok {
-			return nil, errFormat
+			return nil, formatError()
 		}
 	}
 	f.Options.Analyzer = string(rest)

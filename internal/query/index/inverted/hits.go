@@ -17,7 +17,7 @@ func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 // document has one row.
 //
 // Records are looked up in batches. If Request.ExpectedHits is set, the batch ends with the last
-// expected hit, and any further records are looked up one at a time, because the caller may stop at
+// expected hit, and the next few records are looked up one at a time, because the caller may stop at
 // any of them.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
@@ -44,7 +44,9 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 				pending.score, pending.err = r.scores.rowScore(row)
 			}
 			batch.rows = append(batch.rows, pending)
-			if (len(batch.rows) == len(batch.buf) || position >= r.expectedHits-1 && r.expectedHits > 0) && !batch.flush(yield) {
+			surplus := position + 1 - r.expectedHits
+			mayBeLast := r.expectedHits > 0 && surplus >= 0 && surplus < len(batch.buf)
+			if (len(batch.rows) == len(batch.buf) || mayBeLast) && !batch.flush(yield) {
 				return
 			}
 		}

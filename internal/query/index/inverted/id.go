@@ -21,7 +21,7 @@ func (s *searcher) searchID(q Query) (rows rowSet, ok bool, err error) {
 		}
 	case Range:
 		if ok = q.Field == FieldID; ok {
-			rows, err = s.idsInRange(&q)
+			rows, err = s.collectIDs(newIDRange(&q))
 		}
 	case Match:
 		if ok = q.Field == FieldID; ok {
@@ -31,8 +31,31 @@ func (s *searcher) searchID(q Query) (rows rowSet, ok bool, err error) {
 	return rows, ok, err
 }
 
-func (s *searcher) idsInRange(q *Range) (rowSet, error) {
-	var low, high []byte
+// newIDPredicate returns the test of an ID for a valid Range or Match on FieldID, and nil for other queries.
+func newIDPredicate(q Query) func(id []byte) bool {
+	switch q := q.(type) {
+	case Range:
+		if q.Field == FieldID {
+			low, match := newIDRange(&q)
+			return func(id []byte) bool {
+				matches, _ := match(id)
+				return matches && bytes.Compare(id, low) >= 0
+			}
+		}
+	case Match:
+		if q.Field != FieldID {
+			return nil
+		}
+		if p, err := newPattern(&Field{Name: FieldID}, &q); err == nil {
+			return p.matchText
+		}
+	}
+	return nil
+}
+
+// newIDRange returns the arguments of collectIDs for q.
+func newIDRange(q *Range) (low []byte, match func(id []byte) (matches, more bool)) {
+	var high []byte
 	for _, b := range []struct {
 		value *jsondoc.Value
 		id    *[]byte
@@ -41,18 +64,18 @@ func (s *searcher) idsInRange(q *Range) (rowSet, error) {
 			continue
 		}
 		if b.value.Kind() != jsondoc.String {
-			return rowSet{}, nil
+			return nil, func([]byte) (matches, more bool) { return false, false }
 		}
 		*b.id = appendFolded([]byte{}, []byte(b.value.Str()))
 	}
-	return s.collectIDs(low, func(id []byte) (matches, more bool) {
+	return low, func(id []byte) (matches, more bool) {
 		if high != nil {
 			if c := bytes.Compare(id, high); c > 0 || c == 0 && q.HighExclusive {
 				return false, false
 			}
 		}
 		return !q.LowExclusive || low == nil || !bytes.Equal(id, low), true
-	})
+	}
 }
 
 func (s *searcher) idsMatching(q *Match) (rowSet, error) {

@@ -59,9 +59,17 @@ const (
 	// unionOperandsMax limits the compounds that a search merges, so that one query cannot take most
 	// compounds of an index.
 	unionOperandsMax = 4
+	// summandsMax does the same for the conjunctions that a search counts.
+	summandsMax = 4
+	// conditionsMax limits the parts of a query that a search tests on single rows. A list of values is one part.
+	conditionsMax = 64
+	// probedTermsMax limits the posting lists in which one condition looks for a row.
+	probedTermsMax = 8
+	// complementShareMin is the share of the rows that != must exclude to be treated as a list of the other values.
+	complementShareMin = 1.0 / 16
 	// compoundRowsMin is the size of the smallest index in which a compound pays off.
 	compoundRowsMin = 10_000
-	// candidateRecordsMax limits the records on which a search tests a condition, because
+	// candidateRecordsMax limits the records that a walk reads and rejects, because
 	// encrypted storage keeps their pages in memory.
 	candidateRecordsMax = 2048
 	// groupRowsMax limits the rows with the same sort key that are collected from a compound. If the

@@ -99,6 +99,11 @@ func (o ordering) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	return dst, nil
 }
 
+// sortsNullsLowest reports whether the rows without a value come first in ascending order, or last in descending.
+func (o *preparedOrder) sortsNullsLowest() bool {
+	return o.Nulls == NullsDefault || (o.Nulls == NullsFirst) != o.Descending
+}
+
 // beginPart reserves the byte that precedes the ascending key in the part of o, if it has one.
 func (o *preparedOrder) beginPart(dst []byte) []byte {
 	if o.Nulls == NullsDefault {

@@ -91,7 +91,7 @@ func (r *Reader) Stored(row uint64, field string) (v jsondoc.Value, ok bool, err
 		return v, false, nil
 	}
 	encoded, ok, err := r.fields.Get([]byte(field))
-	if !ok || err != nil || len(encoded) < 2 {
+	if !ok || err != nil || len(encoded) < 4 || encoded[3]&optionStored == 0 {
 		return v, false, err
 	}
 	record, err := r.record(uint32(row))

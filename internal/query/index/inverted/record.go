@@ -134,11 +134,6 @@ func (r *record) field(field uint16) (data fieldData, ok bool, err error) {
 	return fieldData{}, false, nil
 }
 
-// appendTerms appends the terms of a field.
-func (r *record) appendTerms(terms [][]byte, field uint16) ([][]byte, error) {
-	return r.appendFirstTerms(terms, field, math.MaxInt)
-}
-
 // appendFirstTerms appends up to limit terms of a field.
 func (r *record) appendFirstTerms(terms [][]byte, field uint16, limit int) ([][]byte, error) {
 	data, _, err := r.field(field)
@@ -148,4 +143,16 @@ func (r *record) appendFirstTerms(terms [][]byte, field uint16, limit int) ([][]
 		terms = append(terms, term)
 	}
 	return terms, err
+}
+
+// hasTerm reports whether some term of f satisfies matches.
+func (r *record) hasTerm(f *Field, matches func(term []byte) bool) (bool, error) {
+	data, _, err := r.field(f.number)
+	for rest := data.terms; len(rest) > 0 && err == nil; {
+		var term []byte
+		if term, rest, err = cutTerm(rest); err == nil && matches(term) {
+			return true, nil
+		}
+	}
+	return false, err
 }

@@ -59,45 +59,16 @@ func (s *searcher) run(req *Request) (*Result, error) {
 	if s.tuner == nil { // The index is small.
 		return s.searchAll(req, order)
 	}
-	plans, err := s.planCompounds(req, order)
-	if err != nil {
-		return nil, err
-	}
-	if result, err := s.searchPlans(plans, req, order); result != nil || err != nil {
-		return result, err
-	}
-	budgetBefore := s.remainingBudget
-	result, err := s.searchByFilterScan(req, order)
-	if result == nil && err == nil {
-		result, err = s.searchAll(req, order)
-	}
-	if len(plans) > 0 && err == nil {
-		s.reportDemand(plans, result, budgetBefore)
-	}
-	return result, err
+	return s.searchPage(req, order)
 }
 
-// searchPlans runs req with compounds, or returns nil if that is not possible.
-func (s *searcher) searchPlans(plans []*compoundPlan, req *Request, order ordering) (*Result, error) {
-	if len(plans) == 0 {
-		return s.searchNegation(req, order)
-	}
-	if len(plans) == 1 && len(plans[0].prefixes) > compoundListMax { // Merging many ranges is slower.
-		if result, err := s.searchByFilterScan(req, order); result != nil || err != nil {
-			return result, err
-		}
-	}
-	return s.searchCompounds(plans, req, order)
-}
-
-// searchAll is the general plan, which builds the set of all matches.
+// searchAll builds the set of all matches. It supports every request.
 func (s *searcher) searchAll(req *Request, order ordering) (*Result, error) {
 	rows, err := s.evalQuery(req.Query)
 	if err != nil {
 		return nil, err
 	}
-	const setsPerSort = 3 // Sorting derives further sets from the matches.
-	if err := s.reserve(setsPerSort * rows.sizeBytes()); err != nil {
+	if err := s.reserveForSort(rows); err != nil {
 		return nil, err
 	}
 	result := &Result{Total: rows.count, search: s, matches: rows, expectedHits: req.ExpectedHits}
@@ -120,6 +91,11 @@ func (s *searcher) searchAll(req *Request, order ordering) (*Result, error) {
 		result.multiRow = multiRow.and(rows)
 	}
 	return result, nil
+}
+
+func (s *searcher) reserveForSort(matches rowSet) error {
+	const setsPerSort = 3 // Sorting derives further sets from the matches.
+	return s.reserve(setsPerSort * matches.sizeBytes())
 }
 
 // attachScorer creates the scorer of r if scores differ between rows or are requested. It returns
@@ -159,6 +135,13 @@ func (r *Result) matchSet() (rowSet, error) {
 		r.matches, r.findMatches = matches, nil
 	}
 	return r.matches, nil
+}
+
+// DropOrder makes r yield its hits in the cheapest order, for a caller that takes all of them.
+func (r *Result) DropOrder() error {
+	matches, err := r.matchSet()
+	r.sortedRows, r.expectedHits = r.search.sortRows(matches, nil), 0
+	return err
 }
 
 // Duplicates returns the number of rows skipped so far because an earlier hit had the same

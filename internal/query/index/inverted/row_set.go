@@ -17,6 +17,8 @@ type rowSet struct {
 	// isUniversal marks the set of all rows, which has neither list nor bits. It supports only has,
 	// and can be the argument of the method and.
 	isUniversal bool
+	// mayHave, if it is set in the universal set, lets has reject rows that the caller would discard.
+	mayHave func(row uint32) bool
 }
 
 // listDensityDivisor limits a list to 1/32 of all rows. At that density, the 32-bit numbers of a
@@ -207,8 +209,11 @@ func (s *rowSet) has(row uint32) bool {
 	if s.bits != nil {
 		return int(row/64) < len(s.bits) && s.bits[row/64]&(1<<(row%64)) != 0
 	}
+	if s.isUniversal {
+		return s.mayHave == nil || s.mayHave(row)
+	}
 	_, ok := slices.BinarySearch(s.list, row)
-	return ok || s.isUniversal
+	return ok
 }
 
 // all yields the rows in ascending order.

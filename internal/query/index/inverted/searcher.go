@@ -25,7 +25,7 @@ type searcher struct {
 	// over. It is 0 if there is no such plan; see filterRows.
 	scanAllowance int
 	fieldCache    map[string]*Field // cache by name; nil for a field that does not exist
-	lastEquality  equality          // caches planner.newEquality, because several plans examine a long list
+	uncharged     int               // the cost of work that the budget does not limit, and the refills of the budget
 	resolvedQuery Query             // for a vector search, the query after resolve
 }
 
@@ -50,6 +50,7 @@ func (s *searcher) chargeBudget(n int) error {
 	if s.remainingBudget < 0 {
 		refill := min(s.extraBudget, int64(checkEvery-s.remainingBudget))
 		s.extraBudget -= refill
+		s.uncharged += int(refill)
 		if s.remainingBudget += int(refill); s.remainingBudget < 0 {
 			return &BudgetError{Terms: s.budget}
 		}
@@ -59,6 +60,9 @@ func (s *searcher) chargeBudget(n int) error {
 	}
 	return nil
 }
+
+// spent returns the cost of the search so far, in scanned terms.
+func (s *searcher) spent() int { return s.budget - s.remainingBudget + s.uncharged }
 
 // reserve reserves n bytes until the search ends.
 func (s *searcher) reserve(n int) error {

@@ -59,6 +59,8 @@ type orderedScan struct {
 	order   ordering
 	yield   func(uint32, error) bool
 	stopped bool
+	// emitLargeGroup, if set, takes over each group of more than tiedRowsMax rows, of which it gets one.
+	emitLargeGroup func(row uint32) error
 
 	multiValued rowSet // matches with several values in the field; each is emitted only at its first value
 	key         []byte
@@ -183,12 +185,23 @@ func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 		o.stopped = o.rows.has(row) && !o.yield(row, nil)
 		return nil
 	}
+	if o.emitLargeGroup != nil && hasMoreRows(blocks, tiedRowsMax()) {
+		return o.emitLargeGroup(blocks[0].number<<blockBits | uint32(firstInBlock(blocks[0].rows)))
+	}
 	rows := o.matchingRows(blocks)
 	inOtherGroups, err := o.filterByKey(rows.and(o.multiValued), func(rowKey []byte) bool { return !bytes.Equal(rowKey, key) })
 	if err != nil || rows.count == 0 {
 		return err
 	}
 	return o.emit(rows.without(inOtherGroups))
+}
+
+// hasMoreRows reports whether blocks have more than n rows.
+func hasMoreRows(blocks []postingBlock, n int) bool {
+	for i := 0; i < len(blocks) && n >= 0; i++ {
+		n -= countBlockRows(blocks[i].rows)
+	}
+	return n < 0
 }
 
 // matchingRows returns the rows in blocks that match the query.

@@ -60,7 +60,7 @@ func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 // returns false at the end, or after an error, which is in i.err.
 func (i *termIterator) next() bool {
 	i.term, i.blocks = nil, i.blocks[:0]
-	if i.scan != nil && !i.scan.rows.isUniversal {
+	if i.scan != nil && (!i.scan.rows.isUniversal || i.scan.rows.mayHave != nil) {
 		if i.err = i.skipOtherRows(); i.err != nil {
 			return false
 		}

@@ -22,6 +22,8 @@ type Tuner struct {
 	eager   bool         // for tests: create every compound at the first search
 	changes atomic.Int64 // rows changed so far
 
+	declared [][]string // see Declare
+
 	columnMemory   *memory.Account
 	columns        atomic.Pointer[columnSet] // nil if there are none
 	changedColumns *columnSet                // the columns of the open transaction, if it has changed a bucket
@@ -116,36 +118,38 @@ func addDemand[ID comparable](t *Tuner, demands map[ID]*demand, id ID, cost, row
 	}
 }
 
-// reportDemand makes result report its cost to the Tuner once the caller has taken its hits.
-// budgetBefore is the remaining budget at the start of the search.
-func (s *searcher) reportDemand(plans []*compoundPlan, result *Result, budgetBefore int) {
-	report := func(hits int) {
-		const (
-			bitmapRowsPerTerm = 1024 // the budget is not charged for bitmaps
-			hitCost           = 4    // what a hit costs with any plan
-			rangeCost         = 128  // what a compound spends on counting one range
-		)
-		cost := budgetBefore - s.remainingBudget - hits*hitCost
-		if result.findMatches == nil { // The search has built the set of its matches.
-			cost += s.RowCount() / bitmapRowsPerTerm
+// Declare makes t keep a compound for each list of field names, whose last is the sort field. It does so once the
+// index is large enough, and has all of these fields.
+func (t *Tuner) Declare(compounds [][]string) { t.declared = compounds }
+
+// declaredIDs returns the declared compounds that the index in tx can have.
+func (t *Tuner) declaredIDs(tx storage.Tx) (ids []compoundID, err error) {
+	if len(t.declared) == 0 {
+		return nil, nil
+	}
+	r, err := NewReader(tx)
+	if err != nil || r.RowCount() < compoundRowsMin {
+		return nil, err
+	}
+	p := planner{searcher: &searcher{Reader: r}}
+	for _, names := range t.declared[:min(len(t.declared), compoundsMax)] {
+		last := len(names) - 1
+		var fields []*Field
+		for _, name := range names[:min(last, compoundFieldsMax-1)] {
+			fields = append(fields, p.plainField(name))
 		}
-		for _, plan := range plans {
-			s.tuner.recordDemand(plan.id, cost-len(plan.prefixes)*rangeCost, s.RowCount())
+		sortField := p.plainField(names[last])
+		if sortField == nil || slices.Contains(fields, nil) {
+			continue
 		}
+		slices.SortFunc(fields, func(a, b *Field) int { return cmp.Compare(a.number, b.number) })
+		var id compoundID
+		for _, f := range slices.Compact(fields) {
+			id = id.with(f)
+		}
+		ids = append(ids, id.with(sortField))
 	}
-	if result.expectedHits == 0 {
-		report(0)
-		return
-	}
-	sortedRows := result.sortedRows
-	result.sortedRows = func(yield func(uint32, error) bool) {
-		hits := 0
-		sortedRows(func(row uint32, err error) bool {
-			hits++
-			return yield(row, err)
-		})
-		report(hits)
-	}
+	return ids, nil
 }
 
 // HasWork reports whether Step would change the index in tx.
@@ -176,9 +180,17 @@ func (t *Tuner) nextStep(tx storage.Tx) (drop, build *compound, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	declared, err := t.declaredIDs(tx)
+	if err != nil {
+		return nil, nil, err
+	}
 	rows, _ := tx.Tree(rowsName)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	now := t.tickLocked()
+	for _, id := range declared { // They are always in demand, and the most recently used.
+		t.lastUse[id], t.demands[id] = now, &demand{since: now, isDue: true}
+	}
 	for i, c := range compounds {
 		delete(t.demands, c.id)
 		switch {
