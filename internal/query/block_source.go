@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"iter"
 	"runtime"
 	"slices"
@@ -90,7 +91,7 @@ func (s *blockSource) drain(j *joiner) error {
 		}
 		return j.expand(&row)
 	}
-	for w.ctx.Err() == nil {
+	for w.ctx.Err() == nil && (w.missingRows == nil || w.missingRows.Load() > 0) {
 		b, ok, err := s.take(w)
 		switch {
 		case !ok:
@@ -103,7 +104,7 @@ func (s *blockSource) drain(j *joiner) error {
 			part := docstore.Block{Collection: w.plan.collection, AfterEtag: b.afterEtag, Documents: s.size, Pins: pins}
 			err = w.store.VisitBlock(w.tx, part, &row.Document, expand)
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, errStopScan) {
 			return err
 		}
 		runtime.Gosched() // Scans can occupy all cores, and small requests must not wait for their time slices.

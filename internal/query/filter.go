@@ -2,11 +2,13 @@ package query
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/query/binding"
 	"github.com/rookerydb/rookery/internal/query/condition"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
@@ -122,12 +124,13 @@ func (f *filterRun) Call(test *rql.CallCondition) (bool, error) {
 }
 
 // filteredMatches records which matches pass the steps that can only be decided by reading them: the
-// residual condition, the filter clause and select distinct. All matches are scanned once to compute
-// the total. The outcome is recorded so that the matches need not be evaluated again when the
-// requested page is read.
+// residual condition, the filter clause and select distinct. The outcome is recorded so that the matches
+// need not be evaluated again when the requested page is read.
 type filteredMatches struct {
 	kept  []uint64 // bitmap with one bit per match
 	total int64    // number of matches kept
+	// pageHits holds the hits of a short page from an index, which then needs no second search. Otherwise it is nil.
+	pageHits []inverted.Hit
 }
 
 func (m *filteredMatches) keep(i int) {
@@ -148,31 +151,71 @@ func (p *Plan) testsRows() bool {
 	return p.residual != nil || p.filter != nil || p.stages != nil || p.isScan
 }
 
-// applyFilter scans the matches if some of them may not be in the result.
+// applyFilter scans the matches if some of them may not be in the result. It stops when the page is full, if the
+// total is not needed, or is cheaper to count without the order.
 func (r *Result) applyFilter() error {
 	p := r.plan
 	if !p.testsSortedMatches() && (r.isSorted || !p.testsRows()) {
 		return nil
 	}
-	matches := &filteredMatches{}
-	err := r.forEachPassingMatch(func(position int, row *Row) (err error) {
-		ok := true
+	matches, end := &filteredMatches{}, int64(r.expectedHits())
+	readsIndex := p.lookup != nil && p.stages == nil && !r.isSorted
+	if readsIndex && r.page.Size <= keptHitsMax {
+		matches.pageHits = []inverted.Hit{}
+	}
+	countsSeparately := readsIndex && !r.skipsTotal() && len(p.lookup.order) > 0 && r.profile == nil &&
+		!p.testsSortedMatches() && !p.scansWithScripts && !p.lookup.hasVectorSearch
+	err := r.forEachPassingMatch(func(position int, row *Row) error {
 		if p.selection != nil && p.selection.distinct {
-			ok, err = r.acceptIfDistinct(row)
+			if ok, err := r.acceptIfDistinct(row); !ok || err != nil {
+				return err
+			}
 		}
-		if ok {
-			words := cap(matches.kept)
-			matches.keep(position)
-			err = cmp.Or(err, r.reserve(8*(cap(matches.kept)-words))) // Joins make any number of rows.
+		if err := r.keepMatch(matches, position); err != nil {
+			return err
 		}
-		return err
+		if matches.total >= end && (r.skipsTotal() || countsSeparately) {
+			return errStopScan
+		}
+		return nil
 	})
+	if errors.Is(err, errStopScan) {
+		if err = nil; countsSeparately {
+			matches.total, err = r.countPassingMatches()
+		}
+	}
 	if s := r.projector.distinct; s != nil && err == nil {
 		r.memory.Shrink(int64(len(s.hashes)) * mapEntryBytes)
 		r.projector.distinct = nil
 	}
 	r.filtered, r.Total = matches, matches.total
 	return err
+}
+
+// keepMatch records that the current row of allMatches is in the result.
+func (r *Result) keepMatch(m *filteredMatches, position int) error {
+	words, hitBytes := cap(m.kept), 0
+	if m.pageHits != nil && m.total >= int64(r.page.Start) && len(m.pageHits) < r.page.Size {
+		m.pageHits = append(m.pageHits, r.currentHit)
+		hitBytes = keptHitBytes + len(r.currentHit.ID)
+	}
+	m.keep(position)
+	return r.reserve(hitBytes + 8*(cap(m.kept)-words)) // Joins make any number of rows.
+}
+
+// countPassingMatches tests all hits in the order in which they are stored.
+func (r *Result) countPassingMatches() (total int64, err error) {
+	if r.pendingSearch, err = r.search(); err != nil {
+		return 0, err
+	}
+	if err := r.pendingSearch.DropOrder(); err != nil {
+		return 0, r.wrapIndexError(err)
+	}
+	err = r.forEachPassingMatch(func(int, *Row) error {
+		total++
+		return nil
+	})
+	return total, err
 }
 
 // forEachPassingMatch calls fn with each row of allMatches that passes the residual condition and the

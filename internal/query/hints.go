@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -30,6 +31,29 @@ func (from HintSource) source(collection string) schema.Source {
 // AddDataHints adds the hints that depend on the documents: those about unknown names, about types,
 // and about archived documents.
 func (r *Result) AddDataHints(ctx context.Context, from HintSource) error {
+	known, etag := len(r.Hints), r.Etag
+	err := r.addDataHints(ctx, from)
+	if err != nil || len(r.Hints) == known || r.pendingSearch == nil || r.pendingSearch.Total != inverted.UnknownTotal {
+		return err
+	}
+	// Some hints apply only to an empty result, and one without a total looks empty until it is read.
+	matches := r.pendingSearch
+	r.pendingSearch = nil
+	for _, err := range matches.Hits() {
+		if err != nil {
+			return r.wrapIndexError(err)
+		}
+		r.Hints, r.Etag, r.Total = r.Hints[:known], etag, 1
+		break
+	}
+	if r.Total > 0 {
+		err = r.addDataHints(ctx, from)
+		r.Total = 0
+	}
+	return err
+}
+
+func (r *Result) addDataHints(ctx context.Context, from HintSource) error {
 	p := r.plan
 	if from.ChangesDocuments && p.lostCondition {
 		r.addHints(schema.NewHint(schema.EmptyCondition, "when", "",

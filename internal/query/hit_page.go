@@ -1,6 +1,7 @@
 package query
 
 import (
+	"iter"
 	"slices"
 	"sync"
 
@@ -14,29 +15,25 @@ import (
 // produces no row. Result.Skipped counts the matches that produce no row, so that a client can add
 // them to the start of its next page.
 func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
-	matches, err := r.search()
-	if err != nil {
+	batch := r.newHitBatch(r.page.Size)
+	defer batch.release()
+	batch.isPage = true
+	if r.filtered != nil {
+		batch.read(func(yield func(inverted.Hit, error) bool) {
+			for _, hit := range r.filtered.pageHits {
+				if !yield(hit, nil) {
+					return
+				}
+			}
+		}, yield)
+		return
+	}
+	var err error
+	if batch.matches, err = r.search(); err != nil {
 		yield(Row{}, err)
 		return
 	}
-	batch := hitBatchPool.Get().(*hitBatch)
-	batch.r, batch.lookups, batch.remaining = r, r.store.Lookups(r.tx), r.page.Size
-	batch.isUncounted = matches.Total == inverted.UnknownTotal
-	batch.pins = r.scanPins()
-	defer batch.release()
-	for hit, err := range matches.HitsFrom(r.page.Start) {
-		if err != nil {
-			if batch.flush(yield) {
-				yield(Row{}, r.wrapIndexError(err))
-			}
-			return
-		}
-		batch.hits[batch.count], batch.ids[batch.count], batch.duplicates[batch.count] = hit, hit.ID, matches.Duplicates()
-		if batch.count++; batch.count == min(len(batch.hits), batch.remaining) && !batch.flush(yield) {
-			return
-		}
-	}
-	batch.flush(yield)
+	batch.read(batch.matches.HitsFrom(r.page.Start), yield)
 }
 
 // SkipUnusedBodies declares that the caller passes rows only to AppendRow. If the query selects only
@@ -54,9 +51,10 @@ type hitBatch struct {
 	r                  *Result
 	lookups            *docstore.Lookups
 	pins               *storage.ScanPins
-	isUncounted        bool // see Page.SkipTotal
-	remaining, deleted int  // rows still needed for the page; hits whose documents no longer exist
-	row                Row  // reused for all hits: a Row is large, and collectExtras takes its address
+	isPage             bool             // the rows are those of the result, and not candidates
+	matches            *inverted.Result // set if Result.Skipped and an unknown total must follow the rows
+	remaining, deleted int              // rows still needed for the page; hits whose documents no longer exist
+	row                Row              // reused for all hits: a Row is large, and collectExtras takes its address
 
 	count      int
 	hits       [docstore.LookupsMax]inverted.Hit
@@ -65,6 +63,32 @@ type hitBatch struct {
 }
 
 var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}
+
+// newHitBatch returns a batch that yields up to rowsMax rows. The caller must release it.
+func (r *Result) newHitBatch(rowsMax int) *hitBatch {
+	b := hitBatchPool.Get().(*hitBatch)
+	b.r, b.lookups, b.pins, b.remaining = r, r.store.Lookups(r.tx), r.scanPins(), rowsMax
+	return b
+}
+
+// read yields a row for each hit whose document exists.
+func (b *hitBatch) read(hits iter.Seq2[inverted.Hit, error], yield func(Row, error) bool) {
+	for hit, err := range hits {
+		if err != nil {
+			if b.flush(yield) {
+				yield(Row{}, b.r.wrapIndexError(err))
+			}
+			return
+		}
+		if b.hits[b.count], b.ids[b.count] = hit, hit.ID; b.matches != nil {
+			b.duplicates[b.count] = b.matches.Duplicates()
+		}
+		if b.count++; b.count == min(len(b.hits), b.remaining) && !b.flush(yield) {
+			return
+		}
+	}
+	b.flush(yield)
+}
 
 func (b *hitBatch) release() {
 	b.lookups.Release()
@@ -83,7 +107,7 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 	if b.pins == nil && r.db.Index.FindReduceResult == nil && !r.page.ReturnIndexEntries {
 		b.lookups.Find(b.ids[:count])
 		loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.Get(i) }
-		if r.skipsBodies {
+		if r.skipsBodies && b.isPage {
 			loadDocument = func(string) (docstore.Document, bool, error) { return b.lookups.GetWithoutBody(i) }
 		}
 	}
@@ -95,13 +119,10 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 			continue
 		}
 		b.remaining--
-		r.Returned++
-		r.Skipped = int64(b.duplicates[i] + b.deleted)
-		if b.isUncounted {
-			r.Total = int64(r.page.Start+r.page.Size-b.remaining) + r.Skipped
-		}
-		if err == nil && b.row.RawJSON == nil {
-			err = r.collectExtras(&b.row)
+		if !b.isPage {
+			r.currentHit = b.hits[i]
+		} else if err == nil {
+			err = b.countRow(b.duplicates[i])
 		}
 		row := b.row
 		b.row = Row{} // do not pin a large document while a slow client reads
@@ -110,4 +131,18 @@ func (b *hitBatch) flush(yield func(Row, error) bool) bool {
 		}
 	}
 	return b.remaining > 0
+}
+
+// countRow adds b.row to the statistics and the includes of the result.
+func (b *hitBatch) countRow(duplicates int) error {
+	r := b.r
+	r.Returned++
+	r.Skipped = int64(duplicates + b.deleted)
+	if b.matches != nil && b.matches.Total == inverted.UnknownTotal {
+		r.Total = int64(r.page.Start+r.page.Size-b.remaining) + r.Skipped
+	}
+	if b.row.RawJSON != nil {
+		return nil
+	}
+	return r.collectExtras(&b.row)
 }

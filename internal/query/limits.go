@@ -74,3 +74,9 @@ const (
 	parallelDocumentsMin = 20_000
 	blockDocuments       = 2048
 )
+
+// keptHitsMax is the size of the longest page whose hits a filter keeps, at keptHitBytes each besides their IDs.
+const (
+	keptHitsMax  = 1024
+	keptHitBytes = 112
+)

@@ -184,6 +184,7 @@ func (r *Result) newWorker(ctx context.Context) (w *Result, closeWorker func()) 
 	tx := r.tx.(*storage.ReadTx).Clone()
 	w = newResult(ctx, r.plan, tx, r.db, r.page)
 	w.groups, w.joinTables, w.profile = r.groups, r.joinTables, r.profile.fork()
+	w.missingRows = r.missingRows
 	tx.SetReserver(&workerReads{r: w})
 	return w, func() {
 		w.Close()

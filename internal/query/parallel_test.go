@@ -40,10 +40,14 @@ func newReportDatabase(t rapid.TB, r *rand.Rand) *testDatabase {
 
 // scanRows returns the rows of a query, followed by its total and the number of filtered rows.
 func (d *testDatabase) scanRows(ctx context.Context, p *query.Plan, workers *query.Workers) (rows []string, err error) {
+	return d.scanPage(ctx, p, workers, query.Page{Size: 1000})
+}
+
+func (d *testDatabase) scanPage(ctx context.Context, p *query.Plan, workers *query.Workers, page query.Page) (rows []string, err error) {
 	db := d.queryDatabase()
 	db.Workers = workers
 	err = d.env.View(func(tx *storage.ReadTx) error {
-		r, err := p.Run(ctx, tx, db, query.Page{Size: 1000})
+		r, err := p.Run(ctx, tx, db, page)
 		if err != nil {
 			return err
 		}
@@ -86,6 +90,14 @@ func TestSameAnswer_OneWorkerAndFour(t *testing.T) {
 			parsed, _ := rql.Parse(text) // The printed query must mean the same.
 			if diff := cmp.Diff(want, run(parsed.String(), query.NewEagerWorkers(3))); diff != "" {
 				t.Fatalf("%s (-one +four):\n%s", text, diff)
+			}
+			p, _ := planQuery(t, text, "")
+			page := query.Page{Size: 1 + r.IntN(5), SkipTotal: true}
+			for _, workers := range []*query.Workers{nil, query.NewEagerWorkers(3)} {
+				got, err := d.scanPage(t.Context(), p, workers, page)
+				if err != nil || !cmp.Equal(got[:len(got)-1], want[:min(page.Size, len(want)-1)]) {
+					t.Fatalf("%s without a total: got %v, %v, want the start of %v", text, got, err, want)
+				}
 			}
 		}
 	})

@@ -38,7 +38,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 				return
 			}
 		}
-		if r.plan.lookup != nil && r.filtered == nil && !r.isSorted {
+		if r.plan.lookup != nil && !r.isSorted && (r.filtered == nil || r.filtered.pageHits != nil) {
 			r.yieldIndexPage(yield)
 			return
 		}

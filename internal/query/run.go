@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -39,6 +40,7 @@ type Result struct {
 	isInScript  bool
 
 	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
+	currentHit    inverted.Hit     // of the row that a hitBatch has yielded last
 	// extraTexts holds the JSON properties of the rows for each highlight of the query, and then those
 	// for the explanations.
 	extraTexts      []spool.Buffer
@@ -59,6 +61,7 @@ type Result struct {
 	joinTables      []*joinTable       // parallel to Plan.loads; nil if there are none
 	report          *reportMemory      // for both; nil until it is needed
 	block           uint32             // the part of the candidates that this worker is reading
+	missingRows     *atomic.Int64      // if set, scanBlocks starts no more blocks once this is not positive
 	projectedFields []string           // the elements of Plan.projectedFields that are not simply read from documents
 	profile         *profile           // set while a query with timings is being prepared
 	steps           []Step
@@ -191,6 +194,9 @@ func (r *Result) MatchesBeforePage() int64 { return min(r.Total, int64(r.page.St
 // IsPaged reports whether the request or the query limits the number of rows. Clients send
 // math.MaxInt32 for no limit.
 func (r *Result) IsPaged() bool { return r.page.Size < math.MaxInt32 }
+
+// skipsTotal reports whether Total may count only the matches up to the end of the page.
+func (r *Result) skipsTotal() bool { return r.page.SkipTotal && r.page.Size > 0 }
 
 // count returns the number of matches. sourceCount is the number of documents in the source.
 func (r *Result) count(sourceCount int64) (int64, error) {

@@ -76,8 +76,8 @@ func (r *Result) search() (*inverted.Result, error) {
 		return nil, err
 	}
 	matches, err := r.db.Index.Reader.Search(r.ctx, inverted.Request{
-		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedHits(),
-		SkipTotal: r.page.SkipTotal && r.page.Size > 0 && l.summaries == nil && r.plan.filter == nil,
+		Query: q, Order: r.withRandomSeeds(order), KeepDuplicates: r.keepsDuplicates(), ExpectedHits: r.expectedCandidates(),
+		SkipTotal: r.skipsTotal() && l.summaries == nil && r.plan.sort == nil,
 		Memory:    &r.memory,
 	})
 	if err != nil {
@@ -92,6 +92,15 @@ func (r *Result) search() (*inverted.Result, error) {
 // expectedHits returns the number of hits needed to reach the end of the page, or math.MaxInt for
 // all hits.
 func (r *Result) expectedHits() int { return r.page.Start + min(r.page.Size, math.MaxInt-r.page.Start) }
+
+// expectedCandidates is like expectedHits, but allows for the hits that fail a later test.
+func (r *Result) expectedCandidates() int {
+	const candidatesPerHit = 4
+	if hits := r.expectedHits(); hits > keptHitsMax || !r.plan.testsRows() || r.plan.lookup.hasVectorSearch {
+		return hits
+	}
+	return candidatesPerHit * r.expectedHits()
+}
 
 // withRandomSeeds gives each unseeded random() ordering a seed that differs between runs but is
 // constant within one result.
@@ -116,22 +125,9 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 			yield(Row{}, err)
 			return
 		}
-		pins := r.scanPins()
-		for hit, err := range matches.Hits() {
-			if err != nil {
-				yield(Row{}, r.wrapIndexError(err))
-				return
-			}
-			pins.ReleaseIfFull()
-			var row Row
-			ok, err := r.readHit(&row, &hit, r.loadHitDocument)
-			if !ok && err == nil {
-				continue
-			}
-			if !yield(row, err) || err != nil {
-				return
-			}
-		}
+		batch := r.newHitBatch(math.MaxInt)
+		defer batch.release()
+		batch.read(matches.Hits(), yield)
 	}
 }
 

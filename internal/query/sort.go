@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -143,6 +144,10 @@ func (r *Result) sortMatches() error {
 	if !r.plan.testsSortedMatches() {
 		limit = max(r.expectedHits(), 1)
 	}
+	if r.plan.sort == nil && r.skipsTotal() {
+		r.missingRows = new(atomic.Int64)
+		r.missingRows.Store(int64(limit))
+	}
 	var sorters []*matchSorter
 	err := r.scanMatches(clause, func(w *Result) (func(*Row) error, error) {
 		s := &matchSorter{r: w, sorted: &spool.Sorter{Limit: limit}}
@@ -163,6 +168,9 @@ func (r *Result) sortMatches() error {
 			err = r.mergeSorted(s.sorted)
 		}
 		s.sorted.Close()
+	}
+	if r.missingRows != nil { // How far the workers have read is a matter of chance.
+		r.Total = min(r.Total, int64(limit))
 	}
 	r.profile.lap(sinkStep, false)
 	r.resetIncludes(memory.FromContext(r.ctx)) // Scripts have added the includes of rows outside the page.
@@ -201,7 +209,13 @@ func (s *matchSorter) add(row *Row) error {
 	s.key = binary.BigEndian.AppendUint32(s.key, s.r.block) // orders the ties of different workers
 	s.slots = p.appendSlots(s.slots[:0])
 	s.value = appendSortedMatch(s.value[:0], row, s.slots)
-	return s.sorted.Add(s.r.ctx, s.key, s.value)
+	if err := s.sorted.Add(s.r.ctx, s.key, s.value); err != nil || s.r.missingRows == nil {
+		return err
+	}
+	if s.r.missingRows.Add(-1); s.count == int64(s.sorted.Limit) {
+		return errStopScan
+	}
+	return nil
 }
 
 // encodeKey sets s.key to the key of the current row, and records any error there.

@@ -233,3 +233,17 @@ func (v Value) Fields() iter.Seq2[string, Value] {
 		}
 	}
 }
+
+// A Property is a name with a value. A list of them is an object whose values need not be in one document.
+type Property struct {
+	Name  string
+	Value Value
+}
+
+// AppendProperties appends the fields of an object.
+func (v Value) AppendProperties(dst []Property) []Property {
+	for name, value := range v.Fields() {
+		dst = append(dst, Property{name, value})
+	}
+	return dst
+}

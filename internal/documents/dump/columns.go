@@ -85,6 +85,9 @@ func formatColumn(path []string) string {
 	if len(path) == 2 && path[0] == metadataName && (path[1] == idName || path[1] == collectionName) {
 		return path[1]
 	}
+	if len(path) == 1 && !needsSingleQuotes(path[0], true) {
+		return path[0]
+	}
 	var b strings.Builder
 	for i, name := range path {
 		if i > 0 {
@@ -100,8 +103,8 @@ func formatColumn(path []string) string {
 }
 
 func needsSingleQuotes(name string, outermost bool) bool {
-	return name == "" || strings.ContainsAny(name, ".'") || strings.TrimSpace(name) != name ||
-		outermost && name[0] == '@' && name != metadataName
+	return name == "" || strings.Contains(name, ".") || strings.Contains(name, "'") ||
+		strings.TrimSpace(name) != name || outermost && name[0] == '@' && name != metadataName
 }
 
 // isLeaf reports whether v is written as a single cell, which holds for all values except non-empty
@@ -113,6 +116,7 @@ func isLeaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len()
 type Columns struct {
 	names       []string
 	indexByName map[string]int // position of each column in names
+	path        [8]string      // a buffer
 
 	roundTrip *roundTripCheck // nil unless ObserveValues was called
 }
@@ -121,31 +125,50 @@ type Columns struct {
 // @collection come first. It returns a *TooLargeError if there would be more than ColumnsMax
 // columns.
 func (c *Columns) AddFields(doc jsondoc.Doc) error {
+	c.addIDColumns()
+	return c.addFields(doc.Root(), c.path[:0])
+}
+
+// AddProperties is like AddFields, for a document in parts.
+func (c *Columns) AddProperties(row []jsondoc.Property) (err error) {
+	c.addIDColumns()
+	for i := 0; i < len(row) && err == nil; i++ {
+		err = c.addField(row[i].Value, append(c.path[:0], row[i].Name))
+	}
+	return err
+}
+
+func (c *Columns) addIDColumns() {
 	if len(c.names) == 0 {
 		c.add(idName)
 		c.add(collectionName)
 	}
-	return c.addFields(doc.Root(), nil)
 }
 
 func (c *Columns) addFields(v jsondoc.Value, path []string) error {
 	for name, value := range v.Fields() {
-		childPath := append(path, name)
-		if !isLeaf(value) {
-			if err := c.addFields(value, childPath); err != nil {
-				return err
-			}
-			continue
-		}
-		if column := formatColumn(childPath); !c.has(column) {
-			if len(c.names) == ColumnsMax {
-				return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
-			}
-			c.add(column)
+		if err := c.addField(value, append(path, name)); err != nil {
+			return err
 		}
 	}
 	return nil
 }
+
+func (c *Columns) addField(v jsondoc.Value, path []string) error {
+	if !isLeaf(v) {
+		return c.addFields(v, path)
+	}
+	if column := formatColumn(path); !c.has(column) {
+		if len(c.names) == ColumnsMax {
+			return &TooLargeError{What: "columns in a CSV file", Max: ColumnsMax}
+		}
+		c.add(strings.Clone(column))
+	}
+	return nil
+}
+
+// HasIDColumns reports whether @id or @collection is a column.
+func (c *Columns) HasIDColumns() bool { return c.has(idName) || c.has(collectionName) }
 
 // objectColumn returns the column into which an object is written as JSON. ok is false if the
 // object has no column of its own, or if the columns of its fields cover all of its values.

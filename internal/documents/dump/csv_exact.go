@@ -42,6 +42,23 @@ var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
 // ObserveValues inspects a document that will be written. Once it has seen all documents, a
 // CSVWriter with these columns writes a file that is read back without loss.
 func (c *Columns) ObserveValues(doc jsondoc.Doc) {
+	if c.needsValues() {
+		for name, value := range doc.Root().Fields() {
+			c.observeValue(value, append(c.path[:0], name))
+		}
+	}
+}
+
+// ObserveProperties is like ObserveValues, for a document in parts. It reports whether further documents can
+// make a difference.
+func (c *Columns) ObserveProperties(row []jsondoc.Property) bool {
+	for i := 0; i < len(row) && c.needsValues(); i++ {
+		c.observeValue(row[i].Value, append(c.path[:0], row[i].Name))
+	}
+	return c.needsValues()
+}
+
+func (c *Columns) needsValues() bool {
 	if c.roundTrip == nil {
 		c.roundTrip = &roundTripCheck{types: make([]ColumnType, len(c.names))}
 		for _, name := range c.names {
@@ -50,30 +67,28 @@ func (c *Columns) ObserveValues(doc jsondoc.Doc) {
 				c.roundTrip.classifier.Classify([]byte(name)) != cell.Word
 		}
 	}
-	if !c.roundTrip.misread {
-		c.observeValues(doc.Root(), nil)
-	}
+	return !c.roundTrip.misread && !c.Exact()
 }
 
-// observeValues inspects the values of the object v, which is at path in the document. It sets
+// observeValue inspects the value v, which is at path in the document. It sets
 // c.roundTrip.misread if a value would not be read back unchanged (inferredType returns Mixed), if
 // a number is in a column whose name suggests codes, or if a value differs in type from the
 // previous one in its column.
-func (c *Columns) observeValues(v jsondoc.Value, path []string) {
-	for name, value := range v.Fields() {
-		childPath := append(path, name)
-		if !isLeaf(value) {
-			c.observeValues(value, childPath)
-			if _, hasOwnColumn := c.objectColumn(childPath, value); !hasOwnColumn {
-				continue
-			}
+func (c *Columns) observeValue(v jsondoc.Value, path []string) {
+	if !isLeaf(v) {
+		for name, value := range v.Fields() {
+			c.observeValue(value, append(path, name))
 		}
-		if i, ok := c.indexByName[formatColumn(childPath)]; ok && value.Kind() != jsondoc.Null {
-			check := c.roundTrip
-			typ := check.inferredType(value)
-			check.misread = check.misread || typ == Mixed || typ == Number && check.isCode[i] || check.types[i] != AutoType && check.types[i] != typ
-			check.types[i] = typ
+		if _, hasOwnColumn := c.objectColumn(path, v); !hasOwnColumn {
+			return
 		}
+	}
+	if i, ok := c.indexByName[formatColumn(path)]; ok && v.Kind() != jsondoc.Null {
+		check := c.roundTrip
+		typ := check.inferredType(v)
+		changesType := check.types[i] != AutoType && check.types[i] != typ
+		check.misread = check.misread || typ == Mixed || typ == Number && check.isCode[i] || changesType
+		check.types[i] = typ
 	}
 }
 

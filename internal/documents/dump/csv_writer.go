@@ -17,12 +17,14 @@ type CSVWriter struct {
 	out       *sink
 	columns   *Columns
 	delimiter byte
-	cells     [][]byte // cells of the current row
-	path      []string
+	isSpecial [256]bool // see needsQuotes
+	cells     [][]byte  // cells of the current row
+	path      [8]string // a buffer
 	// isString records which cells of the current row are strings, and therefore get quotes. It is
 	// nil unless the file needs quotes around every string, to keep a reader from inferring another
 	// type for it.
 	isString   []bool
+	hasID      bool // the current row has one
 	classifier cell.Classifier
 	count      int64
 	omitted    int64
@@ -53,6 +55,9 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 		out: newSink(w, opts.Compression), columns: opts.Columns, delimiter: opts.Delimiter,
 		cells: make([][]byte, len(opts.Columns.names)),
 	}
+	for _, b := range append([]byte(",;\t|\"\r\n"), opts.Delimiter) {
+		c.isSpecial[b] = true
+	}
 	header := opts.Columns.header()
 	for i, name := range header {
 		c.cells[i] = append(c.cells[i], name...)
@@ -69,47 +74,71 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 //
 // Write errors are sticky. After Close, Add returns an error of kind fault.Unavailable.
 func (c *CSVWriter) Add(doc jsondoc.Doc) error {
-	if c.out.err != nil {
-		return c.out.err
+	c.startRow()
+	for name, value := range doc.Root().Fields() {
+		c.addProperty(name, value)
 	}
+	return c.endRow()
+}
+
+// AddProperties is like Add, for a document in parts. Its metadata may be in several properties.
+func (c *CSVWriter) AddProperties(row []jsondoc.Property) error {
+	c.startRow()
+	for _, p := range row {
+		c.addProperty(p.Name, p.Value)
+	}
+	return c.endRow()
+}
+
+func (c *CSVWriter) startRow() {
 	for i := range c.cells {
 		c.cells[i] = c.cells[i][:0]
 	}
 	clear(c.isString)
-	c.fill(doc.Root(), c.path[:0])
-	if i, ok := c.columns.indexByName[collectionName]; ok && len(c.cells[i]) == 0 {
-		if _, isDocument := doc.Root().Path(metadataName + "." + idName); isDocument {
-			c.cells[i] = append(c.cells[i], emptyCollection...)
-			c.markString(i)
-		}
+	c.hasID = false
+}
+
+func (c *CSVWriter) addProperty(name string, v jsondoc.Value) {
+	if name == metadataName && !c.hasID {
+		_, c.hasID = v.Field(idName)
+	}
+	c.fill(v, append(c.path[:0], name))
+}
+
+func (c *CSVWriter) endRow() error {
+	if c.out.err != nil {
+		return c.out.err
+	}
+	if i, ok := c.columns.indexByName[collectionName]; ok && len(c.cells[i]) == 0 && c.hasID {
+		c.cells[i] = append(c.cells[i], emptyCollection...)
+		c.markString(i)
 	}
 	c.appendRow()
 	c.count++
 	return c.out.drainIfFull()
 }
 
-// fill puts the values of the object v, which is at path in the document, into their cells, and
+// fill puts the values of v, which is at path in the document, into their cells, and
 // counts the values that have no column as omitted. If a nested object has a column of its own, and
 // the columns of its fields do not cover all of its values, the whole object is written to that
 // column as JSON, and none of its values counts as omitted.
 func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
-	for name, value := range v.Fields() {
-		childPath := append(path, name)
-		if !isLeaf(value) {
-			omittedBefore := c.omitted
-			c.fill(value, childPath)
-			if i, ok := c.columns.objectColumn(childPath, value); ok {
-				c.cells[i], c.omitted = value.AppendJSON(c.cells[i]), omittedBefore
-			}
-			continue
+	if !isLeaf(v) {
+		omittedBefore := c.omitted
+		for name, value := range v.Fields() {
+			c.fill(value, append(path, name))
 		}
-		if i, ok := c.columns.indexByName[formatColumn(childPath)]; ok {
-			if c.cells[i] = c.appendCell(c.cells[i], value); value.Kind() == jsondoc.String {
-				c.markString(i)
-			}
-		} else {
-			c.omitted++
+		if i, ok := c.columns.objectColumn(path, v); ok {
+			c.cells[i], c.omitted = v.AppendJSON(c.cells[i]), omittedBefore
 		}
+		return
+	}
+	if i, ok := c.columns.indexByName[formatColumn(path)]; ok {
+		if c.cells[i] = c.appendCell(c.cells[i], v); v.Kind() == jsondoc.String {
+			c.markString(i)
+		}
+	} else {
+		c.omitted++
 	}
 }
 
@@ -171,7 +200,12 @@ func (c *CSVWriter) appendRow() {
 // needsQuotes reports whether a cell must be quoted. It checks for all common delimiters, so that a
 // reader that detects the delimiter from the header finds the right one.
 func (c *CSVWriter) needsQuotes(cell []byte) bool {
-	return bytes.IndexByte(cell, c.delimiter) >= 0 || bytes.ContainsAny(cell, ",;\t|\"\r\n")
+	for _, b := range cell {
+		if c.isSpecial[b] {
+			return true
+		}
+	}
+	return false
 }
 
 func appendQuotedCell(dst, cell []byte) []byte {

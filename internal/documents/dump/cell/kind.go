@@ -172,7 +172,13 @@ func (c *Classifier) IsJSON(cell []byte) bool {
 		return false
 	}
 	switch first := cell[0]; {
-	case isDigit(first), first == '-', first == 't', first == 'f', first == 'n', first == '"', first == '[', first == '{':
+	case first == 't', first == 'f', first == 'n':
+		return string(cell) == "true" || string(cell) == "false" || string(cell) == "null"
+	case isDigit(first), first == '-':
+		if bytes.IndexByte(cell, ':') >= 0 || bytes.IndexByte(cell, ' ') >= 0 { // A syntax error is slow.
+			return false
+		}
+	case first == '"', first == '[', first == '{':
 	default:
 		return false
 	}

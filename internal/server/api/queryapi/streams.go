@@ -80,10 +80,10 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 			docs = render.SkipTake(store.ScanSince(tx, int64(fromEtag), pins), q.Start, size)
 		}
 		if format == streamCSV {
-			return writeCSV(r, func(emit func(row []byte) error) error {
+			return writeCSV(r, func(pass *csvPass) error {
 				for doc, err := range docs {
 					if err == nil {
-						err = emit(doc.AppendJSON(nil))
+						err = pass.addJSON(doc.AppendJSON(nil))
 					}
 					if err != nil {
 						return err
@@ -141,7 +141,7 @@ func (h *handler) streamQuery(r *web.Request, req executor.Request) error {
 	start := h.now()
 	return withQueryView(r, q, func(v executor.View) error {
 		if format == streamCSV {
-			return writeCSV(r, func(emit func(row []byte) error) error { return forEachRow(v, emit) })
+			return writeCSV(r, func(pass *csvPass) error { return pass.addResults(v) })
 		}
 		result, err := v.Run()
 		if err != nil {

@@ -1,15 +1,18 @@
 package queryapi
 
 import (
+	"errors"
+
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// writeCSV writes the response as CSV. forEach must call its argument with the JSON text of every
-// row.
+// writeCSV writes the response as CSV. forEach must add every row to its argument.
 //
 // forEach may be called twice. The header precedes the rows, but the columns are not known until
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
@@ -18,7 +21,7 @@ import (
 // If the "field" parameters name the columns, the first pass only examines the values in them, to
 // decide which strings need quotes. If the columns are named and the output is for a spreadsheet,
 // there is no first pass.
-func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) error {
+func writeCSV(r *web.Request, forEach func(*csvPass) error) error {
 	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {
 		return err
@@ -27,24 +30,10 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 	if err != nil {
 		return err
 	}
-	var parser jsondoc.Parser
-	var buf []byte
-	reserved := r.Memory().NewReservation()
-	defer reserved.Release()
-	withParsed := func(fn func(jsondoc.Doc) error) func(row []byte) error {
-		return func(row []byte) error {
-			const rowCopies = 2 // the parsed row, and its cells
-			if err := reserved.Resize(r.HTTP.Context(), max(rowCopies*int64(len(row)), reserved.Bytes())); err != nil {
-				return err
-			}
-			if buf, err = parser.Append(buf[:0], row); err != nil {
-				return err
-			}
-			return fn(jsondoc.Doc(buf))
-		}
-	}
+	pass := &csvPass{request: r, reserved: r.Memory().NewReservation()}
+	defer pass.reserved.Release()
 	if len(columns.Names()) == 0 {
-		if err := forEach(withParsed(columns.AddFields)); err != nil {
+		if err := forEach(pass.start(columns, columns.AddFields, columns.AddProperties)); err != nil {
 			return err
 		}
 		names := dump.WithoutMetadata(columns.Names())
@@ -52,45 +41,125 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 			return err
 		}
 	} else if spreadsheet == nil {
-		// Whether a column's strings need quotes, so that an import reads them as strings again,
-		// depends on all values in the column.
-		if err := forEach(withParsed(func(doc jsondoc.Doc) error { columns.ObserveValues(doc); return nil })); err != nil {
+		if err := forEach(pass.startObserving(columns)); err != nil && !errors.Is(err, errPassComplete) {
 			return err
 		}
 	}
+	body := web.BodyWriter{Response: r.Response}
 	var out dump.RowWriter
+	var addProperties func([]jsondoc.Property) error
 	if spreadsheet != nil {
 		spreadsheet.Columns = columns
-		out, err = dump.NewSpreadsheetWriter(web.BodyWriter{Response: r.Response}, *spreadsheet)
+		out, err = dump.NewSpreadsheetWriter(body, *spreadsheet)
 	} else {
-		out, err = dump.NewCSVWriter(web.BodyWriter{Response: r.Response}, dump.CSVOptions{Columns: columns})
+		var csv *dump.CSVWriter
+		csv, err = dump.NewCSVWriter(body, dump.CSVOptions{Columns: columns})
+		out, addProperties = csv, csv.AddProperties
 	}
 	if err != nil {
 		return err
 	}
-	if err := forEach(withParsed(out.Add)); err != nil {
+	if err := forEach(pass.start(columns, out.Add, addProperties)); err != nil {
 		return err
 	}
 	return out.Close()
 }
 
-// forEachRow runs the query and calls emit with the JSON text of each result.
-func forEachRow(v executor.View, emit func(row []byte) error) error {
+var errPassComplete = errors.New("the remaining rows cannot change the form of the file")
+
+// A csvPass receives the rows of a CSV file.
+type csvPass struct {
+	request  *web.Request
+	reserved memory.Reservation
+
+	addDocument   func(jsondoc.Doc) error
+	addProperties func([]jsondoc.Property) error // is faster; nil if the pass needs whole rows
+	needsIDs      bool
+
+	parser       jsondoc.Parser
+	text, parsed []byte
+	properties   []jsondoc.Property
+}
+
+func (p *csvPass) start(c *dump.Columns, addDocument func(jsondoc.Doc) error, addProperties func([]jsondoc.Property) error) *csvPass {
+	p.addDocument, p.addProperties, p.needsIDs = addDocument, addProperties, c.HasIDColumns()
+	if len(dump.WithoutMetadata(c.Names())) < len(c.Names()) {
+		p.addProperties = nil
+	}
+	return p
+}
+
+// startObserving starts the pass that decides whether strings need quotes, so that an import reads them as strings
+// again. That can depend on all values of the columns.
+func (p *csvPass) startObserving(c *dump.Columns) *csvPass {
+	addDocument := func(doc jsondoc.Doc) error {
+		c.ObserveValues(doc)
+		return nil
+	}
+	return p.start(c, addDocument, func(row []jsondoc.Property) error {
+		if !c.ObserveProperties(row) {
+			return errPassComplete
+		}
+		return nil
+	})
+}
+
+// addJSON adds a row from its text.
+func (p *csvPass) addJSON(row []byte) (err error) {
+	const rowCopies = 2 // the parsed row, and its cells
+	if err := p.reserved.Resize(p.request.HTTP.Context(), max(rowCopies*int64(len(row)), p.reserved.Bytes())); err != nil {
+		return err
+	}
+	if p.parsed, err = p.parser.Append(p.parsed[:0], row); err != nil {
+		return err
+	}
+	return p.addDocument(p.parsed)
+}
+
+// addResults runs a query and adds its rows.
+func (p *csvPass) addResults(v executor.View) error {
 	result, err := v.Run()
 	if err != nil {
 		return err
 	}
-	var text []byte
-	for row, err := range result.Rows() {
+	var row query.Row // escapes, so all rows share it
+	for row, err = range result.Rows() {
 		if err == nil {
-			text, err = result.AppendRow(text[:0], &row)
-		}
-		if err == nil {
-			err = emit(text)
+			err = p.addResult(result, &row)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (p *csvPass) addResult(result *query.Result, row *query.Row) (err error) {
+	const unreservedBytesMax = 16 << 10
+	isInParts := false
+	if p.addProperties != nil && len(row.Document.Data) <= unreservedBytesMax {
+		p.properties, isInParts = result.AppendProperties(p.properties[:0], row)
+	}
+	size := 0
+	for i := 0; i < len(p.properties) && isInParts; i++ {
+		size += len(p.properties[i].Value.Raw())
+	}
+	if !isInParts || size > unreservedBytesMax {
+		if p.text, err = result.AppendRow(p.text[:0], row); err != nil {
+			return err
+		}
+		return p.addJSON(p.text)
+	}
+	if p.needsIDs {
+		p.text = jsondoc.AppendString(append(p.text[:0], `{"@id":`...), row.Document.ID)
+		if result.IsProjection() { // A document has its collection.
+			p.text = jsondoc.AppendString(append(p.text, `,"@collection":`...), row.Document.Collection)
+		}
+		p.text = append(p.text, '}')
+		if p.parsed, err = p.parser.Append(p.parsed[:0], p.text); err != nil {
+			return err
+		}
+		p.properties = append(p.properties, jsondoc.Property{Name: "@metadata", Value: jsondoc.Doc(p.parsed).Root()})
+	}
+	return p.addProperties(p.properties)
 }
