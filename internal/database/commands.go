@@ -201,6 +201,9 @@ func (b *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error
 	if err := b.Reads.check(tx, store.Documents()); err != nil {
 		return err
 	}
+	if err := b.checkPreconditions(tx, store.Documents()); err != nil {
+		return err
+	}
 	for start, end := 0, 0; start < len(b.Commands); start = end {
 		end = start + max(countExtensionCommands(b.Commands[start:]), 1)
 		if end-start > bundle.ListUpdatesMax {

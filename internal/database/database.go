@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/quarantine"
 	"github.com/rookerydb/rookery/internal/base/trace"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database/contention"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -149,6 +150,7 @@ type DB struct {
 	env     *storage.Env
 	store   *bundle.Store
 	queue   *writeQueue
+	losers  contention.Queues // see orderRetries
 
 	queryOptions atomic.Pointer[QueryOptions]
 

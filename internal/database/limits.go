@@ -135,3 +135,7 @@ const (
 // rebuildRevisionsMax limits the revisions that get their order keys in one transaction. Even if each
 // changes a page of its own, the transaction fits the smallest memory profile.
 const rebuildRevisionsMax = 1000
+
+// delayedCommandBytesMax is the size of the largest command whose conflict is reported late, because it keeps its
+// memory meanwhile.
+const delayedCommandBytesMax = 256 << 10

@@ -35,6 +35,12 @@ type Command interface {
 //
 // If ctx comes from WithWriteConcern or RunBulkLoad, the command is tracked for the write concern.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
+	err := db.do(ctx, cmd)
+	db.orderRetries(ctx, cmd, err)
+	return err
+}
+
+func (db *DB) do(ctx context.Context, cmd Command) error {
 	if db.IsStrict() {
 		if err := db.prepareStrict(ctx, cmd); err != nil {
 			return err

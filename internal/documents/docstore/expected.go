@@ -118,3 +118,20 @@ func (s *Store) Matches(tx storage.Tx, id string, expected Expected) (ok bool, a
 	}
 	return false, string(row.Field(fieldVector)), nil
 }
+
+// IsVersion reports whether e requires a certain change vector.
+func (e Expected) IsVersion() bool { return e.kind == expectVector }
+
+// CheckExpected returns the *ConflictError that a write of a document would return, without writing.
+func (s *Store) CheckExpected(tx *storage.WriteTx, verb, id string, expected Expected) error {
+	if ok, _, err := s.Matches(tx, id, expected); ok || err != nil {
+		return err
+	}
+	w, err := s.startWriteOf(tx, id, withoutBody)
+	defer w.release()
+	if err != nil {
+		return err
+	}
+	w.request.ID = id
+	return w.checkExpected(verb, expected)
+}
