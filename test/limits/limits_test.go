@@ -17,6 +17,7 @@ import (
 )
 
 var (
+	mixedFlag  = flag.Uint64("mixed", 4, "the number of rounds in which each client sends another case")
 	binaryFlag = flag.String("binary", "", "the absolute path of rookery")
 	baseFlag   = flag.String("base", "", "the absolute path of a released rookery, for TestRefusals")
 	memoryFlag = flag.Int64("memory", 512, "the memory of the node, in MiB")
@@ -25,7 +26,6 @@ var (
 
 const (
 	clients       = 32
-	mixedRounds   = 4
 	probeDatabase = "probes"
 	probeTimeMax  = time.Second
 )
@@ -140,7 +140,7 @@ func (n *node) runAll(t *testing.T) {
 		}
 	}
 	run(dataCases())
-	for seed := range uint64(mixedRounds) {
+	for seed := range *mixedFlag {
 		name := fmt.Sprint("mixed ", seed)
 		t.Run(name, func(t *testing.T) { n.runMixed(t, seed) })
 		checkAlive(name)
