@@ -13,7 +13,7 @@
 // documents without copying them. Its return value is converted to index entries (map.go,
 // annotations.go).
 //
-// Most definitions only select fields, and run on a native fast path, in Go, without the engine
+// Most definitions are also compiled by package native, and run on a fast path without the engine
 // (native.go, native_reduce.go). A document for which the fast path does not apply still goes to
 // the engine.
 //

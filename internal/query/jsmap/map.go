@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/query/script/native"
 )
 
 // Options configures how definitions run. The zero value uses the defaults of package script.
@@ -23,7 +24,7 @@ type Map struct {
 	options Options
 	source  entry.Source
 	shape   resultShape
-	native  *nativeMap // fast path that handles most documents without the engine; may be nil
+	native  *native.Program // fast path that handles most documents without the engine; may be nil
 	program *program
 	builder entryBuilder
 }
@@ -46,7 +47,10 @@ func Compile(engine *script.Engine, sources map[string]string, text string, o Op
 		if err != nil {
 			return nil, err
 		}
-		maps[i] = &Map{engine: engine, options: o, source: c.source, shape: inferResultShape(c.function), native: compileNativeMap(c.function), program: p}
+		maps[i] = &Map{
+			engine: engine, options: o, source: c.source, shape: inferResultShape(c.function),
+			native: compileNativeMap(sources, text, c.function), program: p,
+		}
 	}
 	return maps, nil
 }
@@ -69,13 +73,10 @@ var fixedNow = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
-	if m.native != nil && m.native.arrayPath != nil {
-		if err := mapCtx.Reserve(m.native.fanoutBytes(item.Value)); err != nil {
-			return nil, err
+	if m.native != nil {
+		if entries, ok, err := m.mapNatively(item, mapCtx); ok {
+			return entries, err
 		}
-	}
-	if m.native != nil && m.native.buildEntries(&m.builder, item.Value) {
-		return m.builder.entries, nil
 	}
 	h := host{mapCtx: mapCtx, itemID: item.ID}
 	in := script.Input{Document: asDocument(item.Value), ID: item.ID, Host: &h, Limits: m.options.Limits, Now: fixedNow}
@@ -86,11 +87,16 @@ func (m *Map) Map(ctx context.Context, item entry.Item, mapCtx entry.MapContext)
 	case err != nil:
 		return nil, m.program.mapError(err)
 	}
-	fields := bytes.Count(result.Returned, []byte(`":`)) + bytes.Count(result.Returned, []byte("{"))
-	if err := mapCtx.Reserve(4*len(result.Returned) + fields*entry.FieldBytes); err != nil {
+	return m.parseEntries(result.Returned, mapCtx)
+}
+
+// parseEntries returns the entries for the JSON text that a map has returned.
+func (m *Map) parseEntries(returned []byte, mapCtx entry.MapContext) ([]entry.Entry, error) {
+	fields := bytes.Count(returned, []byte(`":`)) + bytes.Count(returned, []byte("{"))
+	if err := mapCtx.Reserve(4*len(returned) + fields*entry.FieldBytes); err != nil {
 		return nil, err
 	}
-	return m.builder.build(result.Returned)
+	return m.builder.build(returned)
 }
 
 // entryBuilder converts the return value of a map to entries. Its memory is reused for the next
@@ -101,6 +107,12 @@ type entryBuilder struct {
 	entries []entry.Entry
 	fields  []entry.Field
 	names   map[string]string // interned field names, to avoid allocations
+
+	// These fields serve mapNatively.
+	machine    native.Machine
+	text       []byte
+	mapCtx     entry.MapContext
+	reserveErr error
 }
 
 // internedNamesMax limits entryBuilder.names, because definitions can compute field names.

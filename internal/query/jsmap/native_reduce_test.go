@@ -28,6 +28,13 @@ func TestReduce_FastPathMatchesEngine(t *testing.T) {
 		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) }))`,
 		`groupBy(x => ({ a: x.a, 'c': x.c.a })).aggregate(g => { return { a: g.key.a, c: g.key.c, b: g.values.reduce((sum, x) => sum + x.b, 0.5) }; });`,
 		"groupBy(function (x) { return x.a; }).aggregate(function (g) { return {\n a: g.key\n b: g.values.reduce((a, v) => a + v.b, 0) }; })",
+		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.length }))`,
+		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b * 2, 0) }))`,
+		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => v.b, 0) }))`,
+		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) / 2 }))`,
+		`groupBy(x => x.a + 1).aggregate(g => ({ a: g.key }))`,
+		`groupBy(x => ({ a: x.a })).aggregate(g => ({ a: g.key }))`,
+		`groupBy(x => [x.a, x.c]).aggregate(g => ({ a: g.key[0], c: g.key[1] }))`,
 	} {
 		fast, slow := compileReduce(t, text), compileReduce(t, text)
 		if !jsmap.DisableReduceFastPath(slow) {
@@ -49,12 +56,8 @@ func TestReduce_FastPathMatchesEngine(t *testing.T) {
 		})
 	}
 	for _, text := range []string{
-		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.length }))`,
-		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b * 2, 0) }))`,
-		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => v.b, 0) }))`,
-		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) / 2 }))`,
-		`groupBy(x => x.a + 1).aggregate(g => ({ a: g.key }))`,
-		`groupBy(x => ({ a: x.a })).aggregate(g => ({ a: g.key }))`,
+		`groupBy(x => new Date(x.a)).aggregate(g => ({ a: g.key }))`,
+		`groupBy(x => x.a).aggregate(g => ({ a: g.key })); output(1)`,
 	} {
 		if jsmap.DisableReduceFastPath(compileReduce(t, text)) {
 			t.Errorf("%s must not use the fast path", text)

@@ -21,6 +21,13 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 		`map('C', (x) => { return { a: x?.a?.b, whole: x.c } })`,
 		`map('C', x => x.a.map(y => ({ a: y.a, b: x.b, c: y.b.c })))`,
 		"map('C', x => ({\n  a: x.a\n  b: x.b,\n}))",
+		`map('C', x => ({ a: x.a + 1 }))`,
+		`map('C', x => ({ a: x.a || 1 }))`,
+		`map('C', x => ({ a: x['b'] }))`,
+		`map('C', x => x.a.map(y => { return { a: y.a } }))`,
+		`map('C', x => x.a.filter(y => ({ a: y.a })))`,
+		`map('C', x => ({ _: x.a, b: x.b }))`,
+		`map('C', x => ({ a: { $value: x.a, $boost: 2 }, b: [x.b] }))`,
 	} {
 		fast, slow := compileFirstMap(t, text), compileFirstMap(t, text)
 		if !jsmap.DisableFastPath(slow) {
@@ -35,9 +42,9 @@ func TestMap_FastPathMatchesEngine(t *testing.T) {
 		})
 	}
 	for _, text := range []string{
-		`map('C', x => ({ a: x.a + 1 }))`, `map('C', x => ({ a: x.a || 1 }))`, `map('C', x => ({ a: y.a }))`, `map('C', x => ({ a: x.toString }))`,
-		`map('C', x => ({ ...x.a }))`, `map('C', x => ({ a: x.a() }))`, `map('C', x => ({ a: x['b'] }))`, "map('C', function (x) { return\n { a: x.a } })",
-		`map('C', x => x.a.map(y => { return { a: y.a } }))`, `map('C', x => x.a.filter(y => ({ a: y.a })))`, `map('C', x => ({ a: x.a, a: x.b }))`,
+		`map('C', x => ({ a: y.a }))`, `map('C', x => ({ a: x.toString }))`,
+		`map('C', x => ({ ...x.a }))`, `map('C', x => ({ a: x.a() }))`, "map('C', function (x) { return\n { a: x.a } })",
+		`map('C', x => ({ a: x.a, a: x.b }))`, `const id = x => 1; map('C', x => ({ a: id(x) }))`,
 	} {
 		maps, err := jsmap.Compile(engine, nil, text, jsmap.Options{})
 		if err == nil && jsmap.DisableFastPath(maps[0]) {

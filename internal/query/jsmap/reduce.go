@@ -36,7 +36,7 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 		return nil, newCompileError(text, 0, "a reduce needs groupBy and aggregate",
 			"write groupBy(x => x.Key).aggregate(g => ({ Key: g.key, … }))")
 	}
-	r := &Reduce{engine: engine, options: o, shape: inferResultShape(tokens[aggregateIndex+1:]), native: compileNativeReduce(tokens)}
+	r := &Reduce{engine: engine, options: o, shape: inferResultShape(tokens[aggregateIndex+1:])}
 	for _, m := range maps {
 		if m, ok := m.(*Map); ok {
 			if err := r.shape.checkSameFields(text, tokens[aggregateIndex].Off, m.shape); err != nil {
@@ -54,6 +54,7 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 	if r.reduceProgram, err = compile(engine, sources, text, epilogue); err != nil {
 		return nil, err
 	}
+	r.native = compileNativeReduce(sources, text, o.Limits)
 	return r, nil
 }
 

@@ -2,7 +2,6 @@ package script
 
 import (
 	"math"
-	"strconv"
 
 	lib "modernc.org/libquickjs"
 
@@ -115,24 +114,4 @@ func (rn *run) rememberExactText(f float64, raw string) {
 		raw = "" // Two numbers round to the same float64, so it is unknown which one the script means.
 	}
 	rn.exactText[f] = raw
-}
-
-// appendNumber appends f as JSON.stringify does: according to Number::toString in ECMA-262, or as
-// null if f is not finite.
-func appendNumber(dst []byte, f float64) []byte {
-	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return append(dst, "null"...)
-	}
-	if f == 0 {
-		return append(dst, '0')
-	}
-	if abs := math.Abs(f); abs < 1e-6 || abs >= 1e21 {
-		dst = strconv.AppendFloat(dst, f, 'e', -1, 64)
-		if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-2] == '0' { // Shorten e-07 to e-7.
-			dst[n-2] = dst[n-1]
-			dst = dst[:n-1]
-		}
-		return dst
-	}
-	return strconv.AppendFloat(dst, f, 'f', -1, 64)
 }

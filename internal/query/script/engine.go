@@ -198,6 +198,9 @@ func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) 
 	if result, ok, err := p.runFast(ctx, &in, len(in.Document)); ok {
 		return result, err
 	}
+	if result, ok := p.runNative(ctx, &in); ok {
+		return result, nil
+	}
 	if err := e.acquire(ctx, &in); err != nil {
 		return Result{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/script/native"
 )
 
 // This file implements the fast path for simple patches. Most patches are the statements that
@@ -183,7 +184,7 @@ func (consts fastConstants) makeStatement(op fastOp, path, operand string) (stat
 	}
 	statement = fastStatement{op: op, path: names[1:]}
 	statement.operand, ok = consts.parseOperand(operand)
-	return statement, ok && !isInherited(statement.operand.arg) && !slices.ContainsFunc(statement.path, isInherited)
+	return statement, ok && !native.IsInherited(statement.operand.arg) && !slices.ContainsFunc(statement.path, native.IsInherited)
 }
 
 // parseOperand parses args.name, its shorthand $name, a constant that refers to a field of args, or
@@ -206,17 +207,6 @@ func (consts fastConstants) parseOperand(text string) (operand fastOperand, ok b
 	}
 	literal, err := jsondoc.Parse([]byte(text)) // This fails for any identifier except null, true and false.
 	return fastOperand{literal: literal}, err == nil
-}
-
-// isInherited reports whether every object inherits a property of that name. A statement with such
-// a name is left to the engine, where the property has a value even if the document has no such
-// field.
-func isInherited(name string) bool {
-	switch name {
-	case "constructor", "toString", "toLocaleString", "valueOf", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "__proto__":
-		return true
-	}
-	return false
 }
 
 // AssignedPaths returns the paths of the fields that p assigns, if p qualifies for the fast path
@@ -348,7 +338,7 @@ func (s *fastStatement) apply(doc, args jsondoc.Doc, checked bool) (jsondoc.Doc,
 	return next, err == nil
 }
 
-// hasFixedSpelling reports whether the engine prints a number as text, the result of appendNumber,
+// hasFixedSpelling reports whether the engine prints a number as text, the result of native.AppendNumber,
 // regardless of the long numbers that it has read; see printer.number.
 func hasFixedSpelling(text []byte) bool { return tracksNumberSources && len(text) <= fastDigitsMax }
 
@@ -375,7 +365,7 @@ func (s *fastStatement) push(doc, args jsondoc.Doc, array jsondoc.Value) (jsondo
 // engine prefers the spelling of an equal element; see originalElement.
 func keepsSpelling(number, array jsondoc.Value) bool {
 	f, _ := number.Float64()
-	text := appendNumber(nil, f)
+	text := native.AppendNumber(nil, f)
 	for element := range array.Items() {
 		if equalsNumber(element, f) && string(element.Raw()) != string(text) {
 			return false
@@ -434,7 +424,7 @@ func formatNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte 
 	if oldValue, ok := old.Float64(); exists && ok && oldValue == f {
 		return old.Raw()
 	}
-	return appendNumber(buf, f)
+	return native.AppendNumber(buf, f)
 }
 
 // shortNumber returns v if it is a number short enough for a float64 to hold all of its digits.

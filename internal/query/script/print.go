@@ -6,6 +6,7 @@ import (
 	lib "modernc.org/libquickjs"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/script/native"
 )
 
 // printer writes engine values as canonical JSON. It copies whatever the script did not modify from
@@ -129,7 +130,7 @@ func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin, mayBeCopy b
 		longText = string(origin.Raw())
 	}
 	start := len(p.out)
-	p.out = appendNumber(p.out, f)
+	p.out = native.AppendNumber(p.out, f)
 	if longText != "" && (mayBeCopy || len(p.out)-start > exactDigitsMax) {
 		p.out = append(p.out[:start], longText...)
 	}

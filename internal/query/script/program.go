@@ -7,6 +7,8 @@ import (
 
 	"modernc.org/libc"
 	lib "modernc.org/libquickjs"
+
+	"github.com/rookerydb/rookery/internal/query/script/native"
 )
 
 // Kind specifies how a script's source is interpreted.
@@ -40,6 +42,7 @@ type Program struct {
 	source         string
 	rewritten      RewrittenSource // the text that was compiled; its Original is source
 	bytecode       []byte
+	native         *native.Program // set if a Function or an Expression can be tried without the engine
 	fastStatements []fastStatement // set if the program can run on the fast path, without the engine
 }
 
@@ -48,7 +51,7 @@ func (p *Program) Source() string { return p.source }
 
 // sizeBytes returns the memory that p takes in the cache. The source counts twice, because it is
 // also part of the cache key.
-func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) }
+func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) + p.native.SizeBytes() }
 
 // wrapperPrefixLines is the number of lines that a wrapper adds before the source.
 const wrapperPrefixLines = 1
@@ -99,6 +102,12 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if kind == Expression {
+		source = "return (" + source + "\n)"
+	}
+	if kind == Expression || kind == Function {
+		prog.native = native.CompileBody(source)
 	}
 	return prog, nil
 }
