@@ -141,6 +141,7 @@ func queryCases() []testCase {
 		query("entries", "many", "from Items where id() = 'items/1' select timeseries(from s)"),
 		{name: "query terms", database: "many", target: "GET indexes/terms?name=Items&field=Name&pageSize=1000000"},
 		{name: "query stream", database: "many", target: "POST streams/queries", text: `{"Query":"from index Items order by Name as alphanumeric"}`},
+		{name: "query CSV for spreadsheets", database: "large", target: "GET streams/queries?format=csv&spreadsheet=true&query=from+Logs"},
 		{name: "query CSV", database: "large", target: "GET streams/queries?format=csv&query=from+Logs"},
 		{
 			name: "query values", database: "many", target: "POST queries", mayBeRefused: true,
@@ -195,6 +196,10 @@ func backgroundCases() []testCase {
 		{
 			name: "background schemas", database: "each#", target: "POST admin/schema-validation/config",
 			text: list(`{"ValidatorsPerCollection":{`, `"C#":{"Schema":"`+list(`{\"properties\":{`, `\"#\":{}`, `}}`)(5<<10)+`"}`, `}}`)(150 << 10),
+		},
+		{ // The schemas stay in memory, and the parsed document is slightly too large for a transaction.
+			name: "background schemas and an import", target: "POST smuggler/import?collection=Rows", mayBeRefused: true, isInvalid: true,
+			body: tripled(list(`{"List":[`, `0`, `]}`)),
 		},
 		{name: "background backup", database: "backup", target: "POST admin/backup", text: `{"BackupType":"Backup","LocalSettings":{"FolderPath":"$dir/backups"}}`},
 		{

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // padBytes is the number of zero bytes that follow the text while it is scanned. The padding allows
@@ -119,6 +120,7 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 func (p *Parser) appendMeasured(dst, text []byte) ([]byte, error) {
 	var m Meter
 	m.Add(text)
+	memory.CollectBefore(m.ParseBytes() - int64(cap(dst)))
 	indexStart := len(dst) + int(m.DocBytes()-m.indexBytes)
 	out := dst
 	if size := indexStart + int(min(m.indexBytes, IndexBytesMax)); size > cap(dst) {

@@ -3,6 +3,7 @@ package docstore
 import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/revision"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -55,6 +56,10 @@ func (w *write) compress(body, collection []byte, useDictionary bool) (stored st
 	if len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
 		return stored, nil
 	}
+	if len(body) > zdict.RawBytesMax { // The encoders would only copy it.
+		return stored, nil
+	}
+	memory.CollectBefore(int64(len(body) - cap(w.compressed)))
 	if useDictionary {
 		w.compressed, err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(collection), body)
 	} else {

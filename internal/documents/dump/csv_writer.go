@@ -189,9 +189,11 @@ func (c *CSVWriter) appendRow() {
 			c.out.buf = append(c.out.buf, c.delimiter)
 		}
 		if blank && i == 0 || c.isString != nil && c.isString[i] || c.needsQuotes(cell) {
-			c.out.buf = appendQuotedCell(c.out.buf, cell)
+			c.out.buf = append(c.out.buf, '"')
+			c.out.appendInPieces(cell, appendWithDoubledQuotes)
+			c.out.buf = append(c.out.buf, '"')
 		} else {
-			c.out.buf = append(c.out.buf, cell...)
+			c.out.appendInPieces(cell, appendUnchanged)
 		}
 	}
 	c.out.buf = append(c.out.buf, '\n')
@@ -209,7 +211,11 @@ func (c *CSVWriter) needsQuotes(cell []byte) bool {
 }
 
 func appendQuotedCell(dst, cell []byte) []byte {
-	dst = append(dst, '"')
+	dst = slices.Grow(dst, len(cell)+bytes.Count(cell, []byte{'"'})+len(`""`))
+	return append(appendWithDoubledQuotes(append(dst, '"'), cell), '"')
+}
+
+func appendWithDoubledQuotes(dst, cell []byte) []byte {
 	for {
 		i := bytes.IndexByte(cell, '"')
 		if i < 0 {
@@ -218,7 +224,7 @@ func appendQuotedCell(dst, cell []byte) []byte {
 		dst = append(append(dst, cell[:i+1]...), '"')
 		cell = cell[i+1:]
 	}
-	return append(append(dst, cell...), '"')
+	return append(dst, cell...)
 }
 
 // Count returns how many documents were added.

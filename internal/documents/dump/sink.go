@@ -102,3 +102,15 @@ func wrapWriteError(err error) error {
 	}
 	return fmt.Errorf("write the file: %w", err)
 }
+
+// appendInPieces adds the result of encode for text, and drains the buffer between the pieces of a long text.
+func (s *sink) appendInPieces(text []byte, encode func(dst, piece []byte) []byte) {
+	for ; len(text) > writeBufferBytes; text = text[writeBufferBytes:] {
+		s.buf = encode(s.buf, text[:writeBufferBytes])
+		s.drain()
+	}
+	s.buf = encode(s.buf, text)
+	_ = s.drainIfFull() // The error is sticky.
+}
+
+func appendUnchanged(dst, piece []byte) []byte { return append(dst, piece...) }

@@ -22,7 +22,6 @@ type SpreadsheetWriter struct {
 	columns *Columns
 	style   spreadsheetStyle
 	cells   [][]byte // cells of the current row, already escaped
-	text    []byte
 }
 
 // SpreadsheetOptions configures a SpreadsheetWriter.
@@ -102,8 +101,8 @@ func (s *SpreadsheetWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	if v.Kind() == jsondoc.String {
 		return s.style.appendText(dst, v.Bytes(nil))
 	}
-	s.text = v.AppendJSON(s.text[:0])
-	switch s.text[0] {
+	text := v.Raw()
+	switch text[0] {
 	case 'n':
 		return dst
 	case 't':
@@ -111,9 +110,9 @@ func (s *SpreadsheetWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	case 'f':
 		return append(dst, "FALSE"...)
 	case '[', '{':
-		return s.style.appendQuotedIfNeeded(dst, s.text)
+		return s.style.appendQuotedIfNeeded(dst, text)
 	}
-	return s.style.appendNumber(dst, s.text)
+	return s.style.appendNumber(dst, text)
 }
 
 func (s *SpreadsheetWriter) appendRow() {
@@ -121,7 +120,7 @@ func (s *SpreadsheetWriter) appendRow() {
 		if i > 0 {
 			s.out.buf = append(s.out.buf, s.style.delimiter)
 		}
-		s.out.buf = append(s.out.buf, cell...)
+		s.out.appendInPieces(cell, appendUnchanged)
 	}
 	s.out.buf = append(s.out.buf, '\r', '\n')
 }

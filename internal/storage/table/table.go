@@ -8,6 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/section"
@@ -166,6 +167,9 @@ func (w *writeOp) encodeRow(fields [][]byte) {
 			"table %q: a row of %d bytes exceeds the limit of %d",
 			t.schema.Name, size, row.BytesMax)
 		return
+	}
+	if size > cap(w.row) {
+		memory.CollectBefore(int64(size))
 	}
 	w.row = row.Append(w.row, t.schema.Kind, fields...)
 }
