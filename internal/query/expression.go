@@ -157,7 +157,7 @@ func (pl *planner) isComputedTest(c rql.Condition) bool {
 	if _, isAny := c.(*rql.AnyItem); isAny || rql.IsComputed(rql.Subject(c)) {
 		return true
 	}
-	for v := range rql.Comparands(c) {
+	for _, v := range rql.Comparands(c) {
 		if rql.IsComputed(v) && (rql.DependsOnRow(v) || !condition.ActsAsLiteral(pl.evalValue(v))) {
 			return true
 		}

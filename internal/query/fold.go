@@ -8,6 +8,9 @@ func fold(s string) string { return strings.ToLower(s) }
 
 // distinctIDs removes duplicates from ids in place, ignoring case and preserving order.
 func distinctIDs(ids []string) []string {
+	if len(ids) < 2 {
+		return ids
+	}
 	seen := make(map[string]bool, len(ids))
 	out := ids[:0]
 	for _, id := range ids {

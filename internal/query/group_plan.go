@@ -106,7 +106,7 @@ func (pl *planner) tellsMissingFromNull(c rql.Condition) (tells bool) {
 		compare, _ := c.(*rql.Compare)
 		_, isExists := c.(*rql.Exists)
 		tells = tells || isExists || compare != nil && compare.Op == rql.NotEqual || pl.isComputedTest(c)
-		for v := range rql.Comparands(c) {
+		for _, v := range rql.Comparands(c) {
 			tells = tells || rql.DependsOnRow(v) || pl.isDeclaredCall(v) || !pl.evalValue(v).Flatten(condition.ActsAsLiteral)
 		}
 	})

@@ -60,7 +60,7 @@ func (pl *planner) isResidual(c rql.Condition) (isResidual bool) {
 		return isResidual
 	}
 	rql.Inspect(c, func(c rql.Condition) {
-		for v := range rql.Comparands(c) {
+		for _, v := range rql.Comparands(c) {
 			isResidual = isResidual || rql.IsField(v) && rql.IsField(rql.Subject(c))
 		}
 		isResidual = isResidual || pl.isDeclaredCall(rql.Subject(c))
@@ -130,7 +130,7 @@ func (pl *planner) checkResidual(q *rql.Query, p *Plan, residual rql.Condition) 
 // checkRightFields calls checkRightField for the values that c compares its subject with. In an
 // expression, that concerns the start of what looks like an ID, such as orders/1-A.
 func (pl *planner) checkRightFields(c rql.Condition) {
-	for v := range rql.Comparands(c) {
+	for _, v := range rql.Comparands(c) {
 		for rql.IsCall(v, "-") && rql.IsCall(v.(*rql.Call).Args[0], "/") || rql.IsCall(v, "/") {
 			v = v.(*rql.Call).Args[0]
 		}

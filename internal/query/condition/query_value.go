@@ -11,6 +11,11 @@ import (
 
 // Constant evaluates a literal or a parameter. The error is an *InvalidError or a *ParameterError.
 func Constant(v rql.Value, params jsondoc.Doc) (jsondoc.Value, error) {
+	if p, ok := v.(*rql.Param); ok && len(params) > 0 { // The usual case needs no builder.
+		if value, ok := params.Root().Field(p.Name); ok {
+			return value, nil
+		}
+	}
 	b := builder{scope: Scope{Params: params}}
 	value := b.value(v)
 	return value, b.err

@@ -1,7 +1,6 @@
 package rql
 
 import (
-	"iter"
 	"slices"
 )
 
@@ -69,7 +68,7 @@ func walk(v Value, itemAliases []string, fn func(Value) bool) {
 func walkOperands(c Condition, itemAliases []string, fn func(Value) bool) {
 	Inspect(c, func(c Condition) {
 		walk(Subject(c), itemAliases, fn)
-		for v := range Comparands(c) {
+		for _, v := range Comparands(c) {
 			walk(v, itemAliases, fn)
 		}
 		switch c := c.(type) {
@@ -88,22 +87,18 @@ func walkOperands(c Condition, itemAliases []string, fn func(Value) bool) {
 	})
 }
 
-// Comparands yields the values that a Compare, a Between or an In compares its subject with.
-func Comparands(c Condition) iter.Seq[Value] {
-	return func(yield func(Value) bool) {
-		switch c := c.(type) {
-		case *Compare:
-			yield(c.Right)
-		case *Between:
-			_ = yield(c.Low) && yield(c.High)
-		case *In:
-			for _, v := range c.List {
-				if !yield(v) {
-					return
-				}
-			}
-		}
+// Comparands returns the values that a Compare, a Between or an In compares its subject with. The caller must not
+// modify them. The function is small enough to be inlined, and so allocates nothing.
+func Comparands(c Condition) []Value {
+	switch c := c.(type) {
+	case *Compare:
+		return []Value{c.Right}
+	case *Between:
+		return []Value{c.Low, c.High}
+	case *In:
+		return c.List
 	}
+	return nil
 }
 
 // InspectFields calls fn with each operand in v that IsField accepts, and does not enter those.

@@ -145,6 +145,8 @@ func (s *pageSearch) prefersWalk() bool {
 		return false
 	case s.isExact() && ranges <= compoundListMax:
 		return true
+	case s.request.ExpectedHits == 0: // The caller only counts, or takes all matches.
+		return false
 	case len(s.order) > 0 && s.sortField == nil && s.order[0].field != nil && s.isMultiValued(s.order[0].field):
 		return false // A scan would read the record of each row with several values.
 	}

@@ -352,10 +352,12 @@ func (o *orderedScan) scanNumbers() error {
 			blocks, numbers.scan = blocks[:0], o
 		}
 		// Only the next term ends this group, so skipping would delay its matches.
-		if slices.ContainsFunc(numbers.blocks, o.rows.mayIntersect) {
-			numbers.scan = nil
+		for _, b := range numbers.blocks {
+			if blocks = append(blocks, b); numbers.scan != nil && o.rows.mayIntersect(b) {
+				numbers.scan = nil
+			}
 		}
-		groupKey, blocks = append(groupKey[:0], key...), append(blocks, numbers.blocks...)
+		groupKey, key = key, groupKey
 	}
 	if numbers.err != nil || len(blocks) == 0 || o.stopped {
 		return numbers.err
