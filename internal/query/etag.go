@@ -92,6 +92,8 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 		b = strconv.AppendBool(b, index.Temporary)
 		b = strconv.AppendBool(b, page.KeepDuplicates)
 		b = strconv.AppendBool(b, page.ReturnIndexEntries)
+	}
+	if index != nil || page.SkipTotal {
 		b = strconv.AppendBool(b, page.SkipTotal)
 	}
 	h := fnv.New64a()

@@ -62,7 +62,8 @@ func (s *pageSearch) plan() (total int, walks, isLazy bool) {
 	s.residual = s.cond
 	if len(s.order) > 0 && s.followsTerms(&s.order[0]) {
 		s.sortField = s.order[0].field
-		if s.order[0].By == ByText { // The field has no numbers, and only this order is scanned within bounds.
+		// Without numbers and time spans, the two orders are the same, and only ByValue is scanned within bounds.
+		if s.order[0].By == ByText && !s.sortField.hasSpans {
 			s.order[0].By = ByValue
 		}
 		s.openSources()

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
@@ -53,4 +55,40 @@ func TestPageSearch_StopsWhenPageIsFull(t *testing.T) {
 			t.Errorf("%s: total and rows = %v, %v, want the rows of %v", name, got, err, want)
 		}
 	}
+}
+
+// Time spans and dates have several spellings, and their text has another order than their value.
+func TestPageSearch_KeepsResultsOnTimes(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		idx, tuner, values := newIndex(t), inverted.EagerTuner(), fieldValues{}
+		defer idx.close(t)
+		for _, field := range fieldNames {
+			values[field] = rapid.SampledFrom(rapid.SampledFrom([][]any{
+				{"23:00:00", "1.00:00:00", "02:00:00", "02:00:00.0", "-01:00:00"},
+				{"02:00:00", "02:00:00.000", "03:00:00", "a"},
+				{"02:00:00", int64(72_000_000_000), 5, nil},
+				{"2024-01-02", "2024-01-02T00:00:00Z", "2024-01-02 10:00", "2024-01-01T10:00:00Z", "2024-01-03"},
+			}).Draw(t, "kind"))
+		}
+		for i := range 16 {
+			row := map[string]any{}
+			for _, field := range fieldNames {
+				row[field] = values[field].Draw(t, field)
+			}
+			idx.put(t, fmt.Sprint("d/", i), toDoc(t, row))
+		}
+		idx.flush(t)
+		for range 6 {
+			req := values.drawRequest(t)
+			want, _ := idx.searchRows(t, nil, req, 16)
+			for range 2 {
+				got, err := idx.searchRows(t, tuner, req, 16)
+				if err != nil || !slices.Equal(got[1:], want[1:]) || !req.SkipTotal && (got[0] != want[0] || int(got[0]) != len(got)-1) {
+					t.Fatalf("%+v\ntotal and rows = %v, %v; want %v", req, got, err, want)
+				}
+				idx.tune(t, tuner, 4, 100)
+				idx.tuneColumns(t, tuner)
+			}
+		}
+	})
 }

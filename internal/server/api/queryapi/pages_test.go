@@ -19,6 +19,7 @@ func TestQueries_FilterStopsAtFullPageWithoutTotal(t *testing.T) {
 		n.Want(http.StatusCreated, "PUT", fmt.Sprint("/databases/db1/docs?collection=Items&id=items/", 100+i), fmt.Sprintf(`{"N":%d}`, i))
 	}
 	for _, source := range []string{"from Items", "from Items where N >= 0", "from Items where N >= 0 order by N"} {
+		etags := map[string]bool{}
 		for skips, want := range map[bool][2]float64{false: {10, 30}, true: {3, 7}} {
 			const format = `{"Query":"%s filter N %% 3 = 0 limit 1, 2","SkipStatistics":%t,"WaitForNonStaleResults":true}`
 			response := n.Want(http.StatusOK, "POST", apitest.QueriesPath, fmt.Sprintf(format, source, skips))
@@ -26,6 +27,10 @@ func TestQueries_FilterStopsAtFullPageWithoutTotal(t *testing.T) {
 			response.WantField(t, want[1], "ScannedResults")
 			response.WantField(t, 3.0, "Results", 0, "N")
 			response.WantField(t, 6.0, "Results", 1, "N")
+			etags[response.Header.Get("ETag")] = true
+		}
+		if len(etags) != 2 {
+			t.Errorf("%s: the partial and the exact total have the same ETag", source)
 		}
 	}
 }
