@@ -56,6 +56,9 @@ type sinkFunc func(worker *Result) (func(*Row) error, error)
 // scanMatches passes each row that satisfies the residual condition and clause, which may be nil, to a
 // sink. It sets r.Scanned. r.Total must be the result of count.
 func (r *Result) scanMatches(clause *filter, newSink sinkFunc) error {
+	if clause != nil {
+		r.Scanned = 0 // It may be that of the input of a grouping.
+	}
 	if r.scansInBlocks() {
 		return r.scanBlocks(clause, newSink)
 	}
