@@ -56,7 +56,14 @@ func failedState(err error) replica.State {
 // replica that is not serving keeps its clients if no other one is, unless it has discarded its data.
 func (s *Server) CheckServing(name string) *replica.NotServingError {
 	r, ok := s.replicas.Load().find(name)
-	if !ok || !r.isSettled() {
+	if !ok {
+		return nil
+	}
+	return r.checkServing(s)
+}
+
+func (r *localReplica) checkServing(s *Server) *replica.NotServingError {
+	if !r.isSettled() {
 		return nil
 	}
 	state := r.state(s)
@@ -67,6 +74,19 @@ func (s *Server) CheckServing(name string) *replica.NotServingError {
 		state = replica.State{Condition: replica.Behind, Cause: err}
 	}
 	return &replica.NotServingError{Name: r.Record.Name, State: state}
+}
+
+// ShouldFailOver reports whether a request that has failed on this node's disk with err should go to
+// another replica. The replica that returned err may have been replaced since, to be filled again.
+func (s *Server) ShouldFailOver(name string, err error) bool {
+	r, ok := s.replicas.Load().find(name)
+	if !ok {
+		return false
+	}
+	if (!r.isSettled() || errors.As(err, new(*replica.LoadError))) && r.hasServingPeer(s, failedState(err).Condition) {
+		return true
+	}
+	return r.checkServing(s) != nil
 }
 
 // hasServingPeer reports whether another member has recently reported no problem with the database. A node

@@ -35,7 +35,7 @@ func (h *Handler) checkServing(r *web.Request, rt *web.Route) error {
 // another replica is serving. Clients then send it there.
 func (h *Handler) failoverStatus(r *web.Request, code int, err error) int {
 	isLocalFailure := storage.IsDiskFull(err) || fault.Of(err) == fault.Corrupt
-	if isLocalFailure && r.DBName != "" && h.server.CheckServing(r.DBName) != nil {
+	if isLocalFailure && r.DBName != "" && h.server.ShouldFailOver(r.DBName, err) {
 		return http.StatusServiceUnavailable
 	}
 	return code
