@@ -62,6 +62,12 @@ func (c *Cluster) RequireVersion(ctx context.Context, feature string, requiredVe
 	return nil
 }
 
+// CanUseVersion reports whether the cluster has the given version, or is a single node that may raise it.
+func (c *Cluster) CanUseVersion(version int) bool {
+	return c.State().ClusterVersion() >= version ||
+		c.IsSingleNode() && newNodeBuild(c.localIdentity()).SupportedVersion() >= version
+}
+
 // PreferVersion raises a single-node cluster to the given version, or as close to it as the node's
 // settings allow. A larger cluster keeps its version. Unlike for RequireVersion, a version that
 // remains lower is not an error.

@@ -244,6 +244,7 @@ func (b *batch) takeCompressionSession(tx *storage.WriteTx) {
 func (b *batch) endCompressionSessions() {
 	for _, s := range b.sessions {
 		s.Committed()
+		s.Recycle()
 	}
 }
 

@@ -1,13 +1,16 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/database/shutdown"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/compression"
 )
 
 // CompactionStage is the current stage of a compaction.
@@ -44,11 +47,11 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 		// The data file gets a new identity. Failing to record it only costs an epoch.
 		defer func() { _ = shutdown.MarkClean(o.FS, o.Dir) }()
 	}
-	result, err := compactEnvironment(ctx, o.storageOptions(), false, report)
+	result, err := compactEnvironment(ctx, &o, o.storageOptions(), false, report)
 	if isDiskFull(err) {
 		lowSpace := o.storageOptions()
 		lowSpace.MaxUnflushedBytes, lowSpace.JournalBytesMax = lowSpaceUnflushedBytes, lowSpaceJournalBytes
-		if retryResult, retryErr := compactEnvironment(ctx, lowSpace, true, report); retryErr == nil || ctx.Err() != nil {
+		if retryResult, retryErr := compactEnvironment(ctx, &o, lowSpace, true, report); retryErr == nil || ctx.Err() != nil {
 			result, err = retryResult, retryErr
 		}
 	}
@@ -61,9 +64,9 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 // compactEnvironment makes one attempt to compact the environment, and cleans up after it. If
 // discardFreePages is true, it first frees the disk space of the original's unused pages.
 func compactEnvironment(
-	ctx context.Context, o storage.Options, discardFreePages bool, report func(CompactionProgress),
+	ctx context.Context, o *Options, envOptions storage.Options, discardFreePages bool, report func(CompactionProgress),
 ) (result storage.CompactionResult, err error) {
-	c, err := storage.BeginCompaction(o)
+	c, err := storage.BeginCompaction(envOptions)
 	if err != nil {
 		return result, err
 	}
@@ -71,28 +74,27 @@ func compactEnvironment(
 		err = c.DiscardFreePages()
 	}
 	if err == nil {
-		result, err = runCompaction(ctx, c, report)
+		result, err = runCompaction(ctx, o, c, report)
 	}
 	return result, errors.Join(err, c.Close())
 }
 
 // runCompaction takes c through the stages: it copies the data, checks the copy, and swaps it in.
-func runCompaction(ctx context.Context, c *storage.Compaction, report func(CompactionProgress)) (storage.CompactionResult, error) {
+func runCompaction(
+	ctx context.Context, o *Options, c *storage.Compaction, report func(CompactionProgress),
+) (storage.CompactionResult, error) {
 	status := CompactionProgress{Stage: CompactionCopying, BytesBefore: c.BytesBefore()}
 	notify := func() {
 		if report != nil {
 			report(status)
 		}
 	}
-	for progress, err := range storage.Copy(c.Source(), c.Target(), bundle.CopyParts()) {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
-			return storage.CompactionResult{}, err
-		}
+	err := copyAndConvert(ctx, o, c, func(progress storage.CopyProgress) {
 		status.CopyProgress = progress
 		notify()
+	})
+	if err != nil {
+		return storage.CompactionResult{}, err
 	}
 	status.Stage = CompactionChecking
 	notify()
@@ -105,4 +107,44 @@ func runCompaction(ctx context.Context, c *storage.Compaction, report func(Compa
 	status.Stage = CompactionSwapping
 	notify()
 	return c.Swap()
+}
+
+// copyAndConvert fills the target of c. It gives the documents the compact format if that is allowed.
+func copyAndConvert(ctx context.Context, o *Options, c *storage.Compaction, report func(storage.CopyProgress)) error {
+	parts := bundle.CopyParts()
+	var isCompact bool
+	err := c.Source().View(func(tx *storage.ReadTx) (err error) {
+		isCompact, err = compression.HasCompactDictionary(tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !isCompact && !o.UpgradeFormat {
+		return copyParts(ctx, c, parts, report)
+	}
+	compressor, err := compression.Open(o.compressionOptions(c.Source()))
+	if err != nil {
+		return err
+	}
+	defer compressor.Close()
+	conversion, err := docstore.BeginConversion(c.Source(), compressor, ctx.Err)
+	if err != nil {
+		return err
+	}
+	conversion.ReplacePart(parts)
+	if err := copyParts(ctx, c, parts, report); err != nil {
+		return err
+	}
+	return conversion.Finish(c.Target())
+}
+
+func copyParts(ctx context.Context, c *storage.Compaction, parts []storage.Part, report func(storage.CopyProgress)) error {
+	for progress, err := range storage.Copy(c.Source(), c.Target(), parts) {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		report(progress)
+	}
+	return nil
 }

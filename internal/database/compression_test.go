@@ -105,8 +105,14 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 func TestCompression_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
 	tiertest.SkipUnderRace(t)
+	t.Run("zstd", func(t *testing.T) { checkCompressionAfterPowerCuts(t, openCompressed) })
+	t.Run("compact", func(t *testing.T) { checkCompressionAfterPowerCuts(t, openWithCompactBodies) })
+}
+
+func checkCompressionAfterPowerCuts(t *testing.T, open func(*testing.T, database.Options) *compressedDB) {
+	t.Helper()
 	disk := memfs.New(memfs.Record())
-	compressed := openCompressed(t, smallOptions(disk))
+	compressed := open(t, smallOptions(disk))
 	compressed.writeUntilTrained(t, 1)
 	must(t, compressed.Env().Flush())
 	compressed.orders.Era = 1

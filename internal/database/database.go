@@ -60,6 +60,11 @@ type Options struct {
 	// TrainAfterDocuments is the number of documents of a compressed collection that are sampled
 	// before a dictionary is trained; see compression.Options. The default is 1024.
 	TrainAfterDocuments int
+	// UpgradeFormat lets Compact introduce compact bodies, which builds before cluster version 10 cannot
+	// read. It always uses them in a database that already does.
+	UpgradeFormat bool
+	// AllowCompactBodies, unless it is nil, must succeed before a collection gets a dictionary for them.
+	AllowCompactBodies func() error
 	// Encryption holds the key of an encrypted database, and is nil otherwise. Readers may outlive
 	// Close and need the key until they end, so leave its destruction to the garbage collector.
 	Encryption *storage.Encryption
@@ -126,7 +131,7 @@ func (o *Options) storageOptions() storage.Options {
 func (o *Options) compressionOptions(env *storage.Env) compression.Options {
 	c := compression.Options{
 		Env: env, FS: o.FS, Dir: o.Dir, Now: o.Now, Logger: o.Logger, Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())),
-		TrainAfterValues: o.TrainAfterDocuments,
+		TrainAfterValues: o.TrainAfterDocuments, Sample: docstore.SampleBodies, AllowCompact: o.AllowCompactBodies,
 	}
 	if sealer, encrypted := env.Sealer(); encrypted {
 		c.Sealer, c.Wipe = sealer, true

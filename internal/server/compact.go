@@ -2,7 +2,9 @@ package server
 
 import (
 	"context"
+	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -26,6 +28,7 @@ func (s *Server) Compact(
 		return result, &InMemoryError{Name: name}
 	}
 	err = s.runOffline(ctx, name, &replica.CompactingError{Name: name}, func(ctx context.Context, o database.Options) (err error) {
+		o.UpgradeFormat = s.cluster.CanUseVersion(state.WritePathVersion)
 		result, err = database.Compact(ctx, o, report)
 		return err
 	})
@@ -33,4 +36,12 @@ func (s *Server) Compact(
 		s.log.Info("database compacted", "db", name, "bytes_before", result.BytesBefore, "bytes_after", result.BytesAfter)
 	}
 	return result, err
+}
+
+// allowCompactBodies raises the version of a single server, so that older builds refuse its data as a whole.
+func (s *Server) allowCompactBodies() error {
+	const timeout = 10 * time.Second // Closing a database waits for this.
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return s.cluster.RequireVersion(ctx, "compact documents", state.WritePathVersion)
 }

@@ -94,6 +94,7 @@ func (r *localReplica) applyRecord(s *Server) {
 	record := r.LatestRecord()
 	r.DB.Store().Configure(func(cfg *docpolicy.Config) {
 		configureWrites(cfg, record, s.cluster.State().ClusterVersion(), s.schemas, s.log)
+		cfg.StoresCompactBodies = s.cluster.CanUseVersion(state.WritePathVersion)
 	})
 	if err := r.DB.Indexes().SetAnalyzers(s.cluster.State().Code(record, state.Analyzers)); err != nil {
 		s.log.Error("failed to apply analyzers", "db", record.Name, "err", err)

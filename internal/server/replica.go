@@ -377,6 +377,8 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Hints:         s.alerts.HintOptions(record, c.Alerts),
 		Tracer:        s.tracer,
 		IndexDefaults: c.Indexing,
+
+		AllowCompactBodies: s.allowCompactBodies,
 		Storage: database.StorageOptions{
 			CompressAboveBytes:    c.Storage.CompressAboveBytes,
 			SyncEvery:             c.Storage.SyncInterval,

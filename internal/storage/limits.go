@@ -35,7 +35,7 @@ const (
 	growPagesMin = 32
 	// The data file doubles up to doublingPagesMax, because each step needs a new mapping. It then grows by at
 	// least that much, or by its size divided by growDivisor, but by at most growPagesMax.
-	doublingPagesMax = 32 << 20 / pageBytes
+	doublingPagesMax = 8 << 20 / pageBytes
 	growDivisor      = 8
 	growPagesMax     = 1 << 30 / pageBytes
 	// Deleting data can need new pages, such as for tombstones. The space reserved for that is the

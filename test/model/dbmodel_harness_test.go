@@ -73,7 +73,7 @@ func (h *harness) open() {
 	db, err := database.Open(h.options)
 	h.must("open", err)
 	h.db, h.leases, h.gen.hasScriptEngine = db, nil, h.options.Scripts != nil
-	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression = &h.compression })
+	db.Store().Configure(func(cfg *docpolicy.Config) { cfg.Compression, cfg.StoresCompactBodies = &h.compression, true })
 	h.applyPolicies()
 }
 

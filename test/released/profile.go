@@ -21,6 +21,7 @@ type profile struct {
 	busy             []string
 	writesBeforeKill int64 // acknowledged writes to each busy database
 	largeListItems   int
+	smallOrders      int // in the database Small
 	answersFile      string
 }
 
@@ -28,6 +29,7 @@ var releaseProfile = profile{
 	busy:             []string{"Killed", "KilledSecret"},
 	writesBeforeKill: 300,
 	largeListItems:   40000,
+	smallOrders:      400,
 	answersFile:      "answers.ndjson",
 }
 
@@ -40,6 +42,7 @@ var smallProfile = profile{
 	busy:             []string{"Killed"},
 	writesBeforeKill: 5,
 	largeListItems:   300,
+	smallOrders:      10,
 	answersFile:      "answers.ndjson.gz",
 }
 

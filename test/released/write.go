@@ -1,6 +1,7 @@
 package released
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -22,7 +23,7 @@ func writeData(binary, testdata, dir string, p profile) error {
 		return err
 	}
 	stopped, killed := p.split(lines)
-	stopped.requests = append(stopped.requests, generatedRequests(p.largeListItems)...)
+	stopped.requests = append(stopped.requests, generatedRequests(p)...)
 	if err := writeStopped(binary, filepath.Join(dir, "stopped"), stopped, queries); err != nil {
 		return err
 	}
@@ -56,11 +57,36 @@ func writeStopped(binary, dir string, c content, queries []query) error {
 		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/1", `"HeartRate@ByDay","NumberOfEntries":40,`,
 			`"HeartRate@ByMonth","NumberOfEntries":2,`),
 		s.awaitResponse("/databases/Shop/timeseries/stats?docId=users/2", `"Steps@ByMonth"`, `"INC:Clicks@ByMonth"`),
+		writeCompactBodies(s),
 		runQueries(s, queries, c.databases...),
 	); err != nil {
 		return err
 	}
 	return s.stop()
+}
+
+// writeCompactBodies fills a collection far enough for a dictionary, and then writes until that is in use.
+func writeCompactBodies(s *server) error {
+	const format = `{"Id":"t/%d","Type":"PUT","Document":{"Seat":%d,"Note":"valid for one ride","@metadata":{"@collection":"Tickets"}}}`
+	var stats struct {
+		Collections map[string]struct{ DocumentsSize, DocumentsSizeBeforeCompression struct{ SizeInBytes int } }
+	}
+	for count, start := 1024, time.Now(); time.Since(start) < time.Minute; count = 1 {
+		tickets := make([]string, count)
+		for i := range tickets {
+			tickets[i] = fmt.Sprintf(format, i, i/100)
+		}
+		_, writeErr := s.requestOK("POST", "/databases/Menu/bulk_insert", "["+strings.Join(tickets, ",")+"]")
+		text, err := s.requestOK("GET", "/databases/Menu/collections/stats/detailed", "")
+		if err := errors.Join(writeErr, err, json.Unmarshal(text, &stats)); err != nil {
+			return err
+		}
+		if c := stats.Collections["Tickets"]; c.DocumentsSize != c.DocumentsSizeBeforeCompression {
+			return nil
+		}
+		<-time.After(10 * writeInterval)
+	}
+	return errors.New("the server does not compress a collection of 1,024 documents")
 }
 
 // generatedRequests returns the requests that are too long for data.txt: large values, and enough
@@ -69,9 +95,9 @@ func writeStopped(binary, dir string, c content, queries []query) error {
 // The large values are a string, an array, an object and an attachment. The object has eight
 // properties, whose names are made from the first words of text. The first seven hold 130,000 bytes
 // of text each, and the last holds 0.
-func generatedRequests(largeListItems int) []string {
+func generatedRequests(p profile) []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
-	list := make([]string, largeListItems)
+	list := make([]string, p.largeListItems)
 	for i := range list {
 		list[i] = fmt.Sprintf(`{"N":%d,"V":%d.50}`, i, i%100)
 	}
@@ -87,7 +113,7 @@ func generatedRequests(largeListItems int) []string {
 		shopOrders = append(shopOrders, fmt.Sprintf(`{"Id":"orders/%d-A","Type":"PUT","Document":{"Product":"products/%s","Quantity":%d,"@metadata":{"@collection":"Orders"}}}`,
 			i, []string{"tea", "coffee", "ink"}[i%3], i))
 	}
-	for i := range 400 {
+	for i := range p.smallOrders {
 		smallOrders = append(smallOrders, fmt.Sprintf(`{"Id":"orders/%d","Type":"PUT","Document":{"Number":%d,"City":%q,"Total":%d.%02d,"Note":"delivered to the door, as always","@metadata":{"@collection":"Orders"}}}`,
 			i, i, []string{"London", "Wien", "Bologna", "Łódź"}[i%4], i*7, i%100))
 	}

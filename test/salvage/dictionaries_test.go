@@ -36,7 +36,7 @@ func TestRun_DecompressesBodies(t *testing.T) {
 func destroyDictionaries(data []byte) (n int) {
 	magic := []byte{0x37, 0xA4, 0x30, 0xEC} // magic number of zstd dictionaries
 	for at := 0; at+page.SizeBytes <= len(data); at += page.SizeBytes {
-		if p := data[at : at+page.SizeBytes]; bytes.Contains(p, magic) {
+		if p := data[at : at+page.SizeBytes]; bytes.Contains(p, magic) || startsCompactDictionary(data[at:]) {
 			clear(p)
 			n++
 		}
@@ -44,13 +44,25 @@ func destroyDictionaries(data []byte) (n int) {
 	return n
 }
 
+func startsCompactDictionary(run []byte) bool {
+	if page.KindOf(run) != page.Overflow || page.HeaderBytes+page.OverflowBytes(run) > len(run) {
+		return false
+	}
+	d, err := zdict.DecodeDictionary(run[page.HeaderBytes:][:page.OverflowBytes(run)])
+	return err == nil && zdict.IsCompactName(d.Name)
+}
+
 // The compression dictionaries are stored in three places: in the data file, and in the files
 // dictionaries.one and dictionaries.two. Any two of the three may be lost. Odd seeds encrypt the
 // database. After one of the two files has been garbled, every fourth seed also destroys the
 // dictionaries in the data file, and the other seeds remove both files.
 func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
-	for seed := range uint64(numRounds(t, 6, 2)) {
+	for round := range uint64(2 * numRounds(t, 6, 2)) {
+		seed := round / 2
 		shape := salvagetest.Shape{Seed: seed, Ops: 600, IDs: 200, Compress: true}
+		if round%2 == 1 {
+			shape.Compact, shape.Ops, shape.IDs = true, 1200, 800
+		}
 		var overrides []func(*salvage.Options)
 		if seed%2 == 1 {
 			key := databaseKey

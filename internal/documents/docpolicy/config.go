@@ -30,6 +30,8 @@ type Config struct {
 	// ReplicatesRetention is true from cluster version 10 on. A replica then tells the others which
 	// revisions its policy has removed. In earlier builds, each replica applies the policy itself.
 	ReplicatesRetention bool
+	// StoresCompactBodies is true if the node can use cluster version 10. Earlier builds cannot read them.
+	StoresCompactBodies bool
 }
 
 // HasPeers reports whether other replicas or external databases receive this replica's writes and

@@ -1,6 +1,8 @@
 package docstore
 
 import (
+	"sync"
+
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/version"
@@ -17,8 +19,11 @@ type BorrowedDocument struct {
 	// Segmented is set instead of Data if BorrowLazily has left the body compressed.
 	Segmented *SegmentedBody
 
-	stored []byte // the stored body if it has the fast format; points into a page
+	stored  []byte      // the stored body if it has the fast or the compact format; points into a page
+	compact *BodyBuffer // holds Data if the stored body is compact
 }
+
+var bodyBufferPool = sync.Pool{New: func() any { return new(BodyBuffer) }}
 
 // Borrow is like Get, but decompresses the body into a pooled buffer.
 func (s *Store) Borrow(tx storage.Tx, id string) (d BorrowedDocument, exists bool, err error) {
@@ -35,7 +40,14 @@ func (s *Store) BorrowLazily(tx storage.Tx, id string) (d BorrowedDocument, exis
 	if !exists {
 		return d, false, err
 	}
-	if body := row.Field(fieldData); zdict.IsCompressed(body) {
+	body := row.Field(fieldData)
+	if zdict.IsCompact(body) {
+		d.stored, d.compact = body, bodyBufferPool.Get().(*BodyBuffer)
+		d.Document, err = s.decodeDocumentInto(d.compact.buf, tx, &row, id)
+		d.compact.buf = d.Data
+		return d, err == nil, err
+	}
+	if zdict.IsCompressed(body) {
 		h, _, _ := zdict.DecodeHeader(body) // decodeDocumentInto reports a corrupt header
 		if err := storage.ReserveValue(tx, h.RawBytes); err != nil {
 			return d, false, err
@@ -84,7 +96,11 @@ func (d *BorrowedDocument) Release() {
 	if d.Segmented != nil {
 		d.Segmented.Release()
 	}
-	d.Buffer = nil
+	if d.compact != nil {
+		clear(d.compact.buf) // All databases share the pool.
+		bodyBufferPool.Put(d.compact)
+	}
+	d.Buffer, d.compact = nil, nil
 }
 
 // CompressUpdate returns Put.Compressed for data, a changed copy of d.Data. It compresses only the

@@ -13,9 +13,9 @@ import (
 // A body is stored either plain or compressed; its first byte distinguishes the two. Readers always
 // get the plain body.
 //
-// Bodies that the policy selects are compressed with dictionaries, which package compression trains
-// and stores. Other bodies are compressed only if they are long, with a fast method that needs no
-// dictionary.
+// Bodies that the policy selects are compressed with zstd and dictionaries, which package compression
+// trains and stores. Other bodies get the compact format once their collection has a dictionary for it
+// (compact.go). Failing that, long ones are compressed with a fast method that needs no dictionary.
 
 // TakeCompressionSession returns the compression session that tx used, or nil if it used none. The
 // caller calls it after tx has ended, and must end the session, which lets dictionary training
@@ -44,7 +44,7 @@ func (w *write) compressionSession() *compression.Session {
 // storedBody is a body in its stored form.
 type storedBody struct {
 	bytes         []byte // the plain body, or the contents of the buffer write.compressed
-	useDictionary bool   // compression with a dictionary was requested
+	useDictionary bool   // the policy asks for zstd with a dictionary
 	dictionary    uint32 // the dictionary ID; 0 for none
 	savedBytes    int64
 }
@@ -53,15 +53,21 @@ type storedBody struct {
 func (w *write) compress(body, collection []byte, useDictionary bool) (stored storedBody, err error) {
 	useDictionary = useDictionary && w.store.compression != nil
 	stored = storedBody{bytes: body, useDictionary: useDictionary}
-	if len(body) < zdict.CompressBytesMin || !useDictionary && len(body) < autoCompressBytesMin {
+	var name string // of the dictionary
+	if useDictionary {
+		name = w.store.names.intern(collection)
+	} else if w.cfg.StoresCompactBodies && w.store.compression != nil && zdict.FitsCompact(len(body)) {
+		name = w.store.compactName(collection)
+	}
+	if len(body) < zdict.CompressBytesMin || name == "" && len(body) < zdict.FastBytesMin {
 		return stored, nil
 	}
 	if len(body) > zdict.RawBytesMax { // The encoders would only copy it.
 		return stored, nil
 	}
 	memory.CollectBefore(int64(len(body) - cap(w.compressed)))
-	if useDictionary {
-		w.compressed, err = w.compressionSession().Compress(w.compressed[:0], w.store.names.intern(collection), body)
+	if name != "" {
+		w.compressed, err = w.compressionSession().Compress(w.compressed[:0], name, body)
 	} else {
 		w.compressed = zdict.EncodeFast(w.compressed[:0], body)
 	}
@@ -81,8 +87,11 @@ func (w *write) compressChange() (stored storedBody, err error) {
 			return stored, err
 		}
 	}
-	if useDictionary || c.Compressed == nil {
+	if useDictionary || len(c.Compressed) == 0 {
 		return w.compress(c.Body, c.Collection, useDictionary)
+	}
+	if zdict.IsCompact(c.Compressed) {
+		return w.adoptCompact()
 	}
 	if !zdict.IsCompressed(c.Compressed) { // The caller has found that compression does not pay.
 		return storedBody{bytes: c.Body}, nil
@@ -101,10 +110,11 @@ func (w *write) compressChange() (stored storedBody, err error) {
 }
 
 // compressRevision returns the stored form of a revision's body. The only revision that a write adds
-// after its document has the same body, so it reuses that form if it was made in the same way.
+// after its document has the same body, so it reuses that form if it was made in the same way, or
+// is compact: zstd would take ten times as long to save another fifth.
 func (w *write) compressRevision(r *revision.Revision) (storedBody, error) {
 	useDictionary := w.cfg.CompressesRevisions() && w.store.compression != nil
-	if w.stored.bytes == nil || w.stored.useDictionary != useDictionary {
+	if w.stored.bytes == nil || w.stored.useDictionary != useDictionary && !zdict.IsCompact(w.stored.bytes) {
 		return w.compress(r.Body, r.Collection, useDictionary)
 	}
 	if w.stored.dictionary != 0 {
@@ -136,6 +146,10 @@ func inspectBody(field []byte) (dictionary uint32, savedBytes int64, err error) 
 // plainBody returns the uncompressed body for a stored field: the field itself, or a copy if it is
 // compressed. The copy uses buf if that is large enough.
 func (s *Store) plainBody(buf []byte, tx storage.Tx, field []byte) ([]byte, error) {
+	if zdict.IsCompact(field) && s.compression != nil { // It is too short to need a reservation.
+		body, err := s.compression.Decompress(tx, buf[:0], field)
+		return body, wrapDecompressError(err)
+	}
 	if metered, ok := tx.(*MeteredTx); ok {
 		if err := metered.reserveBody(field); err != nil {
 			return nil, err

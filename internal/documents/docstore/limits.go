@@ -39,9 +39,10 @@ const (
 	// that the cache adds.
 	bodyCacheBodyBytesMax = 4 << 20
 
-	// autoCompressBytesMin is the smallest body that is compressed without a policy. Most documents
-	// are smaller, and compressing them would gain little.
-	autoCompressBytesMin = 2 << 10
+	// sampledRowsMax and sampledRowBytesMax end the search for training samples in a collection whose
+	// documents are mostly too small or too large for the compact format.
+	sampledRowsMax     = 2048
+	sampledRowBytesMax = 8 << 20
 
 	// namesMax limits the cached collection names. Further names are allocated each time a document
 	// is read.

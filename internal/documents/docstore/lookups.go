@@ -17,6 +17,7 @@ type Lookups struct {
 	ids   []string
 	keys  []byte
 	rows  table.Lookups
+	body  BodyBuffer
 }
 
 var lookupsPool = sync.Pool{New: func() any { return new(Lookups) }}
@@ -40,13 +41,16 @@ func (l *Lookups) Find(ids []string) {
 	l.store.documents.GetMany(l.tx, &l.rows, len(ids))
 }
 
-// Get is like Store.Get for the ID at index i. A compressed body is decompressed only now.
+// Get is like Store.Get for the ID at index i. The body is valid until the next call, or Release.
 func (l *Lookups) Get(i int) (Document, bool, error) {
 	var row table.Row
 	if !l.store.documents.LookupResult(&l.rows, i, &row) {
 		return l.store.Get(l.tx, l.ids[i])
 	}
-	d, err := l.store.decodeDocument(l.tx, &row, l.ids[i])
+	d, err := l.store.decodeWithoutBody(&row, l.ids[i])
+	if err == nil {
+		d.Data, err = l.body.read(l.store, l.tx, row.Field(fieldData))
+	}
 	return d, err == nil, err
 }
 
@@ -63,6 +67,7 @@ func (l *Lookups) GetWithoutBody(i int) (Document, bool, error) {
 // Release returns l to the pool. The caller must not use it afterwards.
 func (l *Lookups) Release() {
 	clear(l.keys[:cap(l.keys)]) // IDs may be confidential, and all databases share the pool
+	clear(l.body.buf[:cap(l.body.buf)])
 	l.store, l.tx, l.ids = nil, nil, nil
 	lookupsPool.Put(l)
 }

@@ -30,6 +30,12 @@ func (s *Store) ReadBody(tx storage.Tx, d *StoredDocument) (err error) {
 	return err
 }
 
+// ReadBodyInto is like ReadBody, but d.Data is valid only until the next use of b.
+func (s *Store) ReadBodyInto(b *BodyBuffer, tx storage.Tx, d *StoredDocument) (err error) {
+	d.Data, err = b.read(s, tx, d.body)
+	return err
+}
+
 // GetStored is like Get, but does not read the body.
 func (s *Store) GetStored(tx storage.Tx, id string) (StoredDocument, bool, error) {
 	row, ok, err := s.findRow(tx, id)

@@ -21,8 +21,8 @@ type Put struct {
 	// Data is the document. Its collection is read from @metadata.@collection. It must not point
 	// into a page of the transaction.
 	Data jsondoc.Doc
-	// Compressed is nil, or the stored form of Data from BorrowedDocument.CompressUpdate or
-	// Store.Precompress.
+	// Compressed is empty, or the stored form of Data from BorrowedDocument.CompressUpdate,
+	// Store.Precompress or Store.AppendCompact.
 	Compressed []byte
 	// Body, if set, is the document in place of Data and Compressed.
 	Body *CompressedBody

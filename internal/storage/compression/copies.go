@@ -43,12 +43,16 @@ func readCopy(fsys vfs.FS, name string, sealer zdict.Sealer) (zdict.Copies, erro
 	return zdict.DecodeCopies(file, sealer)
 }
 
-// coversRegistry reports whether c contains every dictionary that is registered in tx. It reports
-// false if the registry is corrupt.
-func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
+// matchesRegistry reports whether c contains every dictionary that is registered in tx, and no other
+// compact one, which could hold fragments of values that a compaction has removed. It reports false if
+// the registry is corrupt.
+func matchesRegistry(c zdict.Copies, tx storage.Tx) bool {
 	known := map[uint32]bool{}
 	for _, d := range c.Dictionaries {
 		known[d.ID] = true
+		if _, found, _ := loadUsage(tx, d.ID); !found && zdict.IsCompactName(d.Name) {
+			return false
+		}
 	}
 	for d, err := range registeredDictionaries(tx) {
 		if err != nil || !known[d.ID] {

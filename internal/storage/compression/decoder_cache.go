@@ -53,11 +53,28 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 		return
 	}
 	d.recentlyUsed.Store(true)
-	for len(next) > decodersCachedMax {
+	for isOverfull(next) {
 		evict(next)
 	}
 	next[id] = d
 	c.byID.Store(&next)
+}
+
+// reset evicts all decoders that have a dictionary.
+func (c *decoderCache) reset() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.init(c.get(0).decoder)
+}
+
+func isOverfull(decoders map[uint32]*cachedDecoder) bool {
+	compact := 0
+	for _, d := range decoders {
+		if d.decoder.IsCompact() {
+			compact++
+		}
+	}
+	return len(decoders)-compact > decodersCachedMax || compact >= compactDictionariesMax
 }
 
 // evict removes the first decoder whose recentlyUsed flag is not set, and clears the flags of the

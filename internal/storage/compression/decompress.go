@@ -15,6 +15,14 @@ import (
 // On error it returns dst unchanged, with a *zdict.CorruptError, a *zdict.UnknownDictionaryError, a
 // *CorruptError or a storage error.
 func (s *Service) Decompress(tx storage.Tx, dst, stored []byte) ([]byte, error) {
+	if zdict.IsCompact(stored) {
+		id, rawBytes, block := zdict.SplitCompact(stored)
+		dec, err := s.decoder(tx, id)
+		if err != nil {
+			return dst, err
+		}
+		return dec.AppendCompact(dst, rawBytes, block)
+	}
 	h, body, err := zdict.DecodeHeader(stored)
 	if err != nil {
 		return dst, err

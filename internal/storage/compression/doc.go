@@ -1,5 +1,5 @@
-// Package compression compresses the values of an environment with zstd dictionaries that it trains
-// on those values.
+// Package compression compresses the values of an environment with dictionaries that it trains on
+// those values.
 //
 // Start at Open (service.go). The write path leads from Service.Begin to Session.Compress
 // (session.go); reads use Service.Decompress (decompress.go). Package zdict implements the stored
@@ -36,6 +36,11 @@
 //     expected ratio, sampling starts again.
 //   - Dictionaries are reference counted, in the transaction that writes or releases each value. A
 //     dictionary without references that is no longer current may be dropped.
+//
+// A name selects the codec: zstd, or the much cheaper compact format if it has zdict.CompactPrefix.
+// Compact names are used by default and are therefore many, so they keep no reservoir: the training
+// goroutine reads their samples from the environment (compact.go). conversion.go recompresses values
+// during a compaction.
 //
 // The current dictionary of a name is always read from the caller's transaction and never cached,
 // so a transaction cannot use a dictionary that another one registered but did not commit. The

@@ -9,6 +9,11 @@ const (
 	// dictionariesMax limits the total number of dictionaries, because each training rewrites all
 	// of them in both files of copies.
 	dictionariesMax = 1024
+	// compactDictionariesMax is the total number of dictionaries at which no more compact ones are
+	// trained. It leaves room for those that a user asks for, and all their decoders can be cached:
+	// each takes 18 KiB, and 50 KiB once it has encoded.
+	compactDictionariesMax = 512
+
 	// namesMax limits the number of monitored names. Values of further names are compressed, but no
 	// dictionaries are trained for them.
 	namesMax = 4096

@@ -1,6 +1,10 @@
 package compression
 
-import "math"
+import (
+	"math"
+
+	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
+)
 
 // A monitor tracks how well the dictionary of one name compresses, and holds the samples for
 // training the next dictionary.
@@ -12,6 +16,9 @@ type monitor struct {
 	// compression, over averageWindowValues values.
 	avgRawBytes    float64
 	avgStoredBytes float64
+
+	// isCompact means that Options.Sample supplies the samples, so that none are held in the meantime.
+	isCompact bool
 
 	// whether sessions gather samples for this name
 	collecting    bool
@@ -30,7 +37,7 @@ func (m *monitor) setDictionary(id uint32, expectedRatio float64) {
 		return
 	}
 	m.samples.wipe()
-	*m = monitor{dictionaryID: id, expectedRatio: expectedRatio, training: m.training}
+	*m = monitor{dictionaryID: id, expectedRatio: expectedRatio, training: m.training, isCompact: m.isCompact}
 }
 
 // observe adds one session's values to the exponential moving averages, as if each of them had the
@@ -73,8 +80,12 @@ func (m *monitor) wantsSamples(retrainBelow float64) bool {
 }
 
 // isTrainingDue reports whether there are enough samples to train on.
-func (m *monitor) isTrainingDue(trainAfter int) bool {
-	return m.collecting && m.samples.seen >= uint64(trainAfter)
+func (m *monitor) isTrainingDue(opts *Options) bool {
+	if m.isCompact {
+		// The first attempt comes early, because the values may have been stored before a restart.
+		return opts.Sample != nil && m.values >= zdict.SamplesMin && m.wantsSamples(opts.RetrainThreshold)
+	}
+	return m.collecting && m.samples.seen >= uint64(opts.TrainAfterValues)
 }
 
 // recordNoGain backs off after a training that brought no gain. The ratio that is being achieved is

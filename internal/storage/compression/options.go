@@ -33,6 +33,11 @@ type Options struct {
 	// setting gives a poor dictionary, and a high setting a late one. The default is 1024, and the
 	// minimum is 64.
 	TrainAfterValues int
+	// Sample supplies the training data of compact dictionaries. Without it, none are trained.
+	Sample Sampler
+	// AllowCompact, unless it is nil, is called before a compact dictionary is stored. An error prevents that.
+	AllowCompact func() error
+
 	// RetrainThreshold is the fraction of a dictionary's best ratio below which a new dictionary is
 	// trained. A setting near 1 causes useless trainings, and a setting near 0 prevents retraining.
 	// The default is 0.85.

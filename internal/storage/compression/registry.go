@@ -124,8 +124,8 @@ func register(tx *storage.WriteTx, d zdict.Dictionary) error {
 	return usages.Put(uint64(d.ID), appendUsage(nil, usage{registeredTx: tx.ID()}))
 }
 
-// adjustRefCount increments or decrements the reference count of dictionary id.
-func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
+// adjustRefCount adds delta to the reference count of dictionary id.
+func adjustRefCount(tx *storage.WriteTx, id uint32, delta int64) error {
 	usages, err := tx.WriteFixedTree(usageTree, usageBytes)
 	if err != nil {
 		return err
@@ -138,14 +138,10 @@ func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 		return &zdict.UnknownDictionaryError{ID: id}
 	}
 	u := decodeUsage(stored)
-	switch {
-	case increment:
-		u.refCount++
-	case u.refCount == 0:
+	if int64(u.refCount)+delta < 0 {
 		return &CorruptError{Dictionary: id, Reason: "more values were released than were compressed with it"}
-	default:
-		u.refCount--
 	}
+	u.refCount += uint64(delta)
 	var buf [usageBytes]byte
 	return usages.Put(uint64(id), appendUsage(buf[:0], u))
 }

@@ -16,6 +16,8 @@ type Service struct {
 	opts       Options
 	decoders   decoderCache
 	background background
+	sessions   sync.Pool
+	lastUsed   sync.Map // by compact name: a *zdict.Decoder; see Precompress
 
 	trainMu sync.Mutex // held while a dictionary is trained and the copies are written
 
@@ -81,7 +83,7 @@ func (s *Service) openCopies() error {
 		return nil
 	}
 	s.nextID = max(s.nextID, next)
-	if s.opts.ReadOnly || next == 1 || copiesErr == nil && coversRegistry(copies, tx) {
+	if s.opts.ReadOnly || next == 1 || copiesErr == nil && matchesRegistry(copies, tx) {
 		return nil
 	}
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
@@ -122,7 +124,11 @@ func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session started on a read-only service")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	session := &Session{service: s, tx: tx, txID: tx.ID(), byName: map[string]*nameState{}}
+	session, isRecycled := s.sessions.Get().(*Session)
+	if !isRecycled {
+		session = &Session{service: s, byName: map[string]*nameState{}}
+	}
+	session.tx, session.txID, session.ended = tx, tx.ID(), false
 	session.rng = *rand.NewPCG(s.opts.Rand.Uint64(), s.opts.Rand.Uint64())
 	return session
 }
@@ -131,8 +137,10 @@ func (s *Service) decoderOptions() zdict.DecoderOptions {
 	return zdict.DecoderOptions{Wipe: s.opts.Wipe}
 }
 
-// Trim releases the idle encoders that are kept for future sessions.
+// Trim releases the idle encoders and the cached decoders.
 func (s *Service) Trim() {
+	s.decoders.reset()
+	s.lastUsed.Clear()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.encoders = nil

@@ -22,16 +22,20 @@ type Session struct {
 	encoders []*zdict.Encoder // most recently used last
 	rng      rand.PCG
 	ended    bool
+
+	firstName nameState // saves most sessions an allocation
 }
 
 // nameState is a session's state for one name.
 type nameState struct {
 	name          string
-	current       uint32  // dictionary for new values, or 0 for none
-	expectedRatio float64 // the ratio expected of that dictionary
-	values        int     // number of values recorded in this session
-	rawBytes      int     // their total size before compression
-	storedBytes   int     // their total size after compression
+	current       uint32         // dictionary for new values, or 0 for none
+	expectedRatio float64        // the ratio expected of that dictionary
+	values        int            // number of values recorded in this session
+	rawBytes      int            // their total size before compression
+	storedBytes   int            // their total size after compression
+	compact       *zdict.Decoder // for current, once a compact name has used it
+
 	// whether the session keeps samples of the values
 	collecting bool
 	samples    reservoir
@@ -49,18 +53,12 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	if err != nil {
 		return dst, err
 	}
-	id := state.current
-	if len(value) > zdict.DictionaryValueBytesMax {
-		id = 0
-	}
-	e, err := s.encoder(id)
-	if err != nil {
+	start := len(dst)
+	if dst, err = s.encode(dst, state, value); err != nil {
 		return dst, err
 	}
-	start := len(dst)
-	dst = e.Append(dst, value)
 	if h, _, _ := zdict.DecodeHeader(dst[start:]); h.Dictionary != 0 && !mutation.Is(mutation.SkipDictionaryTracking) {
-		if err := adjustRefCount(s.tx, id, true); err != nil {
+		if err := adjustRefCount(s.tx, h.Dictionary, 1); err != nil {
 			return dst[:start], err
 		}
 	}
@@ -68,23 +66,44 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	return dst, nil
 }
 
+// encode appends the stored form of value, in the format that the name selects.
+func (s *Session) encode(dst []byte, state *nameState, value []byte) (_ []byte, err error) {
+	id := state.current
+	if zdict.IsCompactName(state.name) {
+		if id != 0 && state.compact == nil {
+			if state.compact, err = s.service.compactDecoder(s.tx, id); err != nil {
+				return dst, err
+			}
+		}
+		return state.compact.EncodeCompact(dst, value), nil
+	}
+	if len(value) > zdict.DictionaryValueBytesMax {
+		id = 0
+	}
+	e, err := s.encoder(id)
+	if err != nil {
+		return dst, err
+	}
+	return e.Append(dst, value), nil
+}
+
 // AddReference adds a reference to the dictionary with the given ID, because a value compressed
 // with it was stored a second time. It does nothing if the ID is 0.
-func (s *Session) AddReference(dictionary uint32) error { return s.adjustRefs(dictionary, true) }
+func (s *Session) AddReference(dictionary uint32) error { return s.adjustRefs(dictionary, 1) }
 
 // Release removes a reference to the dictionary with the given ID, because a value compressed with
 // it was replaced or deleted. It does nothing if the ID is 0.
 //
 // It returns a *CorruptError if the reference count is already zero. It may also return a
 // *zdict.UnknownDictionaryError or a storage error.
-func (s *Session) Release(dictionary uint32) error { return s.adjustRefs(dictionary, false) }
+func (s *Session) Release(dictionary uint32) error { return s.adjustRefs(dictionary, -1) }
 
-func (s *Session) adjustRefs(dictionary uint32, increment bool) error {
+func (s *Session) adjustRefs(dictionary uint32, delta int64) error {
 	invariant.Assert(!s.ended, "reference count changed after the session ended")
 	if dictionary == 0 {
 		return nil
 	}
-	return adjustRefCount(s.tx, dictionary, increment)
+	return adjustRefCount(s.tx, dictionary, delta)
 }
 
 // DropUnused removes the dictionaries that no value needs any more, and returns their count. They
@@ -119,7 +138,15 @@ func (s *Session) end() {
 	for _, e := range s.encoders {
 		s.service.putEncoder(e)
 	}
-	s.tx, s.names, s.byName, s.encoders = nil, nil, nil, nil
+	clear(s.names)
+	clear(s.byName)
+	s.tx, s.names, s.encoders, s.firstName = nil, s.names[:0], nil, nameState{}
+}
+
+// Recycle lets Service.Begin reuse a session that has ended. The caller must not use it again.
+func (s *Session) Recycle() {
+	invariant.Assert(s.ended, "Recycle called before the session ended")
+	s.service.sessions.Put(s)
 }
 
 // nameState returns the session's state for name. On first use, it looks up the current dictionary
@@ -146,7 +173,12 @@ func (s *Session) nameState(name string) (*nameState, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := &nameState{name: name, current: current, expectedRatio: expectedRatio, collecting: s.service.tryStartCollecting(name, current)}
+	state := &s.firstName
+	if len(s.names) > 0 {
+		state = new(nameState)
+	}
+	*state = nameState{name: name, current: current, expectedRatio: expectedRatio}
+	state.collecting = !zdict.IsCompactName(name) && s.service.tryStartCollecting(name, current)
 	s.names, s.byName[name] = append(s.names, state), state
 	return state, nil
 }

@@ -2,6 +2,7 @@ package compression
 
 import (
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
 // This file holds the Service methods that sessions call, and their helpers.
@@ -55,7 +56,7 @@ func (s *Service) tryStartCollecting(name string, current uint32) bool {
 func (s *Service) monitorLocked(name string) *monitor {
 	m := s.monitors[name]
 	if m == nil && len(s.monitors) < namesMax && !s.background.isStopped() {
-		m = &monitor{expectedRatio: 1}
+		m = &monitor{expectedRatio: 1, isCompact: zdict.IsCompactName(name)}
 		s.monitors[name] = m
 	}
 	return m
@@ -65,7 +66,7 @@ func (s *Service) monitorLocked(name string) *monitor {
 // collectorsMax names are collecting. It first stops the collectors that have been idle for
 // collectorIdleValues values.
 func (s *Service) startCollectingLocked(m *monitor) {
-	if m.collecting || !m.wantsSamples(s.opts.RetrainThreshold) {
+	if m.collecting || m.isCompact || !m.wantsSamples(s.opts.RetrainThreshold) {
 		return
 	}
 	freeSlots := collectorsMax
@@ -87,11 +88,14 @@ func (s *Service) startCollectingLocked(m *monitor) {
 // Session.Committed. It also drops the candidates that are no longer pending, and schedules a
 // training if a name now has enough samples.
 func (s *Service) mergeSession(session *Session) {
-	tx, err := s.opts.Env.Read()
-	if err != nil {
-		return // the environment was closed in the meantime
-	}
-	defer tx.Close()
+	// The only error is that the environment was closed in the meantime.
+	_ = s.opts.Env.View(func(tx *storage.ReadTx) error {
+		s.mergeSessionAt(tx, session)
+		return nil
+	})
+}
+
+func (s *Service) mergeSessionAt(tx *storage.ReadTx, session *Session) {
 	if tx.ID() < session.txID {
 		// Session.Committed was called, but no commit took place: the transaction was empty or
 		// rolled back.
@@ -112,12 +116,15 @@ func (s *Service) mergeSession(session *Session) {
 		}
 		m.setDictionary(state.current, state.expectedRatio)
 		m.observe(state)
+		if last, _ := s.lastUsed.Load(state.name); state.compact != nil && last != state.compact {
+			s.lastUsed.Store(state.name, state.compact)
+		}
 		s.startCollectingLocked(m)
 		if m.collecting && state.samples.seen > 0 {
 			m.samples.merge(&state.samples, &session.rng)
 			m.lastSampledAt = s.committedValues
 		}
-		due = due || m.isTrainingDue(s.opts.TrainAfterValues)
+		due = due || m.isTrainingDue(&s.opts) && s.candidates[state.name] == nil
 	}
 	if due {
 		s.scheduleTraining()

@@ -24,8 +24,7 @@ func (s *Service) Train() (int, error) {
 	trained := 0
 	var errs error
 	for _, name := range s.dueNames() {
-		sampled := s.takeSamples(name)
-		result, err := s.trainDictionary(name, sampled)
+		result, err := s.trainName(name)
 		if err != nil {
 			errs = errors.Join(errs, fmt.Errorf("train a dictionary for %q: %w", name, err))
 		}
@@ -33,9 +32,6 @@ func (s *Service) Train() (int, error) {
 			trained++
 		}
 		s.finishTraining(name, result)
-		if s.opts.Wipe {
-			sampled.wipe()
-		}
 	}
 	return trained, errs
 }
@@ -44,9 +40,10 @@ func (s *Service) Train() (int, error) {
 type trainOutcome uint8
 
 const (
-	postponed trainOutcome = iota // the registry is full, or an error occurred
-	noGain                        // no better than the current dictionary
-	improved                      // ready to be registered
+	postponed    trainOutcome = iota // the registry is full, or an error occurred
+	noGain                           // no better than the current dictionary
+	tooFewValues                     // a compact name is not worth a dictionary yet
+	improved                         // ready to be registered
 )
 
 // dueNames returns the sorted names that have enough samples.
@@ -55,7 +52,7 @@ func (s *Service) dueNames() []string {
 	defer s.mu.Unlock()
 	var due []string
 	for name, m := range s.monitors {
-		if m.isTrainingDue(s.opts.TrainAfterValues) && s.candidates[name] == nil {
+		if m.isTrainingDue(&s.opts) && s.candidates[name] == nil {
 			due = append(due, name)
 		}
 	}
@@ -63,23 +60,54 @@ func (s *Service) dueNames() []string {
 	return due
 }
 
-// trainDictionary trains a dictionary for name on the samples, and makes it a candidate if it beats
-// the current dictionary by the margin that acceptPercentMax sets.
-func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome, error) {
+// trainName trains a dictionary to replace the current one of name.
+func (s *Service) trainName(name string) (outcome trainOutcome, err error) {
+	sampled := s.takeSamples(name)
+	defer func() { sampled.wipe() }()
+	if zdict.IsCompactName(name) {
+		if sampled, err = s.sampleStored(name); err != nil {
+			return postponed, err
+		}
+		if sampled.seen == 0 {
+			return tooFewValues, nil
+		}
+	}
 	current, hasCapacity, err := s.committedDictionary(name)
 	if err != nil || !hasCapacity {
 		return postponed, err
 	}
-	id := s.allocateID()
-	result, err := zdict.Train(id, sampled.items, current)
-	if _, untrainable := errors.AsType[*zdict.UntrainableError](err); untrainable {
-		return noGain, nil // nothing to gain, which is not a failure
+	c, err := s.trainCandidate(name, sampled, current)
+	if err == nil && c == nil {
+		return noGain, nil
+	}
+	if err == nil {
+		err = s.saveCandidate(c)
 	}
 	if err != nil {
 		return postponed, err
 	}
-	if result.StoredBytes*100 > result.CurrentBytes*acceptPercentMax {
-		return noGain, nil
+	return improved, nil
+}
+
+// trainCandidate trains a dictionary for name on the samples. It returns nil unless that beats the
+// current dictionary by the margin that acceptPercentMax sets.
+func (s *Service) trainCandidate(name string, sampled reservoir, current *zdict.Dictionary) (*candidate, error) {
+	train := zdict.Train
+	if zdict.IsCompactName(name) {
+		train = zdict.TrainCompact
+	}
+	id := s.allocateID()
+	result, err := train(id, sampled.items, current)
+	if _, untrainable := errors.AsType[*zdict.UntrainableError](err); untrainable {
+		return nil, nil // nothing to gain, which is not a failure
+	}
+	if err != nil || result.StoredBytes*100 > result.CurrentBytes*acceptPercentMax {
+		return nil, err
+	}
+	if zdict.IsCompactName(name) && s.opts.AllowCompact != nil {
+		if err := s.opts.AllowCompact(); err != nil {
+			return nil, err
+		}
 	}
 	c := &candidate{dictionary: zdict.Dictionary{
 		ID: id, Name: name, Trained: s.opts.Now().UTC(), Samples: uint32(result.Samples), Ratio: result.Ratio(), Bytes: result.Bytes,
@@ -87,10 +115,8 @@ func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome,
 	if current != nil {
 		c.predecessorID = current.ID
 	}
-	if err := s.saveCandidate(c); err != nil {
-		return postponed, err
-	}
-	return improved, nil
+	c.decoder, err = zdict.NewDecoder(&c.dictionary, s.decoderOptions())
+	return c, err
 }
 
 // takeSamples takes the samples from name's monitor, and shuffles them. The name collects no more
@@ -113,7 +139,9 @@ func (s *Service) takeSamples(name string) reservoir {
 func (s *Service) finishTraining(name string, result trainOutcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.counts.trainings++
+	if result != tooFewValues {
+		s.counts.trainings++
+	}
 	m := s.monitors[name]
 	if m == nil {
 		return // the service was closed in the meantime
@@ -126,6 +154,8 @@ func (s *Service) finishTraining(name string, result trainOutcome) {
 	case postponed:
 		s.counts.postponed++
 		m.postpone(s.opts.TrainAfterValues)
+	case tooFewValues:
+		m.backoffValues = uint64(s.opts.TrainAfterValues) / backoffFactor
 	case improved:
 	}
 }
@@ -159,7 +189,8 @@ func (s *Service) committedDictionary(name string) (current *zdict.Dictionary, h
 				current = &d
 			}
 		}
-		hasCapacity = withName < dictionariesPerNameMax && total < dictionariesMax
+		hasCapacity = withName < dictionariesPerNameMax && total < dictionariesMax &&
+			(total < compactDictionariesMax || !zdict.IsCompactName(name))
 		return nil
 	})
 	return current, hasCapacity, err
@@ -177,10 +208,6 @@ func (s *Service) allocateID() uint32 {
 
 // saveCandidate durably adds c to the copies, and only then offers it for registration.
 func (s *Service) saveCandidate(c *candidate) error {
-	var err error
-	if c.decoder, err = zdict.NewDecoder(&c.dictionary, s.decoderOptions()); err != nil {
-		return err
-	}
 	if err := s.writeCopies(&c.dictionary); err != nil {
 		return err
 	}

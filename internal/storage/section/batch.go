@@ -41,7 +41,11 @@ func (v View) GetBatch(b *Batch, n int) (count int, err error) {
 	v.prefetchPages(b, n)
 	loaded := 0
 	for ; loaded < n && err == nil; loaded++ {
-		b.Rows[loaded], err = v.reader.Page(b.IDs[loaded].Page())
+		if b.repeatsPage(loaded) {
+			b.Rows[loaded] = b.Rows[loaded-1]
+		} else {
+			b.Rows[loaded], err = v.reader.Page(b.IDs[loaded].Page())
+		}
 	}
 	if err != nil {
 		loaded--
@@ -65,11 +69,17 @@ func (v View) prefetchPages(b *Batch, n int) {
 	if !ok {
 		return
 	}
+	locations := b.locations[:0]
 	for i, id := range b.IDs[:n] {
-		b.locations[i] = page.Location{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
+		if !b.repeatsPage(i) {
+			locations = append(locations, page.Location{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()})
+		}
 	}
-	b.sink += prefetcher.Prefetch(b.locations[:n])
+	b.sink += prefetcher.Prefetch(locations)
 }
+
+// repeatsPage reports whether row i is on the page of the row before it.
+func (b *Batch) repeatsPage(i int) bool { return i > 0 && b.IDs[i].Page() == b.IDs[i-1].Page() }
 
 // cacheLineBytes is the size of a cache line on current processors.
 const cacheLineBytes = 64

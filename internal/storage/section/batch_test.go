@@ -3,6 +3,7 @@ package section_test
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage/page"
@@ -22,8 +23,8 @@ func (p *countingPrefetcher) Prefetch(at []page.Location) uint64 {
 	return 0
 }
 
-// The test fetches batches of every size from 0 to BatchMax. Each row of each batch is prefetched
-// once, so the number of locations is the sum of those sizes.
+// The test fetches batches of every size from 0 to BatchMax. Each batch prefetches each of its
+// pages once.
 func TestGetBatch_MatchesGet(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
@@ -39,7 +40,9 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 		t.Errorf("batch size %d, want 1 for a reader without prefetching", got)
 	}
 	var batch section.Batch
+	want := 0
 	for n := range section.BatchMax + 1 {
+		want += len(slices.CompactFunc(slices.Clone(ids[:n]), func(a, b section.RowID) bool { return a.Page() == b.Page() }))
 		copy(batch.IDs[:], ids)
 		got, err := view.GetBatch(&batch, n)
 		if err != nil || got != n {
@@ -51,7 +54,7 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 			}
 		}
 	}
-	if want := section.BatchMax * (section.BatchMax + 1) / 2; reader.locations != want {
+	if reader.locations != want {
 		t.Errorf("prefetched %d locations, want %d", reader.locations, want)
 	}
 }

@@ -124,7 +124,7 @@ func (d dataPage) allocCell(n int) (slot int, cell []byte, ok bool) {
 	if d.firstFree() == 0 {
 		needed += slotBytes
 	}
-	if page.Upper(d)-page.Lower(d) < needed && !d.compact() {
+	if page.Upper(d)-page.Lower(d) < needed && !d.compact(0) {
 		return 0, nil, false
 	}
 	slot, ok = d.allocSlot()
@@ -198,27 +198,45 @@ func (d dataPage) canResize(slot, n int) bool {
 func (d dataPage) resize(slot, n int) ([]byte, bool) {
 	off, length := d.slot(slot)
 	length &^= stubBit
-	if n <= length {
+	if n <= length || length > 0 && n-length <= page.DeadBytes(d) && off+n <= d.nextCellOffset(off) {
 		page.SetDeadBytes(d, page.DeadBytes(d)+length-n)
 		d.setSlot(slot, off, n)
 		return d[off : off+n : off+n], true
 	}
 	d.dropCell(slot)
 	d.setSlot(slot, page.Upper(d), 0) // keep the slot in use, so that compact preserves it
-	if page.Upper(d)-page.Lower(d) < n && (!d.compact() || page.Upper(d)-page.Lower(d) < n) {
-		return nil, false
+	if page.Upper(d)-page.Lower(d) < n {
+		// Other rows of the page are likely to change their lengths too. A gap after each saves most of them
+		// a compaction, which would put the whole page in the journal.
+		gap := min(max(d.freeBytes()-n, 0)/max(d.rowCount(), 1), gapBytesMax)
+		if !d.compact(gap) || page.Upper(d)-page.Lower(d) < n {
+			return nil, false
+		}
 	}
 	return d.putCell(slot, n), true
 }
 
-// compact packs all cells at the end of the page, and drops the free slots after the last row.
+// nextCellOffset returns where the first nonempty cell above off starts, or the end of the page.
+func (d dataPage) nextCellOffset(off int) int {
+	next := page.SizeBytes
+	for i := range d.slotCount() {
+		if other, length := d.slot(i); other > off && length > 0 {
+			next = min(next, other)
+		}
+	}
+	return next
+}
+
+// compact packs all cells at the end of the page, with gap dead bytes around them, and drops the
+// free slots after the last row.
+//
 // Slots keep their numbers. If the cells do not fit, which means that the page is corrupt, it
 // leaves the page unchanged and returns false.
-func (d dataPage) compact() bool {
+func (d dataPage) compact(gap int) bool {
 	var old [page.SizeBytes]byte
 	copy(old[:], d)
 	src := dataPage(old[:])
-	upper, slots := page.SizeBytes, 0
+	upper, slots, dead := page.SizeBytes-gap, 0, gap
 	for i := range src.slotCount() {
 		cell, _, ok := src.cell(i)
 		if !ok {
@@ -233,9 +251,17 @@ func (d dataPage) compact() bool {
 		_, length := src.slot(i)
 		d.setSlot(i, upper, length)
 		slots = i + 1
+		if len(cell) > 0 {
+			upper -= gap
+			dead += gap
+		}
+	}
+	if upper < page.Lower(d) {
+		copy(d, src)
+		return false
 	}
 	page.SetUpper(d, upper)
-	page.SetDeadBytes(d, 0)
+	page.SetDeadBytes(d, dead)
 	d.chainFreeSlots(slots)
 	return true
 }

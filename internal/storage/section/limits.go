@@ -23,3 +23,6 @@ const (
 	// is unused.
 	slotsMax = 1<<slotBits - 1
 )
+
+// gapBytesMax is the most room that a compaction leaves for a row to grow in place.
+const gapBytesMax = 32

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/section"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
 // Part returns a storage.Part that copies the table into another environment; see storage.Copy.
@@ -19,8 +20,15 @@ import (
 // loads the row from the source, computes its key in the leading index, and looks that key up in
 // the copy. No per-row state is needed, however large the table is, and every tree is filled in key
 // order, which produces full pages.
-func (t *Table) Part() storage.Part {
-	copier := &tableCopier{table: t, leadingIndex: &t.primary}
+func (t *Table) Part() storage.Part { return t.RewritingPart(nil) }
+
+// A Rewriter returns the fields for the copy of a row, or nil to keep them. It must not change those
+// that are part of a key. The result is used only until the next call.
+type Rewriter func(from storage.Tx, r *Row) ([][]byte, error)
+
+// RewritingPart is like Part, but passes each row to rewrite once, unless that is nil.
+func (t *Table) RewritingPart(rewrite Rewriter) storage.Part {
+	copier := &tableCopier{table: t, rewrite: rewrite, leadingIndex: &t.primary}
 	for i := range t.indexes {
 		// A Uint64 index usually holds a sequence number such as the etag, and so follows the order
 		// of writes. In its order, rows that were adjacent in the source stay adjacent.
@@ -52,6 +60,8 @@ func (t *Table) allIndexes() []*index {
 // the next batch.
 type tableCopier struct {
 	table        *Table
+	rewrite      Rewriter
+	rewritten    []byte // scratch buffer for rows
 	leadingIndex *index
 	order        []*index // the indexes in the order in which they are copied; the leading index comes first
 	indexesDone  int      // number of indexes, from the start of c.order, that are completely copied
@@ -218,7 +228,7 @@ func (ic *indexCopier) copyEntry(key, id []byte) error {
 	}
 	var rowID section.RowID
 	if ic.ix == ic.leadingIndex {
-		rowID, err = ic.copyRow(&row)
+		rowID, err = ic.copyRow(row)
 	} else {
 		rowID, err = ic.copiedRowID(&row)
 	}
@@ -229,12 +239,20 @@ func (ic *indexCopier) copyEntry(key, id []byte) error {
 	return ic.put(key, rowID)
 }
 
-// copyRow verifies row and inserts it into the destination.
-func (ic *indexCopier) copyRow(row *Row) (section.RowID, error) {
-	if err := row.Verify(); err != nil {
+// copyRow verifies r and inserts it into the destination.
+func (ic *indexCopier) copyRow(r Row) (_ section.RowID, err error) {
+	var fields [][]byte
+	if err = r.Verify(); err == nil && ic.rewrite != nil {
+		fields, err = ic.rewrite(ic.batch.From, &r)
+	}
+	if err != nil {
 		return 0, err
 	}
-	return ic.to.Insert(row.Bytes())
+	if fields == nil {
+		return ic.to.Insert(r.Bytes())
+	}
+	ic.rewritten = row.Append(ic.rewritten[:0], r.Kind(), fields...)
+	return ic.to.Insert(ic.rewritten)
 }
 
 // copiedRowID returns the ID that row received in the destination.

@@ -28,6 +28,30 @@ func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error
 	return t.get(tx, ix, key)
 }
 
+// FirstFrom returns the row with the lowest primary key that is at least key, if that starts with prefix.
+// Unlike a scan, it reads no other row.
+func (t *Table) FirstFrom(tx storage.Tx, prefix, key []byte) (Row, bool, error) {
+	return t.firstOf(tx, &scanSpec{startKey: key, prefix: prefix})
+}
+
+// LastUpTo is like FirstFrom for the highest primary key that is at most key.
+func (t *Table) LastUpTo(tx storage.Tx, prefix, key []byte) (Row, bool, error) {
+	return t.firstOf(tx, &scanSpec{startKey: key, prefix: prefix, descending: true})
+}
+
+func (t *Table) firstOf(tx storage.Tx, spec *scanSpec) (Row, bool, error) {
+	tree, ok := tx.Tree(t.primary.tree)
+	if !ok {
+		return Row{}, false, nil
+	}
+	c := tree.Cursor()
+	if !spec.seek(&t.primary, &c) || !bytes.HasPrefix(c.Key(), spec.prefix) {
+		return Row{}, false, c.Err()
+	}
+	row, err := t.loadEntryRow(t.sections(tx), &t.primary, c.Key(), c.Value())
+	return row, err == nil, err
+}
+
 // LastNumber returns the number in the last eight bytes of the highest key that starts with prefix in a
 // unique index, or 0 if there is no such key. prefix must be the rest of the key. It reads no row.
 func (t *Table) LastNumber(tx storage.Tx, index string, prefix []byte) (uint64, error) {

@@ -77,6 +77,8 @@ type Shape struct {
 
 	// Compress compresses all documents, with dictionaries once they have been trained.
 	Compress bool
+	// Compact makes Compress use the compact format instead of zstd.
+	Compact bool
 
 	// stayOpen makes Build return with the environment still open, for BuildTorn.
 	stayOpen bool
@@ -184,7 +186,8 @@ func (d *Database) open(t testing.TB, shape Shape) {
 		Compression: d.compressor,
 	})
 	d.store.Configure(func(cfg *docpolicy.Config) {
-		cfg.Compression = &docpolicy.Compression{All: shape.Compress}
+		cfg.Compression = &docpolicy.Compression{All: shape.Compress && !shape.Compact}
+		cfg.StoresCompactBodies = shape.Compact
 	})
 }
 
@@ -224,7 +227,7 @@ func (d *Database) openCompressor(t testing.TB) {
 	t.Helper()
 	opts := compression.Options{
 		Env: d.env, FS: d.Disk, Dir: Dir, Now: func() time.Time { return d.now }, Rand: rand.New(rand.NewPCG(d.random.Uint64(), 1)),
-		ManualTraining: true, TrainAfterValues: 64,
+		ManualTraining: true, TrainAfterValues: 64, Sample: docstore.SampleBodies,
 	}
 	if sealer, encrypted := d.env.Sealer(); encrypted {
 		opts.Sealer = sealer
@@ -267,6 +270,9 @@ func (d *Database) randomBody(shape Shape) string {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, `{"n":%d,"text":"`, d.random.Int64())
+	if shape.Compact { // The format gains nothing on random digits.
+		b.WriteString(strings.Repeat("words that all items share ", size/50))
+	}
 	b.Grow(size)
 	for word := make([]byte, 0, 17); b.Len() < size; {
 		b.Write(append(strconv.AppendUint(word, d.random.Uint64(), 16), ' '))

@@ -25,7 +25,8 @@ import (
 )
 
 func newCompactCommand() *cobra.Command {
-	return cli.UsesFiles(&cobra.Command{
+	var upgrade bool
+	command := cli.UsesFiles(&cobra.Command{
 		Use:   "compact DIR [DATABASE]",
 		Short: "Reclaim disk space from an offline database",
 		Long: `Rewrite the files of a database without the space left by deleted data. DIR is the database directory, or a data directory
@@ -46,9 +47,12 @@ Encrypted databases need their key file, as for rookery check.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
-			return compact(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), vfs.OS(), dir)
+			return compact(ctx, cmd.OutOrStdout(), cmd.ErrOrStderr(), vfs.OS(), dir, upgrade)
 		},
 	})
+	command.Flags().BoolVar(&upgrade, "upgrade", false,
+		"compress the documents of a database from an earlier release, which can then no longer open it")
+	return command
 }
 
 // notDatabaseError reports that the directory given to compact does not contain a database.
@@ -63,7 +67,7 @@ func (e *notDatabaseError) Error() string {
 
 // compact compacts the database in dir. It prints the sizes before and after to out, and its
 // progress to errOut.
-func compact(ctx context.Context, out, errOut io.Writer, fsys vfs.FS, dir string) error {
+func compact(ctx context.Context, out, errOut io.Writer, fsys vfs.FS, dir string, upgrade bool) error {
 	encryption, err := loadEncryption(fsys, dir)
 	if err != nil {
 		return err
@@ -71,7 +75,7 @@ func compact(ctx context.Context, out, errOut io.Writer, fsys vfs.FS, dir string
 	progress := cli.NewProgress(errOut, "compact", time.Now)
 	result, err := database.Compact(ctx, database.Options{
 		Name: path.Base(dir), Dir: dir, FS: fsys, NodeTag: "A", DatabaseID: placeholderDatabaseID, Now: time.Now, Rand: node.NewRand(),
-		Logger: slog.New(slog.NewTextHandler(errOut, nil)), Encryption: encryption,
+		Logger: slog.New(slog.NewTextHandler(errOut, nil)), Encryption: encryption, UpgradeFormat: upgrade,
 	}, func(p database.CompactionProgress) {
 		progress.Name = "compact: " + string(p.Stage)
 		progress.Update(int64(p.Entries), int64(p.Total))

@@ -43,7 +43,7 @@ func TestCompact_PrintsSizes(t *testing.T) {
 	t.Parallel()
 	disk := newDiskWithDatabase(t, "data/Databases/shop")
 	var out, errOut strings.Builder
-	if err := compact(t.Context(), &out, &errOut, disk, "data/Databases/shop"); err != nil {
+	if err := compact(t.Context(), &out, &errOut, disk, "data/Databases/shop", false); err != nil {
 		t.Fatal(err)
 	}
 	var before, after int64
@@ -64,13 +64,13 @@ func TestCompact_ReportsCancellationAndMissingDatabase(t *testing.T) {
 	var out strings.Builder
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := compact(canceled, &out, &out, disk, "shop"); err == nil || !strings.Contains(err.Error(), "unchanged") {
+	if err := compact(canceled, &out, &out, disk, "shop", false); err == nil || !strings.Contains(err.Error(), "unchanged") {
 		t.Errorf("compact() with a canceled context = %v, want an error that says the database is unchanged", err)
 	}
 	if err := check(&out, disk, "shop"); err != nil {
 		t.Error(err)
 	}
-	if err := compact(t.Context(), &out, &out, disk, "nowhere"); !errors.As(err, new(*notDatabaseError)) || !cli.IsUsageError(err) {
+	if err := compact(t.Context(), &out, &out, disk, "nowhere", false); !errors.As(err, new(*notDatabaseError)) || !cli.IsUsageError(err) {
 		t.Errorf("compact() of a missing directory = %v, want a notDatabaseError that is a usage error", err)
 	}
 }

@@ -53,6 +53,9 @@ func LengthProblem(r *row.Row) string {
 	if etag != 8 || ticks != 8 {
 		return fmt.Sprintf("etag and time have %d and %d bytes", etag, ticks)
 	}
+	if string(r.Field(FieldFlags)) == "\x00\x00\x00\x00" { // Most documents have no flags.
+		return ""
+	}
 	if _, _, ok := DecodeFlags(r.Field(FieldFlags)); !ok {
 		return fmt.Sprintf("invalid flags and lists (%d bytes)", len(r.Field(FieldFlags)))
 	}

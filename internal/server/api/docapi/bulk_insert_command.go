@@ -24,6 +24,7 @@ type insertBatch struct {
 	// backing array for the puts in commands; when it is full, a larger one takes the further puts
 	puts      []database.Put
 	data      []byte // backing buffer for the documents of puts
+	compact   []byte // the same for their compressed forms
 	parser    jsondoc.Parser
 	memory    backpressure.Peak
 	sizeBytes int                 // total size of the commands
@@ -70,7 +71,7 @@ func (k insertKind) progressCounter(p *insertProgress) *int64 {
 func (b *insertBatch) memoryBytes() int64 {
 	const commandBytes = 512
 	n := int64(b.sizeBytes)
-	return n + database.CommitBytes(n) + int64(len(b.commands))*commandBytes
+	return n + int64(len(b.compact)) + database.CommitBytes(n) + int64(len(b.commands))*commandBytes
 }
 
 // isFull reports whether the batch has reached its count or size limit.
@@ -91,6 +92,7 @@ func (b *insertBatch) reset() {
 	clear(b.positions)
 	clear(b.puts)
 	b.commands, b.positions, b.puts, b.data = b.commands[:0], b.positions[:0], b.puts[:0], b.data[:0]
+	b.compact = b.compact[:0]
 	if isOversized {
 		b.dropBuffers()
 	}
@@ -100,7 +102,7 @@ func (b *insertBatch) reset() {
 // dropBuffers frees the buffers of an empty batch.
 func (b *insertBatch) dropBuffers() {
 	b.commands, b.positions, b.puts, b.data = nil, nil, nil, nil
-	b.parser = jsondoc.Parser{}
+	b.compact, b.parser = nil, jsondoc.Parser{}
 }
 
 // prepareBuffers makes room for a put. It replaces full buffers instead of copying them, because
@@ -178,8 +180,11 @@ func (b *bulkInsert) addPut(c bulkinsert.Command, id string, document []byte) er
 		return err
 	}
 	batch.data = data
+	start, doc := len(batch.compact), data[start:len(data):len(data)]
+	batch.compact = b.db.Store().AppendCompact(batch.compact, doc)
 	batch.puts = append(batch.puts, database.Put{In: docstore.Put{
-		ID: id, Expected: docstore.Any(), Data: data[start:len(data):len(data)], SkipUnchanged: b.skipUnchanged, Separator: b.separator,
+		ID: id, Expected: docstore.Any(), Data: doc, Compressed: batch.compact[start:],
+		SkipUnchanged: b.skipUnchanged, Separator: b.separator,
 	}})
 	batch.add(c, insertDocument, id, &batch.puts[len(batch.puts)-1])
 	return nil

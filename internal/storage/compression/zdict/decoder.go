@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/rookerydb/rookery/internal/storage/compression/rlz"
 )
 
 // A Decoder decompresses values that were compressed with one dictionary, or with none. It is safe
@@ -20,6 +22,10 @@ type Decoder struct {
 	// scrubFrames caches the dummy zstd frames that decoderState.scrub decodes to overwrite zstd's
 	// buffers. It is used only if wipe is set.
 	scrubFrames scrubFrames
+
+	// For a compact dictionary, only these fields and id are set.
+	compact        *rlz.Decoder
+	compactEncoder func() *rlz.Encoder
 }
 
 // decoderState holds the resources for one call at a time.
@@ -43,6 +49,9 @@ type DecoderOptions struct {
 // NewDecoder returns a decoder for dictionary d, which is nil for none. It copies the dictionary.
 // It returns a *CorruptError if zstd rejects the dictionary.
 func NewDecoder(d *Dictionary, opts DecoderOptions) (*Decoder, error) {
+	if d != nil && IsCompactName(d.Name) {
+		return newCompactDecoder(d.ID, d.Bytes), nil
+	}
 	if opts.IdleMax <= 0 {
 		opts.IdleMax = 4
 	}
@@ -94,6 +103,12 @@ func (d *Decoder) Append(dst, stored []byte) ([]byte, error) {
 	}
 	if h.Dictionary != d.id {
 		return dst, &UnknownDictionaryError{ID: h.Dictionary}
+	}
+	if h.Compact {
+		return d.AppendCompact(dst, h.RawBytes, body)
+	}
+	if d.IsCompact() {
+		return dst, corruptValueError("its kind does not match its dictionary")
 	}
 	state, err := d.takeState()
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// A Dictionary is an immutable zstd dictionary, trained on a group of similar values, such as the
+// A Dictionary is an immutable dictionary, trained on a group of similar values, such as the
 // documents of one collection.
 type Dictionary struct {
 	ID      uint32    // starts at 1 and is never reused within an environment
@@ -18,7 +18,7 @@ type Dictionary struct {
 	// Ratio is the uncompressed size divided by the stored size, measured on samples that were
 	// excluded from training. It is stored in thousandths.
 	Ratio float64
-	Bytes []byte // in zstd's format, from 1 to DictionaryBytesMax long
+	Bytes []byte // in zstd's format unless IsCompactName(Name), from 1 to DictionaryBytesMax long
 }
 
 // AppendDictionary appends the encoded record of d to dst.
@@ -27,7 +27,7 @@ func AppendDictionary(dst []byte, d Dictionary) []byte {
 	start := len(dst)
 	dst = append(dst, make([]byte, recordHeaderBytes)...)
 	header := dst[start:]
-	header[recordVersionOff] = recordVersion
+	header[recordVersionOff] = d.recordVersion()
 	binary.LittleEndian.PutUint32(header[recordIDOff:], d.ID)
 	binary.LittleEndian.PutUint64(header[recordTrainedOff:], uint64(d.Trained.UnixMilli()))
 	binary.LittleEndian.PutUint32(header[recordSamplesOff:], d.Samples)
@@ -47,10 +47,11 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 	if len(src) < recordHeaderBytes {
 		return Dictionary{}, corruptDictionaryError("it is shorter than its header")
 	}
-	if checksum(src, recordChecksumOff) == binary.LittleEndian.Uint64(src[recordChecksumOff:]) && src[recordVersionOff] > recordVersion {
-		return Dictionary{}, &NewerFormatError{What: "dictionary", Found: uint32(src[recordVersionOff]), Readable: recordVersion}
+	version := src[recordVersionOff]
+	if version > compactRecordVersion && checksum(src, recordChecksumOff) == binary.LittleEndian.Uint64(src[recordChecksumOff:]) {
+		return Dictionary{}, &NewerFormatError{What: "dictionary", Found: uint32(version), Readable: compactRecordVersion}
 	}
-	if src[recordVersionOff] != recordVersion || src[recordZeroOff]|src[recordZeroOff+1]|src[recordZeroOff+2] != 0 {
+	if version == 0 || version > compactRecordVersion || src[recordZeroOff]|src[recordZeroOff+1]|src[recordZeroOff+2] != 0 {
 		return Dictionary{}, corruptDictionaryError("its version is unknown")
 	}
 	nameBytes := uint64(binary.LittleEndian.Uint32(src[recordNameBytesOff:]))
@@ -72,7 +73,17 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 	if d.ID == 0 {
 		return Dictionary{}, corruptDictionaryError("it has no ID")
 	}
+	if version != d.recordVersion() {
+		return Dictionary{}, corruptDictionaryError("its version does not match its name")
+	}
 	return d, nil
+}
+
+func (d *Dictionary) recordVersion() byte {
+	if IsCompactName(d.Name) {
+		return compactRecordVersion
+	}
+	return recordVersion
 }
 
 // checksum returns the XXH3-64 of b, excluding the 8 bytes at off.

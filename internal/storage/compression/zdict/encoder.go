@@ -73,7 +73,7 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	body := frameBody(dst[start:], e.id, len(value))
 	// Replace zstd's frame header with the header of a stored value. The new header is never
 	// longer, so the frame's blocks can be moved down in place.
-	header := appendHeader(dst[:start], e.id, len(value))
+	header := appendHeader(dst[:start], kindCompressed, e.id, len(value))
 	invariant.Assert(len(header)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(header)-start)
 	dst = append(header, body...)
 	if len(dst)-start > len(value)-len(value)/savingsDivisor {

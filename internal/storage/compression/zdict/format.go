@@ -1,7 +1,7 @@
 package zdict
 
-// A stored value has one of three formats: plain, compressed (with zstd, by an Encoder), or fast
-// (compressed with S2, by EncodeFast). All formats in this file are also documented in
+// A stored value has one of four formats: plain, compressed (with zstd, by an Encoder), fast (with
+// S2, by EncodeFast) or compact (with package rlz). All formats in this file are also documented in
 // docs/internals/format/compression.md.
 //
 //	plain       off  bytes  field
@@ -19,6 +19,8 @@ package zdict
 //	              1      …  an S2 block, which starts with the value's length as a varint,
 //	                        1 to RawBytesMax
 //
+// A compact value has the kind 0xC3, the other header fields of a compressed one, and an rlz block.
+//
 // The zstd frame header is omitted because it adds no information and would take 5% of a small
 // document. The kinds differ from the first byte of an encoded document (0xD1), so a field of a
 // table row can hold either a stored value or an uncompressed document.
@@ -26,6 +28,7 @@ const (
 	kindPlain      = 0xC0
 	kindCompressed = 0xC1
 	kindFast       = 0xC2
+	kindCompact    = 0xC3
 )
 
 // The S2 block of a long value may consist of segments, none of which refers to another. S2 has no
@@ -59,7 +62,7 @@ const (
 // environment, and as it appears in a file of copies (see below). Integers are little-endian.
 //
 //	off  bytes  field
-//	  0      1  version, 1
+//	  0      1  version: 1, or 2 for a compact dictionary
 //	  1      3  zero
 //	  4      4  ID, from 1
 //	  8      8  training time in Unix milliseconds, signed
@@ -68,9 +71,10 @@ const (
 //	 24      4  length of the name
 //	 28      4  length of the dictionary
 //	 32      8  checksum: XXH3-64 of all other bytes
-//	 40      …  name, then the dictionary (RFC 8878, section 5)
+//	 40      …  name, then the dictionary (RFC 8878, section 5; in version 2, only its content)
 const (
-	recordVersion = 1
+	recordVersion        = 1
+	compactRecordVersion = 2
 
 	recordVersionOff   = 0
 	recordZeroOff      = 1

@@ -33,6 +33,13 @@ const (
 	// dictionary.
 	SamplesMin = 64
 
+	// FastBytesMin is the shortest value that is worth compressing without a dictionary.
+	FastBytesMin = 2 << 10
+
+	// compactSegmentBytes is the length of the pieces of samples in a compact dictionary. A fourth or
+	// four times as much changes the size of orders by less than a tenth.
+	compactSegmentBytes = 256
+
 	// SegmentedBytesMin is the shortest value that EncodeFast divides into segments.
 	SegmentedBytesMin = 2 * segmentBytesMax
 	// ReencodeSpareBytes is the capacity beyond the previous stored form with which ReencodeFast does

@@ -9,7 +9,7 @@ import (
 // TrainResult holds a newly trained dictionary and its evaluation. The sizes are measured on the
 // held-out samples: every eighth sample, which is excluded from training.
 type TrainResult struct {
-	// the dictionary, in zstd's format
+	// as in Dictionary
 	Bytes   []byte
 	Samples int // number of samples used for training
 	// RawBytes, StoredBytes and CurrentBytes are the sizes uncompressed, compressed with the new
@@ -31,15 +31,15 @@ const holdOutEvery = 8
 // if the samples have nothing in common or are fewer than SamplesMin, and a *CorruptError if
 // current is corrupt.
 func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error) {
-	if len(samples) < SamplesMin {
-		return TrainResult{}, &UntrainableError{Err: fmt.Errorf("got %d samples, want %d or more", len(samples), SamplesMin)}
+	if err := checkSampleCount(samples); err != nil {
+		return TrainResult{}, err
 	}
-	trainingSet, heldOut := splitSamples(samples)
+	trainingSet, heldOut := splitSamples(samples, SampleBytesMax)
 	currentEncoder, err := NewEncoder(current)
 	if err != nil {
 		return TrainResult{}, err
 	}
-	raw, currentBytes := measure(currentEncoder, heldOut)
+	raw, currentBytes := measure(currentEncoder.Append, heldOut)
 	var best TrainResult
 	// A dictionary's content is assembled from segments, which are pieces of the samples (see
 	// coverContent). Short segments suit varied values, and long segments suit uniform ones, so try
@@ -57,10 +57,17 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (TrainResult, error
 	return best, nil
 }
 
+func checkSampleCount(samples [][]byte) error {
+	if len(samples) < SamplesMin {
+		return &UntrainableError{Err: fmt.Errorf("got %d samples, want %d or more", len(samples), SamplesMin)}
+	}
+	return nil
+}
+
 // splitSamples truncates the samples and holds out every eighth one.
-func splitSamples(samples [][]byte) (trainingSet, heldOut [][]byte) {
+func splitSamples(samples [][]byte, bytesMax int) (trainingSet, heldOut [][]byte) {
 	for i, s := range samples {
-		s = s[:min(len(s), SampleBytesMax)]
+		s = s[:min(len(s), bytesMax)]
 		if i%holdOutEvery == 0 {
 			heldOut = append(heldOut, s)
 		} else {
@@ -85,15 +92,15 @@ func trainWithSegmentSize(id uint32, trainingSet, heldOut [][]byte, segmentBytes
 	if err != nil {
 		return TrainResult{}, &UntrainableError{Err: err}
 	}
-	_, stored := measure(e, heldOut)
+	_, stored := measure(e.Append, heldOut)
 	return TrainResult{Bytes: bytes, Samples: len(trainingSet), StoredBytes: stored}, nil
 }
 
-// measure returns the total size of the values before and after e compresses them.
-func measure(e *Encoder, values [][]byte) (raw, stored int) {
+// measure returns the total size of the values before and after encoding.
+func measure(encode func(dst, value []byte) []byte, values [][]byte) (raw, stored int) {
 	var b []byte
 	for _, v := range values {
-		b = e.Append(b[:0], v)
+		b = encode(b[:0], v)
 		raw += len(v)
 		stored += len(b)
 	}

@@ -1,20 +1,24 @@
 package zdict
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/rookerydb/rookery/internal/storage/compression/rlz"
+)
 
 // Header is the decoded header of a stored value.
 type Header struct {
 	Compressed bool
 	Fast       bool   // encoded by EncodeFast; implies Compressed
+	Compact    bool   // encoded by Decoder.EncodeCompact; implies Compressed
 	Dictionary uint32 // 0 for none, and always 0 for a plain or fast value
 	RawBytes   int    // uncompressed length of the value
 }
 
-// IsCompressed reports whether field is a stored value that was compressed, by an Encoder or by
-// EncodeFast. field is the part of a table row that holds either a stored value or an encoded
-// document.
+// IsCompressed reports whether field is a stored value that was compressed in any way. field is the
+// part of a table row that holds either a stored value or an encoded document.
 func IsCompressed(field []byte) bool {
-	return len(field) > 0 && (field[0] == kindCompressed || field[0] == kindFast)
+	return len(field) > 0 && field[0] >= kindCompressed && field[0] <= kindCompact
 }
 
 // AppendPlain appends the uncompressed stored form of value to dst.
@@ -37,6 +41,8 @@ func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 		return Header{RawBytes: len(body)}, body, nil
 	case kindCompressed:
 		return decodeCompressedHeader(body)
+	case kindCompact:
+		return decodeCompactHeader(stored)
 	case kindFast:
 		return decodeFastHeader(body)
 	default:
@@ -63,9 +69,9 @@ func decodeCompressedHeader(body []byte) (h Header, rest []byte, err error) {
 	return Header{Compressed: true, Dictionary: uint32(id), RawBytes: int(raw)}, body, nil
 }
 
-// appendHeader appends the header of a value that was compressed with zstd and dictionary id.
-func appendHeader(dst []byte, id uint32, rawBytes int) []byte {
-	dst = append(dst, kindCompressed)
+// appendHeader appends the header of a value that was compressed with dictionary id.
+func appendHeader(dst []byte, kind byte, id uint32, rawBytes int) []byte {
+	dst = append(dst, kind)
 	dst = binary.AppendUvarint(dst, uint64(id))
 	return binary.AppendUvarint(dst, uint64(rawBytes))
 }
@@ -75,4 +81,4 @@ func corruptValueError(reason string) error {
 }
 
 // DecodeBufferBytes returns the capacity that a buffer needs to decode the value without growing.
-func (h Header) DecodeBufferBytes() int { return h.RawBytes + decodeSlackBytes }
+func (h Header) DecodeBufferBytes() int { return h.RawBytes + max(decodeSlackBytes, rlz.SlackBytes) }

@@ -13,7 +13,7 @@ import (
 // the row for longer than those bytes are valid, parse a copy of them.
 type Row struct {
 	bytes      []byte
-	ends       [FieldsMax]uint32 // offset in bytes of the end of each field
+	ends       [FieldsMax]uint32 // offset of the end of each field, relative to start
 	start      uint32            // offset of the first field
 	fieldCount uint8
 }
@@ -26,10 +26,9 @@ func (r *Row) Fields() int { return int(r.fieldCount) }
 
 // Field returns field i, without copying it. It panics if there is no such field.
 func (r *Row) Field(i int) []byte {
-	end := r.ends[:r.fieldCount][i]
-	start := r.start
+	start, end := r.start, r.start+r.ends[:r.fieldCount][i]
 	if i > 0 {
-		start = r.ends[i-1]
+		start += r.ends[i-1]
 	}
 	return r.bytes[start:end:end]
 }
@@ -99,7 +98,8 @@ func (r *Row) Parse(src []byte) (reason string) {
 	}
 	r.fieldCount = src[offFields]
 	off, total := HeaderBytes, uint64(0)
-	for i := range int(r.fieldCount) {
+	ends := r.ends[:r.fieldCount]
+	for i := range ends {
 		if off < len(src) && src[off] < 0x80 { // Most lengths take one byte.
 			total += uint64(src[off])
 			off++
@@ -109,15 +109,12 @@ func (r *Row) Parse(src []byte) (reason string) {
 		} else {
 			return "invalid field length"
 		}
-		r.ends[i] = uint32(total) // relative to r.start for now; the next loop makes it absolute
+		ends[i] = uint32(total)
 	}
 	if total > uint64(len(src)-off) {
 		return "the fields extend beyond the end of the row"
 	}
 	r.start = uint32(off)
-	for i := range int(r.fieldCount) {
-		r.ends[i] += uint32(off)
-	}
 	end := off + int(total)
 	r.bytes = src[:end:end]
 	return ""
