@@ -143,7 +143,8 @@ func (r *Runner) planUpdate(ctx context.Context, tx storage.Tx, p *Plan, doc *do
 	err := r.planChange(ctx, tx, p, &p.request.Change, state)
 	if w := p.targetWrite; w != nil {
 		w.compressed = doc.CompressUpdate(w.Data)
-		p.sizeBytes += cap(w.compressed)
+		w.compact = r.Store.CompactUpdate(doc, w.Data)
+		p.sizeBytes += cap(w.compressed) + cap(w.compact)
 	}
 	return err
 }
@@ -162,7 +163,7 @@ func (r *Runner) planOverwrite(ctx context.Context, p *Plan, body *docstore.Segm
 	if err != nil {
 		return false, err
 	}
-	paths := program.AssignedPaths()
+	paths := program.FieldPaths()
 	if paths == nil {
 		return false, nil
 	}

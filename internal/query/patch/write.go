@@ -30,6 +30,7 @@ type Write struct {
 
 	plainBytes int    // the size of Body after decompression
 	compressed []byte // see docstore.Put.Compressed
+	compact    []byte // the same for a small document; not pooled
 	verdict    *validation.Verdict
 }
 
@@ -69,7 +70,11 @@ func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Do
 	case w.Data == nil && w.Body == nil:
 		_, _, err = store.Delete(tx, w.ID, docstore.Any())
 	default:
-		doc, err = store.Put(tx, docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body, Verdict: w.verdict})
+		put := docstore.Put{ID: w.ID, Data: w.Data, Compressed: w.compressed, Body: w.Body, Verdict: w.verdict}
+		if w.compact != nil {
+			put.Compressed = w.compact
+		}
+		doc, err = store.Put(tx, put)
 	}
 	return doc, err
 }

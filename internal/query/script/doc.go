@@ -26,7 +26,7 @@
 // values that JSON cannot represent (strict.go).
 //
 // Programs that only assign to fields, delete them, do simple arithmetic on them or push onto arrays
-// run without the engine (fast_path.go). So do most programs that change nothing (native_run.go).
+// run without the engine (native_patch.go). So do most programs that change nothing (native_run.go).
 //
 // QuickJS is translated from C to Go, and its memory is outside the Go heap. Only runtime.go,
 // value32.go and value64.go depend on its memory layout. A runtime serves one goroutine at a time.

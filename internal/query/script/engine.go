@@ -195,10 +195,11 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 //   - an *EngineError if the engine failed;
 //   - the host's error, unchanged, if it is one that scripts cannot catch (see Host).
 func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) {
-	if result, ok, err := p.runFast(ctx, &in, len(in.Document)); ok {
-		return result, err
-	}
-	if result, ok := p.runNative(ctx, &in); ok {
+	if p.kind == PatchBody {
+		if result, ok, err := p.runNativePatch(ctx, &in, len(in.Document)); ok {
+			return result, err
+		}
+	} else if result, ok := p.runNative(ctx, &in); ok {
 		return result, nil
 	}
 	if err := e.acquire(ctx, &in); err != nil {

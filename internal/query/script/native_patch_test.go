@@ -15,7 +15,7 @@ import (
 )
 
 // TestRun_FastPathMatchesEngine runs random simple statements twice: unchanged, and after the
-// statement "0;", which the fast path does not support and so forces the use of the engine.
+// statement "void 0;", which the fast path does not support and so forces the use of the engine.
 //
 // The inputs include the cases in which the two could differ: the field "2", because JavaScript
 // moves numeric names to the front; the name toString, which no document has but every object
@@ -59,6 +59,7 @@ func fastPathMatchesEngine(tb testing.TB) func(*rapid.T) {
 		draw := func(list []string) string { return rapid.SampledFrom(list).Draw(t, "") }
 		object := func() string {
 			fields := []string{`"2":1.0`, fmt.Sprintf(`"list":[%s,%s]`, draw(values), draw(values))}
+			fields = append(fields, fmt.Sprintf(`"lines":[{"a":%s},{"b":1.0,"a":%s}]`, draw(values), draw(values)))
 			for _, name := range names[:4] {
 				if rapid.IntRange(0, 3).Draw(t, "") > 0 {
 					fields = append(fields, fmt.Sprintf("%q:%s", name, draw(values)))
@@ -72,9 +73,15 @@ func fastPathMatchesEngine(tb testing.TB) func(*rapid.T) {
 			if rapid.Bool().Draw(t, "") {
 				path += "." + draw(names)
 			}
+			other := draw([]string{path, "this.a", "o.b", "this.c.a", "this", "args", "this.list.length", "this.lines[0]", "this.list[1]"})
 			statements = append(statements, draw([]string{
 				fmt.Sprintf("%s = %s", path, arg), fmt.Sprintf("%s = %s ? %s + %s : %s", path, path, path, arg, arg),
 				fmt.Sprintf("%s %s= %s", path, draw(operators), arg), fmt.Sprintf("%s = %s %s %s", path, path, draw(operators), arg),
+				fmt.Sprintf("%s = %s", path, other), fmt.Sprintf("if (%s > %s) { %s = %s }", other, arg, path, other),
+				fmt.Sprintf("%s = { a: %s, b: [%s] }", path, other, arg), fmt.Sprintf("var v = %s", other), "v.a = " + arg,
+				fmt.Sprintf("this.lines.forEach(l => { l.%s = %s })", draw(names), other), "delete this.lines[1].a",
+				fmt.Sprintf("for (const l of this.lines) l.a %s= 2", draw(operators)), "this.list.push(" + other + ")",
+				"this.lines = this.lines.filter(l => l.a !== " + arg + ")", "this[" + arg + "] = " + other,
 				path + "++", path + "--", "delete " + path,
 				fmt.Sprintf("%s.push(%s)", path, arg), fmt.Sprintf("this.list.push(%s, %s)", arg, draw(literals)),
 			}))
@@ -86,7 +93,7 @@ func fastPathMatchesEngine(tb testing.TB) func(*rapid.T) {
 		source = "const o=this;const $p=args.a;\n" + source
 		in := script.Input{Document: parse(object()), Args: parse(object()), Strict: rapid.Bool().Draw(t, "strict")}
 		got, err := run(source, in)
-		want, wantErr := run("0;"+source, in)
+		want, wantErr := run("void 0;"+source, in)
 		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || got.Changed != want.Changed {
 			t.Fatalf("%s\non %s\nwith %s:\n got %s, %v, %v\nwant %s, %v, %v", source, in.Document.Text(), in.Args.Text(),
 				got.Document, got.Changed, err, want.Document, want.Changed, wantErr)
@@ -106,6 +113,7 @@ func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 			t.Errorf("%s: got %s, %v, took the fast path: %v; want %s from the fast path", source, got.Document, err, got.Parsed != nil, want)
 		}
 	}
+	wantFastPath("if (this.a < $p) { this.b.c += this.a * $p; this.a = [this.b.c] }", `{"a":[7],"b":{"c":7}}`)
 	wantFastPath(" this.a += 1 ", `{"a":2,"b":{"c":2}}`)
 	wantFastPath("const o=this;const $p=args.p;\n{ o.a = $p; o.b.c = o.b.c * 1.5; }", `{"a":5,"b":{"c":3}}`)
 	wantFastPath(`this.a = 'it'; this.b.d = null`, `{"a":"it","b":{"c":2,"d":null}}`)
@@ -120,7 +128,7 @@ func TestRun_FastPathLeavesSpecialCasesToEngine(t *testing.T) {
 		t.Helper()
 		in := script.Input{Document: doc, Args: parseDoc(t, `{"p":{"q":1.0}}`), Limits: script.Limits{ResultBytes: resultBytes}}
 		got, err := runPatch(t, e, source, in)
-		want, wantErr := runPatch(t, e, "0;"+source, in)
+		want, wantErr := runPatch(t, e, "void 0;"+source, in)
 		if (err == nil) != (wantErr == nil) || string(got.Document) != string(want.Document) || (got.Parsed != nil) != wantFast {
 			t.Errorf("%s: got %.80s, %v, fast path: %v; want %.80s, %v, %v", source, got.Document, err, got.Parsed != nil, want.Document, wantErr, wantFast)
 		}
@@ -148,5 +156,26 @@ func TestRun_FastPathStopsOnLargeDocument(t *testing.T) {
 	_, err = e.Run(t.Context(), program, in)
 	if limit, ok := errors.AsType[*script.LimitError](err); !ok || limit.Limit != script.Time {
 		t.Errorf("error = %v, want the time limit", err)
+	}
+}
+
+func TestProgram_FieldPaths(t *testing.T) {
+	e := newEngine(t, 1)
+	for source, want := range map[string]string{
+		"const o=this;{ if (o.b.c) this.a += o.a }": "[[a] [b c]]",
+		"const o=this;o.a = ({o}).o.b":              "[]",
+		"let o=this;this.a = o.b":                   "[]",
+		"this.a = this['b']":                        "[]",
+		"this.a = this?.b":                          "[]",
+		"this.a = id(this)":                         "[]",
+		"this.a.push(1)":                            "[]",
+	} {
+		program, err := e.Compile(source, script.PatchBody)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(program.FieldPaths()); got != want {
+			t.Errorf("%s: got %s, want %s", source, got, want)
+		}
 	}
 }

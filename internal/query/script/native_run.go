@@ -30,17 +30,24 @@ func (p *Program) runNative(ctx context.Context, in *Input) (_ Result, ok bool) 
 	r := nativeRunnerPool.Get().(*nativeRunner)
 	defer nativeRunnerPool.Put(r)
 	ok = r.Try(native.Options{StepsMax: in.Limits.NativeSteps(), UndefinedAsNull: in.UndefinedAsNull}, func() {
-		arguments := append(make([]native.Value, 0, 4), r.root(in.Args, ""))
-		for _, v := range in.ExtraArgs {
-			arguments = append(arguments, r.root(v.Doc, v.ID))
-		}
-		r.text = r.AppendJSON(r.text[:0], r.Call(p.native, r.root(in.Document, in.ID), arguments...))
+		r.text = r.AppendJSON(r.text[:0], r.call(p, in))
 	})
 	if !ok || len(r.text) > in.Limits.WithDefaults().ResultBytes || in.Workspace.Use(int64(len(r.text))) != nil {
 		return Result{}, false
 	}
 	return Result{Returned: append([]byte(nil), r.text...), Steps: r.Steps()}, true
 }
+
+func (r *nativeRunner) call(p *Program, in *Input) native.Value {
+	arguments := append(make([]native.Value, 0, 4), r.root(in.Args, ""))
+	for _, v := range in.ExtraArgs {
+		arguments = append(arguments, r.root(v.Doc, v.ID))
+	}
+	return r.Call(p.native, r.root(in.Document, in.ID), arguments...)
+}
+
+// IsPure reports whether the body of a Function is known not to call the host.
+func IsPure(source string) bool { return native.CompileBody(source) != nil }
 
 var emptyObject, _ = jsondoc.Parse([]byte("{}"))
 

@@ -38,12 +38,11 @@ const (
 // Program is a compiled script. It is not tied to a runtime, and any number of runs can use it
 // concurrently.
 type Program struct {
-	kind           Kind
-	source         string
-	rewritten      RewrittenSource // the text that was compiled; its Original is source
-	bytecode       []byte
-	native         *native.Program // set if a Function or an Expression can be tried without the engine
-	fastStatements []fastStatement // set if the program can run on the fast path, without the engine
+	kind      Kind
+	source    string
+	rewritten RewrittenSource // the text that was compiled; its Original is source
+	bytecode  []byte
+	native    *native.Program // set if the program can be tried without the engine
 }
 
 // Source returns the source that was passed to Compile.
@@ -90,7 +89,6 @@ func newCompiler() (*compiler, error) {
 func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	prog := &Program{kind: kind, source: source, rewritten: RewrittenSource{Original: source}}
 	if kind == PatchBody {
-		prog.fastStatements = parseFastStatements(source)
 		prog.rewritten.Insertions = OptionalChains(source)
 	}
 	err := c.compileRewritten(prog)
@@ -108,6 +106,8 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	}
 	if kind == Expression || kind == Function {
 		prog.native = native.CompileBody(source)
+	} else if kind == PatchBody {
+		prog.native = native.CompilePatch(source, findParams(source))
 	}
 	return prog, nil
 }

@@ -17,7 +17,7 @@ import (
 // This file implements Input.Strict. JSON.stringify turns a value without a JSON form into null or
 // {}, or omits it. A strict printer fails instead, and names the place of the value.
 
-var identifier = regexp.MustCompile(`^` + namePattern + `$`)
+var identifier = regexp.MustCompile(`^[A-Za-z_$][\w$]*$`)
 
 // valueError reports a value without a JSON form. The printer builds the path while the error
 // returns through the enclosing objects and arrays, so valid values cost nothing.

@@ -32,12 +32,6 @@ func findMethod(name string, arguments int) builtin {
 		return (*Machine).split
 	case "join/1":
 		return (*Machine).join
-	case "push/1":
-		return func(m *Machine, array, item, _ Value) Value {
-			require(array.Kind == Array && array.source == 0)
-			m.Push(array, item)
-			return newNumber(float64(m.Len(array)))
-		}
 	}
 	panic(unsupported{})
 }

@@ -13,6 +13,7 @@ type Program struct {
 	slots, tokens int
 	class         Class
 	globals       []string
+	paths         [][]string
 }
 
 // Class describes how much of the language a program uses. The time of the first two classes is linear in the
@@ -42,13 +43,18 @@ func (p *Program) SizeBytes() int {
 
 // CompileBody compiles the body of a function whose parameter is named args. It returns nil if that is not possible.
 func CompileBody(source string) *Program {
-	return compile("(args) => {"+source+"\n}", true)
+	return new(compiler).compileBody(source)
+}
+
+func (c *compiler) compileBody(source string) *Program {
+	c.hasThis = true
+	return c.compile("(args) => {" + source + "\n}")
 }
 
 // CompileFunction compiles a function expression that uses neither `this` nor `arguments`, or returns nil.
-func CompileFunction(source string) *Program { return compile(source, false) }
+func CompileFunction(source string) *Program { return new(compiler).compile(source) }
 
-func compile(source string, hasThis bool) *Program {
+func (c *compiler) compile(source string) *Program {
 	if len(source) > sourceBytesMax || !utf8.ValidString(source) {
 		return nil
 	}
@@ -57,7 +63,7 @@ func compile(source string, hasThis bool) *Program {
 	if strings.ContainsAny(source, "\r\u2028\u2029") || strings.Contains(source, "<!--") || strings.Contains(source, "-->") {
 		return nil
 	}
-	c := &compiler{tokens: javascript.Tokens(source), hasThis: hasThis}
+	c.tokens = javascript.Tokens(source)
 	p := &Program{tokens: len(c.tokens)}
 	if !try(func() {
 		p.main = c.functionExpression()
@@ -83,6 +89,8 @@ type compiler struct {
 	objects    int // literals so far
 	class      Class
 	globals    []string
+
+	patchState
 }
 
 func (c *compiler) peekAt(i int) javascript.Token {

@@ -88,6 +88,16 @@ func (c *compiler) newUpdate(target operand, change func(m *Machine, old Value) 
 	}
 }
 
+func (c *compiler) newDelete(target operand) expression {
+	require(c.isPatch && target.object != nil)
+	c.otherUses++
+	return func(m *Machine) Value {
+		object := target.object(m)
+		m.editProperty(object, edit{name: m.text(target.key(m)), isDelete: true})
+		return newBool(true)
+	}
+}
+
 // binary parses operators of at least the given precedence.
 func (c *compiler) binary(least int) operand {
 	left := c.unary()
@@ -134,6 +144,9 @@ func (c *compiler) unary() operand {
 		apply = func(_ *Machine, v Value) Value { return newNumber(v.toNumber()) }
 	case "typeof":
 		apply = (*Machine).typeOf
+	case "delete":
+		c.next()
+		return operand{value: c.newDelete(c.unary())}
 	case "++", "--":
 		c.next()
 		return operand{value: c.newIncrement(c.unary(), symbol, true)}
@@ -152,6 +165,7 @@ func (c *compiler) unary() operand {
 
 // chain parses a value with its members and method calls.
 func (c *compiler) chain() operand {
+	c.recordPath()
 	left, canSkip := c.primary(), false
 	for {
 		isOptional := c.accept("?.")
@@ -203,6 +217,9 @@ func (c *compiler) access() (_ func(*Machine, Value) Value, key expression) {
 }
 
 func (c *compiler) methodCall(name string) func(*Machine, Value) Value {
+	if name == "push" {
+		return c.pushCall()
+	}
 	iterate := findIteration(name)
 	if iterate == nil {
 		return c.builtinCall(name, findMethod)
@@ -219,6 +236,19 @@ func (c *compiler) methodCall(name string) func(*Machine, Value) Value {
 	c.accept(",")
 	c.expect(")")
 	return func(m *Machine, array Value) Value { return iterate(m, array, callback(m), initial(m)) }
+}
+
+func (c *compiler) pushCall() func(*Machine, Value) Value {
+	c.uses(General)
+	arguments := c.expressions(")")
+	require(len(arguments) <= argumentsMax)
+	return func(m *Machine, array Value) Value {
+		var values [argumentsMax]Value
+		for i, argument := range arguments {
+			values[i] = argument(m)
+		}
+		return m.pushAll(array, values[:len(arguments)])
+	}
 }
 
 func (c *compiler) callback() func(*Machine) *function {

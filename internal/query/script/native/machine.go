@@ -16,6 +16,11 @@ type Options struct {
 	Reserve interface{ Reserve(bytes int) bool }
 	// UndefinedAsNull prints undefined properties as null instead of omitting them.
 	UndefinedAsNull bool
+	// EditsMax limits the changes to `this`, which must be an object. A run that may make any is a patch, and
+	// cannot print undefined or numbers that are not finite.
+	EditsMax int
+	// NumberBytesMax limits the length of the numbers that a patch prints.
+	NumberBytesMax int
 }
 
 // A Machine holds the state of a run. The zero value is ready to use, and reuses its memory for later runs.
@@ -30,6 +35,7 @@ type Machine struct {
 	sources []jsondoc.Value
 	strings []string
 	lists   []list
+	edits   []edit
 
 	steps, stepsMax          int
 	usedBytes, reservedBytes int
@@ -70,6 +76,8 @@ func (m *Machine) Try(o Options, fn func()) bool {
 	}
 	clear(m.sources)
 	clear(m.strings)
+	clear(m.edits)
+	m.edits = m.edits[:0]
 	m.sources, m.strings, m.lists, m.options = m.sources[:0], m.strings[:0], m.lists[:0], Options{}
 	return ok
 }

@@ -41,6 +41,7 @@ func (c *compiler) identifier(name string) operand {
 		return operand{value: newConstant(Value{})}
 	case name == "this":
 		require(c.hasThis)
+		c.otherUses++
 		return operand{value: func(m *Machine) Value { return m.this }}
 	case name == "arguments":
 		return operand{value: c.argument()}
@@ -48,6 +49,9 @@ func (c *compiler) identifier(name string) operand {
 		return operand{value: c.globalCall(name)}
 	case c.accept("("):
 		return operand{value: c.functionCall(name)}
+	}
+	if slices.Contains(c.params, strings.TrimPrefix(name, "$")) && name[0] == '$' {
+		return operand{value: c.parameter(name)}
 	}
 	v := c.reference(name, (*variable).isValue)
 	return operand{value: v.load, variable: name}

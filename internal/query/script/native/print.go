@@ -19,15 +19,20 @@ func (m *Machine) appendValue(dst []byte, v Value, depth int) []byte {
 	const scalarBytes = 24
 	if source, ok := m.Source(v); ok {
 		require(v.ref == 0)
+		m.requireUnedited(source)
 		m.use(len(source.Raw()))
 		return source.AppendJSON(dst)
 	}
 	m.use(scalarBytes)
+	isPatch := m.options.EditsMax > 0
 	switch v.Kind {
 	case Bool:
 		return strconv.AppendBool(dst, v.number != 0)
 	case Number:
-		return AppendNumber(dst, v.number)
+		start := len(dst)
+		dst = AppendNumber(dst, v.number)
+		require(!isPatch || string(dst[start:]) != "null" && len(dst)-start <= m.options.NumberBytesMax)
+		return dst
 	case String:
 		m.use(len(m.strings[v.ref]))
 		return jsondoc.AppendString(dst, m.strings[v.ref])
@@ -36,6 +41,7 @@ func (m *Machine) appendValue(dst []byte, v Value, depth int) []byte {
 	case Object:
 		return append(m.appendList(append(dst, '{'), &m.lists[v.ref], depth), '}')
 	default:
+		require(!isPatch || v.Kind == Null)
 		return append(dst, "null"...)
 	}
 }
@@ -44,7 +50,7 @@ func (m *Machine) appendList(dst []byte, l *list, depth int) []byte {
 	require(depth < printDepthMax)
 	start := len(dst)
 	for i, v := range l.values {
-		if l.names != nil && v.Kind == Undefined && !m.options.UndefinedAsNull {
+		if l.names != nil && v.Kind == Undefined && !m.options.UndefinedAsNull && m.options.EditsMax == 0 {
 			continue
 		}
 		if len(dst) > start {

@@ -14,6 +14,7 @@ type variable struct {
 	slot          int
 	initial       Value     // at the start of the scope
 	function      *function // set if the variable names a function
+	isThis        bool      // it is a constant with the value of `this`
 }
 
 func (s *scope) enter(m *Machine) {
@@ -86,6 +87,9 @@ func (c *compiler) reference(name string, isSuitable func(*variable) bool) *vari
 		v := s.lookup(name)
 		require(v != nil && isSuitable(v))
 		*result = *v
+		if v.isThis {
+			c.otherUses++
+		}
 	})
 	return result
 }

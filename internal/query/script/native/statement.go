@@ -131,6 +131,10 @@ func (c *compiler) declaration(keyword string) statement {
 		// Anything else, even in the next line, might continue the expression.
 		require(c.peek().Is(";") || c.peek().Is(",") || c.peek().Kind == javascript.Name)
 	case hasValue:
+		if keyword == "const" && c.peek().Text == "this" && c.peekAt(1).Is(";") {
+			v.isThis = true
+			c.otherUses--
+		}
 		value = c.expression()
 	case keyword == "var":
 		return newJump(proceeds)

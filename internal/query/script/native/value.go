@@ -151,6 +151,7 @@ func (m *Machine) Properties(object Value) (names []string, values []Value) {
 func (m *Machine) Len(array Value) int {
 	require(array.Kind == Array)
 	if array.source != 0 {
+		require(len(m.edits) == 0 || m.countEdits(m.sources[array.source-1]) == 0)
 		return m.sources[array.source-1].Len()
 	}
 	return len(m.lists[array.ref].values)
@@ -196,6 +197,11 @@ func (m *Machine) ascii(v Value) string {
 func (m *Machine) property(v Value, name string) Value {
 	switch {
 	case v.Kind == Object && v.source != 0:
+		if len(m.edits) > 0 {
+			if e := m.findEdit(m.sources[v.source-1], name); e != nil {
+				return e.value
+			}
+		}
 		if field, ok := m.sources[v.source-1].Field(name); ok {
 			return m.read(field)
 		}
@@ -226,6 +232,10 @@ func (m *Machine) element(v, key Value) Value {
 }
 
 func (m *Machine) setProperty(object Value, name string, v Value) {
+	if object.source != 0 {
+		m.editProperty(object, edit{name: name, value: v})
+		return
+	}
 	names, values := m.Properties(object)
 	if i := slices.Index(names, name); i >= 0 {
 		values[i] = v
