@@ -61,6 +61,10 @@ func (pl *planner) mention(f *binding.Field) {
 	if len(f.Path) > 1 && f.Path.AsSize() != nil {
 		pl.linter.AddUse(lint.SizeName, f, "")
 	}
+	if f.Slot > 0 && pl.loads[f.Slot-1].series != nil {
+		pl.checkSeriesField(pl.loads[f.Slot-1].series, f)
+		return
+	}
 	if f.Slot > 0 && pl.loads[f.Slot-1].kind == rql.Unnest && len(f.Path) > 0 && !f.BindsSizeLate() && !f.Path.HasPosition() {
 		array := &pl.loads[f.Slot-1].from // Hints look for the field of an item in the documents.
 		path := slices.Concat(array.Path, f.Path)

@@ -107,6 +107,8 @@ func (s *blockSource) drain(j *joiner) error {
 		if err != nil && !errors.Is(err, errStopScan) {
 			return err
 		}
+		w.sharedSteps.Add(w.spareSteps)
+		w.spareSteps = 0
 		runtime.Gosched() // Scans can occupy all cores, and small requests must not wait for their time slices.
 	}
 	return w.ctx.Err()

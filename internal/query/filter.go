@@ -21,7 +21,8 @@ type filter struct {
 	cond        *condition.Condition
 	programs    []*program // parallel to scriptTests, the parts of tree that JavaScript evaluates
 	scriptTests []*rql.CallCondition
-	limit       int // maximum number of matches to scan
+	callsHost   bool // a program may do more than read the row, so the rows must be tested in order
+	limit       int  // maximum number of matches to scan
 }
 
 // planFilter returns nil if there is neither a condition nor a limit.
@@ -48,7 +49,10 @@ func (pl *planner) compileFilter(c rql.Condition, bind bindFunc) *filter {
 // on the result of a declared function, such as total(o) > 5. Package condition can only compare
 // fields, so a script has to do the comparison. It adds every such test to f.
 func (pl *planner) extractScriptTest(c rql.Condition, f *filter) rql.Condition {
+	hadPrograms := pl.hasPrograms
 	add := func(test *rql.CallCondition, p *program) rql.Condition {
+		f.callsHost = f.callsHost || !script.IsPure(p.tolerant.text.String())
+		pl.hasPrograms = hadPrograms || f.callsHost
 		f.scriptTests, f.programs = append(f.scriptTests, test), append(f.programs, p)
 		return test
 	}
@@ -144,7 +148,7 @@ func (m *filteredMatches) keep(i int) {
 func (m *filteredMatches) has(i int) bool { return i>>6 < len(m.kept) && m.kept[i>>6]&(1<<(i&63)) != 0 }
 
 // precedesSort reports whether f, which may be nil, gives the same result in any order of the rows.
-func (f *filter) precedesSort() bool { return f == nil || f.limit == allRows && len(f.programs) == 0 }
+func (f *filter) precedesSort() bool { return f == nil || f.limit == allRows && !f.callsHost }
 
 // testsRows reports whether the number of matches is known only after reading them.
 func (p *Plan) testsRows() bool {

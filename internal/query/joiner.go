@@ -77,7 +77,10 @@ func (j *joiner) fill(i int) error {
 		}
 		return j.next(i)
 	case rql.Unnest:
-		return j.unnest(i)
+		if j.r.plan.loads[i].series != nil {
+			return j.unnestSeries(i)
+		}
+		return j.unnest(i, j.r.plan.loads[i].from.Value(&p.slots))
 	default:
 		return j.join(i)
 	}
@@ -95,9 +98,9 @@ func (j *joiner) nextIteration(pins *storage.ScanPins) {
 	j.r.projector.setSource(j.r, j.row)
 }
 
-func (j *joiner) unnest(i int) error {
+func (j *joiner) unnest(i int, items jsondoc.Value) error {
 	slots, pins := &j.r.projector.slots, j.r.scanPins()
-	for item := range expr.Items(j.r.plan.loads[i].from.Value(slots)) {
+	for item := range expr.Items(items) {
 		slots.Loaded[i].Item = item
 		if err := j.next(i); err != nil {
 			return err

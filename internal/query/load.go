@@ -15,12 +15,13 @@ import (
 // loadItem is one item of the load clause: "path as alias", or "path as alias[]" to load all
 // documents whose IDs are at the path. It can also be an unnest clause or a join.
 type loadItem struct {
-	kind  rql.LoadKind
-	join  *join // set for a join, which has no path
-	from  field
-	ids   *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
-	alias string
-	array bool
+	kind   rql.LoadKind
+	join   *join       // set for a join, which has no path
+	series *seriesPlan // set for unnest timeseries(…), whose from has only a label
+	from   field
+	ids    *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
+	alias  string
+	array  bool
 }
 
 func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
@@ -32,6 +33,9 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 			load.ids = new(pl.evalValue(item.ID))
 		case item.Kind == rql.Load:
 			load.from = pl.resolveField(item.Path)
+		case item.Series != nil:
+			load.series = pl.planSeries(item.Series, nil)
+			load.from.Label = "time series " + load.series.name
 		case item.Kind == rql.Unnest:
 			load.from = pl.resolveField(condition.AllItems(item.Path))
 		default:

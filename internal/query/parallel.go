@@ -8,6 +8,7 @@ import (
 	"iter"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -142,15 +143,18 @@ func (r *Result) scanBlocks(clause *filter, newSink sinkFunc) error {
 	defer r.db.Workers.release(extra)
 	ctx, cancel := context.WithCancelCause(r.ctx)
 	defer cancel(nil)
+	var sharedSteps atomic.Int64
 	pipelines := make([]*joiner, 1+extra)
 	for i := range pipelines {
 		w, closeWorker := r.newWorker(ctx)
 		defer closeWorker()
+		w.sharedSteps = &sharedSteps
 		if pipelines[i], err = w.newPipeline(clause, newSink); err != nil {
 			return err
 		}
 	}
 	runAll(len(pipelines), cancel, func(i int) error { return source.drain(pipelines[i]) })
+	r.spareSteps += sharedSteps.Load()
 	for _, j := range pipelines {
 		r.Scanned += j.r.Scanned
 		r.profile.addWorker(j.r.profile, len(pipelines))

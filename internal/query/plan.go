@@ -208,7 +208,7 @@ type planner struct {
 	series               map[string]*seriesPlan // declared time series that have been planned, by name
 	tagConditionCount    int                    // number of conditions on time series tags so far
 	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
-	hasPrograms          bool                   // set by any clause that runs a script
+	hasPrograms          bool                   // set by any clause that runs a script, except for pure conditions
 	conditionMentions    [2]int
 	projectedFields      []string
 	readsScore           bool // set by any clause that reads the score of a row

@@ -79,8 +79,12 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 	if in.Background = r.background; in.Background { // in a subscription, each run has only the per-run limit
 		return r.db.Scripts.Run(r.ctx, compiled, in)
 	}
-	r.scriptRuns++
-	in.Limits.Steps = int(min((r.scriptRuns+initialStepBudgetRuns)*int64(in.Limits.Steps)-r.scriptSteps, math.MaxInt32/2))
+	r.spareSteps += int64(in.Limits.Steps)
+	budget := initialStepBudgetRuns*int64(in.Limits.Steps) + r.spareSteps
+	if r.sharedSteps != nil {
+		budget += r.sharedSteps.Load()
+	}
+	in.Limits.Steps = int(min(max(budget, 1), math.MaxInt32/2))
 	in.Workspace = &r.rowMemory
 	usedBytes, outputBytes := r.rowMemory.UsedBytes(), r.outputBytes
 	for {
@@ -88,7 +92,7 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 		result, err := r.db.Scripts.Run(r.ctx, compiled, in)
 		r.isInScript = false
 		if err == nil || !memory.IsBusy(err) || !r.rowMemory.IsShort() {
-			r.scriptSteps += int64(result.Steps)
+			r.spareSteps -= int64(result.Steps)
 			return result, cmp.Or(err, r.included.err)
 		}
 		r.rowMemory.Rewind(usedBytes)

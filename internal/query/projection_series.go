@@ -50,6 +50,9 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 		return append(dst, `{"Count":0,"Results":[]}`...), nil
 	}
 	reader := &seriesReader{r: p.r, plan: s}
+	if !s.raw && s.where == nil && s.groupBy == nil && s.utcOffset == 0 && !timeseries.IsRollup(s.name) {
+		return reader.appendBuckets(dst, id, view.Aggregate(from, to, s.query))
+	}
 	entries := shiftTimes(reader.filterEntries(view.Range(from, to)), s.utcOffset)
 	if s.raw {
 		return reader.appendRaw(dst, id, entries)
@@ -232,7 +235,7 @@ var measureNames = [...]string{
 }
 
 func appendInstant(dst []byte, at timeseries.Instant) []byte {
-	return append(append(append(dst, '"'), at.String()...), '"')
+	return append(at.Append(append(dst, '"')), '"')
 }
 
 func appendTag(dst []byte, tag string) []byte {

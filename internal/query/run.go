@@ -78,8 +78,9 @@ type Result struct {
 	program   *script.Program // the compiled program of the select clause; nil if there is none
 	projector projector
 	// cache of related documents, by ID as written; nil for a missing document
-	relatedCache            map[string]*docstore.Document
-	scriptRuns, scriptSteps int64 // number of script runs so far, and the steps that they used
+	relatedCache map[string]*docstore.Document
+	spareSteps   int64         // what the script runs so far have left of their limits; see runScript
+	sharedSteps  *atomic.Int64 // in a worker, the same for all finished blocks
 	// for a subscription: scripts run at low priority, each with its own step budget
 	background bool
 	// relatedCacheBytes is the total size of the documents in relatedCache. It is limited

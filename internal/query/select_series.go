@@ -18,6 +18,7 @@ import (
 // seriesPlan is the plan of a query over one time series: the body of timeseries(…) or declare
 // timeseries.
 type seriesPlan struct {
+	pos       rql.Pos
 	from      seriesSource
 	name      string
 	timeRange seriesRange
@@ -55,7 +56,7 @@ type seriesBound struct {
 // planSeries plans t. params holds the parameter names of a declared time series.
 func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	pl.readsRelated = true
-	s := &seriesPlan{raw: t.GroupBy == nil && len(t.Select) == 0}
+	s := &seriesPlan{pos: t.Position(), raw: t.GroupBy == nil && len(t.Select) == 0}
 	pl.resolveSeriesSource(t.Source, params, s)
 	s.timeRange = seriesRange{kind: t.Range.Kind, length: t.Range.Span}
 	if t.Range.Kind == rql.RangeBetween {

@@ -151,8 +151,11 @@ func (r *Result) sortMatches() error {
 	var sorters []*matchSorter
 	err := r.scanMatches(clause, func(w *Result) (func(*Row) error, error) {
 		s := &matchSorter{r: w, sorted: &spool.Sorter{Limit: limit}}
-		for _, k := range r.plan.sort {
+		for i, k := range r.plan.sort {
 			s.encoders = append(s.encoders, inverted.NewSortKeyEncoder(k.order))
+			if i < len(r.plan.sort)-1 {
+				s.encoders[i].MergeMidnights()
+			}
 		}
 		sorters = append(sorters, s)
 		return s.add, nil

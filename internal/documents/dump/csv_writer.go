@@ -171,12 +171,13 @@ func needsJSON(content []byte, c *cell.Classifier) bool {
 // isPlain reports whether b is valid UTF-8, which excludes lone surrogates, and has no control
 // characters other than tabs and line breaks.
 func isPlain(b []byte) bool {
+	var bits byte
 	for _, r := range b {
-		if r < ' ' && r != '\t' && r != '\n' && r != '\r' {
+		if bits |= r; r < ' ' && r != '\t' && r != '\n' && r != '\r' {
 			return false
 		}
 	}
-	return utf8.Valid(b)
+	return bits < utf8.RuneSelf || utf8.Valid(b)
 }
 
 func (c *CSVWriter) appendRow() {

@@ -178,10 +178,11 @@ func (s *segmentSource) rowKey(key timeseries.Key) []byte {
 
 // AtOrBefore returns the last segment whose key is at most key.
 func (s *segmentSource) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
-	for row, err := range s.store.segments.Descend(s.tx, "", s.rowKey(key)) {
-		return s.decodeRow(&row, err)
+	row, ok, err := s.store.segments.LastUpTo(s.tx, s.seriesKey, s.rowKey(key))
+	if !ok {
+		return timeseries.Key{}, nil, err
 	}
-	return timeseries.Key{}, nil, nil
+	return s.decodeRow(&row, nil)
 }
 
 // Before returns the last segment whose key is less than key.
@@ -199,11 +200,12 @@ func (s *segmentSource) Before(key timeseries.Key) (timeseries.Key, []byte, erro
 
 // After returns the first segment whose key is greater than key.
 func (s *segmentSource) After(key timeseries.Key) (timeseries.Key, []byte, error) {
-	next := append(s.rowKey(key), 0) // the smallest possible key after key
-	for row, err := range s.store.segments.Ascend(s.tx, "", next) {
-		return s.decodeRow(&row, err)
+	s.key = append(s.rowKey(key), 0) // the smallest possible key after key
+	row, ok, err := s.store.segments.FirstFrom(s.tx, s.seriesKey, s.key)
+	if !ok {
+		return timeseries.Key{}, nil, err
 	}
-	return timeseries.Key{}, nil, nil
+	return s.decodeRow(&row, nil)
 }
 
 // decodeRow returns the segment in row, or no segment if the row belongs to another series.

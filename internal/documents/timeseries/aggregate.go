@@ -162,15 +162,18 @@ func (f *frameAccumulator) begin(at Instant) {
 // consumer has stopped.
 func (f *frameAccumulator) flush(yield func(Bucket, error) bool) bool {
 	for _, key := range slices.Sorted(maps.Keys(f.groups)) {
-		g := f.groups[key]
-		b := Bucket{From: f.from, To: f.to, Key: key, Entries: g.entries, Results: g.results(f.query.Measures)}
-		for _, column := range g.columns {
-			b.Counts = append(b.Counts, column.Count)
-		}
-		if !yield(b, nil) {
+		if !yield(f.groups[key].bucket(f.from, f.to, f.query.Measures), nil) {
 			return false
 		}
 	}
 	f.groups = nil
 	return true
+}
+
+func (g *group) bucket(from, to Instant, measures []Measure) Bucket {
+	b := Bucket{From: from, To: to, Key: g.key, Entries: g.entries, Results: g.results(measures)}
+	for _, column := range g.columns {
+		b.Counts = append(b.Counts, column.Count)
+	}
+	return b
 }

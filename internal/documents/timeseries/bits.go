@@ -52,7 +52,15 @@ func (r *bitReader) read(n int) uint64 {
 }
 
 // readBit reads one bit.
-func (r *bitReader) readBit() bool { return r.read(1) != 0 }
+func (r *bitReader) readBit() bool {
+	off := r.off
+	if off >= r.bits {
+		r.overrun = true
+		return false
+	}
+	r.off++
+	return r.buf[off>>3]<<(off&7) >= 0x80
+}
 
 // readSigned reads n bits as a two's complement number.
 func (r *bitReader) readSigned(n int) int64 { return int64(r.read(n)<<(64-n)) >> (64 - n) }

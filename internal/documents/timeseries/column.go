@@ -15,7 +15,15 @@ type Column struct {
 func (c Column) Average() float64 { return c.Sum / float64(c.Count) }
 
 // add adds a value that follows the previous ones.
-func (c *Column) add(v float64) { c.merge(Column{First: v, Last: v, Min: v, Max: v, Sum: v, Count: 1}) }
+func (c *Column) add(v float64) {
+	if c.Count > 0 && v > c.Min && v < c.Max { // Most values are no extremes.
+		c.Last = v
+		c.Sum += v
+		c.Count++
+		return
+	}
+	c.merge(Column{First: v, Last: v, Min: v, Max: v, Sum: v, Count: 1})
+}
 
 // merge adds the values of next, which follow the values of c.
 func (c *Column) merge(next Column) {

@@ -69,7 +69,7 @@ func (c *Cursor) Next() bool {
 	if c.bits.overrun {
 		c.fail("the stream ends within an entry")
 	}
-	if c.entriesRead > 0 && prevKey.Compare(c.key()) >= 0 {
+	if c.entriesRead > 0 && c.entry.At <= prevKey.At && prevKey.Compare(c.key()) >= 0 {
 		c.fail("entries out of order")
 	}
 	c.entriesRead++

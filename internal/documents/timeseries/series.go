@@ -224,7 +224,7 @@ func (s *Series) sortBatch(batch []Entry, combine combineFunc) []Entry {
 // countForSegment returns how many entries of batch, at least one, precede the segment after
 // target.
 func (s *Series) countForSegment(target foundSegment, batch []Entry) (int, error) {
-	if !target.ok {
+	if !target.ok || len(batch) == 1 {
 		return len(batch), nil
 	}
 	next, _, err := keyOrNil(s.store.After(target.key))

@@ -42,6 +42,7 @@ type batch struct {
 	documentID   string      // of the item that was mapped last
 	loaded       []reference // what its maps have loaded
 	linkBytes    int         // the memory of references
+	body         docstore.BodyBuffer
 	entries      []entry.Entry
 	failures     []Failure
 	references   []itemReferences // references of the mapped items, if maps load other documents
@@ -237,7 +238,7 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 				err = b.mapDocument(ctx, &d)
 			}
 			if err == nil {
-				err = b.flushChunkIfFull()
+				err = b.flushChunkIfFull(ctx)
 			}
 			if err != nil {
 				return err
@@ -313,7 +314,7 @@ func (b *batch) mapDocument(ctx context.Context, d *docstore.StoredDocument) err
 	if err := b.x.meter.Cover(pacing.Item, int64(d.ReadBytes())); err != nil {
 		return err
 	}
-	if err := b.x.set.store.ReadBody(b.x.mapCtx.tx, d); err != nil {
+	if err := b.x.set.store.ReadBodyInto(&b.body, b.x.mapCtx.tx, d); err != nil {
 		return err
 	}
 	b.x.notifyWatches(d.Data.Root())
@@ -478,6 +479,7 @@ func (b *batch) commit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	b.addReducedChunks()
 	if b.changed || b.stats.Bytes > 0 {
 		// Index.etag derives from this, so it must be set before any reader can see the commit.
 		x.lastChange.Store(uint64(tx.SnapshotNo()))

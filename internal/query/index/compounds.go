@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -29,6 +30,39 @@ func (c *CompoundFields) UnmarshalJSON(text []byte) error {
 		*c = CompoundFields{flat}
 	}
 	return nil
+}
+
+// CompoundWarnings describes the parts of d.CompoundFields that have no effect. written is the JSON that
+// they were parsed from, if any.
+func (s *Set) CompoundWarnings(d *Definition, written json.RawMessage) (warnings []string) {
+	warn := func(format string, args ...any) {
+		warnings = append(warnings, fmt.Sprintf("CompoundFields of index %q: ", d.Name)+fmt.Sprintf(format, args...))
+	}
+	if len(d.CompoundFields) == 0 {
+		if written != nil && json.Unmarshal(written, new([][]string)) != nil {
+			warn(`the value is ignored, because it is not a list such as [["Company", "OrderedAt"]]`)
+		}
+		return warnings
+	}
+	compoundsMax, fieldsMax := inverted.CompoundLimits()
+	if len(d.CompoundFields) > compoundsMax {
+		warn("only the first %d lists are used", compoundsMax)
+	}
+	p, err := s.compile(s.resolveSpec(d))
+	isUnusable := func(name string) bool {
+		o := p.options[name]
+		return !p.hasDynamicFields && !slices.Contains(p.fields, name) ||
+			o.Indexing == entry.Search || o.Indexing == entry.NotIndexed || o.Spatial != nil
+	}
+	for i := 0; i < min(len(d.CompoundFields), compoundsMax) && err == nil; i++ {
+		names := d.CompoundFields[i]
+		if k := slices.IndexFunc(names, isUnusable); k >= 0 {
+			warn("list %d is ignored, because the index has no sortable field %.100q", i+1, names[k])
+		} else if len(names) > fieldsMax {
+			warn("list %d uses only its first %d fields and the last one", i+1, fieldsMax-1)
+		}
+	}
+	return warnings
 }
 
 // tuneCompounds runs one step of building or dropping a compound, if the searches call for it (see

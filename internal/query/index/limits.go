@@ -15,6 +15,9 @@ const (
 	// is small, a chunk has only one document for every chunkBytesPerDocument bytes of that limit.
 	chunkDocuments        = 8192
 	chunkBytesPerDocument = 256
+	// Each chunk of a map-reduce index rewrites the groups that it touches, so they must have many rows.
+	reduceChunksPerBatch = 16
+	chunkRowsPerGroupMin = 64
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
 	// queries see no new entries.
 	batchTimeMax = time.Second

@@ -1,9 +1,11 @@
 package index
 
 import (
+	"context"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/index/pacing"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -17,7 +19,9 @@ type pipelinedWriter struct {
 	tx *storage.WriteTx // nil until the first write
 	// chunk holds the entries that the second goroutine is writing, or wrote last.
 	chunk *inverted.Writer
-	bytes int // total size of all chunks
+	// reduced receives the statistics and failures of the chunks of a map-reduce index. It may be nil.
+	reduced *batch
+	bytes   int // total size of all chunks
 
 	writing    sync.WaitGroup
 	err        error // error from writing a chunk; read it only after writing.Wait
@@ -25,13 +29,10 @@ type pipelinedWriter struct {
 }
 
 // flushChunkIfFull hands the buffered entries to the writing goroutine if there are enough of them
-// for a chunk. It does nothing for a map-reduce index, which reduces once per batch, or for a
-// low-priority index, which stays on one CPU.
-func (b *batch) flushChunkIfFull() (err error) {
+// for a chunk. It does nothing for a low-priority index, which stays on one CPU.
+func (b *batch) flushChunkIfFull(ctx context.Context) error {
 	x, w := b.x, &b.pipeline
-	sink, ok := x.sink.(mapSink)
-	if !ok || x.plan.isSplit || sink.writer.DocumentCount() <= min(chunkDocuments, x.set.opts.BatchBytesMax/chunkBytesPerDocument) ||
-		x.spec.Load().priority() == PriorityLow {
+	if !x.sink.hasChunk(x.set.opts.BatchBytesMax) || x.plan.isSplit || x.spec.Load().priority() == PriorityLow {
 		return nil
 	}
 	b.timer.lap(StepMap)
@@ -39,13 +40,63 @@ func (b *batch) flushChunkIfFull() (err error) {
 	if _, err := w.transaction(x.env); err != nil {
 		return err
 	}
-	w.bytes += sink.writer.Bytes()
-	w.chunk = sink.writer.Detach(w.chunk)
+	w.bytes += x.sink.bytes()
+	write, err := x.sink.detachChunk(ctx, b)
+	if err != nil {
+		return err
+	}
 	w.writing.Go(func() {
 		defer func() { w.panicValue = recover() }()
-		w.err = w.chunk.Flush(w.tx)
+		w.err = write(w.tx)
 	})
 	return nil
+}
+
+func (s mapSink) hasChunk(batchBytesMax int) bool {
+	return s.writer.DocumentCount() > min(chunkDocuments, batchBytesMax/chunkBytesPerDocument)
+}
+
+func (s mapSink) detachChunk(_ context.Context, b *batch) (func(*storage.WriteTx) error, error) {
+	b.pipeline.chunk = s.writer.Detach(b.pipeline.chunk)
+	return b.pipeline.chunk.Flush, nil
+}
+
+// hasChunk excludes the rows of a very large item, of which two must not be in memory together.
+func (s *reduceSink) hasChunk(batchBytesMax int) bool {
+	return s.bytes() >= batchBytesMax/reduceChunksPerBatch && s.bytes() <= batchBytesMax/2 &&
+		s.groups.Buffer().RowsPerGroup() >= chunkRowsPerGroupMin
+}
+
+func (s *reduceSink) detachChunk(ctx context.Context, b *batch) (func(*storage.WriteTx) error, error) {
+	x, w := b.x, &b.pipeline
+	if s.chunk == nil { // A compiled reduce belongs to one goroutine.
+		p, err := x.set.compile(x.builtSpec())
+		if err != nil {
+			return nil, err
+		}
+		s.chunk = p.newGroupWriter()
+		s.chunk.UseMeter(x.meter)
+	}
+	if w.reduced == nil {
+		w.reduced = x.newBatch()
+	}
+	if err := x.meter.Cover(pacing.Copies, int64(s.bytes())); err != nil {
+		return nil, err
+	}
+	s.groups.Buffer().MoveTo(s.chunk.Buffer())
+	return func(tx *storage.WriteTx) error { return s.flushGroups(ctx, tx, w.reduced, s.chunk) }, nil
+}
+
+// addReducedChunks adds the outcome of the chunks to b. None may be in progress.
+func (b *batch) addReducedChunks() {
+	if chunks := b.pipeline.reduced; chunks != nil {
+		b.stats.Groups += chunks.stats.Groups
+		b.stats.FailedGroups += chunks.stats.FailedGroups
+		b.nextProgress.groups.attempts += chunks.nextProgress.groups.attempts
+		b.nextProgress.groups.failures += chunks.nextProgress.groups.failures
+		b.failures = append(b.failures, chunks.failures...)
+		b.failures = b.failures[max(0, len(b.failures)-storedFailuresMax):]
+	}
 }
 
 // transaction waits until no chunk is being written and returns the batch's transaction, opening it

@@ -37,3 +37,28 @@ func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 		}
 	}
 }
+
+// A chunk has 16 KiB, or about 130 documents.
+func TestBatch_ReducesChunksWhileMapping(t *testing.T) {
+	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashTracking()), func(o *index.Options) { o.BatchBytesMax = 256 << 10 })
+	t.Cleanup(db.close)
+	put := func(n int) {
+		orders := map[string]string{}
+		for i := range 3000 {
+			orders[fmt.Sprintf("o/%04d", i)] = fmt.Sprintf(`{"K":%d,"N":%d}`, (i+n)%2, n)
+		}
+		db.put("Orders", orders)
+	}
+	put(1)
+	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.K, o.N }"],
+		"Reduce":"from r in results group r by r.K into g select new { K = g.Key, N = g.Sum(x => x.N) }"}`)
+	for n := 1; n <= 2; n++ {
+		put(n)
+		must(t, x.Wait(t.Context()))
+		sum, err := jsondoc.Parse(fmt.Append(nil, 1500*n))
+		must(t, err)
+		if got := db.countHits(x, inverted.Equal{Field: "N", Value: sum.Root()}); got != 2 {
+			t.Errorf("%d groups have the sum %d, want 2", got, 1500*n)
+		}
+	}
+}

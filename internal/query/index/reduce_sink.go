@@ -18,6 +18,7 @@ import (
 // results. Each is indexed under its reduce.GroupID, as a string, in place of a document ID.
 type reduceSink struct {
 	groups           groupWriter
+	chunk            groupWriter // flushes while groups is filled; nil until it is needed
 	results          *inverted.Writer
 	aliases          map[string][]string
 	outputCollection string // the output collection; see output.go
@@ -34,6 +35,7 @@ type groupWriter interface {
 	put(ctx context.Context, item entry.Item, entries []entry.Entry) (count int, err error)
 	Delete(id string)
 	Bytes() int
+	Buffer() *reduce.Writer
 	UseMeter(m *pacing.Meter)
 	Split() *reduce.Transition
 	BufferStep(t *reduce.Transition, rowsMax int)
@@ -72,9 +74,13 @@ func (t reduceTransition) write(ctx context.Context, tx *storage.WriteTx, b *bat
 // the index has an output collection, it also queues the output documents. A group that fails is
 // recorded as an indexing error and does not fail the batch.
 func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) error {
+	return s.flushGroups(ctx, tx, b, s.groups)
+}
+
+func (s *reduceSink) flushGroups(ctx context.Context, tx *storage.WriteTx, b *batch, groups groupWriter) error {
 	defer func() { s.pending = s.pending[:0] }()
 	fail := func(err error) { b.recordFailure("", actionReduce, err) }
-	err := s.groups.Flush(ctx, tx, func(c reduce.Change) error {
+	err := groups.Flush(ctx, tx, func(c reduce.Change) error {
 		b.stats.Groups++
 		b.nextProgress.groups.attempts++
 		if memory.IsBusy(c.Err) {

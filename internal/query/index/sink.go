@@ -20,6 +20,10 @@ type sink interface {
 	bytes() int
 	// flush writes and clears the buffered output. It reports failed groups and step timings to b.
 	flush(ctx context.Context, tx *storage.WriteTx, b *batch) error
+	// hasChunk reports whether the buffered output is worth writing while the batch continues.
+	hasChunk(batchBytesMax int) bool
+	// detachChunk moves that output to a function, which another goroutine may call; see pipeline.go.
+	detachChunk(ctx context.Context, b *batch) (write func(*storage.WriteTx) error, err error)
 	// split moves the buffered output to a transition. A flush must be committed before its steps.
 	split() transition
 }

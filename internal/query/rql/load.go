@@ -41,7 +41,13 @@ func (p *parser) joinItem(earlier []LoadItem) LoadItem {
 	}
 	switch {
 	case p.acceptWord("unnest"):
-		item.Kind, item.Path = Unnest, p.path()
+		item.Kind = Unnest
+		if p.isWord("timeseries") && p.peekIs(tokenOpenParen) {
+			defer p.setPlace(p.setPlace(inSimple))
+			item.Series = p.selectTimeSeries()
+		} else {
+			item.Path = p.path()
+		}
 		item.Alias = p.requiredAlias("unnest Lines as l")
 		return item
 	case p.acceptWord("left"):

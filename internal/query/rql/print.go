@@ -188,6 +188,10 @@ func (p *printer) load(items []LoadItem) {
 		switch {
 		case item.ID != nil:
 			p.value(item.ID)
+		case item.Series != nil:
+			p.text("timeseries(")
+			p.timeSeries(item.Series)
+			p.text(")")
 		case item.On != nil:
 			p.name(item.Collection)
 		default:

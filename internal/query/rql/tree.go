@@ -104,6 +104,8 @@ type LoadItem struct {
 	Alias string
 	Array bool
 
+	Series *TimeSeries // set instead of Path for unnest timeseries(…)
+
 	// These fields are set for a join, which has no Path.
 	Collection string
 	On         Condition

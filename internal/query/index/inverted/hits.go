@@ -25,7 +25,7 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 		batch.result, batch.start, batch.rows = r, start, batch.buf[:0]
 		defer batch.release()
 		position := -1
-		for row, err := range r.sortedRows {
+		for row, err := range r.rowsInOrder(start) {
 			if err != nil {
 				if batch.flush(yield) {
 					yield(Hit{}, err)

@@ -25,6 +25,8 @@ type preparedOrder struct {
 	scores   *scorer        // for ByScore
 	bounds   *termRange     // bounds of the field's values in the matches, if known; set only for the first Order
 	collator *text.Collator // nil unless the field has a collation
+
+	mergesMidnights bool // see date_order.go
 }
 
 func (s *searcher) newOrdering(orders []Order) (ordering, error) {
@@ -215,6 +217,9 @@ func randomSortKey(seed string, row uint32) uint64 {
 
 // appendTermKey appends the sort key for a term. ok is false if the term has none in this order.
 func (o *preparedOrder) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
+	if o.mergesMidnights {
+		term = midnightAsDate(term)
+	}
 	if o.sortsSpans() {
 		if n, ok := termTicks(term); ok {
 			term = appendTicksTerm(nil, n)

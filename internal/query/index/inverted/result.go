@@ -23,7 +23,8 @@ type Result struct {
 	scores       *scorer        // nil if all rows have the same score
 	distance     *preparedOrder // the first ByDistance order
 	sortedRows   iter.Seq2[uint32, error]
-	multiRow     rowSet // rows of documents with several rows; empty with KeepDuplicates
+	dateOrder    ordering // corrects sortedRows, unless it is nil; see date_order.go
+	multiRow     rowSet   // rows of documents with several rows; empty with KeepDuplicates
 	duplicates   int
 }
 
@@ -56,10 +57,16 @@ func (s *searcher) run(req *Request) (*Result, error) {
 	if len(order) > 0 && order[0].field != nil {
 		order[0].bounds = impliedBounds(req.Query, order[0].field)
 	}
+	var result *Result
 	if s.tuner == nil { // The index is small.
-		return s.searchAll(req, order)
+		result, err = s.searchAll(req, order)
+	} else {
+		result, err = s.searchPage(req, order)
 	}
-	return s.searchPage(req, order)
+	if err == nil {
+		result.dateOrder = s.withMergedMidnights(order)
+	}
+	return result, err
 }
 
 // searchAll builds the set of all matches. It supports every request.
@@ -140,7 +147,7 @@ func (r *Result) matchSet() (rowSet, error) {
 // DropOrder makes r yield its hits in the cheapest order, for a caller that takes all of them.
 func (r *Result) DropOrder() error {
 	matches, err := r.matchSet()
-	r.sortedRows, r.expectedHits = r.search.sortRows(matches, nil), 0
+	r.sortedRows, r.dateOrder, r.expectedHits = r.search.sortRows(matches, nil), nil, 0
 	return err
 }
 

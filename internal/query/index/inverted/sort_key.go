@@ -16,6 +16,11 @@ func NewSortKeyEncoder(o Order) *SortKeyEncoder {
 	return &SortKeyEncoder{order: preparedOrder{Order: o, field: &Field{hasSpans: true}}}
 }
 
+// MergeMidnights makes a date tie with its midnight, as it does in an Order that is not the last.
+func (e *SortKeyEncoder) MergeMidnights() {
+	e.order.mergesMidnights = e.order.By == ByText || e.order.By == ByValue
+}
+
 // Offer offers the next value of a row, which must not be an array. It reports whether the value has
 // a place in the order; later values of that row must then not be offered.
 func (e *SortKeyEncoder) Offer(v jsondoc.Value) (ok bool) {

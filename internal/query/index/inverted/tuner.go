@@ -118,6 +118,9 @@ func addDemand[ID comparable](t *Tuner, demands map[ID]*demand, id ID, cost, row
 	}
 }
 
+// CompoundLimits returns how many compounds Declare uses, and how many fields of each.
+func CompoundLimits() (compounds, fields int) { return compoundsMax, compoundFieldsMax }
+
 // Declare makes t keep a compound for each list of field names, whose last is the sort field. It does so once the
 // index is large enough, and has all of these fields.
 func (t *Tuner) Declare(compounds [][]string) { t.declared = compounds }

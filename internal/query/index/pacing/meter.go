@@ -20,7 +20,7 @@ const (
 	Groups             // the buffered input of a reduce
 	Links              // the references to loaded documents
 	Changes            // the differences between the stored rows and the buffered ones
-	Copies             // the rows of an inverted.Transition, as far as they exceed Entries
+	Copies             // the rows of an inverted.Transition, as far as they exceed Entries; a chunk of Groups
 	Pages              // the pages that the transaction changes
 	Output             // what a dry run or an index in memory retains
 	useCount

@@ -133,11 +133,12 @@ func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, e
 // splitPoint returns the number of items that go into the next node. If fill is set, the node is
 // filled up to nodeBytesMax; otherwise the items are spread evenly over as many nodes as they need.
 func splitPoint(items []item, fill bool) int {
-	total, capacity := itemsSize(items), nodeBytesMax
-	if total <= nodeBytesMax {
-		return len(items)
-	}
+	capacity := nodeBytesMax
 	if !fill {
+		total := itemsSize(items)
+		if total <= nodeBytesMax {
+			return len(items)
+		}
 		capacity = total / (total/nodeBytesMax + 1)
 	}
 	usedBytes := 0

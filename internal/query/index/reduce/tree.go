@@ -34,8 +34,7 @@ type treeAggregator struct {
 	general     GeneralFunction // function, if it has that type
 	isRoot      bool            // set while the result of a whole group is computed
 	function    Function
-	changes     []rowChange
-	sorted      bool
+	changes     [][]rowChange // by index in Writer.groups
 	parser      jsondoc.Parser
 	reduceInput []jsondoc.Value
 	state       []byte
@@ -51,10 +50,8 @@ type treeAggregator struct {
 	reduceErr   error // the first error from the reduce function
 }
 
-// rowChange replaces the row of one document in a group. group is an index in Writer.groups, and
-// document is the document number.
+// rowChange replaces the row of the document with a given number in a group.
 type rowChange struct {
-	group    int
 	document uint64
 	row      jsondoc.Doc // nil deletes the row
 }
@@ -62,28 +59,26 @@ type rowChange struct {
 func (*treeAggregator) needsOldData() bool { return false }
 
 func (t *treeAggregator) reset() {
-	t.changes, t.sorted, t.state, t.encodedNode = resetSlice(t.changes), false, resetSlice(t.state), resetSlice(t.encodedNode)
+	t.changes, t.state, t.encodedNode = resetSlice(t.changes), resetSlice(t.state), resetSlice(t.encodedNode)
 	t.groupsTree, t.counters, t.ctx, t.reduceErr = nil, nil, nil, nil
 	t.memory.reset()
 }
 
 func (t *treeAggregator) replace(group int, document uint64, _, data []byte) error {
-	t.changes = append(t.changes, rowChange{group: group, document: document, row: data})
+	for group >= len(t.changes) {
+		t.changes = append(t.changes, nil)
+	}
+	t.changes[group] = append(t.changes[group], rowChange{document: document, row: data})
 	return nil
 }
 
 // groupChanges returns the changes to a group, ordered by document number.
 func (t *treeAggregator) groupChanges(group int) []rowChange {
-	byGroup := func(c rowChange, group int) int { return cmp.Compare(c.group, group) }
-	if !t.sorted {
-		slices.SortFunc(t.changes, func(a, b rowChange) int {
-			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.document, b.document))
-		})
-		t.sorted = true
+	if group >= len(t.changes) {
+		return nil
 	}
-	from, _ := slices.BinarySearchFunc(t.changes, group, byGroup)
-	to, _ := slices.BinarySearchFunc(t.changes, group+1, byGroup)
-	return t.changes[from:to]
+	slices.SortFunc(t.changes[group], func(a, b rowChange) int { return cmp.Compare(a.document, b.document) })
+	return t.changes[group]
 }
 
 // finish applies a group's changes to its tree, and stores the new root and result in r. If the

@@ -76,6 +76,21 @@ func (w *Writer) Delete(id string) { w.addDocument(id, len(w.rows)) }
 // Bytes returns the approximate memory used by the current batch.
 func (w *Writer) Bytes() int { return w.batchBytes }
 
+// Buffer returns w itself, also for the writers that embed it.
+func (w *Writer) Buffer() *Writer { return w }
+
+// RowsPerGroup returns the average number of buffered rows in a group.
+func (w *Writer) RowsPerGroup() int { return len(w.rows) / max(1, len(w.groups.entries)) }
+
+// MoveTo moves the current batch to an empty writer for the same definition.
+func (w *Writer) MoveTo(other *Writer) {
+	other.documents, w.documents = w.documents, make([]document, 0, len(w.documents))
+	other.rows, w.rows = w.rows, make([]row, 0, len(w.rows))
+	other.data, w.data = w.data, other.data
+	other.groups, w.groups = w.groups, other.groups
+	other.batchBytes, w.batchBytes = w.batchBytes, 0
+}
+
 // UseMeter makes w reserve its memory from m, and fail if m refuses.
 func (w *Writer) UseMeter(m *pacing.Meter) { w.meter = m }
 

@@ -1,6 +1,7 @@
 package queryapi
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,7 +16,11 @@ import (
 // definition changes nothing. A changed index is built side by side with the old index, which
 // serves queries until it is replaced.
 func (h *handler) putIndexes(r *web.Request) error {
-	list, err := readDefinitions(r)
+	text, err := r.ReadBody()
+	if err != nil {
+		return err
+	}
+	list, err := dbdef.ParseIndexes(text)
 	if err != nil {
 		return err
 	}
@@ -35,8 +40,13 @@ func (h *handler) putIndexes(r *web.Request) error {
 		r.Str(`}`)
 	}
 	r.Str(`]`)
+	var written struct {
+		Indexes []struct{ CompoundFields json.RawMessage }
+	}
+	_ = json.Unmarshal(text, &written) // ParseIndexes has accepted it.
 	var warnings []string
-	for _, d := range list {
+	for i, d := range list {
+		warnings = append(warnings, r.DB.Indexes().CompoundWarnings(d, written.Indexes[i].CompoundFields)...)
 		if warning := r.DB.Indexes().DivisionWarning(d); warning != "" {
 			warnings = append(warnings, warning)
 			// The official clients do not show the warnings of a response.
@@ -51,15 +61,6 @@ func (h *handler) putIndexes(r *web.Request) error {
 	r.Warnings(warnings)
 	r.Str(`}`)
 	return nil
-}
-
-// readDefinitions reads the index definitions in the request body.
-func readDefinitions(r *web.Request) ([]*index.Definition, error) {
-	text, err := r.ReadBody()
-	if err != nil {
-		return nil, err
-	}
-	return dbdef.ParseIndexes(text)
 }
 
 // getIndexes returns one index definition, or a page of all definitions or of their names.
