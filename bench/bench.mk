@@ -67,6 +67,14 @@ bench-pages: build peers ## compare 200 generated pages and a CSV export with Po
 bench-transactions: build peers ## compare contended transactions with PostgreSQL in PEERS; two minutes
 	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers rates -dir bin -only transactions -subjects rookery,postgres -rounds $(ROUNDS) $(BENCHFLAGS)
 
+.PHONY: bench-storage
+bench-storage: build peers ## compare size on disk, delete by query and time series with PostgreSQL and MongoDB in PEERS; five minutes
+	$(if $(PEERS),PATH='$(abspath $(PEERS))/bin':"$$PATH") bin/peers rates -dir bin -only storage,series -rounds $(ROUNDS) $(BENCHFLAGS)
+
+.PHONY: bench-node-client
+bench-node-client: build $(NODE_CLIENTS) ## measure loads and saves with the official Node.js clients; one minute
+	cd test/e2e && node --test --test-reporter=spec --test-force-exit client_bench.mjs
+
 .PHONY: bench-scripts
 bench-scripts: ## compare a JavaScript filter and map-reduce builds with PostgreSQL and MongoDB in PEERS; two minutes
 	$(MAKE) bench-first-answers BENCHFLAGS='-orders 300000 -subjects rookery,postgres,mongodb -only script-filter,script-build,csharp-build'

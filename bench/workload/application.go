@@ -117,6 +117,13 @@ func scenarios() []scenario {
 		{workloads: []string{MixA, MixF}, run: (*applicationRound).measureMixes, orders: 200_000},
 		{workloads: []string{LargePut, LargeGet, LargePatch}, run: (*applicationRound).measureLargeDocuments},
 		{workloads: []string{Pages, ExportCSV}, run: (*applicationRound).measurePages, orders: 500_000, optional: true},
+		{
+			workloads: []string{StorageLoad, StorageSize, StorageDelete},
+			run:       (*applicationRound).measureStorage,
+			orders:    300_000,
+			optional:  true,
+		},
+		{workloads: []string{SeriesSums, SeriesLast, SeriesAppend}, run: (*applicationRound).measureSeries, optional: true},
 		{workloads: transactionWorkloads(), run: (*applicationRound).measureTransactions, optional: true},
 		{
 			workloads: []string{DatabasesCPU, DatabasesMemory, DatabasesFiles, DatabasesStart},

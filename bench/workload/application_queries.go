@@ -32,7 +32,7 @@ const (
 )
 
 func queryWorkloads() []string {
-	names := []string{QueryBuild, PutThenQuery}
+	names := []string{QueryBuild, PutThenQuery, BusyPrefix + PutThenQuery}
 	for _, shape := range dataset.Shapes() {
 		names = append(names, IdlePrefix+shape.Name, BusyPrefix+shape.Name)
 	}
@@ -69,14 +69,17 @@ func (r *applicationRound) measureQueries() error {
 			}
 		}
 	}
-	return r.measurePutThenQuery()
+	if err := r.measurePutThenQuery(PutThenQuery); err != nil {
+		return err
+	}
+	return r.measurePutThenQuery(BusyPrefix + PutThenQuery)
 }
 
 // selectedShapes returns the shapes that the selected workloads need.
 func (r *applicationRound) selectedShapes() []dataset.Shape {
 	var shapes []dataset.Shape
 	for _, shape := range dataset.Shapes() {
-		followsPut := shape.Name == dataset.NewestOfCompany().Name && r.wants(PutThenQuery)
+		followsPut := shape.Name == dataset.NewestOfCompany().Name && r.wants(PutThenQuery, BusyPrefix+PutThenQuery)
 		if followsPut || r.wants(QueryBuild, IdlePrefix+shape.Name, BusyPrefix+shape.Name) {
 			shape.Skip = min(shape.Skip, r.orders/10) // a small database must still fill the page
 			shapes = append(shapes, shape)
@@ -157,9 +160,13 @@ func (r *applicationRound) measureStream(name string, shape *dataset.Shape) erro
 	return err
 }
 
-// measureShapeBesideWrites calls measureShape while other clients write. As in runOpenLoop, each
-// write is due at a fixed time, but the writes end with the queries even if some are overdue.
 func (r *applicationRound) measureShapeBesideWrites(name string, shape *dataset.Shape) error {
+	return r.measureBesideWrites(name, func() error { return r.measureShape(name, shape) })
+}
+
+// measureBesideWrites calls measure while other clients write. As in runOpenLoop, each write is due
+// at a fixed time, but the writes end with the queries even if some are overdue.
+func (r *applicationRound) measureBesideWrites(name string, measure func() error) error {
 	writers, err := r.connect(name+"/writes", backgroundWriters)
 	if err != nil {
 		return err
@@ -190,7 +197,7 @@ func (r *applicationRound) measureShapeBesideWrites(name string, shape *dataset.
 			}
 		})
 	}
-	err = r.measureShape(name, shape)
+	err = measure()
 	rate := float64(completed.Load()) / time.Since(began).Seconds()
 	close(stop)
 	wg.Wait()
@@ -201,20 +208,25 @@ func (r *applicationRound) measureShapeBesideWrites(name string, shape *dataset.
 	return nil
 }
 
-func (r *applicationRound) measurePutThenQuery() error {
-	if !r.wants(PutThenQuery) {
+func (r *applicationRound) measurePutThenQuery(name string) (err error) {
+	if !r.wants(name) {
 		return nil
 	}
 	shape := dataset.NewestOfCompany()
-	err := r.measureRate(PutThenQuery, queryClients, func(c applicationClient) error {
+	step := func(c applicationClient) error {
 		order := r.model.Insert()
 		if err := c.putOrder(order); err != nil {
 			return err
 		}
 		return c.Query(dataset.Query{Shape: &shape, Args: [][]int{{order.Values[dataset.Company]}}, NonStale: true})
-	})
+	}
+	if name == PutThenQuery {
+		err = r.measureRate(name, queryClients, step)
+	} else {
+		err = r.measureBesideWrites(name, func() error { return r.measureRate(name, queryClients, step) })
+	}
 	if err != nil {
 		return err
 	}
-	return r.checkAnswers(PutThenQuery, &shape)
+	return r.checkAnswers(name, &shape)
 }

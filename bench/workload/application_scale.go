@@ -163,6 +163,7 @@ func (r *applicationRound) measureIndexedPuts(name string, clients int) error {
 		return err
 	}
 	r.results.add(name, "1/s", float64(puts.Load())/time.Since(stats.began).Seconds())
+	r.results.add(name+"/p99", "ms", milliseconds(stats.latencies.percentile(99)))
 	return nil
 }
 
