@@ -112,11 +112,7 @@ func runCompaction(
 // copyAndConvert fills the target of c. It gives the documents the compact format if that is allowed.
 func copyAndConvert(ctx context.Context, o *Options, c *storage.Compaction, report func(storage.CopyProgress)) error {
 	parts := bundle.CopyParts()
-	var isCompact bool
-	err := c.Source().View(func(tx *storage.ReadTx) (err error) {
-		isCompact, err = compression.HasCompactDictionary(tx)
-		return err
-	})
+	isCompact, err := hasCompactBodies(c.Source())
 	if err != nil {
 		return err
 	}
@@ -127,7 +123,7 @@ func copyAndConvert(ctx context.Context, o *Options, c *storage.Compaction, repo
 	if err != nil {
 		return err
 	}
-	defer compressor.Close()
+	defer func() { _ = compressor.Close() }() // The source is about to be replaced.
 	conversion, err := docstore.BeginConversion(c.Source(), compressor, ctx.Err)
 	if err != nil {
 		return err
@@ -147,4 +143,22 @@ func copyParts(ctx context.Context, c *storage.Compaction, parts []storage.Part,
 		report(progress)
 	}
 	return nil
+}
+
+// CheckFormatAllowed returns the error of o.AllowCompactBodies if db already has such bodies, as a restored
+// snapshot may.
+func (db *DB) CheckFormatAllowed(o Options) error {
+	isCompact, err := hasCompactBodies(db.Env())
+	if err != nil || !isCompact || o.AllowCompactBodies == nil {
+		return err
+	}
+	return o.AllowCompactBodies()
+}
+
+func hasCompactBodies(env *storage.Env) (isCompact bool, err error) {
+	err = env.View(func(tx *storage.ReadTx) (err error) {
+		isCompact, err = compression.HasCompactDictionary(tx)
+		return err
+	})
+	return isCompact, err
 }

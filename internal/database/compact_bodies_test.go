@@ -2,6 +2,7 @@ package database_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"testing"
 
@@ -63,6 +64,10 @@ func TestCompact_ConvertsBodiesOnlyIfAllowed(t *testing.T) {
 			wantTexts(t, fmt.Sprint("round ", round), d.DB, texts)
 			if got, want := d.isCompact(t), round > 0; got != want {
 				t.Errorf("round %d: isCompact = %t, want %t", round, got, want)
+			}
+			err = d.CheckFormatAllowed(database.Options{AllowCompactBodies: func() error { return errors.ErrUnsupported }})
+			if (err != nil) != (round > 0) {
+				t.Errorf("round %d: CheckFormatAllowed = %v, want an error only for compact bodies", round, err)
 			}
 			if round > 0 { // These revisions keep their dictionary through the next compaction.
 				d.Store().Configure(func(cfg *docpolicy.Config) {

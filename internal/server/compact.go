@@ -43,5 +43,5 @@ func (s *Server) allowCompactBodies() error {
 	const timeout = 10 * time.Second // Closing a database waits for this.
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	return s.cluster.RequireVersion(ctx, "compact documents", state.WritePathVersion)
+	return s.cluster.RequireVersion(ctx, "the compact format of documents", state.WritePathVersion)
 }

@@ -64,7 +64,9 @@ func (r *restoration) writeDatabase(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	if r.isSnapshot() {
-		err = r.adoptSnapshot(ctx, db)
+		if err = db.CheckFormatAllowed(opts); err == nil {
+			err = r.adoptSnapshot(ctx, db)
+		}
 	} else {
 		err = r.importFiles(ctx, db, data)
 	}
