@@ -71,6 +71,7 @@ func TestRun_PatchesDocument(t *testing.T) {
 	// copied and moved, and lose digits only in arithmetic.
 	wantPatched(`{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000}`, ``, `this.z = 1`, `{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000,"z":1}`)
 	wantPatched(`{"a":1.0,"b":9007199254740993}`, ``, `this.a = 1; this.b = this.b`, `{"a":1.0,"b":9007199254740993}`)
+	wantPatched(`{"v":[1,2]}`, ``, `this.v[3] = 4; delete this.v[0]; this.w = new Array(1)`, `{"v":[null,2,null,4],"w":[null]}`)
 	wantPatched(`{"a":{"b":9007199254740993},"l":[9007199254740993,1.0]}`, ``, `this.c = this.a; delete this.a; this.l.reverse(); this.s = this.l[1]`,
 		`{"l":[1.0,9007199254740993],"c":{"b":9007199254740993},"s":9007199254740993}`)
 	wantPatched(`{"a":9007199254740992,"b":9007199254740993}`, ``, `this.c = this.a; this.b`, `{"a":9007199254740992,"b":9007199254740993,"c":9007199254740992}`)

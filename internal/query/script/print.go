@@ -389,7 +389,7 @@ func (p *printer) array(v lib.TJSValue) error {
 		}
 		ok, err := p.value(item, original, hasOrigin)
 		r.free(item)
-		if err == nil && !ok && p.strict {
+		if err == nil && !ok && p.strict && !p.rn.isHole(v, i) {
 			err = &valueError{value: "undefined", cure: "give a default with ??, or remove the item with splice or filter"}
 		}
 		if err != nil {

@@ -106,7 +106,8 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	}
 	if kind == Expression || kind == Function {
 		prog.native = native.CompileBody(source)
-	} else if kind == PatchBody {
+	}
+	if kind == PatchBody {
 		prog.native = native.CompilePatch(source, findParams(source))
 	}
 	return prog, nil

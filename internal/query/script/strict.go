@@ -169,3 +169,12 @@ func (rn *run) replacesItems(array lib.TJSValue, n uint32, stored jsondoc.Value)
 	}
 	return true, nil
 }
+
+// isHole reports whether array lacks the item i, as after an assignment beyond its end. That is no mistaken
+// value, so it is stored as null.
+func (rn *run) isHole(array lib.TJSValue, i uint32) bool {
+	r := rn.runtime
+	index := lib.XJS_NewAtomUInt32(r.tls, r.ctx, i)
+	defer lib.XJS_FreeAtom(r.tls, r.ctx, index)
+	return lib.XJS_GetOwnProperty(r.tls, r.ctx, 0, array, index) == 0
+}

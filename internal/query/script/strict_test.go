@@ -34,7 +34,7 @@ func TestRun_StrictRejectsValuesWithoutJSONForm(t *testing.T) {
 	f(`this.Address = {...this.Address, City: args.ctiy}`, `delete this.Address.City`)
 	f(`this.Lines = this.Lines.map(l => ({Total: l.Totl}))`, `Lines[0].Total is undefined`)
 	f(`this.Lines.push(args.line)`, `Lines[2] is undefined`)
-	f(`delete this.Lines[0]`, `splice`)
+	f(`this.Lines[0] = undefined`, `splice`)
 	f(`this.At = new Date(args.at)`, `At is an Invalid Date`)
 	f(`this.Name = this.Name.trim`, `Name is a function`)
 	f(`this.X = Symbol()`, `X is a symbol`)
