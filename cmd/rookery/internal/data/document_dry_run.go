@@ -27,6 +27,14 @@ func (p *byQueryPreview) refusal() string {
 	return "the setting Query.FailOnHints refuses a query with the hint " + strings.Join(p.RefusedKinds, " or ")
 }
 
+// confirm asks the user to confirm the operation, whose verb is such as "patch".
+func (p *byQueryPreview) confirm(cmd *cobra.Command, verb string) error {
+	if len(p.RefusedKinds) > 0 {
+		return cli.Usagef("nothing was changed: %s", p.refusal())
+	}
+	return cli.Confirm(cmd, "%s the documents that match the query (now %d)", verb, p.TotalResults)
+}
+
 func (p *byQueryPreview) warnIfRefused(cmd *cobra.Command) {
 	if len(p.RefusedKinds) > 0 {
 		cli.Notef(cmd, "warning: %s", p.refusal())

@@ -37,6 +37,7 @@ func parseParamFlag(cmd *cobra.Command) (map[string]json.RawMessage, error) {
 type patchResult struct {
 	Status           string
 	ModifiedDocument json.RawMessage
+	OriginalDocument json.RawMessage // only in a dry run
 	Debug            struct{ Info []string }
 }
 
@@ -130,15 +131,16 @@ func (flags *byQueryFlags) confirmAndRun(cmd *cobra.Command, o cli.Operation, tr
 		if err != nil {
 			return err
 		}
-		if len(preview.RefusedKinds) > 0 {
-			return cli.Usagef("nothing was changed: %s", preview.refusal())
-		}
-		err = cli.Confirm(cmd, "%s the documents that match the query (now %d)", o.Name, preview.TotalResults)
-		if err != nil {
+		if err := preview.confirm(cmd, o.Name); err != nil {
 			return err
 		}
 		shown = preview.Hints
 	}
+	return flags.run(cmd, o, shown, pastVerb)
+}
+
+// run is the part of confirmAndRun after the confirmation. It does not repeat the hints in shown.
+func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, shown []queryHint, pastVerb string) error {
 	o.Path, o.Params = "/queries", url.Values{"allowStale": {strconv.FormatBool(flags.allowStale)}}
 	if flags.rate > 0 {
 		o.Params.Set("maxOpsPerSec", fmt.Sprint(flags.rate))

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/server/security/access"
 )
@@ -25,6 +26,8 @@ func newShellCommand() *cobra.Command {
 		Short: "Open an interactive query shell",
 		Long: `Run queries interactively. Press Enter to run a query. It continues on the next line while a bracket or quote is open, or if
 the line ends with "\". Press Tab to complete keywords, collections, indexes and fields. Type .help for all commands.
+
+A query with "update", and the commands .put and .delete, show what will change, and then ask. They need write access.
 
 If standard input is not a terminal, end each query with ";" at the end of a line. The first error stops the run.`,
 		Example: "  rookery shell http://127.0.0.1:8080/Northwind",
@@ -38,7 +41,7 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 			if err != nil {
 				return err
 			}
-			s := &shell{queryRunner: qr}
+			s := &shell{queryRunner: qr, cmd: cmd}
 			if in, ok := cmd.InOrStdin().(*os.File); ok && cli.IsTerminal(in) {
 				return s.runInteractive(cmd.Context())
 			}
@@ -46,13 +49,14 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 		},
 	}
 	flags.register(cmd)
-	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cmd)
+	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cli.WithConfirmation(cmd))
 }
 
 // shell is the query shell. It reads standard input, and runs queries and dot commands: the shell's
 // own commands, such as .help.
 type shell struct {
 	*queryRunner
+	cmd       *cobra.Command
 	completer completer
 }
 
@@ -135,7 +139,7 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 		text.WriteString(line)
 		text.WriteByte('\n')
 		isDotCommand := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
-		if !isDotCommand && !strings.HasSuffix(line, ";") {
+		if !isDotCommand && (!strings.HasSuffix(line, ";") || endsInScript(text.String())) {
 			continue
 		}
 		if err := s.run(ctx, text.String()); err != nil {
@@ -152,6 +156,15 @@ func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	return s.run(ctx, text.String())
 }
 
+// endsInScript reports whether the ";" at the end of text belongs to an unfinished script.
+func endsInScript(text string) bool {
+	if isReadyToRun(text) {
+		return false
+	}
+	_, err := rql.Parse(text)
+	return err != nil
+}
+
 // run runs one input, which is a query or a dot command.
 func (s *shell) run(ctx context.Context, text string) error {
 	text = strings.TrimSpace(strings.ReplaceAll(text, "\\\n", "\n"))
@@ -161,6 +174,9 @@ func (s *shell) run(ctx context.Context, text string) error {
 	if command, ok := strings.CutPrefix(text, "."); ok {
 		name, rest, _ := strings.Cut(command, " ")
 		return s.runDotCommand(ctx, strings.ToLower(name), strings.TrimSpace(rest))
+	}
+	if q, err := rql.Parse(text); err == nil && q.Update != nil && !s.flags.explain {
+		return s.patchByQuery(text)
 	}
 	return s.runQuery(ctx, text)
 }
@@ -174,7 +190,11 @@ const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, c
 .collections    list collections
 .schema [NAME]  show the fields of a collection, or of all
 .indexes        list indexes
+.put ID JSON    create or replace a document
+.delete ID      delete a document, or with a query in place of ID, all its matches
 .quit           exit (or press Ctrl-D)
+
+To change documents, use a query such as: from Orders where Freight < 1 update { this.Freight = 1 }
 `
 
 func (s *shell) runDotCommand(ctx context.Context, name, argument string) error {
@@ -210,6 +230,10 @@ func (s *shell) runDotCommand(ctx context.Context, name, argument string) error 
 		}
 	case "schema":
 		return showSchemas(ctx, s.out, s.stderr, s.db, strings.Trim(argument, `'";`), schemaFlags{sample: schema.SampleDefault})
+	case "put":
+		return s.putDocument(argument)
+	case "delete":
+		return s.deleteDocuments(argument)
 	case "quit", "exit":
 		return errQuit
 	default:

@@ -1,0 +1,185 @@
+package data
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+// previewIDsMax is the number of IDs that the shell lists before a delete by query.
+const previewIDsMax = 5
+
+func (s *shell) patchByQuery(text string) error {
+	query := cli.Object{"Query": text, "QueryParameters": s.params}
+	preview, err := byQueryTrial{db: s.db, query: query, send: sendPatchTrial}.show(s.cmd)
+	if err != nil {
+		return err
+	}
+	if first := preview.Patched; first != nil {
+		first.printScriptOutput(s.cmd)
+		cli.Notef(s.cmd, "Changes to the first match:")
+		s.showChanges(first.OriginalDocument, first.ModifiedDocument)
+	}
+	o := cli.Operation{Name: "patch", Remote: s.db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}
+	return s.confirmOperation(o, preview, "patched")
+}
+
+func (s *shell) deleteByQuery(text string) error {
+	query := cli.Object{"Query": text, "QueryParameters": s.params}
+	preview, err := byQueryTrial{db: s.db, query: query, send: sendDeleteTrial}.show(s.cmd)
+	if err != nil {
+		return err
+	}
+	var page struct{ Results []documentVersion }
+	firstPage := cli.Object{"Query": text, "QueryParameters": s.params, "PageSize": previewIDsMax}
+	params := cli.Params("metadataOnly", "true", "allowHints", "true")
+	if err := s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/queries", params, firstPage, &page); err != nil {
+		return err
+	}
+	page.Results = page.Results[:min(len(page.Results), previewIDsMax)]
+	for _, doc := range page.Results {
+		cli.Notef(s.cmd, "- %s", cli.OneLine(doc.Metadata.ID))
+	}
+	if rest := preview.TotalResults - int64(len(page.Results)); rest > 0 {
+		cli.Notef(s.cmd, "and %d more", rest)
+	}
+	return s.confirmOperation(cli.Operation{Name: "delete", Remote: s.db, Method: http.MethodDelete, Body: query}, preview, "deleted")
+}
+
+func (s *shell) confirmOperation(o cli.Operation, preview byQueryPreview, pastVerb string) error {
+	if preview.TotalResults == 0 && !preview.IsStale && len(preview.RefusedKinds) == 0 {
+		return cli.PrintIfOK(s.cmd, nil, "No documents match.")
+	}
+	if err := preview.confirm(s.cmd, o.Name); err != nil {
+		return err
+	}
+	return new(byQueryFlags).run(s.cmd, o, preview.Hints, pastVerb)
+}
+
+// documentVersion identifies a version of a document. It is zero for a missing document.
+type documentVersion struct {
+	Metadata struct {
+		ID           string `json:"@id"`
+		Collection   string `json:"@collection"`
+		ChangeVector string `json:"@change-vector"`
+	} `json:"@metadata"`
+}
+
+// loadDocument returns nil if the document does not exist.
+func (s *shell) loadDocument(id string) (doc json.RawMessage, version documentVersion, err error) {
+	var loaded struct{ Results [1]json.RawMessage }
+	err = s.db.Get(s.cmd.Context(), "/docs", cli.Params("id", id), &loaded)
+	if remoteErr, ok := errors.AsType[*cli.RemoteError](err); ok && remoteErr.StatusCode == http.StatusNotFound {
+		return nil, version, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(loaded.Results[0], &version)
+	}
+	return loaded.Results[0], version, err
+}
+
+// putDocument runs .put. The write fails if the document changes after the preview.
+func (s *shell) putDocument(argument string) error {
+	id, text := cutID(argument)
+	doc := json.RawMessage(text)
+	var given documentVersion
+	if id == "" || !strings.HasPrefix(text, "{") || json.Unmarshal(doc, &given) != nil {
+		return cli.Usagef(`.put needs an ID and a JSON object: .put users/1 {"Name": "Ada", "@metadata": {"@collection": "Users"}}`)
+	}
+	old, version, err := s.loadDocument(id)
+	if err == nil && given.Metadata.Collection == "" {
+		doc, err = setCollection(doc, version.Metadata.Collection)
+	}
+	if err != nil {
+		return err
+	}
+	s.showChanges(old, doc)
+	if old == nil && given.Metadata.Collection == "" {
+		cli.Notef(s.cmd, `warning: without "@metadata": {"@collection": …}, the document is in no collection`)
+	}
+	if err := cli.Confirm(s.cmd, "save the document %q", id); err != nil {
+		return err
+	}
+	id, err = storeDocument(s.cmd, s.db, id, doc, &version.Metadata.ChangeVector)
+	return cli.PrintIfOK(s.cmd, err, "Document %q saved.", id)
+}
+
+// deleteDocuments runs .delete, whose argument is one ID or a query.
+func (s *shell) deleteDocuments(argument string) error {
+	id, rest := cutID(argument)
+	switch {
+	case id == "":
+		return cli.Usagef(".delete needs an ID or a query: .delete from Orders where Freight = 0")
+	case rest != "":
+		return s.deleteByQuery(argument)
+	}
+	old, version, err := s.loadDocument(id)
+	if err != nil || old == nil {
+		return cmp.Or(err, fmt.Errorf("document %q does not exist", id))
+	}
+	s.showChanges(old, nil)
+	if err := cli.Confirm(s.cmd, "delete the document %q", id); err != nil {
+		return err
+	}
+	batch := cli.Object{"Commands": []cli.Object{{"Type": "DELETE", "Id": id, "ChangeVector": version.Metadata.ChangeVector}}}
+	err = s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/bulk_docs", nil, batch, nil)
+	return cli.PrintIfOK(s.cmd, err, "Document %q deleted.", id)
+}
+
+// cutID splits the argument of a dot command after its first word, which may be in quotes.
+func cutID(argument string) (id, rest string) {
+	argument = strings.TrimSuffix(argument, ";")
+	end := " "
+	if strings.IndexAny(argument, `'"`) == 0 {
+		end, argument = argument[:1], argument[1:]
+	}
+	id, rest, _ = strings.Cut(argument, end)
+	return id, strings.TrimSpace(rest)
+}
+
+// showChanges prints the fields that differ between two documents, either of which may be nil.
+func (s *shell) showChanges(before, after json.RawMessage) {
+	removed, added := writableFields(before), writableFields(after)
+	if maps.Equal(removed, added) {
+		cli.Notef(s.cmd, "(no field changes)")
+	}
+	all := maps.Clone(removed)
+	maps.Copy(all, added)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if value, ok := removed[name]; ok && value != added[name] {
+			cli.Notef(s.cmd, "- %s: %s", cli.OneLine(name), value)
+		}
+		if value, ok := added[name]; ok && value != removed[name] {
+			cli.Notef(s.cmd, "+ %s: %s", cli.OneLine(name), value)
+		}
+	}
+}
+
+// writableFields returns the compact JSON of each field, without the metadata that the server maintains.
+func writableFields(doc json.RawMessage) map[string]string {
+	var fields, meta map[string]json.RawMessage
+	_ = json.Unmarshal(doc, &fields) // A missing document has no fields.
+	_ = json.Unmarshal(fields["@metadata"], &meta)
+	delete(fields, "@metadata")
+	maintained := strings.Fields("@id @change-vector @last-modified @flags @attachments @counters @timeseries")
+	for name, value := range meta {
+		if !slices.Contains(maintained, name) {
+			fields["@metadata."+name] = value
+		}
+	}
+	texts := map[string]string{}
+	for name, value := range fields {
+		var text bytes.Buffer
+		_ = json.Compact(&text, value) // It was decoded from JSON.
+		texts[name] = string(cli.UnescapeHTML(text.Bytes()))
+	}
+	return texts
+}

@@ -1,0 +1,42 @@
+package data
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+)
+
+func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
+	t.Parallel()
+	url := clitest.StartSample(t)
+	read := func() string {
+		t.Helper()
+		out, _, err := program.Run(t, ".output csv\nfrom Wrens select N;", "shell", url)
+		clitest.Must(t, err)
+		return strings.TrimSpace(strings.TrimPrefix(out, "id(),N"))
+	}
+	for _, step := range []struct{ input, preview, want string }{
+		{`.put "a b" {"N": 1, "@metadata": {"@collection": "Wrens"}}`, "+ N: 1\n", "a b,1"},
+		{`.put 'a b' {"N": 2};`, "- N: 1\n+ N: 2\n", "a b,2"},
+		{".param n=3\nfrom Wrens update {\nthis.N += $n;\nthis.N++;\n};", "match:\n- N: 2\n+ N: 6\n", "a b,6"},
+		{`.put wrens| {"N": 7, "@metadata": {"@collection": "Wrens"}}`, "+ N: 7\n", "a b,6\nwrens/1,7"},
+		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,7"},
+		{".delete wrens/1", "- N: 7\n", ""},
+	} {
+		before := read()
+		_, shown, err := program.Run(t, step.input, "shell", url)
+		if err == nil || !strings.Contains(shown, step.preview) || read() != before {
+			t.Fatalf("%s without --yes = %q, %v, want the preview %q and no change", step.input, shown, err, step.preview)
+		}
+		_, _, err = program.Run(t, step.input, "shell", url, "--yes")
+		if got := read(); err != nil || got != step.want {
+			t.Fatalf("%s leaves %q, %v, want %q", step.input, got, err, step.want)
+		}
+	}
+	for _, input := range []string{".put", ".put a", ".put a [1]", ".put a {", ".delete", ".delete missing", ".delete a b"} {
+		if _, _, err := program.Run(t, input, "shell", url, "--yes"); err == nil {
+			t.Errorf("%s succeeded", input)
+		}
+	}
+}
