@@ -2,6 +2,7 @@ package main
 
 import (
 	"archive/tar"
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"fmt"
@@ -56,6 +57,19 @@ func buildTar(files []file, modTime time.Time, owners map[string]int) []byte {
 			Gid: owners[f.name], Format: tar.FormatGNU,
 		}))
 		_, err := w.Write(f.data)
+		must(err)
+	}
+	must(w.Close())
+	return out.Bytes()
+}
+
+func buildZip(files []file, modTime time.Time) []byte {
+	var out bytes.Buffer
+	w := zip.NewWriter(&out)
+	for _, f := range files {
+		entry, err := w.CreateHeader(&zip.FileHeader{Name: f.name, Method: zip.Deflate, Modified: modTime})
+		must(err)
+		_, err = entry.Write(f.data)
 		must(err)
 	}
 	must(w.Close())

@@ -24,15 +24,18 @@ func systemdUnit(prefix string) []byte {
 	return bytes.Replace(serviceUnit, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
-// programFiles returns the binary and the licenses that must ship with it. The file names are
+// programFiles returns the binaries and the licenses that must ship with them. The file names are
 // relative to an installation prefix such as /usr.
-func (b build) programFiles() ([]file, error) {
-	binary, err := os.ReadFile(b.binary)
-	if err != nil {
-		return nil, err
+func (b build) programFiles() (files []file, err error) {
+	for _, name := range []string{b.binary, b.netBinary()} {
+		binary, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file{"bin/" + filepath.Base(name), 0o755, binary})
 	}
 	licenses, err := b.licenses()
-	return []file{{"bin/" + filepath.Base(b.binary), 0o755, binary}, {"share/doc/rookery/copyright", 0o644, licenses}}, err
+	return append(files, file{"share/doc/rookery/copyright", 0o644, licenses}), err
 }
 
 // installedFiles returns all files to install under prefix, with names relative to it. zshDir is
@@ -88,4 +91,13 @@ func (b build) manPages() (pages []file, err error) {
 func tarFile(b build) (file, error) {
 	files, err := b.installedFiles("/usr/local", "site-functions")
 	return file{b.name() + ".tar.gz", 0o644, gzipBytes(buildTar(withPrefix(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err
+}
+
+// zipFile builds the archive for Windows, which has only the binaries and the licenses.
+func zipFile(b build) (file, error) {
+	files, err := b.programFiles()
+	for i := range files {
+		files[i].name = b.name() + "/" + filepath.Base(files[i].name)
+	}
+	return file{b.name() + ".zip", 0o644, buildZip(files, b.time)}, err
 }

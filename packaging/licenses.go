@@ -1,10 +1,12 @@
 package main
 
 import (
+	"debug/buildinfo"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -12,13 +14,19 @@ import (
 // be redistributed.
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)([-._].*)?$`)
 
-// licenses returns Rookery's license and the licenses of everything in the binary: Go, the linked
+// licenses returns Rookery's license and the licenses of everything in the binaries: Go, the linked
 // modules, and the Studio's libraries. It first builds a list with one line per component, which
 // has a title, a tab and a directory, and then reads the license files in each directory.
 func (b build) licenses() ([]byte, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
-	for _, m := range b.info.Deps {
-		args = append(args, m.Path)
+	netInfo, err := buildinfo.ReadFile(b.netBinary())
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range slices.Concat(b.info.Deps, netInfo.Deps) {
+		if !slices.Contains(args, m.Path) {
+			args = append(args, m.Path)
+		}
 	}
 	modules, err := runCommand(b.sourceDir, "go", args...)
 	if err != nil {

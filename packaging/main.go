@@ -1,5 +1,5 @@
 // Command packaging packs a built binary as a Debian package, a tar file or an OCI image archive,
-// or writes the systemd unit. The Makefile runs it.
+// or writes the systemd unit, or completes a release (release.go). The Makefile runs it.
 //
 // Start at run. Each format is a list of files (contents.go) in an archive (archive.go). The output
 // is reproducible from the sources and the Go version: files are sorted, owned by root, and stamped
@@ -35,7 +35,7 @@ type build struct {
 	maintainer string
 }
 
-var formats = map[string]func(build) (file, error){"deb": debianPackage, "tar": tarFile, "image": imageArchive}
+var formats = map[string]func(build) (file, error){"deb": debianPackage, "tar": tarFile, "zip": zipFile, "image": imageArchive}
 
 func main() {
 	var b build
@@ -61,14 +61,17 @@ func run(b build, format, outDir string) error {
 		return writeFiles(outDir, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
 			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environmentFile})
 	}
+	if format == "release" {
+		return b.completeRelease(outDir)
+	}
 	pack, ok := formats[format]
 	if !ok {
-		return fmt.Errorf("unknown format %q: use deb, tar, image or systemd", format)
+		return fmt.Errorf("unknown format %q: use deb, tar, image, zip, systemd or release", format)
 	}
 	if err := b.inspect(); err != nil {
 		return err
 	}
-	if format != "tar" && b.os != "linux" {
+	if format != "tar" && format != "zip" && b.os != "linux" {
 		return fmt.Errorf("%s is only for Linux: use make tar for %s", format, b.os)
 	}
 	packed, err := pack(b)
@@ -100,6 +103,11 @@ func (b *build) inspect() (err error) {
 		err = fmt.Errorf("invalid package version %q: use only letters, digits, and . + -", b.version)
 	}
 	return err
+}
+
+// netBinary returns the path of rookery-net, which is built beside b.binary.
+func (b build) netBinary() string {
+	return filepath.Join(filepath.Dir(b.binary), "rookery-net"+filepath.Ext(b.binary))
 }
 
 // name returns the name of the tar file and of the image archive, without an extension.

@@ -93,3 +93,16 @@ func writeModuleProxy(t *testing.T, dir, version string) string {
 	must(t, os.WriteFile(filepath.Join(versionDir, version+".zip"), archive.Bytes(), 0o644))
 	return proxy
 }
+
+func TestRelease_IsReproducibleAndInstalls(t *testing.T) {
+	dir, _ := checkout(t)
+	const release = `make release VERSION=v1.2.3 RELEASE_PLATFORMS=linux/$(go env GOARCH)`
+	sh(t, dir, release)
+	sh(t, t.TempDir(), `umask 077; git clone -q "$1" .; `+release+`; diff -r bin/release "$1/bin/release"`, dir)
+	dir = filepath.Join(dir, "bin/release")
+	wantContains(t, sh(t, dir, "sha256sum --check SHA256SUMS"), ".deb: OK", ".tar.gz: OK", ".oci.tar: OK", "rookery-1.2.3.tgz: OK")
+	wantContains(t, sh(t, dir, "tar -xzOf *.tgz rookery/Chart.yaml rookery/values.yaml"), "version: 1.2.3", `tag: "v1.2.3"`)
+	root := newDebian(t)
+	installDeb(t, root, filepath.Join(dir, sh(t, dir, "echo *.deb")))
+	wantContains(t, shInRoot(t, root, "rookery-net --help; rookery version; cat /usr/share/doc/rookery/copyright"), "v1.2.3", "go-oidc")
+}
