@@ -189,8 +189,9 @@ released: $(BUILT) $(NODE_CLIENTS) ## check that data, programs, commands and se
 
 # The build tag examples adds tests that link a server, and would make "make fast" too slow.
 .PHONY: examples
-examples: $(BUILT) ## the sample applications, including the blog on three nodes while one is killed
+examples: $(BUILT) $(NODE_CLIENTS) examples/typescript/node_modules/.package-lock.json ## the sample applications, including the blog on three nodes while one is killed
 	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants examples' -timeout 10m ./examples/...
+	cd examples/typescript && ROOKERY_BIN=$(BIN) npm test
 
 .PHONY: backups
 backups: $(BUILT) ## back up and restore random databases, with power cuts and failing targets

@@ -151,6 +151,7 @@ const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tok
 	/admin/alerts/ /admin/quarantine /admin/scrub
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
 	/admin/restore/database /admin/configuration/client /admin/traffic-watch/ /login /studio-session
+	/admin/sso /sso/ /oauth/token
 	/monitoring/snmp/bulk`
 
 // A new route that may write fails this test until it has a sample, or a reason to have none.

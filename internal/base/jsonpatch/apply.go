@@ -11,6 +11,8 @@ import (
 // *Error, or an error from package jsondoc if the result would be too large or too deep.
 func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 	switch o.op {
+	case mergeOp:
+		return o.merge(d)
 	case "add":
 		return o.add(d, o.value.Raw())
 	case "remove":
@@ -36,6 +38,8 @@ func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 func (o *Operation) ApplyBytes(d jsondoc.Doc) int64 {
 	value, total := o.value, int64(len(d))+jsondoc.EditBytes(d, o.path)
 	switch o.op {
+	case mergeOp:
+		return setBytes(d.Root()) + setBytes(value)
 	case "test":
 		return 0
 	case "remove":

@@ -20,7 +20,7 @@ const (
 	Job                     // background work, which waits until its context ends
 	Replication             // replication and the Raft log, which have a reserve and are never refused
 	Transfer                // bodies and responses that wait for a client's connection
-	Delivery                // batches that wait for a subscription's worker or an ETL destination
+	Delivery                // batches that wait for a subscription's worker, a watcher or an ETL destination
 	Cache                   // data that only saves time
 	Storage                 // changed pages and other buffers that databases keep between transactions
 	KindCount

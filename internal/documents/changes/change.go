@@ -97,6 +97,7 @@ type subject struct {
 	family               family
 	document, collection string
 	name                 string
+	isQueued             bool // by at least one subscription
 }
 
 // family is a category of changes that has its own kinds of watches.

@@ -24,10 +24,16 @@ func (e *TooManyWatchesError) Error() string {
 
 // OverflowError reports that a subscription lost changes because it was not drained fast enough.
 // The subscriber must reload the data that it watches. Bytes is the limit that the queue exceeded.
-type OverflowError struct{ Bytes int }
+type OverflowError struct {
+	Bytes    int
+	IsShared bool // the memory of all watchers ran out first
+}
 
 func (*OverflowError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *OverflowError) Error() string {
+	if e.IsShared {
+		return "the memory for watchers is full: some changes were dropped, so read the data again"
+	}
 	return fmt.Sprintf("more than %d MiB of changes are pending: some were dropped, so read the data again", e.Bytes>>20)
 }

@@ -13,4 +13,8 @@ const (
 	NameBytesMax = 512
 	// reuseCapacityMax limits the capacity of a slice that a subscription reuses as its queue.
 	reuseCapacityMax = 4096
+	// queueSlotBytes and watchEntryBytes are the sizes of an entry, with room for the growth of its container.
+	queueSlotBytes, watchEntryBytes = 32, 128
+	// reservationStepBytes is the unit in which a subscription reserves memory.
+	reservationStepBytes = 2 << 10
 )

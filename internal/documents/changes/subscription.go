@@ -3,6 +3,8 @@ package changes
 import (
 	"strconv"
 	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // Subscription holds the watches of one connection and the changes queued for it. It is safe for
@@ -17,6 +19,7 @@ type Subscription struct {
 	// overflowed is set once changes have been dropped, and is never cleared.
 	overflowed         bool
 	invalidationQueued bool // queue has a CacheInvalidation with no Confirmation after it
+	memory             sharedMemory
 }
 
 // NewSubscription returns a subscription without watches. It receives changes from the hubs that it
@@ -24,6 +27,10 @@ type Subscription struct {
 func NewSubscription() *Subscription {
 	return &Subscription{ready: make(chan struct{}, 1)}
 }
+
+// UseAccount makes s reserve its watches and its queue from a. Without room, s overflows. UseAccount must
+// be called before the other methods.
+func (s *Subscription) UseAccount(a *memory.Account) { s.memory.account = a }
 
 // Do starts or ends a watch, and queues a Confirmation. The command applies to the changes queued
 // after the Confirmation, and not to earlier ones. Starting an existing watch or ending a missing
@@ -40,14 +47,14 @@ func (s *Subscription) Do(c Command) error {
 	} else if !s.watches.add(c.Watch) {
 		return &TooManyWatchesError{Max: watchesMax}
 	}
-	s.pushLocked(Confirmation{CommandID: c.ID})
+	s.pushLocked(Confirmation{CommandID: c.ID}, false)
 	// This command may be the one that starts the CachedResponses watch, so later changes need an
 	// invalidation after the Confirmation.
 	s.invalidationQueued = false
 	if c.Watch.Kind == SingleOperation && !c.End {
 		// a name that is not a number matches no operation
 		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil {
-			s.pushLocked(Operation{ID: id})
+			s.pushLocked(Operation{ID: id}, false)
 		}
 	}
 	return nil
@@ -60,23 +67,25 @@ func (s *Subscription) deliver(list []Change, subjects []subject) {
 	defer s.mu.Unlock()
 	for i := range list {
 		if s.watches.match(&subjects[i]) {
-			s.pushLocked(list[i])
+			s.pushLocked(list[i], subjects[i].isQueued)
+			subjects[i].isQueued = true
 		}
 		if s.watches.counts[CachedResponses] > 0 && !s.invalidationQueued && subjects[i].invalidatesCache() {
-			s.pushLocked(CacheInvalidation{})
+			s.pushLocked(CacheInvalidation{}, false)
 			s.invalidationQueued = true
 		}
 	}
 }
 
 // pushLocked queues c. If the queue would exceed queueBytesMax, it drops all queued changes and
-// marks the subscription as overflowed instead.
-func (s *Subscription) pushLocked(c Change) {
+// marks the subscription as overflowed instead. isShared means that another subscription has queued c too,
+// and has reserved its memory.
+func (s *Subscription) pushLocked(c Change, isShared bool) {
 	if s.overflowed {
 		return
 	}
 	s.queueBytes += c.sizeBytes()
-	if s.queueBytes > queueBytesMax {
+	if s.queueBytes > queueBytesMax || !s.memory.reserve(c, isShared, s.watches.sizeBytes) {
 		s.overflowed, s.queue = true, nil
 		s.signal()
 		return
@@ -103,14 +112,15 @@ func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 // subscription delivers nothing more.
 func (s *Subscription) Take(previous []Change) ([]Change, error) {
 	clear(previous)
-	if cap(previous) > reuseCapacityMax {
+	if cap(previous) > reuseCapacityMax || s.memory.account != nil {
 		previous = nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.overflowed {
-		return nil, &OverflowError{Bytes: queueBytesMax}
+		return nil, &OverflowError{Bytes: queueBytesMax, IsShared: s.queueBytes <= queueBytesMax}
 	}
+	s.memory.releaseSent(s.watches.sizeBytes)
 	list := s.queue
 	s.queue, s.queueBytes, s.invalidationQueued = previous[:0], 0, false
 	return list, nil

@@ -44,6 +44,7 @@ type watchSet struct {
 	// counts holds the number of watches of each kind.
 	counts        [watchKindCount]int
 	prefixLengths []prefixLength // shortest first
+	sizeBytes     int
 }
 
 // prefixLength counts the watched prefixes of one length. Matching looks up an ID once for each
@@ -64,6 +65,7 @@ func (ws *watchSet) add(w Watch) bool {
 	}
 	ws.set[w] = struct{}{}
 	ws.counts[w.Kind]++
+	ws.sizeBytes += watchEntryBytes + len(w.Name) + len(w.DocumentID)
 	if w.Kind == DocumentsWithPrefix {
 		ws.countPrefix(len(w.Name), 1)
 	}
@@ -78,6 +80,7 @@ func (ws *watchSet) remove(w Watch) {
 	}
 	delete(ws.set, w)
 	ws.counts[w.Kind]--
+	ws.sizeBytes -= watchEntryBytes + len(w.Name) + len(w.DocumentID)
 	if w.Kind == DocumentsWithPrefix {
 		ws.countPrefix(len(w.Name), -1)
 	}

@@ -37,6 +37,7 @@ func isBelow(permission, other string) bool {
 func minPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
 	public = append(public, "/livez", "/setup/alive", "/readyz", "/definition-schema")
+	public = append(public, "/sso", "/sso/begin", "/sso/complete", "/oauth/token")
 	readsByPost := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
 	adminRoutesWithoutPrefix := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",
@@ -53,7 +54,8 @@ func minPermission(method, route string) string {
 		return "database write"
 	case slices.Contains(public, path):
 		return "anyone"
-	case !isRead && strings.HasPrefix(path, "/admin/cluster/"), path == "/admin/console", path == "/admin/secret-store", path == "/admin/join-tokens":
+	case !isRead && strings.HasPrefix(path, "/admin/cluster/"), path == "/admin/console", path == "/admin/secret-store", path == "/admin/join-tokens",
+		!isRead && path == "/admin/sso":
 		return "cluster admin"
 	case admin || !isRead || strings.HasPrefix(path, "/debug/") || strings.HasPrefix(path, "/operations/"):
 		return "operator"

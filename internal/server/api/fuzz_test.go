@@ -82,7 +82,9 @@ func fuzzOnce(t *testing.T, handler http.Handler, method string, target *url.URL
 	if !utf8.Valid(text) || !json.Valid(text) {
 		t.Fatalf("status %d: the response is not valid JSON: %q", w.Code, text)
 	}
-	if w.Code < 400 {
+	// RFC 6749 prescribes the errors of the token endpoint.
+	isOAuthError := strings.Contains(strings.ToLower(target.Path), "/oauth/token") && strings.HasPrefix(string(text), `{"error":`)
+	if w.Code < 400 || isOAuthError {
 		return
 	}
 	if w.Code == http.StatusNotFound && bytes.HasPrefix(text, []byte(`{"Results":`)) {

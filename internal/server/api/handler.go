@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rs/cors"
+
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/server"
@@ -52,6 +54,7 @@ type Handler struct {
 
 	admission *admission.Controller
 	hosts     *hostGuard
+	cors      *cors.Cors // nil without allowed origins
 	traffic   *monitorapi.Traffic
 
 	monitoringTokens *export.TokenFile // may be nil
@@ -81,6 +84,7 @@ func newHandler(o Options, limits admission.Options) *Handler {
 		traffic:     monitorapi.NewTraffic(o.Server.Config().TrafficWatch, o.Logs),
 		idleTimeout: o.Server.Config().StalledClientTimeout,
 	}
+	h.cors = newCORS(o.Server.Config().AllowedOrigins)
 	h.monitoringTokens = o.MonitoringTokens
 	h.raven = monitorapi.NewRavenExporter(h.env)
 	settings := o.Server.Config().Cluster
@@ -137,6 +141,9 @@ func (d dispatcher) StatusFor(err error) web.ErrorStatus { return statusFor(err)
 
 // ServeHTTP serves one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
+	if h.cors != nil && h.serveCORS(w, hr) {
+		return
+	}
 	buf := web.GetBuffer()
 	resp := web.Response{Buf: *buf}
 	resp.TimeoutWriter.ResponseWriter, resp.TimeoutWriter.Request, resp.TimeoutWriter.Timeout = w, hr, h.idleTimeout
@@ -208,7 +215,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	rt, dbName, allowed := h.router.Find(r.Method, r.Path)
 	r.Route = rt
 	h.traffic.Classify(r)
-	if err := checkOrigin(r); err != nil {
+	if err := h.checkOrigin(r); err != nil {
 		return err
 	}
 	if rt == nil {

@@ -18,12 +18,12 @@ var crossOrigin http.CrossOriginProtection
 
 // checkOrigin applies crossOrigin to r. A GET that writes, such as the request for a HiLo range, is
 // checked like a POST.
-func checkOrigin(r *web.Request) error {
+func (h *Handler) checkOrigin(r *web.Request) error {
 	req := r.HTTP
 	if r.Route != nil && r.Route.Permission == access.WriteDatabase && r.Route.Method == http.MethodGet {
 		req = &http.Request{Method: http.MethodPost, URL: req.URL, Host: req.Host, Header: req.Header}
 	}
-	if crossOrigin.Check(req) != nil {
+	if crossOrigin.Check(req) != nil && !h.env.IsFromAllowedOrigin(r) {
 		return &web.OriginError{What: "send " + r.Method + " to", Origin: web.FirstValue(r.Header["Origin"]), Host: r.HTTP.Host}
 	}
 	return nil

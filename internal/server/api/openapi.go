@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/security/access"
 )
 
 // Describe returns the OpenAPI description of routes. Groups appear in the order of their first
@@ -32,6 +33,7 @@ func Describe(routes []web.Route, version string) *openapi.Spec {
 			Pattern:    rt.Method + " " + rt.Path,
 			Summary:    rt.Summary,
 			Permission: rt.Permission.String(),
+			IsPublic:   rt.Permission == access.Anyone,
 			Query:      rt.Query,
 			Headers:    rt.Headers,
 			Bodies:     rt.Bodies,

@@ -34,7 +34,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		return apitest.NewWithFeedTiming(o, time.Nanosecond, time.Minute, time.Minute)
 	},
 		"--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local",
-		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true", "--Outgoing.AllowLoopback=true")
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db3", `{}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db3/docs?id=a", `{"Private":"of db3"}`)

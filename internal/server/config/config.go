@@ -31,6 +31,8 @@ type Config struct {
 	TombstoneCleanupInterval time.Duration // positive
 	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
 	CompressesResponses      bool
+	AllowedOrigins           []string // as browsers send them
+	WebSocketsMax            int
 	ParentProcessID          int           // 0 means that no parent process is watched
 	WorkersMax               int           // maximum number of subscription workers per database
 	RequestBurst             int           // requests that may wait in an admission queue, however slow it is

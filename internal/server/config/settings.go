@@ -12,7 +12,7 @@ import (
 // only the values of earlier settings.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(),
-		seedSettings(),
+		seedSettings(), browserSettings(),
 		playgroundSettings(),
 		observerSettings(), alertSettings(), consistencySettings(), querySettings(), vectorSearchSettings(),
 		archivedBehaviorSettings(), cSharpSettings(), logSettings(), trafficWatchSettings(), exportSettings(),

@@ -40,11 +40,11 @@ var (
 		"log in again with a valid API key",
 	}
 	BearerExpired = &Descriptor{
-		"bearer-token-expired", fault.Unauthenticated, "A bearer token lasts 30 minutes.", "get a new one with rookery api-key token",
+		"bearer-token-expired", fault.Unauthenticated, "A bearer token lasts 30 minutes.", "get a new one from POST /oauth/token, or with rookery api-key token",
 	}
 	SessionEnded = &Descriptor{
 		"session-ended", fault.Unauthenticated,
-		"The Studio session is 12 hours old, you signed out, or its API key was revoked.", "sign in again",
+		"The Studio session has expired, you signed out, or its API key or identity provider was removed.", "sign in again",
 	}
 )
 

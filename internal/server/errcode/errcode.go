@@ -19,7 +19,7 @@ type Descriptor struct {
 
 // All returns the descriptors of all error codes.
 func All() []*Descriptor {
-	return slices.Concat(connectionCodes, credentialCodes, serverCertificateCodes, apiKeyCodes, secretCodes, joinCodes, nodeCodes)
+	return slices.Concat(connectionCodes, credentialCodes, serverCertificateCodes, apiKeyCodes, ssoCodes, secretCodes, joinCodes, nodeCodes)
 }
 
 // ByCode returns the descriptor with the given code, or nil if there is none.

@@ -14,17 +14,35 @@ import (
 // Document returns the OpenAPI 3.1 document for s, as JSON.
 func Document(s *Spec) ([]byte, error) {
 	w := writer{spec: s}
+	license := schema{"name": "Apache License 2.0", "identifier": "Apache-2.0"}
 	doc := schema{
 		"openapi":    "3.1.0",
-		"info":       schema{"title": s.Title, "version": s.Version, "description": s.Summary},
+		"info":       schema{"title": s.Title, "version": s.Version, "description": s.Summary, "license": license},
+		"servers":    []any{schema{"url": "/"}},
+		"security":   []any{schema{"apiKey": []any{}}, schema{"bearer": []any{}}, schema{"certificate": []any{}}},
 		"tags":       w.tags(),
 		"paths":      w.paths(),
-		"components": schema{"schemas": w.types(), "parameters": w.headers()},
+		"components": schema{"schemas": w.types(), "parameters": w.headers(), "securitySchemes": securitySchemes()},
 	}
 	if w.err != nil {
 		return nil, w.err
 	}
 	return json.Marshal(doc)
+}
+
+// securitySchemes describes the credentials of a secured server.
+func securitySchemes() schema {
+	return schema{
+		"apiKey": schema{
+			"type": "oauth2", "description": "The client ID is the account of an API key, and the client secret is the key.",
+			"flows": schema{"clientCredentials": schema{"tokenUrl": "/oauth/token", "scopes": schema{}}},
+		},
+		"bearer": schema{
+			"type": "http", "scheme": "bearer", "bearerFormat": "JWT",
+			"description": "A token of the identity provider that GET /sso names.",
+		},
+		"certificate": schema{"type": "mutualTLS", "description": "A registered client certificate."},
+	}
 }
 
 // writer builds the document. It collects all errors in the descriptions, so that they are reported
@@ -108,6 +126,9 @@ func OperationKey(method string) string {
 
 func (w *writer) operation(group string, r *Route) schema {
 	op := schema{"operationId": operationID(r.Pattern), "tags": []any{group}, "summary": r.Summary, "x-needs": r.Permission}
+	if r.IsPublic {
+		op["security"] = []any{}
+	}
 	var params []any
 	for _, p := range r.Query {
 		params = append(params, w.parameter(r.Pattern, "query", p))

@@ -27,6 +27,7 @@ type Route struct {
 	Pattern    string   // method and path, such as "GET /databases/{db}/docs"
 	Summary    string   // one sentence
 	Permission string   // permission that the caller needs
+	IsPublic   bool     // the caller needs no credentials
 	Query      []Param  // query string parameters
 	Headers    []string // request headers besides the ones that every route accepts, by their names in Spec.Headers
 	// request bodies: a type for JSON, a media type and a type ("text/plain string"), or only a

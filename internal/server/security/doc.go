@@ -8,6 +8,7 @@
 //
 // For server certificates from other CAs, start at Service.ServerCertificate (serving.go); see ADR 0069.
 // For API keys, start at Service.Login (keys_login.go); see ADR 0068.
+// For single sign-on, start at SSO (sso.go); see ADR 0190.
 // For proxies that terminate TLS, start at Service.AdmitProxy (proxies.go); see ADR 0138.
 //
 // Each node has a node certificate from the cluster's own CA, which names the cluster and the

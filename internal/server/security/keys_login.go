@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"crypto/subtle"
 	"crypto/tls"
 	"errors"
 	"net/url"
@@ -57,6 +58,30 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 		return nil, caller, errKeyRefused
 	}
 	return response, caller, nil
+}
+
+// An IssuedToken is the result of IssueToken.
+type IssuedToken struct {
+	Text     string
+	Lifetime time.Duration
+	Caller   access.Caller
+}
+
+// IssueToken is like Login, for a client that has sent its account and the key itself.
+func (s *Service) IssueToken(ctx context.Context, source, account, keyText string) (IssuedToken, error) {
+	key, ok := login.ParseKey(strings.TrimSpace(keyText))
+	if !ok {
+		return IssuedToken{}, s.failLogin(ctx, source, "", errcode.KeyMalformed.Errorf("the client secret is not an API key"))
+	}
+	public := key.Public()
+	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaKey, func(r *keyRecord) bool {
+		return subtle.ConstantTimeCompare(public, r.Public) == 1 && strings.EqualFold(r.Account, account)
+	})
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	token := login.NewToken(login.Bearer, key.ID, s.opts.Now().Add(bearerTokenLifetime), secrets.tokenSecret)
+	return IssuedToken{Text: token.Text(), Lifetime: bearerTokenLifetime, Caller: caller}, nil
 }
 
 // checkOrigin rejects a login that another server has relayed here. If such a login succeeded, the

@@ -39,14 +39,20 @@ type endedSession struct {
 	Expires time.Time
 }
 
-func (so signOuts) contains(t login.Token) bool {
+// A sessionToken identifies a session.
+type sessionToken interface {
+	Nonce() []byte
+	Expires() time.Time
+}
+
+func (so signOuts) contains(t sessionToken) bool {
 	return !t.Expires().After(so.Until) ||
 		slices.ContainsFunc(so.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
 }
 
 // add returns a copy of the record that includes the session with the token t. It folds expired
 // sessions, and the oldest ones beyond signOutsMax, into Until.
-func (so signOuts) add(t login.Token, now time.Time) signOuts {
+func (so signOuts) add(t sessionToken, now time.Time) signOuts {
 	so.Sessions = append(slices.Clone(so.Sessions), endedSession{t.Nonce(), t.Expires()})
 	slices.SortFunc(so.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })
 	for len(so.Sessions) > signOutsMax || len(so.Sessions) > 0 && so.Sessions[0].Expires.Before(now) {
@@ -81,6 +87,9 @@ func (s *Service) SignIn(ctx context.Context, source, text string) (cookie strin
 // IdentifySession authenticates a session cookie that was sent from the peer address source. A
 // rejection may be delayed by throttling.
 func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (access.Caller, error) {
+	if isSSOSession(cookie) {
+		return s.sso.recheckSession(cookie)
+	}
 	token, r, err := s.authenticateToken(ctx, source, cookie, login.Session, errSessionEnded)
 	if err != nil {
 		return access.Caller{}, err
@@ -90,6 +99,9 @@ func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (a
 
 // RecheckSession is like IdentifySession, but never waits and does not count failures.
 func (s *Service) RecheckSession(cookie string) (access.Caller, error) {
+	if isSSOSession(cookie) {
+		return s.sso.recheckSession(cookie)
+	}
 	token, ok := login.ParseToken(cookie)
 	r, exists := s.keys.records.rows(s.state())[token.Key().String()]
 	if !ok || !exists || !s.verifyToken(&r.value, token, login.Session) {
@@ -109,16 +121,24 @@ func (s *Service) acceptSession(token login.Token, r *keyRecord) (access.Caller,
 // SignOut ends a session on all nodes, so that any copy of its cookie becomes useless. An invalid
 // cookie is not an error.
 func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
-	token, _ := login.ParseToken(cookie)
+	attempt := s.signOutKey
+	if isSSOSession(cookie) {
+		attempt = s.sso.signOut
+	}
 	for range signOutAttemptsMax {
-		caller, sessionErr := s.RecheckSession(cookie)
-		if sessionErr != nil {
-			return nil
-		}
-		old := s.keys.signOuts.rows(s.state())[caller.ID]
-		if err = s.applyChanges(ctx, "", s.keys.signOuts.put(caller.ID, old.value.add(token, s.opts.Now())).IfEtag(old.etag)); fault.Of(err) != fault.Conflict {
+		if err = attempt(ctx, cookie); fault.Of(err) != fault.Conflict {
 			break
 		}
 	}
 	return err
+}
+
+func (s *Service) signOutKey(ctx context.Context, cookie string) error {
+	caller, _ := s.RecheckSession(cookie)
+	if caller.ID == "" {
+		return nil
+	}
+	token, _ := login.ParseToken(cookie)
+	old := s.keys.signOuts.rows(s.state())[caller.ID]
+	return s.applyChanges(ctx, "", s.keys.signOuts.put(caller.ID, old.value.add(token, s.opts.Now())).IfEtag(old.etag))
 }

@@ -74,6 +74,7 @@ type Service struct {
 	serving servingState
 
 	keys          apiKeys
+	sso           SSO
 	loginThrottle throttle.Throttle
 }
 
@@ -84,6 +85,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s.authorities.kind, s.admissions.kind, s.joinTokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
+	s.sso.init(s)
 	for _, step := range []func(context.Context) error{s.loadClusterSecret, s.loadServingCerts, s.ensureNodeCert, s.initServingCerts} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
@@ -128,6 +130,7 @@ func (s *Service) Run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { s.maintainServingCerts(ctx) })
 	wg.Go(func() { s.maintainNodeCert(ctx) })
+	wg.Go(func() { s.sso.refreshKeys(ctx) })
 	recheck := time.NewTicker(recheckInterval)
 	defer recheck.Stop()
 	for {

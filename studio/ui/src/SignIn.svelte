@@ -8,7 +8,9 @@
   import { modal } from "./lib/modal";
   import { hasUnsaved } from "./lib/router.svelte";
   import { refreshIdentity, session } from "./lib/session.svelte";
+  import { beginSignIn, providerHost } from "./lib/sso";
 
+  const provider = providerHost().catch(() => "");
   let key = $state("");
   let busy = $state(false);
   let failure = $state("");
@@ -17,6 +19,11 @@
   // error code in brackets. Missing credentials and an ended session are expected on this page, so
   // for their codes rejection is empty.
   const rejection = $derived(/\[(no-credentials|session-ended)\]/.test(session.authError ?? "") ? "" : session.authError);
+
+  function signInWithProvider() {
+    session.ssoFailure = "";
+    beginSignIn(hasUnsaved()).catch((e) => (session.ssoFailure = errorMessage(e)));
+  }
 
   async function submit() {
     if (busy || !key.trim()) return;
@@ -49,6 +56,16 @@
         Your session has ended. Sign in again to continue{hasUnsaved() ? "; your unsaved changes are still here" : ""}.
       </p>{/if}
     {#if rejection}<p class="form-error">{rejection}</p>{/if}
+
+    {#await provider then host}
+      {#if host}
+        <section class="card">
+          <h2>With single sign-on</h2>
+          {#if session.ssoFailure}<p class="error" role="alert">{session.ssoFailure}</p>{/if}
+          <p><button class="button primary" onclick={signInWithProvider}>Continue with {host}</button></p>
+        </section>
+      {/if}
+    {/await}
 
     <form class="card" onsubmit={(event) => (event.preventDefault(), submit())}>
       <h2>With an API key</h2>

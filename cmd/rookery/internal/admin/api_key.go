@@ -68,8 +68,12 @@ type apiKey struct {
 
 func (k *apiKey) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&k.Name, "name", "", "name that distinguishes the key from the other keys of its account")
-	cmd.Flags().StringVar(&k.SecurityClearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
-	cmd.Flags().StringToStringVar(&k.Permissions, "access", nil,
+	addGrantFlags(cmd, &k.SecurityClearance, &k.Permissions)
+}
+
+func addGrantFlags(cmd *cobra.Command, clearance *string, permissions *map[string]string) {
+	cmd.Flags().StringVar(clearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
+	cmd.Flags().StringToStringVar(permissions, "access", nil,
 		"`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
 }
 

@@ -38,6 +38,9 @@ func SecurityCommands() []*cobra.Command {
 	return cli.AllWithCredentials(
 		newCertCommand(),
 		newAPIKeyCommand(),
+		newSSOCommand(),
+		newLoginCommand(),
+		newLogoutCommand(),
 		newSecretCommand(),
 		newAuditCommand(),
 	)

@@ -173,7 +173,7 @@ func RejectsDatabase(cmd *cobra.Command) *cobra.Command {
 // DefaultScheme returns the scheme for a URL that has none: https if the user gave credentials, and
 // http otherwise.
 func DefaultScheme(cmd *cobra.Command) string {
-	if HTTPClient(cmd.Context()) != http.DefaultClient {
+	if HTTPClient(cmd.Context()) != defaultClient {
 		return "https"
 	}
 	return "http"

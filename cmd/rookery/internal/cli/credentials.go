@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/login"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/security/cert"
 )
@@ -32,6 +33,9 @@ type Credentials struct {
 const keyFileBytesMax = 4 << 10
 
 type httpClientKey struct{}
+
+// defaultClient serves commands that got no credentials.
+var defaultClient = &http.Client{Transport: &login.Transport{Base: http.DefaultTransport}}
 
 // WithCredentials adds the flags for secured servers to cmd and its subcommands.
 func WithCredentials(cmd *cobra.Command) *cobra.Command {
@@ -68,11 +72,16 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 	if err != nil {
 		return nil, err
 	}
-	return context.WithValue(ctx, httpClientKey{}, &http.Client{Transport: transport}), nil
+	return WithTransport(ctx, transport), nil
 }
 
-// wrapWithAPIKey wraps base in a transport that logs in with the API key. It returns base if c has
-// no API key.
+// WithTransport returns a context whose requests are sent with transport.
+func WithTransport(ctx context.Context, transport http.RoundTripper) context.Context {
+	return context.WithValue(ctx, httpClientKey{}, &http.Client{Transport: transport})
+}
+
+// wrapWithAPIKey wraps base in a transport that logs in with the API key. Without one, it returns
+// base if c has a certificate, and otherwise a transport that uses the saved logins.
 func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, error) {
 	source := "ROOKERY_API_KEY"
 	switch {
@@ -91,6 +100,8 @@ func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, 
 			return nil, fmt.Errorf("read the API key: %w", err)
 		}
 		source, c.key = c.keyFile, string(text)
+	case c.key == "" && c.CertFile == "":
+		return &login.Transport{Base: base}, nil
 	case c.key == "":
 		return base, nil
 	}
@@ -149,16 +160,19 @@ func sendRequest(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// HTTPClient returns the client that [Credentials.Attach] stored in ctx, or http.DefaultClient.
+// HTTPClient returns the client that [Credentials.Attach] stored in ctx, or the default client.
 func HTTPClient(ctx context.Context) *http.Client {
 	attached, _ := ctx.Value(httpClientKey{}).(*http.Client)
-	return cmp.Or(attached, http.DefaultClient)
+	return cmp.Or(attached, defaultClient)
 }
 
 // ExplainConnectionError turns a dial or login error into a short message for the user.
 func ExplainConnectionError(address string, err error) error {
 	if serverErr, ok := errors.AsType[*client.ServerError](err); ok && serverErr.Message != "" {
 		return errors.New(serverErr.Message)
+	}
+	if expired, ok := errors.AsType[*login.ExpiredError](err); ok {
+		return expired
 	}
 	if err = errcode.FromDialError(address, err); errcode.Of(err) == errcode.Unreachable && IsLoopbackURL(address) {
 		return fmt.Errorf("%w\n%s", err, "Start a server with 'rookery serve', or one with sample data with 'rookery demo'.")

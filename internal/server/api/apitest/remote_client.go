@@ -78,9 +78,7 @@ func (c RemoteClient) Do(method, path, body string) Response {
 		cancel()
 	}
 	req, w := httptest.NewRequestWithContext(ctx, method, c.Origin+path, strings.NewReader(body)), httptest.NewRecorder()
-	for pair := range slices.Chunk(c.Headers, 2) {
-		req.Header.Set(pair[0], pair[1])
-	}
+	c.setHeaders(req)
 	if req.RemoteAddr = c.RemoteAddr; c.Cert != nil {
 		req.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{c.Cert}}
 	}

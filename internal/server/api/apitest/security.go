@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/server/security/cert"
+	"github.com/rookerydb/rookery/internal/server/security/sso/ssotest"
 )
 
 // CallerKind is a kind of caller, and a column of testdata/access.tsv in package api.
@@ -27,8 +28,8 @@ type CallerKind struct {
 // CallerKinds registers and returns every kind of caller. The caller "none" has no credentials, and
 // "unknown" has a certificate that is not registered. "no database" is a valid user without access
 // to any database, and "other admin" administers only db2. "read", "read-write" and "admin" have
-// that access to db1. "node" has the security clearance of a node of the cluster. Only "read-write
-// key" uses an API key instead of a certificate.
+// that access to db1. "node" has the security clearance of a node of the cluster. "read-write key"
+// uses an API key instead of a certificate, and the callers with "sso" use single sign-on.
 //
 // A new kind of credential needs a line here, and "make golden". The last caller must be allowed
 // everything: tests call a route with each caller in turn, and then expect the newest entry in the
@@ -39,6 +40,7 @@ func (n *Node) CallerKinds(t *testing.T) []CallerKind {
 	n.Want(http.StatusNoContent, "DELETE", CertificatesPath+"?thumbprint="+cert.Thumbprint(revoked), "")
 	_, key := n.CreateAPIKey(`"Name":"scoped","SecurityClearance":"ValidUser","Permissions":{"db1":"ReadWrite"}`)
 	token := n.NewRemoteClient(t).Token(key)
+	provider, client := n.StartProvider(), n.NewRemoteClient(t)
 	return []CallerKind{
 		{"none", "anyone", func(*http.Request) {}},
 		{"unknown", "anyone", WithCertificate(nodetest.ForeignCertificate(n.T, time.Now()).Leaf)},
@@ -50,6 +52,9 @@ func (n *Node) CallerKinds(t *testing.T) []CallerKind {
 		{"read", "database read", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"Read","db2":"Admin"`))},
 		{"read-write", "database write", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"ReadWrite"`))},
 		{"read-write key", "database write", func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }},
+		{"unmapped sso", "anyone", client.WithToken(provider.Token(ssotest.Claims{"groups": "guests"})).setHeaders},
+		{"read-write sso", "database write", client.WithToken(provider.Token(ssotest.Claims{"groups": "writers"})).setHeaders},
+		{"read-write sso session", "database write", client.SignInWith(provider, "writers").setHeaders},
 		{"admin", "database admin", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"Admin"`))},
 		{"operator", "operator", WithCertificate(n.RegisterCertificate(0, "Operator", ""))},
 		{"cluster admin", "cluster admin", WithCertificate(n.RegisterCertificate(0, "ClusterAdmin", ""))},
@@ -81,7 +86,7 @@ func (n *Node) DoTLS(h http.Handler, authenticate func(*http.Request), method, p
 func StartSecured(t *testing.T) *Node {
 	t.Helper()
 	return StartWith(t, memfs.New(memfs.WithoutCrashTracking()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
-		"--Security.UnsecuredAccessAllowed=Local")
+		"--Security.UnsecuredAccessAllowed=Local", "--Outgoing.AllowLoopback=true")
 }
 
 // CertificateBody returns the body of a request that registers c. permissions holds the properties

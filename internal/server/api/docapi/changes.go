@@ -5,6 +5,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -19,6 +20,13 @@ func (h *handler) getChanges(r *web.Request) error {
 		handler: h,
 		db:      r.DB, operations: h.server.Operations(), timing: h.env.FeedTiming, subscription: changes.NewSubscription(),
 		message: web.Request{Response: &web.Response{}, HTTP: r.HTTP, Caller: r.Caller},
+	}
+	socket.messageBytes = changesMessageBytes
+	if h.server.Config().WebSocketsMax > web.SocketsMax {
+		account := r.Memory().OpenSibling(memory.Delivery)
+		defer account.Close()
+		socket.subscription.UseAccount(account)
+		socket.messageBytes = changesSmallMessageBytes
 	}
 	return h.env.ServeWebSocket(r, socket.listen, socket.run)
 }
@@ -37,7 +45,8 @@ type changesSocket struct {
 	// message is reused for every outgoing message, whose text is built in its response buffer. It
 	// is a web.Request because rendering an operation needs the headers and the caller, which are
 	// copied from the client's request.
-	message web.Request
+	message      web.Request
+	messageBytes int // the size from which message is sent
 }
 
 // capabilitiesMessage is the first message on the socket. Clients use the features that it lists.
@@ -83,14 +92,14 @@ func (f *changesSocket) sendPending(send web.SendFunc) error {
 	}
 }
 
-// sendChanges sends list, split into messages of about changesMessageBytes.
+// sendChanges sends list, split into messages of about f.messageBytes.
 func (f *changesSocket) sendChanges(send web.SendFunc, list []changes.Change) error {
 	f.message.Reset()
 	for _, c := range list {
 		if err := f.appendChange(c); err != nil {
 			return err
 		}
-		if len(f.message.Buf) >= changesMessageBytes {
+		if len(f.message.Buf) >= f.messageBytes {
 			if err := f.flush(send); err != nil {
 				return err
 			}

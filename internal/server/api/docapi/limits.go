@@ -51,6 +51,8 @@ const (
 	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
 	// Further changes go into the next message.
 	changesMessageBytes = 64 << 10
+	// changesSmallMessageBytes replaces it on a node that allows many WebSockets, each of which keeps a buffer.
+	changesSmallMessageBytes = 2 << 10
 	// previewColumnsMax is the maximum number of columns in the Studio's table of documents (see
 	// getPreview). previewBytesMax is the maximum size of each value in it, which is more than a
 	// table cell can show.

@@ -2,6 +2,7 @@ package docapi
 
 import (
 	"net/http"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/jsonpatch"
@@ -11,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// patchDocument applies a script or a JSON Patch to one document. With test=true it only reports
-// what the patch would do.
+const mergePatchType = "application/merge-patch+json"
+
+// patchDocument applies a script, a JSON Patch or a JSON Merge Patch to one document. With test=true
+// it only reports what the patch would do.
 func (h *handler) patchDocument(r *web.Request) error {
 	id, err := requiredID(r)
 	if err != nil {
@@ -23,7 +26,11 @@ func (h *handler) patchDocument(r *web.Request) error {
 		return err
 	}
 	cmd := database.Patch{In: patch.Request{ID: id, Expected: readPrecondition(r), Show: patch.Show{Modified: true}}}
-	if err := h.readPatch(r, body, &cmd.In); err != nil {
+	mediaType, _, _ := strings.Cut(web.FirstValue(r.Header["Content-Type"]), ";")
+	isMerge := strings.EqualFold(strings.TrimSpace(mediaType), mergePatchType)
+	if isMerge {
+		cmd.In.Change.Operations = []jsonpatch.Operation{jsonpatch.Merge(body)}
+	} else if err := h.readPatch(r, body, &cmd.In); err != nil {
 		return err
 	}
 	if cmd.In.SkipMismatch, err = r.BoolParam("skipPatchIfChangeVectorMismatch"); err != nil {
@@ -38,6 +45,9 @@ func (h *handler) patchDocument(r *web.Request) error {
 		return err
 	}
 	respond := func(resp *web.Response) {
+		if isMerge && cmd.Out.Status == patch.DocumentDoesNotExist {
+			resp.Status = http.StatusNotFound
+		}
 		resp.Str(`{"Status":`)
 		render.PatchResponse(resp, &cmd.Out, debug || dryRun)
 	}

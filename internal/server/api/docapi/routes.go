@@ -195,7 +195,7 @@ func (h *handler) documentRoutes() []web.Route {
 		{
 			Method: "PATCH", Path: "/databases/{db}/docs", Permission: access.WriteDatabase,
 			Handler: h.patchDocument,
-			Summary: "Patches a document with a script or with JSON Patch (RFC 6902).",
+			Summary: "Patches a document with a script, JSON Patch (RFC 6902) or JSON Merge Patch (RFC 7396).",
 			Query: []openapi.Param{
 				idParam,
 				{
@@ -205,8 +205,10 @@ func (h *handler) documentRoutes() []web.Route {
 				{"debug", "bool", "include the output and actions of the script"},
 				{"test", "bool", "write nothing"},
 			},
-			Headers:   []string{"If-Match", web.WriteIDHeader, web.TriedNodesHeader},
-			Bodies:    []string{"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}"},
+			Headers: []string{"If-Match", web.WriteIDHeader, web.TriedNodesHeader},
+			Bodies: []string{
+				"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}", mergePatchType + " object",
+			},
 			Responses: []string{"200 Patched", "304", "404 Patched"},
 		},
 		{

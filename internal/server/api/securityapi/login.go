@@ -10,7 +10,7 @@ import (
 )
 
 // credentialBytesMax limits the request bodies of unauthenticated callers.
-const credentialBytesMax = 1 << 10
+const credentialBytesMax = 8 << 10
 
 // checkKeysSupported returns an error on an unsecured server, which has no API keys.
 func (h *handler) checkKeysSupported() error {

@@ -29,6 +29,7 @@ func Routes(env *web.Env) []web.Route {
 		h.certificateRoutes(),
 		h.serverCertificateRoutes(),
 		h.apiKeyRoutes(),
+		h.ssoRoutes(),
 		h.auditRoutes(),
 		h.secretStoreRoutes(),
 		h.encryptionKeyRoutes(),
@@ -216,6 +217,16 @@ func (h *handler) apiKeyRoutes() []web.Route {
 			Query:     []openapi.Param{{"origin!", "string", "scheme, host and port that the client has connected to"}},
 			Bodies:    []string{"application/octet-stream"},
 			Responses: []string{"200 application/octet-stream", "421 " + loginKey},
+		},
+		{
+			Method: "POST", Path: "/oauth/token", Permission: access.Anyone,
+			Handler: h.postOAuthToken,
+			Summary: "Exchanges an API key for a bearer token, with OAuth's client credentials grant.",
+			Bodies:  []string{"application/x-www-form-urlencoded {grant_type: string, client_id?: string, client_secret?: string}"},
+			Responses: []string{
+				"200 {access_token: string, token_type: string, expires_in: int}",
+				"400 {error: string, error_description: string}", "401 {error: string, error_description: string}",
+			},
 		},
 		{
 			Method: "POST", Path: "/studio-session", Permission: access.Anyone,

@@ -1,6 +1,7 @@
 package securityapi
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 
@@ -11,14 +12,8 @@ import (
 // postStudioSession exchanges an API key for a session cookie. The body contains the key itself, so
 // TLS is required regardless of the settings.
 func (h *handler) postStudioSession(r *web.Request) error {
-	if err := h.checkKeysSupported(); err != nil {
+	if err := cmp.Or(h.checkKeysSupported(), checkSignIn(r)); err != nil {
 		return err
-	}
-	if r.HTTP.TLS == nil {
-		return errcode.KeyOverHTTP.Errorf("signing in to the Studio requires TLS")
-	}
-	if origin := web.FirstValue(r.Header["Origin"]); origin != "" && !web.IsSameOrigin(r.HTTP) {
-		return &web.OriginError{What: "sign in to", Origin: origin, Host: r.HTTP.Host}
 	}
 	body, err := readCredential(r)
 	if err != nil {
@@ -33,6 +28,17 @@ func (h *handler) postStudioSession(r *web.Request) error {
 		return err
 	}
 	h.setSessionCookie(r, value, 0)
+	return nil
+}
+
+// checkSignIn rejects a sign-in without TLS, or from a page of another origin.
+func checkSignIn(r *web.Request) error {
+	if r.HTTP.TLS == nil {
+		return errcode.KeyOverHTTP.Errorf("signing in to the Studio requires TLS")
+	}
+	if origin := web.FirstValue(r.Header["Origin"]); origin != "" && !web.IsSameOrigin(r.HTTP) {
+		return &web.OriginError{What: "sign in to", Origin: origin, Host: r.HTTP.Host}
+	}
 	return nil
 }
 
@@ -54,11 +60,14 @@ func (h *handler) deleteStudioSession(r *web.Request) error {
 // setSessionCookie sets the session cookie and status 204. maxAge is as in http.Cookie: 0 keeps the
 // cookie until the browser closes, and -1 deletes it.
 func (h *handler) setSessionCookie(r *web.Request, value string, maxAge int) {
+	setCookie(r, h.server.Security().SessionCookieName(), value, maxAge)
+	r.NoContent()
+}
+
+func setCookie(r *web.Request, name, value string, maxAge int) {
 	cookie := http.Cookie{
-		Name: h.server.Security().SessionCookieName(), Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true,
-		SameSite: http.SameSiteStrictMode,
+		Name: name, Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 	}
 	r.SetHeader("Set-Cookie", cookie.String())
 	r.SetHeader("Cache-Control", "no-store")
-	r.NoContent()
 }

@@ -235,7 +235,7 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	}
 	n, _ := startWithLeakyDestination(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0",
 		"--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
-		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true", "--Outgoing.AllowLoopback=true")
 	callers := map[string]func(*http.Request){}
 	for _, c := range n.CallerKinds(t) {
 		callers[c.Name] = c.Authenticate

@@ -42,6 +42,7 @@ type Env struct {
 
 	configLock chan struct{} // holds an element while LockConfiguration's lock is held
 	sockets    chan struct{} // holds an element for each open WebSocket
+	feeds      atomic.Int32  // the sockets of ServeFeed
 }
 
 // NewEnv returns the Env for the handlers of s. The caller must set Dispatcher.
@@ -59,7 +60,7 @@ func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 		Log:           log,
 		FeedTiming:    DefaultFeedTiming,
 		configLock:    make(chan struct{}, 1),
-		sockets:       make(chan struct{}, SocketsMax),
+		sockets:       make(chan struct{}, s.Config().WebSocketsMax),
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // FeedTiming holds the intervals and the timeout of a Feed.
@@ -90,6 +92,10 @@ func (f *Feed) loop(ctx context.Context, conn *websocket.Conn, timing FeedTiming
 
 // ServeFeed upgrades r to a WebSocket and runs f on it. The client must not send messages.
 func (env *Env) ServeFeed(r *Request, f *Feed) error {
+	defer env.feeds.Add(-1)
+	if env.feeds.Add(1) > SocketsMax {
+		return fault.Errorf(fault.Unavailable, "%d WebSockets are open for monitoring, which is the limit", SocketsMax)
+	}
 	return env.ServeWebSocket(r, waitForDisconnect, func(ctx context.Context, conn *websocket.Conn) { f.Run(ctx, conn, env.FeedTiming) })
 }
 

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/server/errcode"
@@ -39,6 +40,9 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 		if err := env.CheckKeysAllowed(r); err != nil {
 			return access.Caller{}, err
 		}
+		if r.TLS != nil && sec.SSO().IsProviderToken(token) {
+			return sec.SSO().IdentifyToken(r.Context(), r.RemoteAddr, token)
+		}
 		return sec.IdentifyBearer(r.Context(), r.RemoteAddr, token)
 	}
 	if r.TLS == nil {
@@ -70,7 +74,10 @@ func (env *Env) Reidentify(r *http.Request, via access.AuthMethod, id string) (a
 	switch sec := env.Server.Security(); via {
 	case access.ViaKey:
 		return sec.RecheckKey(id)
-	case access.ViaSession:
+	case access.ViaSSO:
+		token, _ := BearerToken(r)
+		return sec.SSO().RecheckToken(token)
+	case access.ViaSession, access.ViaSSOSession:
 		cookie, _ := env.SessionCookie(r)
 		return sec.RecheckSession(cookie)
 	default:
@@ -88,8 +95,12 @@ func (env *Env) CheckKeysAllowed(r *http.Request) error {
 }
 
 // BearerToken returns the token in the Authorization header, and reports whether its scheme is
-// Bearer.
+// Bearer. A browser cannot set that header for a WebSocket, and offers bearerProtocol and the token as
+// subprotocols instead.
 func BearerToken(r *http.Request) (token string, ok bool) {
+	if token, ok := strings.CutPrefix(FirstValue(r.Header["Sec-Websocket-Protocol"]), bearerProtocol+","); ok {
+		return strings.TrimSpace(token), true
+	}
 	scheme, token, _ := strings.Cut(FirstValue(r.Header["Authorization"]), " ")
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }
@@ -123,4 +134,14 @@ func IsSameOrigin(r *http.Request) bool {
 		return site == "same-origin"
 	}
 	return strings.EqualFold(FirstValue(r.Header["Origin"]), "https://"+r.Host)
+}
+
+// IsFromAllowedOrigin reports whether r comes from a page that Http.AllowedOrigins lists, and does not rely on
+// a certificate that the browser has presented by itself.
+func (env *Env) IsFromAllowedOrigin(r *Request) bool {
+	if !slices.Contains(env.Server.Config().AllowedOrigins, FirstValue(r.HTTP.Header["Origin"])) {
+		return false
+	}
+	_, hasToken := BearerToken(r.HTTP)
+	return hasToken || r.HTTP.TLS == nil || len(r.HTTP.TLS.PeerCertificates) == 0
 }

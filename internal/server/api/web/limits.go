@@ -46,8 +46,8 @@ const (
 	// client has seen. The node may never reach that index, for example because its data was
 	// replaced, and the client must still get a response.
 	raftIndexWaitMax = 15 * time.Second
-	// SocketsMax limits the WebSockets of a node. Each has two goroutines, and uses half a megabyte
-	// when its client is slow.
+	// SocketsMax is the default limit on the WebSockets of a node, and always limits those of ServeFeed.
+	// Each of these has two goroutines, and uses half a megabyte when its client is slow.
 	SocketsMax = 256
 	// slowReaderWaitMax limits the total time that a large response may wait for its client while
 	// the memory that the response retains is scarce; see Response.underMemoryPressure.

@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
+// bearerProtocol is the subprotocol that announces a token; see BearerToken.
+const bearerProtocol = "rookery.bearer"
+
 // ServeWebSocket upgrades r to a WebSocket, and calls the function write while the function read
 // runs in a second goroutine. When read returns, the context of both functions is canceled, and
 // write must return too. The result of read is the connection's error if the client has
@@ -24,18 +27,22 @@ import (
 func (env *Env) ServeWebSocket(
 	r *Request, read func(context.Context, *websocket.Conn) error, write func(context.Context, *websocket.Conn),
 ) error {
-	if err := CheckSocketRequest(r); err != nil {
+	if err := CheckSocketRequest(r); err != nil && (!IsError[*OriginError](err) || !env.IsFromAllowedOrigin(r)) {
 		return err
 	}
 	select {
 	case env.sockets <- struct{}{}:
 		defer func() { <-env.sockets }()
 	default:
-		return fault.Errorf(fault.Unavailable, "%d WebSockets are open, which is the limit", cap(env.sockets))
+		return fault.Errorf(fault.Unavailable, "%d WebSockets are open, which is the limit (Http.MaxWebSockets)", cap(env.sockets))
 	}
 	r.Writer.Header()["Raven-Server-Version"] = serverVersion
 	r.Hijacked = true // From here on, websocket.Accept writes the response, also if it rejects the handshake.
-	conn, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
+	conn, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{
+		CompressionMode:    websocket.CompressionDisabled,
+		Subprotocols:       []string{bearerProtocol},
+		InsecureSkipVerify: true, // The origin was checked above.
+	})
 	if err != nil {
 		return nil
 	}

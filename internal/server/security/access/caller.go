@@ -16,6 +16,9 @@ const (
 	ViaKey         AuthMethod = "key"     // a bearer token obtained by logging in with an API key
 	ViaSession     AuthMethod = "session" // the session cookie of a user who signed in to the Studio with an API key
 
+	ViaSSO        AuthMethod = "sso"         // a bearer token of the identity provider
+	ViaSSOSession AuthMethod = "sso session" // the session cookie of a person who signed in there
+
 	ViaMonitoringToken AuthMethod = "monitoring token" // a bearer token from Monitoring.TokenFile
 )
 

@@ -1,6 +1,8 @@
 package access
 
 import (
+	"maps"
+
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
@@ -110,6 +112,28 @@ func (g Grant) Level(database string) Level {
 		}
 	}
 	return ""
+}
+
+// Add extends g by the permissions of other. g must not share its map.
+func (g *Grant) Add(other Grant) {
+	if other.Clearance.permission() > g.Clearance.permission() {
+		g.Clearance = other.Clearance
+	}
+	if g.Clearance != ValidUser {
+		g.Databases = nil
+		return
+	}
+	if g.Databases == nil {
+		g.Databases = map[string]Level{}
+	}
+	for name, level := range other.Databases {
+		if old := g.Level(name); level.permission() > old.permission() {
+			if old != "" {
+				maps.DeleteFunc(g.Databases, func(spelling string, _ Level) bool { return state.Key(spelling) == state.Key(name) })
+			}
+			g.Databases[name] = level
+		}
+	}
 }
 
 // MayManage reports whether g may create, change or delete a credential with the target grant. That

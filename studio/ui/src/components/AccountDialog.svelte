@@ -25,7 +25,7 @@
 
 <Dialog title="Signed in as {me.Name}" {close}>
   <dl>
-    <dt>{me.Via === "certificate" ? "Thumbprint" : "Key ID"}</dt>
+    <dt>{me.Via === "certificate" ? "Thumbprint" : me.Via.startsWith("sso") ? "Subject" : "Key ID"}</dt>
     <dd class="mono">{me.Thumbprint}</dd>
     <dt>Clearance</dt>
     <dd>{CLEARANCE_LABELS[me.SecurityClearance]}</dd>
@@ -40,7 +40,7 @@
   {#if failure}<p class="error" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>Close</button>
-    {#if me.Via === "session"}<button type="button" class="button primary" onclick={signOut}>Sign out</button>{/if}
+    {#if me.Via.endsWith("session")}<button type="button" class="button primary" onclick={signOut}>Sign out</button>{/if}
   {/snippet}
 </Dialog>
 

@@ -18,10 +18,11 @@ export interface Grant {
 // Caller is the current user, as the route certificates/whoami describes them.
 export interface Caller extends Grant {
   Name: string;
-  Thumbprint: string; // the certificate's thumbprint, or the ID of an API key
+  Thumbprint: string; // the certificate's thumbprint, the ID of an API key, or the subject of a token
   // Via is how the user was authenticated: not at all, by a client certificate, by a token for an
-  // API key, or by the session cookie that the Studio gets for an API key.
-  Via: "unsecured" | "certificate" | "key" | "session";
+  // API key, by the session cookie that the Studio gets for an API key, or by a token or a session
+  // of single sign-on.
+  Via: "unsecured" | "certificate" | "key" | "session" | "sso" | "sso session";
   Secured: boolean; // the node has TLS, even if this page came from a listener without it
   UnsecuredUrls?: string[] | null; // listeners without authentication; sent only to operators
 }
@@ -59,6 +60,7 @@ class Session {
   playground = $state.raw<Playground | null>(null);
   isPlayground = $derived(this.playground !== null);
   failure = $state(""); // why the identity request failed
+  ssoFailure = $state(""); // why single sign-on failed
 }
 
 export const session = new Session();

@@ -122,7 +122,7 @@
           </tbody>
         </table>
       </HorizontalScroll>
-      <p class="muted small">Documents of 2 KiB and more are always compressed, with a faster method that saves less.</p>
+      <p class="muted small">Most other documents are compressed too, with a faster method that saves less.</p>
     {:else if sizes.value}
       <p class="muted">No collections yet. You can choose one before it has documents.</p>
     {/if}

@@ -1,0 +1,50 @@
+package securityapi_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestOAuth_ServesStandardClient(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	server := httptest.NewTLSServer(n.Handler)
+	defer server.Close()
+	ctx := context.WithValue(t.Context(), oauth2.HTTPClient, server.Client())
+	for _, style := range []oauth2.AuthStyle{oauth2.AuthStyleInParams, oauth2.AuthStyleInHeader} {
+		id, key := n.CreateAPIKey(apitest.ReaderGrant)
+		account := fmt.Sprint(n.Want(200, "GET", apitest.APIKeysPath, "").Get(t, "Results", 0, "Account"))
+		valid := clientcredentials.Config{ClientID: account, ClientSecret: key, TokenURL: server.URL + "/oauth/token", AuthStyle: style}
+		token, err := valid.Token(ctx)
+		if err != nil || time.Until(token.Expiry).Round(10*time.Minute) != 30*time.Minute {
+			t.Fatalf("Token = %v, %v, want one for 30 minutes", token, err)
+		}
+		client := n.NewRemoteClient(t).WithToken(token.AccessToken)
+		client.Want(200, "GET", "/databases/db1/stats", "")
+		client.Want(403, "PUT", apitest.DocsPath+"?id=a", "{}")
+		wantRefusal := func(code string, change func(*clientcredentials.Config)) {
+			t.Helper()
+			config := valid
+			change(&config)
+			_, err := config.Token(ctx)
+			if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || refusal.ErrorCode != code {
+				t.Errorf("Token = %v, want %s", err, code)
+			}
+		}
+		wantRefusal("invalid_client", func(c *clientcredentials.Config) { c.ClientID += "x" })
+		wantRefusal("invalid_scope", func(c *clientcredentials.Config) { c.Scopes = []string{"admin"} })
+		wantRefusal("invalid_request", func(c *clientcredentials.Config) { c.TokenURL = n.URL + "/oauth/token" })
+		n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
+		wantRefusal("invalid_client", func(*clientcredentials.Config) {})
+		client.Want(403, "GET", "/databases/db1/stats", "")
+	}
+}

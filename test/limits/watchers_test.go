@@ -1,0 +1,73 @@
+package limits
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/coder/websocket"
+)
+
+const watcherCount = 5000
+
+// Watchers stay idle, then all receive a change, and then stop reading during many writes.
+func TestWatchers(t *testing.T) {
+	n := newNode(t, *binaryFlag)
+	n.settings = []string{fmt.Sprint("--Http.MaxWebSockets=", watcherCount)}
+	n.start()
+	for _, name := range []string{probeDatabase, "watched"} {
+		n.must(t, "", "PUT /admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
+	}
+	phase := func(name string, work func()) {
+		o := n.observe(work)
+		t.Logf("%s: %d MiB, slowest probe %v", name, o.peakBytes>>20, o.slowestProbe)
+		if o.probeErr != nil {
+			t.Fatal(o.probeErr)
+		}
+	}
+	var watchers []*websocket.Conn
+	phase("idle", func() {
+		for range watcherCount {
+			watchers = append(watchers, n.watch(t))
+		}
+	})
+	phase("one change", func() {
+		n.must(t, "", "PUT /databases/watched/docs?id=first", "{}")
+		for _, conn := range watchers {
+			awaitMessage(t, conn, `"first"`)
+		}
+	})
+	phase("stalled", func() {
+		put := `{"Type":"PUT","Id":"users/","Document":{}}`
+		for range 500 {
+			n.must(t, "", "POST /databases/watched/bulk_docs", `{"Commands":[`+strings.Repeat(put+",", 19)+put+`]}`)
+		}
+	})
+}
+
+func (n *node) watch(t *testing.T) *websocket.Conn {
+	t.Helper()
+	conn, _, err := websocket.Dial(t.Context(), n.process.URL+"/databases/watched/changes", nil) //nolint:bodyclose // The library owns it.
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.CloseNow() })
+	if err := conn.Write(t.Context(), websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`)); err != nil {
+		t.Fatal(err)
+	}
+	awaitMessage(t, conn, "Confirm")
+	return conn
+}
+
+func awaitMessage(t *testing.T, conn *websocket.Conn, part string) {
+	t.Helper()
+	for {
+		_, text, err := conn.Read(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(text), part) {
+			return
+		}
+	}
+}
