@@ -7,7 +7,7 @@ var (
 	NoCredentials = &Descriptor{
 		"no-credentials", fault.Forbidden,
 		"The client has no certificate. The Node.js clients also send none if its PEM file has an EC key.",
-		"use a client certificate, such as certificates/admin.pfx from the data directory of the first node",
+		"use a client certificate, such as certificates/admin.pfx from the data directory of the first node, an API key, or rookery login",
 	}
 	UntrustedProxy = &Descriptor{
 		"untrusted-proxy", fault.Forbidden,

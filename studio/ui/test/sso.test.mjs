@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 
 import { BINARY } from "../../../test/e2e/server.mjs";
-import { Studio, assertAccessible, saveScreenshot, tempDir } from "./browser.mjs";
+import { Studio, assertAccessible, saveScreenshot, setEditorText, tempDir } from "./browser.mjs";
 import { authenticate, startProvider } from "./identity-provider.mjs";
 
 const expected = (text) => /status of 40[034]/.test(text);
@@ -44,6 +44,19 @@ test("single sign-on", async (t) => {
     await page.getByText("With single sign-on").waitFor();
     assert.equal(await whoami(page), undefined);
     assert.match((await admin(`audit list ${url}`)).stdout, /ada@example.com/);
+  });
+
+  await t.test("unsaved text survives the end of a session", async () => {
+    await studio.call("PUT", "/databases/Shop/docs?id=a", {});
+    const page = await studio.page("#/db/Shop/document?id=a", { expected: (text) => expected(text) || text.includes("WebSocket") });
+    await begin(page);
+    await authenticate(page, "ada");
+    await setEditorText(page, "Document a", `{"Name": "Unsaved"}`);
+    await page.evaluate(() => fetch("/studio-session", { method: "DELETE" }));
+    await begin(page); // The provider still knows the browser, and asks nothing.
+    await page.getByText("With single sign-on").waitFor({ state: "hidden" });
+    await page.getByText(`"Unsaved"`).waitFor();
+    await page.close();
   });
 
   for (const [name, parameter, value, refusal] of [
@@ -85,14 +98,14 @@ test("single sign-on", async (t) => {
       const past = new Date(0);
       const edit = (changes) => writeFileSync(file, JSON.stringify([{ ...JSON.parse(readFileSync(file))[0], ...changes }]));
       edit({ RenewAt: past, Expires: past, IDToken: "expired" });
-      await stats();
+      await Promise.all([stats(), stats(), stats()]); // The refresh token works only once.
 
       provider.stop();
       edit({ RenewAt: past });
       await stats();
       await admin(`sso unmap ${url} groups support`);
       await assert.rejects(stats(), /sso-not-mapped/);
-      edit({ Expires: past });
+      edit({ RenewAt: past, Expires: past });
       await assert.rejects(stats(), /run rookery login/);
       await run(`logout ${url}`);
       await assert.rejects(stats(), /no-credentials/);

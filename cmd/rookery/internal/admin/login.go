@@ -66,13 +66,13 @@ func saveLogin(ctx context.Context, server cli.Remote, l *login.Login) (string, 
 			l.Hosts = append(l.Hosts, host)
 		}
 	}
-	return caller.Name, l.Save()
+	return caller.Name, l.Save(ctx)
 }
 
 func newLogoutCommand() *cobra.Command {
 	cmd := cli.ServerCommand("logout URL", "Delete the saved login for a cluster", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-			found, err := login.Delete(login.HostOf(server.BaseURL))
+			found, err := login.Delete(cmd.Context(), login.HostOf(server.BaseURL))
 			if !found {
 				return fmt.Errorf("there is no login for %s", server.BaseURL)
 			}

@@ -38,7 +38,13 @@ type patchResult struct {
 	Status           string
 	ModifiedDocument json.RawMessage
 	OriginalDocument json.RawMessage // only in a dry run
-	Debug            struct{ Info []string }
+	Debug            struct {
+		Info    []string
+		Actions []struct {
+			Name      string
+			Arguments json.RawMessage
+		}
+	}
 }
 
 // printScriptOutput prints to standard error the lines that the patch script wrote by calling

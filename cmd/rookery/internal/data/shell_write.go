@@ -14,8 +14,12 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// previewIDsMax is the number of IDs that the shell lists before a delete by query.
-const previewIDsMax = 5
+const (
+	// previewIDsMax is the number of IDs that the shell lists before a delete by query.
+	previewIDsMax = 5
+	// exactDeletesMax is the number of matches up to which the shell deletes the versions that it has counted.
+	exactDeletesMax = 10_000
+)
 
 func (s *shell) patchByQuery(text string) error {
 	query := cli.Object{"Query": text, "QueryParameters": s.params}
@@ -25,8 +29,11 @@ func (s *shell) patchByQuery(text string) error {
 	}
 	if first := preview.Patched; first != nil {
 		first.printScriptOutput(s.cmd)
-		cli.Notef(s.cmd, "Changes to the first match:")
+		cli.Notef(s.cmd, "The script runs on every match. This is its effect on the first match:")
 		s.showChanges(first.OriginalDocument, first.ModifiedDocument)
+		for _, action := range first.Debug.Actions {
+			cli.Notef(s.cmd, "calls %s with %s", action.Name, action.Arguments)
+		}
 	}
 	o := cli.Operation{Name: "patch", Remote: s.db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}
 	return s.confirmOperation(o, preview, "patched")
@@ -39,17 +46,22 @@ func (s *shell) deleteByQuery(text string) error {
 		return err
 	}
 	var page struct{ Results []documentVersion }
-	firstPage := cli.Object{"Query": text, "QueryParameters": s.params, "PageSize": previewIDsMax}
+	firstPage := cli.Object{"Query": text, "QueryParameters": s.params, "PageSize": exactDeletesMax}
 	params := cli.Params("metadataOnly", "true", "allowHints", "true")
 	if err := s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/queries", params, firstPage, &page); err != nil {
 		return err
 	}
-	page.Results = page.Results[:min(len(page.Results), previewIDsMax)]
-	for _, doc := range page.Results {
+	for _, doc := range page.Results[:min(len(page.Results), previewIDsMax)] {
 		cli.Notef(s.cmd, "- %s", cli.OneLine(doc.Metadata.ID))
 	}
-	if rest := preview.TotalResults - int64(len(page.Results)); rest > 0 {
+	if rest := preview.TotalResults - previewIDsMax; rest > 0 {
 		cli.Notef(s.cmd, "and %d more", rest)
+	}
+	if n := len(page.Results); n > 0 && int64(n) == preview.TotalResults && !preview.IsStale {
+		if err := preview.confirm(s.cmd, "delete"); err != nil {
+			return err
+		}
+		return cli.PrintIfOK(s.cmd, s.deleteVersions(page.Results...), "Documents deleted: %d.", n)
 	}
 	return s.confirmOperation(cli.Operation{Name: "delete", Remote: s.db, Method: http.MethodDelete, Body: query}, preview, "deleted")
 }
@@ -58,6 +70,7 @@ func (s *shell) confirmOperation(o cli.Operation, preview byQueryPreview, pastVe
 	if preview.TotalResults == 0 && !preview.IsStale && len(preview.RefusedKinds) == 0 {
 		return cli.PrintIfOK(s.cmd, nil, "No documents match.")
 	}
+	cli.Notef(s.cmd, "The query runs again when you confirm, and may then match other documents.")
 	if err := preview.confirm(s.cmd, o.Name); err != nil {
 		return err
 	}
@@ -129,9 +142,16 @@ func (s *shell) deleteDocuments(argument string) error {
 	if err := cli.Confirm(s.cmd, "delete the document %q", id); err != nil {
 		return err
 	}
-	batch := cli.Object{"Commands": []cli.Object{{"Type": "DELETE", "Id": id, "ChangeVector": version.Metadata.ChangeVector}}}
-	err = s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/bulk_docs", nil, batch, nil)
-	return cli.PrintIfOK(s.cmd, err, "Document %q deleted.", id)
+	return cli.PrintIfOK(s.cmd, s.deleteVersions(version), "Document %q deleted.", id)
+}
+
+// deleteVersions deletes nothing if any of the documents has changed.
+func (s *shell) deleteVersions(versions ...documentVersion) error {
+	var commands []cli.Object
+	for _, v := range versions {
+		commands = append(commands, cli.Object{"Type": "DELETE", "Id": v.Metadata.ID, "ChangeVector": v.Metadata.ChangeVector})
+	}
+	return s.db.SendJSON(s.cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil)
 }
 
 // cutID splits the argument of a dot command after its first word, which may be in quotes.

@@ -20,6 +20,7 @@ func TestShell_WritesAfterPreviewAndConfirmation(t *testing.T) {
 		{`.put "a b" {"N": 1, "@metadata": {"@collection": "Wrens"}}`, "+ N: 1\n", "a b,1"},
 		{`.put 'a b' {"N": 2};`, "- N: 1\n+ N: 2\n", "a b,2"},
 		{".param n=3\nfrom Wrens update {\nthis.N += $n;\nthis.N++;\n};", "match:\n- N: 2\n+ N: 6\n", "a b,6"},
+		{`from Wrens update { del("herons/1") }`, `calls del with ["herons/1"`, "a b,6"},
 		{`.put wrens| {"N": 7, "@metadata": {"@collection": "Wrens"}}`, "+ N: 7\n", "a b,6\nwrens/1,7"},
 		{".delete from Wrens where N = 6", "- a b\n", "wrens/1,7"},
 		{".delete wrens/1", "- N: 7\n", ""},

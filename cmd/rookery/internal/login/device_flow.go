@@ -88,17 +88,24 @@ func (l *Login) setTokens(ctx context.Context, tokens *oauth2.Token) error {
 	return nil
 }
 
-func (l *Login) renew(ctx context.Context, base http.RoundTripper) error {
-	if l.RefreshToken == "" {
-		return errors.New("the provider issued no refresh token")
-	}
-	ctx = oidc.ClientContext(ctx, sso.NewHTTPClient(base))
+func (l *Login) needsRenewal() bool {
+	return l != nil && l.RefreshToken != "" && time.Now().After(l.RenewAt)
+}
+
+// renewLocked gets and saves new tokens. It forgets a refresh token that the provider has refused.
+func (l *Login) renewLocked(ctx context.Context, base http.RoundTripper) error {
+	// If the request were canceled, the only copy of the next refresh token could be lost.
+	ctx = oidc.ClientContext(context.WithoutCancel(ctx), sso.NewHTTPClient(base))
 	tokens, err := l.config().TokenSource(ctx, &oauth2.Token{RefreshToken: l.RefreshToken}).Token()
+	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok && refusal.ErrorCode == "invalid_grant" {
+		l.RefreshToken = ""
+		return l.saveLocked()
+	}
+	if err == nil {
+		err = l.setTokens(ctx, tokens)
+	}
 	if err != nil {
-		return err
+		l.RenewAt = time.Now().Add(time.Until(l.Expires) / 2)
 	}
-	if err := l.setTokens(ctx, tokens); err != nil {
-		return err
-	}
-	return l.Save()
+	return errors.Join(err, l.saveLocked())
 }

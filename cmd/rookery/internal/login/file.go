@@ -2,6 +2,7 @@ package login
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"net"
@@ -10,6 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/retry"
+	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
 // HostOf returns the host and the port of an https URL, or "" for any other text.
@@ -49,14 +54,34 @@ func find(host string) (found *Login) {
 }
 
 // Save replaces the logins for the first host of l. Only the user can read the file.
-func (l *Login) Save() error { return store(append(loadOthers(l.Hosts[0]), *l)) }
+func (l *Login) Save(ctx context.Context) error { return withLock(ctx, l.saveLocked) }
+
+func (l *Login) saveLocked() error { return store(append(loadOthers(l.Hosts[0]), *l)) }
 
 // Delete removes the logins for host, and reports whether there was one.
-func Delete(host string) (bool, error) {
+func Delete(ctx context.Context, host string) (bool, error) {
 	if find(host) == nil {
 		return false, nil
 	}
-	return true, store(loadOthers(host))
+	return true, withLock(ctx, func() error { return store(loadOthers(host)) })
+}
+
+// withLock runs change while no other goroutine or process changes the file.
+func withLock(ctx context.Context, change func() error) error {
+	name, err := filePath()
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(name), 0o700)
+	}
+	for ; err == nil; err = retry.Sleep(ctx, 20*time.Millisecond) {
+		lock, err := vfs.OS().Lock(name + ".lock")
+		if err == nil {
+			return errors.Join(change(), lock.Close())
+		}
+		if _, isHeld := errors.AsType[*vfs.LockedError](err); !isHeld {
+			return err
+		}
+	}
+	return err
 }
 
 func loadOthers(host string) []Login {
@@ -66,9 +91,6 @@ func loadOthers(host string) []Login {
 func store(logins []Login) error {
 	name, err := filePath()
 	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return err
 	}
 	file, err := os.CreateTemp(filepath.Dir(name), "logins-*.new")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -13,8 +12,6 @@ import (
 // Transport adds a token to https requests for hosts that have a saved login.
 type Transport struct {
 	Base http.RoundTripper
-
-	mu sync.Mutex // held during a renewal, because a refresh token may work only once
 }
 
 // ExpiredError reports a login that has expired, and could not be renewed.
@@ -47,20 +44,26 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 // token returns "" if host has no login. While the provider is down, it uses a token until that expires.
-func (t *Transport) token(ctx context.Context, host string) (string, error) {
+// It returns an expired token that can never be renewed, so that the server's refusal ends all retries.
+func (t *Transport) token(ctx context.Context, host string) (_ string, err error) {
 	if host == "" {
 		return "", nil
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	l := find(host)
-	if l == nil {
-		return "", nil
+	if l.needsRenewal() {
+		// A refresh token may work only once, and another command may just have used it.
+		err = withLock(ctx, func() error {
+			if l = find(host); !l.needsRenewal() {
+				return nil
+			}
+			return l.renewLocked(ctx, t.Base)
+		})
 	}
-	if time.Now().After(l.RenewAt) {
-		if err := l.renew(ctx, t.Base); err != nil && time.Now().After(l.Expires) {
-			return "", &ExpiredError{host, err}
-		}
+	switch {
+	case l == nil:
+		return "", nil
+	case err != nil && time.Now().After(l.Expires):
+		return "", &ExpiredError{l.Hosts[0], err}
 	}
 	return l.IDToken, nil
 }

@@ -2,10 +2,14 @@
 // the server. No token reaches the page.
 
 import { errorMessage, sendOnce } from "./api";
-import { session } from "./session.svelte";
+import { refreshIdentity, session } from "./session.svelte";
 
 const RETURN_HASH = "sso-return-hash";
 const IN_NEW_TAB = "sso-in-new-tab";
+
+// A tab that has signed in tells the others.
+const signIns = new BroadcastChannel("sso-sign-in");
+signIns.onmessage = () => void refreshIdentity();
 
 // providerHost returns the host of the identity provider, or "" if there is none.
 export async function providerHost(): Promise<string> {
@@ -36,6 +40,7 @@ export async function completeSignIn() {
   location.hash = sessionStorage.getItem(RETURN_HASH) ?? "";
   try {
     await sendOnce("POST", "sso/complete", { body: { Query } });
+    signIns.postMessage(null);
     if (sessionStorage.getItem(IN_NEW_TAB) !== null) window.close();
   } catch (e) {
     session.ssoFailure = errorMessage(e);
