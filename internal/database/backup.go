@@ -8,7 +8,6 @@ import (
 	"path"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
-	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -91,7 +90,7 @@ func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgr
 		return fmt.Errorf("copy database %q: %w", from.Name, err)
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
-	for progress, err := range storage.Copy(source, target, bundle.CopyParts()) {
+	for progress, err := range storage.Copy(source, target, newCopyParts()) {
 		if err == nil {
 			err = ctx.Err()
 		}

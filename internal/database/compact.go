@@ -111,7 +111,7 @@ func runCompaction(
 
 // copyAndConvert fills the target of c. It gives the documents the compact format if that is allowed.
 func copyAndConvert(ctx context.Context, o *Options, c *storage.Compaction, report func(storage.CopyProgress)) error {
-	parts := bundle.CopyParts()
+	parts := newCopyParts()
 	isCompact, err := hasCompactBodies(c.Source())
 	if err != nil {
 		return err
@@ -133,6 +133,11 @@ func copyAndConvert(ctx context.Context, o *Options, c *storage.Compaction, repo
 		return err
 	}
 	return conversion.Finish(c.Target())
+}
+
+// newCopyParts returns the parts for all structures that a database can have.
+func newCopyParts() []storage.Part {
+	return append(bundle.CopyParts(), logGapPart{storage.TreePart(logGapTree)})
 }
 
 func copyParts(ctx context.Context, c *storage.Compaction, parts []storage.Part, report func(storage.CopyProgress)) error {

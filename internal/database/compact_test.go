@@ -5,7 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -390,5 +394,47 @@ func TestCompact_RejectsMissingOrOpenDatabaseAndUnknownTree(t *testing.T) {
 	}
 	if names, _ := disk.List("db1"); slices.Contains(names, "compact") {
 		t.Errorf("files = %q, want no compact directory", names)
+	}
+}
+
+func TestCompact_KeepsAnOpenLogGapWithoutItsTransactions(t *testing.T) {
+	t.Parallel()
+	disk, sequencer := memfs.New(), &scriptedSequencer{}
+	db := openDB(t, disk)
+	must(t, db.Do(t.Context(), &database.OpenLogGap{LogID: sequencer.LogID(), Position: 7}))
+	must(t, db.MarkLate(t.Context()))
+	must(t, db.Close())
+
+	_, err := database.Compact(t.Context(), smallOptions(disk), nil)
+	must(t, err)
+	db = openDB(t, disk)
+	db.SetSequencer(sequencer)
+	got, err := db.LogGap()
+	if want := (database.LogGap{IsOpen: true}); got != want || err != nil {
+		t.Errorf("LogGap = %+v, %v; want %+v", got, err, want)
+	}
+}
+
+// Some trees exist only after rare events, which no other test combines with a compaction.
+func TestCompact_CopiesEveryDeclaredTree(t *testing.T) {
+	t.Parallel()
+	declaration := regexp.MustCompile(`(?m)^(?:const |\t)\w+Tree += "([^"]+)"`)
+	copied, found := database.CopiedNames(), 0
+	for _, pattern := range []string{"*.go", "../documents/*/*.go", "../storage/compression/*.go"} {
+		paths, err := filepath.Glob(pattern)
+		must(t, err)
+		for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
+			source, err := os.ReadFile(path)
+			must(t, err)
+			for _, match := range declaration.FindAllStringSubmatch(string(source), -1) {
+				found++
+				if !slices.Contains(copied, match[1]) {
+					t.Errorf("%s declares the tree %q, which no part copies", path, match[1])
+				}
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("the pattern matches no declaration")
 	}
 }

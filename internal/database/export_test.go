@@ -2,6 +2,9 @@ package database
 
 import (
 	"context"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // DoOnce queues cmd and waits for its outcome. Unlike Do, it does not retry a delete that fails
@@ -17,3 +20,18 @@ func (db *DB) IsAwaited() bool { return db.commitSignal.channel.Load() != nil }
 
 // Wake wakes the waiters, as a commit does.
 func (db *DB) Wake() { db.commitSignal.wake() }
+
+// CopiedNames returns the names of the structures that a compaction can copy.
+func CopiedNames() (names []string) {
+	for _, part := range newCopyParts() {
+		names = append(names, part.Names()...)
+	}
+	return names
+}
+
+// MarkLate commits a transaction that becomes LogGap.LateTx.
+func (db *DB) MarkLate(ctx context.Context) error { return db.Do(ctx, &markLateCommand{}) }
+
+type markLateCommand struct{ OpenLogGap }
+
+func (*markLateCommand) Run(tx *storage.WriteTx, _ *bundle.Store) error { return markLate(tx) }

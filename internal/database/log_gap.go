@@ -22,11 +22,11 @@ type LogGap struct {
 // logGapTree holds one logGapRecord, under its own name as the key.
 const logGapTree = "log.gap"
 
-// A logGapRecord is stored as four big-endian numbers of 8 bytes, followed by logID.
+// A logGapRecord is stored as four big-endian numbers of 8 bytes, followed by logID. The fourth is the
+// transaction that has saved it.
 type logGapRecord struct {
 	position         int64 // the position in the log at which the gap closes, or 0
 	closedTx, lateTx storage.TxID
-	savedTx          storage.TxID
 	logID            string
 }
 
@@ -45,11 +45,7 @@ func loadLogGap(tx storage.Tx) (r logGapRecord, err error) {
 	r.position = int64(binary.BigEndian.Uint64(value))
 	r.closedTx = storage.TxID(binary.BigEndian.Uint64(value[8:]))
 	r.lateTx = storage.TxID(binary.BigEndian.Uint64(value[16:]))
-	r.savedTx = storage.TxID(binary.BigEndian.Uint64(value[24:]))
 	r.logID = string(value[32:])
-	if r.savedTx > tx.ID() { // The IDs are from before a compaction.
-		r.closedTx, r.lateTx = 0, 0
-	}
 	return r, nil
 }
 
@@ -63,6 +59,20 @@ func (r *logGapRecord) save(tx *storage.WriteTx) error {
 		value = binary.BigEndian.AppendUint64(value, uint64(id))
 	}
 	return tree.Put([]byte(logGapTree), append(value, r.logID...))
+}
+
+// logGapPart copies the record without its transaction IDs, because a copy numbers its commits from the start.
+// An open gap stays open.
+type logGapPart struct{ storage.Part }
+
+func (logGapPart) Copy(b *storage.Batch) (done bool, err error) {
+	r, err := loadLogGap(b.From)
+	if err != nil {
+		return false, err
+	}
+	r.closedTx, r.lateTx = 0, 0
+	b.Count()
+	return true, r.save(b.To)
 }
 
 // LogGap returns the replica's last gap. It is zero unless the database is strict.
