@@ -17,7 +17,8 @@ import (
 // and documents that keys refer to. A group is a row whose document is a reduce result.
 type groupScope struct {
 	pl         *planner
-	keys       []groupKey
+	keys       []groupKey           // those of group by, followed by those of addImpliedKey
+	keyCount   int                  // the number of keys of group by
 	aggregates []aggregate          // in the order of their first use
 	columns    map[string]rql.Value // by name
 	// loadsByKey tells for each item of the load clause whether all documents of a group load the same.
@@ -49,6 +50,7 @@ func (pl *planner) newGroupScope(q *rql.Query) *groupScope {
 	for _, k := range q.GroupBy {
 		g.addKey(k, q.Select)
 	}
+	g.keyCount = len(g.keys)
 	for i, load := range pl.loads {
 		from := &load.from.Field
 		followsKey := load.ids != nil || g.findKey(from) != nil || from.Slot > 0 && g.loadsByKey[from.Slot-1]
@@ -298,11 +300,11 @@ func (g *groupScope) mustBind(v rql.Value, clause binding.Clause) binding.Field 
 		g.pl.reject(v.Position(), "a condition must start with a field, not with "+rql.FormatValue(v), "swap the two sides")
 	case isCall && call.Name == "id" && !ok:
 		g.pl.reject(call.Pos, "group by results have no ID", "each result combines several documents")
-	case isCall && call.Name == "key" && len(g.keys) > 1:
+	case isCall && call.Name == "key" && g.keyCount > 1:
 		g.pl.reject(call.Pos, "key() cannot be sorted or compared when there are several group by keys", "name one of the keys")
 	case !ok:
 		g.pl.reject(v.Position(), fmt.Sprintf("%s is neither a group by key nor an aggregate", rql.FormatValue(v)),
-			"with group by, you can use its keys, count(), sum(), avg(), min() and max()")
+			"add it to group by, or use it in an aggregate such as sum() or max()")
 	case f.Slot > 0:
 		g.pl.mention(&f)
 	}
@@ -397,10 +399,10 @@ func (g *groupScope) column(v rql.SelectExpr) (value columnValue, name string) {
 // keyColumn returns the column for key(). If there are several keys, its value is an object with
 // one field per key.
 func (g *groupScope) keyColumn() (value columnValue, name string) {
-	if len(g.keys) == 1 {
+	if g.keyCount == 1 {
 		return groupValue{g.keys[0].name}, g.keys[0].label
 	}
-	return groupKeys(g.keys), "key()"
+	return groupKeys(g.keys[:g.keyCount]), "key()"
 }
 
 // groupValue is a column that holds one field of a reduce result.

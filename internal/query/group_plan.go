@@ -26,7 +26,7 @@ func (pl *planner) planGroups(p *Plan, q *rql.Query) {
 	// All aggregates must be known before the groups are planned.
 	pl.groups = g
 	order := pl.resolveOrder(q)
-	g.addAggregatesOf(q, order)
+	g.addOperandsOf(q, order)
 
 	filterLimit := q.FilterLimit
 	if pl.scans || len(where.documents)+len(filter.documents) > 0 || !g.fitsIndex() {

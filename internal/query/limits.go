@@ -1,5 +1,7 @@
 package query
 
+import "time"
+
 // fieldsMax limits the number of fields that a query can require of an auto-index. Every write to
 // the collection pays for each field.
 const fieldsMax = 200
@@ -80,3 +82,6 @@ const (
 	keptHitsMax  = 1024
 	keptHitBytes = 112
 )
+
+// utcOffsetMax is the largest offset of a time zone.
+const utcOffsetMax = 14 * time.Hour

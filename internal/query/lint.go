@@ -75,7 +75,7 @@ func (pl *planner) lintLoads(loads []loadItem) {
 // lintKeys passes the keys to the linter. It adds a hint if a key is in documents that the items of an
 // array refer to, and an aggregate reads those items, because the two are not paired.
 func (g *groupScope) lintKeys() {
-	for i := range g.keys {
+	for i := range g.keyCount {
 		key := &g.keys[i]
 		if key.Array {
 			continue

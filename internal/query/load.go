@@ -34,7 +34,7 @@ func (pl *planner) planLoad(items []rql.LoadItem) []loadItem {
 		case item.Kind == rql.Load:
 			load.from = pl.resolveField(item.Path)
 		case item.Series != nil:
-			load.series = pl.planSeries(item.Series, nil)
+			load.series = pl.planUnnestedSeries(item.Series)
 			load.from.Label = "time series " + load.series.name
 		case item.Kind == rql.Unnest:
 			load.from = pl.resolveField(condition.AllItems(item.Path))

@@ -190,7 +190,7 @@ func TestNewPlan_RejectsInvalidQueries(t *testing.T) {
 	check("from Orders where fuzzy(A = 'x', 2)", "", "line 1, column 34: found 2, expected a similarity from 0 to 1")
 	check("from Orders where count() > 5", "", "line 1, column 19: count() requires a group by clause; add group by, or use the field names of a map-reduce index")
 	check("from Orders group by A having B = 1", "",
-		"line 1, column 31: B is neither a group by key nor an aggregate; with group by, you can use its keys, count(), sum(), avg(), min() and max()")
+		"line 1, column 31: B is neither a group by key nor an aggregate; add it to group by, or use it in an aggregate such as sum() or max()")
 	check("from Orders group by A, B order by key()", "",
 		"line 1, column 36: key() cannot be sorted or compared when there are several group by keys; name one of the keys")
 	check("from Orders group by A having id() = 'x'", "", "line 1, column 31: group by results have no ID; each result combines several documents")

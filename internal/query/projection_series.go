@@ -183,7 +183,7 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 		}
 		dst = appendComma(dst, n)
 		n++
-		dst = appendInstant(append(dst, `{"Timestamp":`...), e.At)
+		dst = sr.appendInstant(append(dst, `{"Timestamp":`...), e.At)
 		dst = appendTag(append(dst, `,"Tag":`...), e.Tag)
 		dst = appendValues(append(dst, `,"Values":`...), e.Values, sr.plan.query.Scale)
 		dst = strconv.AppendBool(append(dst, `,"IsRollup":`...), rollup)
@@ -214,8 +214,8 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 }
 
 func (sr *seriesReader) appendBucket(dst []byte, b *timeseries.Bucket) []byte {
-	dst = appendInstant(append(dst, `{"From":`...), b.From)
-	dst = appendInstant(append(dst, `,"To":`...), b.To)
+	dst = sr.appendInstant(append(dst, `{"From":`...), b.From)
+	dst = sr.appendInstant(append(dst, `,"To":`...), b.To)
 	dst = appendTag(append(dst, `,"Key":`...), b.Key)
 	dst = append(dst, `,"Count":[`...)
 	for i, n := range b.Counts {
@@ -234,8 +234,12 @@ var measureNames = [...]string{
 	timeseries.StandardDeviation: "StandardDeviation",
 }
 
-func appendInstant(dst []byte, at timeseries.Instant) []byte {
-	return append(at.Append(append(dst, '"')), '"')
+func (sr *seriesReader) appendInstant(dst []byte, at timeseries.Instant) []byte {
+	dst = at.Append(append(dst, '"'))
+	if sr.plan.zoneSuffix != "" {
+		dst = append(dst[:len(dst)-len("Z")], sr.plan.zoneSuffix...)
+	}
+	return append(dst, '"')
 }
 
 func appendTag(dst []byte, tag string) []byte {

@@ -27,8 +27,9 @@ type seriesPlan struct {
 	raw       bool // return the raw entries, without aggregation
 	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
 	// itself
-	groupBy   fieldpath.Path
-	utcOffset timeseries.Instant // UTC offset added to the reported times
+	groupBy    fieldpath.Path
+	utcOffset  timeseries.Instant // UTC offset added to the reported times
+	zoneSuffix string             // replaces the Z of the reported times, unless it is empty
 }
 
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of

@@ -3,12 +3,28 @@ package query
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/bufpool"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/query/binding"
+	"github.com/rookerydb/rookery/internal/query/rql"
 )
+
+// planUnnestedSeries plans the query of an unnest clause. Its local times carry their offset, so that date
+// functions and comparisons read them as the right instants. In a column they end in Z, as clients expect.
+func (pl *planner) planUnnestedSeries(t *rql.TimeSeries) *seriesPlan {
+	s := pl.planSeries(t, nil)
+	offset := time.Duration(s.utcOffset) * time.Millisecond
+	switch {
+	case offset%time.Minute != 0, offset.Abs() > utcOffsetMax:
+		pl.reject(s.pos, "the offset is not that of a time zone", "write hours and minutes, from '-14:00' to '14:00'")
+	case offset != 0:
+		s.zoneSuffix = time.Time{}.In(time.FixedZone("", int(offset.Seconds()))).Format("-07:00")
+	}
+	return s
+}
 
 // checkSeriesField rejects a field that the results of s do not have.
 func (pl *planner) checkSeriesField(s *seriesPlan, f *binding.Field) {

@@ -56,4 +56,9 @@ func TestQuery_AggregatesAcrossTimeSeries(t *testing.T) {
 	const entries = "from Orders as o unnest timeseries(from Heat) as e "
 	n.wantValues(entries+"where o.K = 1 and e.Values[0] > 5 select count() as V", "2")
 	n.wantValues(entries+"order by e.Values[0] desc select e.Values[0] + o.K as V limit 1", "102")
+	const days = "from Orders unnest timeseries(from Heat group by 1 day select sum() offset '-05:00') as d "
+	n.wantValues(days+"select date_part('day', d.From, 'America/New_York') as V limit 1", "1")
+	n.wantValues(days+"select d.To as V limit 1", `"2024-05-02T00:00:00.0000000-05:00"`)
+	n.wantValues("from Orders unnest timeseries(from Heat offset '05:30') as e "+
+		"where e.Timestamp = '2024-05-01T08:00:00Z' select count() as V", "2")
 }

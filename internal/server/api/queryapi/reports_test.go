@@ -141,6 +141,20 @@ func TestReports(t *testing.T) {
 	f("from index Lines order by V desc select Value * 2 as V", "60 20 0.4")
 }
 
+func TestReports_GroupByIDDeterminesTheSourceDocument(t *testing.T) {
+	t.Parallel()
+	n, f := startWithSales(t)
+	const companies = "from Companies c left join Orders o on o.Company = id(c) group by id(c) "
+	f(companies+"order by c.Name select c.Name, c.Code, count(o), key()",
+		`"Bolt",["a","b"],0,"c/2" "Café Crashes","A",2,"c/1"`)
+	f(companies+"having length(c.Name) > 4 select upper(c.Code), sum(o.Total)", `"A",30`)
+	f(companies+"having N < 1 select c.Name, count(o) * 2 as N", `"Bolt",0`)
+	const lines = "from Orders o unnest Lines as l where Total > 0 group by id() "
+	f(lines+"order by Total desc select Total, o.Lines.Count, sum(l.Q) / Total", "20,1,0.5 10,2,1.2")
+	f(lines+"order by key() select Lines[0], Lines limit 1, 1", `{"P":"x","Q":10,"Price":1},[{"P":"x","Q":10,"Price":1}]`)
+	n.Want(400, "POST", reportDatabase+"queries", reportRequest(companies+"select o.Total"))
+}
+
 func TestReports_Refusals(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithSales(t)
@@ -168,6 +182,7 @@ func TestReports_Refusals(t *testing.T) {
 	f("where Company = companies/1-A", "put it in quotes")
 	f("where Total + 1 > 2 or lucene(Company, 'x')", "needs an index")
 	f("group by Company select Total + 1", "neither a group by key")
+	f("unnest timeseries(from Heat offset '03:00:01') as e select e", "not that of a time zone")
 	f("unnest Lines as l", "requires a select clause")
 	f("join Companies as c on c.Code > o.Total select c", "needs an equality")
 	f("join Companies as c on id(c) = l.P unnest Lines as l select c", "is defined later")
