@@ -3,7 +3,8 @@ package memory
 import (
 	"context"
 	"runtime"
-	"time"
+
+	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
 // The pools together are larger than the node, because they are rarely full at once. They also know
@@ -50,7 +51,7 @@ func (a *Account) awaitHeadroom(ctx context.Context, n int64) bool {
 		if a.budget.reclaim != nil {
 			a.budget.reclaim()
 		}
-		if pause > reclaimPauseMax || !sleep(ctx, pause) {
+		if pause > reclaimPauseMax || retry.Sleep(ctx, pause) != nil {
 			return false
 		}
 	}
@@ -73,7 +74,7 @@ func (a *Account) growWithHeadroom(ctx context.Context, n int64) error {
 		if isOverdue || a.HeldBytes() > 0 {
 			return err
 		}
-		if !sleep(ctx, pause) {
+		if retry.Sleep(ctx, pause) != nil {
 			return context.Cause(ctx)
 		}
 	}
@@ -85,14 +86,4 @@ func (a *Account) undoGrowth(n int64) error {
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
 	return a.busyErrorLocked(n)
-}
-
-// sleep waits for d, and reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
