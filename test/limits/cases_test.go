@@ -64,6 +64,10 @@ func importCases() []testCase {
 	geoJSON := list(`{"type":"FeatureCollection","features":[`, feature, `]}`)
 	return []testCase{
 		{name: "insert documents", target: "POST bulk_insert", body: list("[", putCommand("d#", "Places", `"Place":`+feature), "]")},
+		{ // Each database trains a dictionary.
+			name: "insert into many databases", database: "each#", target: "POST bulk_insert",
+			text: list("[", putCommand("d#", "Places", `"Places":`+list("[", feature, "]")(2<<10)), "]")(8 << 20),
+		},
 		{name: "insert one document", target: "POST bulk_insert", body: random(`[{"Type":"PUT","Id":"d","Document":{"Text":"`, `"}}]`)},
 		{name: "import lines", target: target, body: repeated("", feature, "\n", "")},
 		{name: "import one document", target: target, body: tripled(random(`{"Text":"`, `"}`)), mayBeRefused: true, isInvalid: true},

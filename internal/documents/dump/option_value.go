@@ -54,7 +54,7 @@ func (o *optionValue) strings() []string {
 		o.failExpected("an array of strings")
 		return nil
 	}
-	var list []string
+	list := slices.Grow([]string(nil), o.v.Len())
 	for v := range o.v.Items() {
 		if v.Kind() != jsondoc.String {
 			o.fail("an array of strings was expected, but it contains " + withArticle(v.Kind()))

@@ -54,7 +54,7 @@ func (h *handler) postCounters(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var batch database.Batch
+	batch := database.Batch{Commands: make([]database.Command, 0, documents.Len())}
 	hasWrites := false
 	for item := range documents.Items() {
 		c, err := decodeCounterOps(item)

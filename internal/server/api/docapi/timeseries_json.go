@@ -2,6 +2,7 @@ package docapi
 
 import (
 	"math"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -284,7 +285,7 @@ func decodeSeriesEntries(v jsondoc.Value, name string) ([]timeseries.Entry, erro
 	if err != nil {
 		return nil, err
 	}
-	var entries []timeseries.Entry
+	entries := slices.Grow([]timeseries.Entry(nil), list.Len())
 	for item := range list.Items() {
 		e, err := decodeSeriesEntry(item)
 		if err != nil {

@@ -1,6 +1,7 @@
 package taskapi
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -116,6 +117,7 @@ func readSelection(r *web.Request) (selection deadletter.Selection, err error) {
 	if ids, err = web.ArrayField(body, "Ids", "document IDs"); err != nil {
 		return selection, err
 	}
+	selection.IDs = slices.Grow(selection.IDs, ids.Len()) // See web.StringsField.
 	for id := range ids.Items() {
 		if id.Kind() != jsondoc.String {
 			return selection, web.FieldError("Ids", ids, "an array of document IDs")

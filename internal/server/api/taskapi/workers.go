@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -255,6 +256,7 @@ func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 			if list.Kind() != jsondoc.Array && !list.IsNull() {
 				return web.FieldError(name, list, "an array of failed documents")
 			}
+			failed = slices.Grow(failed, list.Len())
 			for item := range list.Items() {
 				failure, err := readFailure(item)
 				if err != nil {
