@@ -130,7 +130,7 @@ func queryCases() []testCase {
 		query("large", "large", "from Logs"),
 		query("projection", "large", "from Logs select Lines"),
 		query("script", "large", "from Logs as l select { Id: id(l) }"),
-		query("script heap", "large", "from Links as l select { N: 'a'.repeat(15e6).toUpperCase().length }"),
+		query("script heap", "large", "from Links as l select { N: 'a'.repeat(3e7).length }"),
 		query("groups", "many", "from Items where N >= 0 group by Name select key(), count() limit 10"),
 		{
 			name: "query vectors", database: "vectors", target: "POST queries",
