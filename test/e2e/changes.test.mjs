@@ -116,8 +116,15 @@ forEachClient((client, newStore) => {
     const users = await observe(changes.forDocumentsInCollection("Users"));
     await save(store, { "users/1": new User({}) });
     await users.until(1);
+    // If the client reconnects while the port is still closed, it throws an uncatchable error. Its
+    // private method for connecting therefore waits for the restart.
+    let markRestarted;
+    const restarted = new Promise((resolve) => { markRestarted = resolve; });
+    const connect = changes._doWorkInternal.bind(changes);
+    changes._doWorkInternal = () => restarted.then(connect);
     assert.deepEqual(await server.shutdown(), { code: 0, signal: null });
     server = await Server.start(t, [`--DataDir=${dir}`, `--ServerUrl=http://127.0.0.1:${port}`]);
+    markRestarted();
     // The client reconnects after a second or more. It is not notified of earlier writes, so keep
     // writing until a notification arrives.
     let n = 1;
