@@ -42,7 +42,7 @@ func (c *changeSet) encode() {
 		size := newPageBytes(c.dirty)
 		size += size / pageBytes * changeOverheadBytes
 		memory.CollectBefore(int64(size - cap(c.payload)))
-		c.payload = slices.Grow(c.payload, size)
+		c.payload = memory.Grow(c.payload, size)
 	}
 	for _, f := range c.freed {
 		c.payload = journal.AppendFree(c.payload, uint64(f.no), f.pages)

@@ -126,7 +126,7 @@ func (d *dataFile) put(b *buffer) error {
 	d.view.states.recordWrite(b.data, b.no)
 	offset := len(d.sealed)
 	memory.CollectBefore(int64(len(b.data)))
-	d.sealed = append(d.sealed, b.data...)
+	d.sealed = memory.Append(d.sealed, b.data)
 	if d.crypto != nil {
 		d.crypto.seal(d.sealed, offset, b)
 	} else {

@@ -1,6 +1,9 @@
 package jsondoc
 
-import "github.com/rookerydb/rookery/internal/base/bufpool"
+import (
+	"github.com/rookerydb/rookery/internal/base/bufpool"
+	"github.com/rookerydb/rookery/internal/base/memory"
+)
 
 // An entryEdit replaces, appends or removes one entry of an array or object without parsing the
 // document again. Only the tables on the path to the entry are rebuilt. All other tables are
@@ -59,7 +62,7 @@ func (e *entryEdit) tryApply(d Doc, path []string) (Doc, bool) {
 		out = bufpool.Get(size)
 	}
 	for _, part := range [...][]byte{d[:base+e.start], e.text, text[e.end:], p.index} {
-		out = append(out, part...)
+		out = memory.Append(out, part)
 	}
 	putUint(out[headerFixedBytes:], uint32(textBytes), width)
 	return out, true

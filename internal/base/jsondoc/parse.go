@@ -170,8 +170,8 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err error) {
 	header := len(dst)
 	start := header + headerFixedBytes + width
-	out = slices.Grow(dst, start-header+len(text)+padBytes)[:start+len(text)+padBytes]
-	copy(out[start:], text)
+	out = memory.Grow(dst, start-header+len(text)+padBytes)[:start+len(text)+padBytes]
+	memory.Copy(out[start:], text)
 	clear(out[start+len(text):])
 	p.reset(text, out[start:], width)
 	if err := p.scan(); err != nil {

@@ -8,6 +8,8 @@
 // A [Budget] (budget.go) divides the limit among requests and jobs, each of which grows an [Account]
 // before it allocates. pool.go has the rules for waiting. One mutex, Budget.mu, guards all accounts.
 //
+// [Copy], [Append] and [Grow] handle slices that can be as large as a document.
+//
 // [PressureMonitor] decides whether memory is low, [AddressMonitor] whether the address space is
 // nearly exhausted, and [Scavenger] when to return unused memory to the operating system. All three
 // are state machines that do no I/O. The caller measures periodically, passes each measurement (a

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/validation"
 )
@@ -135,7 +136,7 @@ func CheckCollectionName(id string, name []byte) error {
 func (d *Input) appendStripped(dst []byte, collection string) []byte {
 	text := d.Data.Text()
 	start, end := d.meta.Span()
-	dst = append(dst, text[:start+1]...)
+	dst = memory.Append(memory.Grow(dst, len(text)), text[:start+1])
 	noneWritten := true
 	for i := range d.meta.Len() {
 		key, value := d.meta.Entry(i)
@@ -159,7 +160,7 @@ func (d *Input) appendStripped(dst []byte, collection string) []byte {
 		dst = bytes.TrimSuffix(dst[:len(dst)-len(`"@metadata":{`)], []byte{','})
 		return append(dst, '}')
 	}
-	return append(dst, text[end-1:]...)
+	return memory.Append(dst, text[end-1:])
 }
 
 // Validate returns an error unless the document satisfies schema, which may be nil. It checks the
@@ -191,7 +192,7 @@ type Stripper struct {
 func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
 	input, err := ParseInput("", doc)
 	if err != nil || !input.NeedsStrip || len(doc) > bufferBytesMax {
-		return bytes.Clone(doc)
+		return memory.Append(nil, doc)
 	}
 	s.text = input.appendStripped(s.text[:0], string(input.CollectionName()))
 	// Usually the metadata comes last and is not empty, and only that part must be parsed again.

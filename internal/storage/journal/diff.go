@@ -6,6 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 )
 
@@ -103,7 +104,7 @@ func skipRanges(src []byte, size int) (rest []byte, err error) {
 func appendRange(dst []byte, distance int, content []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(content)))
 	dst = binary.AppendUvarint(dst, uint64(distance))
-	return append(dst, content...)
+	return memory.Append(dst, content)
 }
 
 // decodeRange decodes one range of a page or run of size bytes. off is the end of the previous

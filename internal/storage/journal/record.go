@@ -233,7 +233,7 @@ func putPayload(dst, payload []byte, compressAbove int) (stored int, flags uint1
 			return compressed, flagCompressed
 		}
 	}
-	return copy(dst, payload), 0
+	return memory.Copy(dst, payload), 0
 }
 
 // payloadInfo describes the payload that follows a header.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/mutation"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
@@ -33,7 +34,7 @@ func (s *Sections) Insert(row []byte) (RowID, error) {
 	if err != nil {
 		return 0, err
 	}
-	copy(buf, row)
+	memory.Copy(buf, row)
 	return id, nil
 }
 
@@ -119,7 +120,7 @@ func (s *Sections) Replace(id RowID, row []byte) (RowID, error) {
 	if err != nil {
 		return 0, err
 	}
-	copy(buf, row)
+	memory.Copy(buf, row)
 	return newID, nil
 }
 

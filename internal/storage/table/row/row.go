@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
 // Row is one parsed row. It points into the bytes from which it was parsed, usually a page. To use
@@ -50,7 +51,7 @@ func Append(dst []byte, kind uint8, fields ...[]byte) []byte {
 		dst = binary.AppendUvarint(dst, uint64(len(f)))
 	}
 	for _, f := range fields {
-		dst = append(dst, f...)
+		dst = memory.Append(dst, f)
 	}
 	binary.LittleEndian.PutUint64(dst[base+offChecksum:], checksum(dst[base:]))
 	return dst
