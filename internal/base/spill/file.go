@@ -18,6 +18,10 @@ import (
 // chunkBytes is the amount that Write encrypts at a time.
 const chunkBytes = 256 << 10
 
+// truncateStepBytes is the amount that Close frees at a time. Freeing a large file at once can delay
+// the syncs of all other files for a second, if the file system discards the freed blocks.
+const truncateStepBytes = 8 << 20
+
 // A Dir is a directory of temporary files. It is safe for concurrent use.
 type Dir struct {
 	fs        vfs.FS
@@ -105,6 +109,11 @@ func (f *File) keyStreamAt(offset int64) cipher.Stream {
 func (f *File) Close() error {
 	if f == nil || f.file == nil {
 		return nil
+	}
+	for size := f.sizeBytes - truncateStepBytes; size > 0; size -= truncateStepBytes {
+		if f.file.Truncate(size) != nil {
+			break // Removing the file frees the rest.
+		}
 	}
 	err := f.file.Close()
 	f.file = nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/spill"
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
@@ -37,5 +38,23 @@ func TestFile_ReadsAnyRangeAndStoresNoPlaintext(t *testing.T) {
 	}
 	if names, _ := disk.List("spill"); len(names) > 0 || dir.SizeBytes() != 0 {
 		t.Errorf("%v and %d bytes remain", names, dir.SizeBytes())
+	}
+}
+
+func TestFile_CloseFreesLargeFileInSteps(t *testing.T) {
+	t.Parallel()
+	disk := errorfs.New(memfs.New())
+	f, err := spill.NewDir(disk, "spill").Create()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := f.Write(make([]byte, 17<<20)); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if got := disk.OpCount(errorfs.Truncate); got != 2 {
+		t.Errorf("Close truncated the file %d times, want 2", got)
 	}
 }
