@@ -134,7 +134,8 @@ func queryCases() []testCase {
 		query("groups", "many", "from Items where N >= 0 group by Name select key(), count() limit 10"),
 		{
 			name: "query vectors", database: "vectors", target: "POST queries",
-			text: `{"Query":"from Points where vector.search(V, $v, 0, 10000) limit 10","QueryParameters":{"v":[1,2,3,4]},"WaitForNonStaleResults":true}`,
+			text: `{"Query":"from Points where vector.search(V, $v, 0, 10000) limit 10","QueryParameters":{"v":[1,2,3,4]},` +
+				`"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:09:00"}`,
 		},
 		query("missing field", "large", "from Logs select Other"),
 		query("include", "large", "from Links include Log"),

@@ -1,6 +1,9 @@
 package backups
 
-import "time"
+import (
+	"runtime"
+	"time"
+)
 
 const (
 	// pinWaitMax is how long retention waits for a restore that is still listing its target, and so
@@ -49,3 +52,10 @@ const (
 // nodeBytesPerRestore limits the restores that run at once. Apart from what it reserves, each has an
 // open database, and the compare-exchange values of its backup.
 const nodeBytesPerRestore = 256 << 20
+
+// concurrentRestoresMax returns the number of restores that may run at once on a node with the given
+// memory. A restore keeps a core busy, so more restores than cores would only delay requests.
+func concurrentRestoresMax(memoryBytes int64) int64 {
+	cores := min(runtime.GOMAXPROCS(0), runtime.NumCPU())
+	return max(2, min(memoryBytes/nodeBytesPerRestore, int64(cores)))
+}

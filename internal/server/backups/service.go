@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"math"
 	"math/rand/v2"
 	"path"
 	"sync/atomic"
@@ -134,7 +133,7 @@ func New(o Options) *Service {
 		keys:         o.Keyring,
 		pageMemory:   o.PageMemory,
 		memory:       o.Memory,
-		restoreSlots: make(chan struct{}, min(max(o.Memory.LimitBytes()/nodeBytesPerRestore, 2), math.MaxInt32)),
+		restoreSlots: make(chan struct{}, concurrentRestoresMax(o.Memory.LimitBytes())),
 		profile:      o.Profile,
 		executor:     o.Executor,
 		operations:   o.Operations,

@@ -59,7 +59,7 @@ type Executor struct {
 func New(o Options) *Executor {
 	return &Executor{
 		node: o.Node, now: o.Now, embeddings: o.Embeddings, failOnHints: o.FailOnHints,
-		workers: query.NewWorkers(runtime.GOMAXPROCS(0) - 1),
+		workers: query.NewWorkers(min(runtime.GOMAXPROCS(0), runtime.NumCPU()) - 1),
 	}
 }
 
